@@ -36,6 +36,7 @@ fn push(setting: &Setting, runs: u64) -> f64 {
                 .expect("it can be played");
         began.elapsed().as_nanos() as f64 / (played.messages.mean * trials as f64)
     };
+
     (0..runs).map(run).fold(f64::MAX, f64::min)
 }
 
@@ -48,6 +49,7 @@ fn monte_carlo(sizes: &[u64]) {
         let nanos = push(&setting, 7);
         println!("{nodes:>10} {fanout:>7} {rounds:>8} {:>8} {nanos:>14.2}", loss.as_f64());
     };
+
     for nodes in sizes {
         let rounds = |fanout: u64| {
             let nodes = *nodes as f64;
@@ -57,6 +59,7 @@ fn monte_carlo(sizes: &[u64]) {
         played(*nodes, 3, rounds(3), 0.0);
         played(*nodes, 3, rounds(3), 0.05);
     }
+
     let largest = sizes.iter().copied().max().unwrap_or(1_000_000);
     for (fanout, rounds) in [(1, 27), (2, 17), (4, 11), (8, 7), (20, 5)] {
         played(largest, fanout, rounds, 0.0);
@@ -78,6 +81,7 @@ fn exact() {
         "\n{:<10} {:>8} {:>7} {:>8} {:>6} {:>12} {:>10}",
         "mode", "nodes", "fanout", "rounds", "loss", "method", "ms"
     );
+
     let once = Mode::PushOnce(Sender::Drawn);
     for (name, mode, nodes, fanout, rounds, loss) in [
         ("push", Mode::Push, 25, 3, Some(5), 0.0),
@@ -95,6 +99,7 @@ fn exact() {
             Method::Exact { .. } => "exact",
             Method::Approximate { .. } => "approximate",
         };
+
         let millis = least(|| _ = answer(&setting));
         let rounds = rounds.map_or("silence".to_owned(), |rounds| rounds.to_string());
         println!(
@@ -102,6 +107,7 @@ fn exact() {
             loss.as_f64()
         );
     }
+
     let target = Chance::new(0.99).expect("a probability");
     let setting = Setting {
         nodes: scaled(1_000, 25),
@@ -110,6 +116,7 @@ fn exact() {
         loss: Chance::NEVER,
         mode: Mode::Push,
     };
+
     let millis = least(|| _ = min_fanout(&setting, target, Criterion::Atomic));
     println!("the smallest fanout for 1,000 nodes, 5 rounds, all with 0.99: {millis:.2} ms");
 }

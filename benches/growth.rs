@@ -126,6 +126,7 @@ fn main() -> Result<()> {
     {
         return serve_echo(count.parse()?);
     }
+
     let (tiny, names): (Vec<&String>, _) = arguments.iter().partition(|argument| *argument == "tiny");
     let scale = if tiny.is_empty() { Scale::Full } else { Scale::Tiny };
     if let Some(name) = names.iter().find(|name| ROWS.iter().all(|row| row.name != **name)) {
@@ -135,6 +136,7 @@ fn main() -> Result<()> {
         )
         .into());
     }
+
     println!("| row | sizes | CPU seconds | ratio | peak MB | ratio |\n|---|---|---|---|---|---|");
     for row in ROWS.iter().filter(|row| names.is_empty() || names.iter().any(|name| *name == row.name)) {
         let sizes = match scale {
@@ -166,16 +168,19 @@ fn measure(row: &Row, size: u32, scale: Scale) -> Result<Usage> {
     if row.command.contains("links.json") {
         write_links(folder.path(), size)?;
     }
+
     match row.name {
         "history" => history::write(folder.path(), size, history::Values::Few, size)?,
         "history-unique" => history::write(folder.path(), size, history::Values::Unique, size)?,
         "history-keys" => history::write(folder.path(), size, history::Values::Few, 100)?,
         _ => {}
     }
+
     let mut command = Command::new(env!("CARGO_BIN_EXE_rumormill"));
     for word in row.command.replace("SIZE", &size.to_string()).split(' ') {
         command.arg(if word == "SELF" { std::env::current_exe()? } else { word.into() });
     }
+
     command.current_dir(folder.path()).stdout(Stdio::null());
     let cpu_before = children_cpu_seconds()?;
     let mut runs = 0;
@@ -189,9 +194,11 @@ fn measure(row: &Row, size: u32, scale: Scale) -> Result<Usage> {
             peak_megabytes = read_peak_megabytes(child.id()).unwrap_or(0.0).max(peak_megabytes);
             std::thread::sleep(MEMORY_SAMPLE_INTERVAL);
         };
+
         if status.code() != Some(row.exit_code) {
             return Err(format!("{command:?} ended with {status}, not with {}", row.exit_code).into());
         }
+
         runs += 1;
         let cpu_seconds = children_cpu_seconds()? - cpu_before;
         if scale == Scale::Tiny || cpu_seconds >= MIN_CPU_SECONDS {
@@ -227,6 +234,7 @@ fn serve_echo(count: usize) -> Result<()> {
         let request: Value = serde_json::from_str(&line?)?;
         let me = &request["dest"];
         let body = &request["body"];
+
         let mut response = json!({ "type": "init_ok", "in_reply_to": body["msg_id"] });
         if body["type"] == "echo" {
             while me == "n0" && connections.len() < count {
@@ -234,6 +242,7 @@ fn serve_echo(count: usize) -> Result<()> {
             }
             (response["type"], response["echo"]) = ("echo_ok".into(), body["echo"].clone());
         }
+
         println!("{}", json!({ "src": me, "dest": request["src"], "body": response }));
     }
     Ok(())

@@ -118,10 +118,12 @@ fn main() -> Result<()> {
             return Err(format!("there is no row `{argument}`; the rows are {rows}").into());
         }
     }
+
     if cfg!(not(all(target_os = "linux", target_arch = "x86_64"))) {
         println!("skipped: programs can be traced only by Linux on x86-64");
         return Ok(());
     }
+
     // Processes that outlive their parent become children of this one, so that their CPU time counts, too.
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
@@ -129,10 +131,12 @@ fn main() -> Result<()> {
     print!("| program | nodes | real time | stops | futile | CPU time | CPU / real time |");
     println!("{}", " CPU time of the other | this / other |".repeat(others));
     println!("|{}", "---|".repeat(7 + 2 * others));
+
     let is_chosen = |row: &&Row| match names[..] {
         [] => !is_tiny || matches!(row.subject, Subject::Node(..)),
         _ => names.iter().any(|name| name == row.name),
     };
+
     for row in ROWS.iter().filter(is_chosen) {
         match row.needs.iter().find(|name| !is_installed(name)) {
             Some(missing) => println!("| {} | skipped: needs {missing} | | | | | |", row.name),
@@ -162,9 +166,11 @@ fn print_row(row: &Row, measurements: &[Measurement]) {
         100.0 * futile_stops as f64 / stops as f64,
         simulated_seconds / cpu_seconds
     );
+
     for other in &measurements[1..] {
         print!(" {:.2} s | {:.2} |", other.cpu_seconds, cpu_seconds / other.cpu_seconds);
     }
+
     println!();
 }
 
@@ -190,6 +196,7 @@ fn measure(row: &Row, programs: &[String], seconds: u32, runs: u32) -> Result<Ve
             Path::new(ROOT).join("examples/servers").join(folder)
         }
     };
+
     let mut best: Vec<Measurement> = Vec::new();
     for _ in 0..runs {
         for (index, program) in programs.iter().enumerate() {
@@ -199,6 +206,7 @@ fn measure(row: &Row, programs: &[String], seconds: u32, runs: u32) -> Result<Ve
                 let expected = &first.digest;
                 return Err(format!("{name}: {program} got the digest {}, not {expected}", run.digest).into());
             }
+
             match best.get_mut(index) {
                 None => best.push(run),
                 Some(least) if run.cpu_seconds < least.cpu_seconds => *least = run,
@@ -221,6 +229,7 @@ fn prepare_node(source: &str, folder: &Path) -> Result<Vec<String>> {
         )?;
         return Ok(vec!["./node".to_owned(), "--".to_owned()]);
     }
+
     // `python3` may be a launcher script, which starts slowly.
     let (python, _) = read_output(Command::new("python3").args(["-c", "import sys; print(sys.executable)"]))?;
     Ok(vec![python.trim().to_owned(), "--".to_owned(), source])
@@ -231,6 +240,7 @@ fn run_once(command: &mut Command) -> Result<Measurement> {
     let (stdout, stderr) = read_output(command)?;
     #[cfg(target_os = "linux")]
     while rustix::process::wait(rustix::process::WaitOptions::empty()).is_ok() {}
+
     let cpu_seconds = children_cpu_seconds()? - cpu_before;
     let report: Value = serde_json::from_str(&stdout)?;
     let counts: Value = serde_json::from_str(stderr.lines().last().unwrap_or_default())?;

@@ -71,6 +71,7 @@ impl Workload for Auction {
             _ => None,
         });
         let Some((highest, bid)) = accepted.max() else { return Judged::new(Vec::new()) };
+
         let mut problems = Vec::new();
         for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
             if let Outcome::Ok(Response::HighestOk { price }) = entry.outcome
@@ -81,6 +82,7 @@ impl Workload for Auction {
                 problems.push(context.cite(problem, || Citation::of(entry.invoked).with(bid)));
             }
         }
+
         let last = raised.iter().map(|(at, ..)| *at).max();
         Judged::new(problems)
             .with("known_after", last.map_or(Metric::None, |last| Metric::Span(last.since(bid.at))))

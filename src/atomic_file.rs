@@ -66,11 +66,13 @@ impl Draft {
             let temp_path = path.with_file_name(name);
             (OpenOptions::new().write(true).create_new(true).open(&temp_path), temp_path)
         };
+
         // A killed process with the same process ID may have left its temporary file.
         let is_taken = |result: &io::Result<File>| {
             result.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists)
         };
         let result = (0..).map(create).find(|(result, _)| !is_taken(result));
+
         match result.expect("one of 2^32 file names is unused") {
             (Ok(file), temp_path) => {
                 let draft = Draft { file, paths: Some((temp_path, path)) };
@@ -158,6 +160,7 @@ mod tests {
             (std::fs::read(&path).unwrap(), names(folder.path())),
             (b"before".to_vec(), vec!["a".into()])
         );
+
         write(&path, b"after").unwrap();
         assert_eq!(
             (std::fs::read(&path).unwrap(), names(folder.path())),

@@ -234,11 +234,13 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     if let Some(args) = guard::parse_alone(&words) {
         return end_command(guard::guard(&args, out), out);
     }
+
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     if let Some(client) = crate::process::http_client::HttpClient::from_arguments(&words) {
         let result = client.serve(out).map_err(|error| Failure::io("the HTTP client", &error));
         return end_command(result.map(|()| 0), out);
     }
+
     let words = system_file::add_default(words, command);
     let command =
         if help::is_short_form_requested(&words) { help::shorten_pages(command()) } else { command() };
@@ -246,6 +248,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     if let Ok(matches) = &matches {
         load::note_random_seed(matches);
     }
+
     let (args, matches) = match matches.and_then(|matches| Ok((Args::from_arg_matches(&matches)?, matches))) {
         Ok(parsed) => parsed,
         Err(error) => return print_clap_error(&error),
@@ -254,6 +257,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         _ = io::stderr().write_all(format_welcome(&program_path()).as_bytes());
         return Exit::Usage as u8;
     };
+
     let terminal = detect_terminal(args.color, if args.verbose { Detail::Verbose } else { Detail::Short });
     stuck_handler::install(&matches, terminal);
     let result = match command {
@@ -283,6 +287,7 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::Completions(args) => completions::completions(protocols, Args::command(), &args, out),
         Command::Man(args) => man::man(self::command(), &args, out),
     };
+
     #[cfg(unix)]
     if args.count_stops {
         print_note(&serde_json::json!(crate::process::STOP_COUNTS).to_string());
@@ -321,8 +326,10 @@ fn strip_dashes_before_file(mut args: Vec<OsString>) -> Vec<OsString> {
     let has_bin = before.iter().any(|arg| {
         ["--bin", "--client", "--system"].iter().any(|option| arg.to_string_lossy().starts_with(option))
     });
+
     let accepts_bin = before.iter().skip(1).any(|arg| COMMANDS_WITH_BIN.iter().any(|name| arg == name));
     let Some(file) = after.get(1).filter(|_| accepts_bin && !has_bin) else { return args };
+
     // Prefix "./" if the file name looks like an option.
     let file =
         if file.to_string_lossy().starts_with('-') { Path::new(".").join(file).into() } else { file.clone() };

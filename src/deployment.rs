@@ -402,12 +402,14 @@ impl Deployment {
             optional.extend(&nodes[role.count().min as usize..]);
             choices.roles.insert(name.clone(), NodeSet::from_nodes(nodes));
         }
+
         let settle = self.settle.unwrap_or(DEFAULT_SETTLE);
         let timeout =
             self.clients.timeout.unwrap_or(crate::scenario::maelstrom_timeout(self.workload(), Span::ZERO));
         choices.limits = [("settle".to_owned(), settle), ("timeout".to_owned(), timeout)].into();
         choices.optional = NodeSet::from_nodes(optional);
         choices.checks = self.checks.keys().cloned().collect();
+
         let to_json = |values: &Vec<Scalar>| values.iter().map(|value| value.0.clone()).collect();
         choices.vary = self.vary.iter().map(|(name, values)| (name.clone(), to_json(values))).collect();
         choices
@@ -443,6 +445,7 @@ impl Deployment {
                 [("run", run), ("ready", ready), ("setup", setup), ("prepare", prepare), (UPGRADE, upgrade)];
             commands.extend(keys.map(|(key, command)| (self.name_key(id, key), command.as_ref())));
         }
+
         let client_key = if self.file.is_some() { "clients.run" } else { "--client" };
         commands.push((client_key.to_owned(), self.clients.run.as_ref()));
         commands.push(("clients.requests".to_owned(), self.clients.requests.as_ref()));

@@ -128,12 +128,14 @@ impl Grader<'_> {
                 let attempt = (self.run)(&trial)?;
                 runs.push((trial, attempt));
             }
+
             if samples::knows_requests(&runs, self.run)? {
                 known.push((exercise, runs));
             } else {
                 unknown.push((exercise, runs));
             }
         }
+
         if known.is_empty() {
             known.extend(unknown.into_iter().next());
         }
@@ -184,6 +186,7 @@ impl Grader<'_> {
             behaviour: format!("each node forwards a new value once, to {peers}"),
             ..Solution::default()
         };
+
         if repetition == Repetition::InLaterRounds {
             solution.behaviour = format!("each node forwards a new value to {peers}");
             let warning = "The nodes send a value again in later rounds. Hint 1 allows rounds, but hint 5 advises \
@@ -210,6 +213,7 @@ impl Grader<'_> {
                 Err(finding) => findings.push(finding),
             }
         }
+
         require_pass(&trial, attempt, findings)?;
 
         let open_cases = (self.run)(&Trial::of_open_cases())?;
@@ -217,6 +221,7 @@ impl Grader<'_> {
         let warning = unanswered.map(|request| {
             format!("The node does not answer {request}. The exercise leaves this case open.")
         });
+
         Ok(Solution {
             scope: format!("2 samples · {}", trial.name),
             behaviour: "the fanouts follow the formula, and the simulation agrees with ours".to_owned(),
@@ -234,6 +239,7 @@ fn require_pass(trial: &Trial, mut attempt: Attempt, findings: Vec<Finding>) -> 
             mistakes.entry(mistake).or_insert(example);
         }
     }
+
     if mistakes.contains_key(&Mistake::ForwardsTwice) {
         attempt.problems.retain(|problem| !problem.is_storm);
     }
@@ -241,5 +247,6 @@ fn require_pass(trial: &Trial, mut attempt: Attempt, findings: Vec<Finding>) -> 
     if mistakes.is_empty() && attempt.problems.is_empty() {
         return Ok(attempt.conduct);
     }
+
     Err(Stop::Unsolved(Box::new(FailedTrial { name: trial.name.clone(), attempt, mistakes })))
 }

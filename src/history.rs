@@ -213,6 +213,7 @@ impl<'a> History<'a> {
                 ));
             }
         }
+
         let mut history = pairing.finish()?;
         history.warnings.extend(names.describe_unused());
         Ok(history)

@@ -76,12 +76,14 @@ fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
     for signal in list_signals() {
         signal_hook::low_level::pipe::register(signal, sender.try_clone()?)?;
     }
+
     let is_armed = Arc::new(AtomicBool::new(false));
     let thread_flag = Arc::clone(&is_armed);
     let arm_after_signal = move || {
         if signals.read_exact(&mut [0]).is_ok() {
             std::thread::sleep(SIGNAL_DEBOUNCE);
             thread_flag.store(true, Ordering::Relaxed);
+
             // Runs that begin after the signal are not cancelled, because a report may need them.
             // But they may never end.
             std::thread::sleep(EXIT_DELAY);
@@ -94,6 +96,7 @@ fn forced_exit_flag() -> io::Result<Arc<AtomicBool>> {
             }
         }
     };
+
     if std::thread::Builder::new().stack_size(1 << 16).spawn(arm_after_signal).is_err() {
         // Without the thread there is no delay: any second signal ends the process.
         is_armed.store(true, Ordering::Relaxed);
@@ -129,11 +132,13 @@ impl Interrupt {
     pub(crate) fn install() -> Result<Interrupt, Failure> {
         let interrupt = Interrupt { stop: Arc::clone(&cancellation::IS_REQUESTED), started_at: now() };
         let to_failure = |error| Failure::io("signals cannot be caught", &error);
+
         // The flag is registered before the other handlers, so that every signal that is caught sets the
         // flag.
         for signal in list_signals() {
             flag::register(signal, Arc::clone(&interrupt.stop)).map_err(to_failure)?;
         }
+
         let is_armed = forced_exit_flag().map_err(to_failure)?;
         for signal in [SIGINT, SIGTERM] {
             let code = Exit::Interrupted as i32;
@@ -180,6 +185,7 @@ impl Interrupt {
                 abandon();
             }
         };
+
         std::thread::scope(|scope| {
             // Without the thread, only the forced exit ends work that is stuck.
             _ = std::thread::Builder::new().spawn_scoped(scope, watch);
@@ -228,9 +234,11 @@ impl Interrupt {
                 drop(keep_alive);
                 result
             }));
+
         let advice = "raise the limit on processes, as with `ulimit -u`";
         let to_failure = |error| Failure::internal(format!("a thread cannot be started: {error}; {advice}"));
         let thread = thread.map_err(to_failure)?;
+
         let mut write_result = Ok(());
         loop {
             let is_draining = self.is_set();
@@ -311,6 +319,7 @@ mod tests {
             lines.flush().unwrap();
             7
         });
+
         let numbers =
             String::from_utf8(out).unwrap().lines().map(|line| line.parse().unwrap()).collect::<Vec<u32>>();
         assert!(numbers.into_iter().eq(0..50_000));
@@ -334,6 +343,7 @@ mod tests {
                     std::thread::park();
                 }
             });
+
         let text = String::from_utf8(out).unwrap();
         assert!(output.unwrap().result.is_none());
         assert!(text.ends_with("\n999\n") && text.lines().count() == 1_000, "{}", text.len());

@@ -82,6 +82,7 @@ impl Format {
             let text = "this format is not read; export the graph as GraphML, as GML or as a table of links";
             return Err(Message::new(None, text));
         }
+
         Ok(if starts_with(&["<"]) {
             Format::Xml
         } else if starts_with(&["{", "[", "//"]) {

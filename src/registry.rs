@@ -210,6 +210,7 @@ impl Protocols {
         self.0.retain(|entry| {
             entry.about != placeholder::ABOUT || ![name, N::Workload::NAME].contains(&entry.name)
         });
+
         let is_new = self.find(name).is_none();
         assert!(is_new, "the protocol name {name:?} is already registered; choose another one");
         self.0.push(ProtocolEntry {
@@ -264,6 +265,7 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
         let is_new = |figure: &&Figure| !figures.iter().any(|other| other.name == figure.name);
         figures.extend(entry.figures.iter().filter(is_new).collect::<Vec<_>>());
     }
+
     let mut schema = generator.into_root_schema_for::<ScenarioFile>().to_value();
     let exactly_one_of = |properties: serde_json::Map<String, serde_json::Value>, about: &str| {
         serde_json::json!({
@@ -271,18 +273,22 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
             "additionalProperties": false, "minProperties": 1, "maxProperties": 1,
         })
     };
+
     schema["properties"]["protocol"] = exactly_one_of(
         protocol_schemas,
         "The name of the protocol, with its settings. It can be left out if `--bin` replaces it.",
     );
+
     if let Some(required) = schema["required"].as_array_mut() {
         required.retain(|key| key != "protocol" && key != "nodes");
     }
+
     schema["properties"]["workload"] =
         exactly_one_of(workload_schemas, "The name of the workload, with its settings.");
     if let Some(definitions) = schema["$defs"].as_object_mut() {
         definitions.remove("Choice");
     }
+
     figures.sort_by_key(|figure| figure.name);
     for pointer in ["/$defs/Expect", "/$defs/Expect/properties/storm"] {
         if let Some(bounds) = schema.pointer_mut(pointer) {
@@ -291,10 +297,12 @@ pub fn schema(protocols: &Protocols) -> serde_json::Value {
             }
         }
     }
+
     schema["title"] = "A rumormill scenario".into();
     for name in DEFINITIONS_WITH_NAMES {
         allow_names(&mut schema["$defs"][name]);
     }
+
     allow_null(&mut schema);
     if let Ok(schema) = <&mut Schema>::try_from(&mut schema) {
         join_lines(schema);
@@ -336,6 +344,7 @@ fn allow_null(schema: &mut serde_json::Value) {
     use serde_json::{Value, json};
     let Some(object) = schema.as_object_mut() else { return };
     let required = object.get("required").and_then(Value::as_array).cloned().unwrap_or_default();
+
     // The only key of such an object names a protocol or a workload.
     let is_choice = object.contains_key("maxProperties");
     for (keyword, part) in object {
@@ -367,6 +376,7 @@ fn add_null(schema: &mut serde_json::Value) {
     if let Some(reference) = schema.remove("$ref") {
         schema.insert("anyOf".to_owned(), json!([{ "$ref": reference }]));
     }
+
     for (keyword, part) in schema {
         match (keyword.as_str(), part) {
             ("anyOf" | "oneOf", Value::Array(choices)) if !choices.contains(&null) => {
@@ -391,6 +401,7 @@ fn add_bound(bounds: &mut serde_json::Value, figure: &Figure) {
         serde_json::json!({ "anyOf": [{ "type": "number" }, { "type": "string", "pattern": number_pattern }] })
     };
     bound["description"] = figure.about.into();
+
     if matches!(figure.unit, Unit::Within) {
         // The key ends with a duration, as in `time_to_all_within_2s`.
         bounds["patternProperties"][format!("^{}[0-9.]+(ns|us|ms|s|m|min|h)$", figure.name)] = bound;

@@ -170,6 +170,7 @@ impl<'a> Report<'a> {
         if !self.summary.is_in_maelstrom || self.summary.programs.has_client_programs {
             return format!("strict verdict {verdict}");
         }
+
         let maelstrom = match map::verdict(self.scenario, self.summary) {
             _ if self.summary.aborts => "would have aborted".to_owned(),
             _ if self.summary.mutes => "would have stopped reading from a node".to_owned(),
@@ -178,6 +179,7 @@ impl<'a> Report<'a> {
                 None => format!("says {verdict}"),
             },
         };
+
         let fails_only_expectations = verdict == Verdict::Pass && self.exit_code() != 0;
         let suffix = if fails_only_expectations { "" } else { " (decisive)" };
         format!("strict verdict {verdict}{suffix}; Maelstrom {maelstrom}")

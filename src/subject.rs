@@ -119,6 +119,7 @@ pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
         }
         return Err(Failure { exit: Exit::NodeFails, text });
     }
+
     #[cfg(not(unix))]
     let _ = summary;
     Ok(())

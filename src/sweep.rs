@@ -61,6 +61,7 @@ pub fn sweep<T: Send, E: Send>(
         let outcome = run(seed);
         (!has_cancelled()).then_some(outcome)
     };
+
     let deliver = |outcome: Result<T, E>| match outcome.and_then(&mut on_outcome) {
         Ok(()) => ControlFlow::Continue(()),
         Err(error) => ControlFlow::Break(error),

@@ -113,6 +113,7 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
         protocol: None,
         scenario: Raw(scenario.to_owned()),
     };
+
     let scenario = read(of::<Gossip>(), "s", scenario).expect("the scenario is valid");
     let columns = columns(&["msgs_per_value".to_owned()], &scenario, &[]).expect("every run has the figure");
     let mut survey = SweepSummary::new(points.len(), columns);
@@ -124,9 +125,11 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
         digest: String::new(),
         figures: [("msgs_per_value".to_owned(), Some(3.0))].into_iter().collect(),
     };
+
     for point in 0..points.len() {
         survey.add(point, &run);
     }
+
     let scenario = &scenario;
     let command = String::new();
     let findings = Findings {
@@ -139,6 +142,7 @@ fn summarize_sweep(values: usize, fails: bool) -> String {
         within: None,
         command,
     };
+
     [findings.text(), findings.json(), findings.csv(), findings.markdown()].concat()
 }
 

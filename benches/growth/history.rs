@@ -54,6 +54,7 @@ pub(crate) fn write(folder: &Path, count: u32, values: Values, count_per_key: u3
                     Values::Few => (Some(stream.below(5)), stream.below(5)),
                     Values::Unique => (store.get(&key).copied(), invoked.into()),
                 };
+
                 let request = [Request::Read(None), Request::Write(to), Request::Cas(from, to)]
                     [stream.below(3) as usize];
                 writeln!(file, "{}", format_entry(*process, "invoke", key, request, time))?;
@@ -68,6 +69,7 @@ pub(crate) fn write(folder: &Path, count: u32, values: Values, count_per_key: u3
                     Request::Cas(from, _) if from != store.get(&key).copied() => outcome = "fail",
                     Request::Write(to) | Request::Cas(_, to) => _ = store.insert(key, to),
                 }
+
                 *client =
                     Client::Executed { key, request, outcome: if is_unknown { "info" } else { outcome } };
             }

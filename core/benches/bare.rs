@@ -27,6 +27,7 @@ pub(crate) fn run(nodes: u32, seed: u64) -> u64 {
     let mut deliveries = 0_u64;
     seen[0] = true;
     tell(0, 0, nodes, &mut stream, &mut heap, &mut sequence);
+
     while let Some(Reverse((now, _, to, _))) = heap.pop() {
         deliveries += 1;
         if !std::mem::replace(&mut seen[to as usize], true) {
@@ -47,10 +48,12 @@ fn tell(me: u32, now: u64, nodes: u32, stream: &mut Stream, heap: &mut Heap, seq
                 break peer;
             }
         };
+
         picked[at] = peer;
         if stream.below(100) < LOSS_PERCENT {
             continue;
         }
+
         let width = LATENCY.1.as_nanos() - LATENCY.0.as_nanos() + 1;
         let due = now + LATENCY.0.as_nanos() + stream.below(width);
         heap.push(Reverse((due, *sequence, peer, me)));
@@ -114,6 +117,7 @@ pub(crate) fn acknowledged() -> u64 {
         let parent = node.checked_sub(1).map(|below| below / 4);
         parent.into_iter().chain((4 * node + 1..4 * node + 5).filter(|child| *child < NODES_ON_TREE))
     };
+
     let wait = |peer| Outstanding { peer, values: Vec::new(), timer: None };
     let mut tree = Tree {
         now: 0,
@@ -123,10 +127,12 @@ pub(crate) fn acknowledged() -> u64 {
         seen: (0..NODES_ON_TREE).map(|_| vec![false; BROADCASTS as usize]).collect(),
         outstanding: (0..NODES_ON_TREE).map(|node| near(node).map(wait).collect()).collect(),
     };
+
     for value in 0..BROADCASTS {
         let at = INTERVAL_OF_BROADCASTS.times(value).as_nanos();
         tree.push(at, Event::Broadcast { at: value % NODES_ON_TREE, value });
     }
+
     let mut deliveries = 0;
     while let Some(Reverse((now, _, event))) = tree.heap.pop() {
         tree.now = now;
@@ -163,15 +169,18 @@ impl Tree {
             if Some(peer) == from {
                 continue;
             }
+
             waits.values.push((value, self.now));
             let sets = waits.timer.is_none().then(|| {
                 self.generation += 1;
                 waits.timer = Some(self.generation);
                 self.generation
             });
+
             if let Some(generation) = sets {
                 self.push(self.now + RETRY.as_nanos(), Event::Retry { at: me, peer, generation });
             }
+
             self.push(self.now + LATENCY_ON_TREE.as_nanos(), Event::Tell { to: peer, from: me, value });
         }
     }
@@ -191,6 +200,7 @@ impl Tree {
         if waits.timer != Some(generation) {
             return;
         }
+
         let now = self.now;
         let half = RETRY.as_nanos() / 2;
         let mut again = Vec::new();
@@ -198,6 +208,7 @@ impl Tree {
             *sent = now;
             again.push(*value);
         }
+
         self.generation += 1;
         waits.timer = Some(self.generation);
         let earliest = waits.values.iter().map(|(_, sent)| *sent).min().unwrap_or(now);

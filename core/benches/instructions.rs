@@ -37,9 +37,11 @@ pub(crate) fn profile(words: [&str; 2]) -> Result<Profile, String> {
         .stdout(Stdio::null())
         .status()
         .map_err(|error| format!("valgrind does not run: {error}"))?;
+
     if !status.success() {
         return Err(format!("callgrind ended with {status}"));
     }
+
     let counts = std::fs::read_to_string(&out).map_err(|error| format!("{}: {error}", out.display()))?;
     std::fs::remove_file(&out).map_err(|error| format!("{}: {error}", out.display()))?;
     by_file(&own, &executed(&own, &counts))
@@ -76,20 +78,24 @@ fn by_file(own: &Path, executed: &BTreeMap<u64, u64>) -> Result<Profile, String>
         .stdout(Stdio::piped())
         .spawn()
         .map_err(|error| format!("addr2line does not run: {error}"))?;
+
     let mut asked = child.stdin.take().expect("it is piped");
     let addresses = executed.keys().fold(String::new(), |mut all, address| {
         _ = writeln!(all, "{address:#x}");
         all
     });
+
     let writer = std::thread::scope(|scope| {
         // Write in a second thread, because the pipes would otherwise block when they are full.
         let writer = scope.spawn(move || asked.write_all(addresses.as_bytes()));
         let output = child.wait_with_output();
         (writer.join().expect("it does not panic"), output)
     });
+
     let (Ok(()), Ok(output)) = writer else { return Err("addr2line ended early".into()) };
     let mut files = BTreeMap::new();
     let text = String::from_utf8_lossy(&output.stdout);
+
     // addr2line lists the address itself first, and then the places where it was inlined, the innermost
     // first.
     for places in text.split("\n0x").map(|part| part.trim_start_matches("0x")) {

@@ -110,6 +110,7 @@ fn main() -> ExitCode {
         println!("{line}");
         return ExitCode::SUCCESS;
     }
+
     let names: Vec<&str> = ROWS.iter().map(|(row, _)| *row).chain([BUSY, GROWTH, INSTRUCTIONS]).collect();
     let asked = match Asked::new(words, &names) {
         Ok(asked) => asked,
@@ -118,6 +119,7 @@ fn main() -> ExitCode {
             return ExitCode::from(64);
         }
     };
+
     let named: Vec<&str> = ROWS.iter().map(|(row, _)| *row).filter(|row| asked.names(row)).collect();
     let usual = || ROWS.iter().map(|(row, _)| *row).filter(|row| is_tiny() || !LONG.contains(row)).collect();
     let is_busy = asked.names(BUSY);
@@ -128,12 +130,14 @@ fn main() -> ExitCode {
     if !rows.is_empty() {
         table(&rows);
     }
+
     if asked.names(GROWTH) || is_tiny() {
         println!("{:<10} {:>10} {:>9} {:>10} {:>11}", "nodes", "events", "ns each", "peak MB", "bytes/node");
         for nodes in &GROWN {
             in_its_own_process(["--grown", &nodes.to_string()]);
         }
     }
+
     if asked.names(INSTRUCTIONS) { in_instructions() } else { ExitCode::SUCCESS }
 }
 
@@ -207,6 +211,7 @@ fn in_instructions() -> ExitCode {
                 return ExitCode::from(74);
             }
         };
+
         let total = profile.total() as f64;
         println!("{name}: {:.1} instructions an event, of {events} events", total / events);
         for (file, count) in profile.by_cost().into_iter().take(MOST_FILES) {
@@ -372,6 +377,7 @@ fn hold(pending: u32) -> Row {
     for item in 0..pending {
         queue.push(Time::from_nanos(next()), item);
     }
+
     let mut ours = |_| {
         let hold = || {
             for _ in 0..holds {
@@ -381,6 +387,7 @@ fn hold(pending: u32) -> Row {
         };
         (holds, cpu(hold).1)
     };
+
     ours(0);
     least(5, ours, Some(&mut bare_loop))
 }

@@ -138,6 +138,7 @@ fn answer_with_budget(
     if setting.mode != Mode::Push {
         return budget.with_limit(limit, solve_exactly);
     }
+
     // Estimated multiply-adds for the most expensive round of the exact method.
     // The first round is cheap, because only the source sends.
     let round_cost = setting.nodes as f64 * setting.nodes as f64 * setting.contacts() as f64;
@@ -149,5 +150,6 @@ fn answer_with_budget(
             result => return result,
         }
     }
+
     budget.with_limit(limit, |budget| approximate::answer_with_budget(setting, detail, budget))
 }

@@ -84,6 +84,7 @@ pub fn built_in(name: &str) -> CompiledProtocol {
             }
         }
     }
+
     let mut search = Search(name, None);
     add_built_ins(&mut search);
     search.1.unwrap_or_else(|| panic!("{name} is not a built-in protocol"))

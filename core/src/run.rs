@@ -96,11 +96,13 @@ pub fn run_with_stories(
         }
         observer => protocol.run(scenario, None, observer),
     };
+
     let lost: Vec<Value> =
         summary.problems.iter().filter_map(|problem| problem.value.clone()).take(MAX_TRACED_VALUES).collect();
     if lost.is_empty() || protocol.tells_stories() {
         return summary;
     }
+
     let members = scenario.members();
     let mut traces = LostValueTraces::new(&lost, &members, summary.settled);
     protocol.run(scenario, None, Some(&mut traces));

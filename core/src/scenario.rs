@@ -247,6 +247,7 @@ fn deserialize_node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
             Err(E::invalid_value(de::Unexpected::Float(nodes), &self))
         }
     }
+
     deserializer.deserialize_u64(NodeCountVisitor)
 }
 
@@ -283,6 +284,7 @@ impl<'de> Deserialize<'de> for Choice {
                 )))
             }
         }
+
         deserializer.deserialize_any(ChoiceVisitor)
     }
 }
@@ -340,10 +342,12 @@ impl Scenario {
             FaultKind::Aimed(aimed) => aimed.during == Activity::Sync,
             fault => matches!(fault, FaultKind::Disk(_)),
         };
+
         let changed_disk = (!self.disk.is_default()).then(|| "disk".to_owned());
         let Some(path) = self.find_fault(needs_syncs, NemesisKind::needs_syncs).or(changed_disk) else {
             return Ok(());
         };
+
         let text =
             "a program has a simulated disk only with --virtual --disk; add these options, or remove this";
         Err(document.locate_error(ScenarioError::at(path, text)))
@@ -443,6 +447,7 @@ impl Scenario {
         let minimal = Document::parse("a minimal scenario", MINIMAL_SCENARIO)
             .and_then(|document| Scenario::read(&document));
         let mut defaults = minimal.expect("the minimal scenario is valid");
+
         // Keys that equal those of `defaults` are left out.
         // To keep `seed`, `nodes` and `format`, make them differ.
         (defaults.seed, defaults.nodes, defaults.format) = (!self.seed, 0, 0);

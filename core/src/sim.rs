@@ -213,16 +213,19 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         for operation in &setup.operations {
             assert!(operation.node.0 < count, "every operation is for a node of the cluster");
         }
+
         let network = Network::new(&setup.network, setup.profile, &setup.members, setup.seed, setup.reseed);
         let mut clients = Clients::new(setup.operations, setup.workers, setup.when_busy, setup.seed)
             .with_sessions((setup.memory)(), setup.workers);
         if is_closed_loop {
             clients = clients.in_closed_loop(setup.load_start..setup.storm_end);
         }
+
         let hosts = {
             let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed));
             (0..count).map(|_| Host::new()).collect()
         };
+
         Sim {
             now: Time::ZERO,
             hosts,
@@ -366,17 +369,20 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         if std::mem::replace(&mut self.has_started, true) {
             return;
         }
+
         if !self.clients.is_closed_loop() {
             for (index, operation) in self.clients.schedule().iter().enumerate() {
                 self.queue.push(operation.at, ScheduledEvent::Invoke(index as u32).into());
             }
         }
+
         self.apply_fault_transitions(Time::ZERO);
         for id in (0..self.env.members.id_count()).map(NodeId) {
             if self.env.members.contains(id) && self.hosts[id.index()].down_faults == 0 {
                 self.start_or_defer(id);
             }
         }
+
         self.update_next_check();
     }
 
@@ -400,6 +406,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         if self.has_client_hosts() || self.bounds.reacts {
             self.update_next_check();
         }
+
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.prefetch();
             self.advance_to(time);
@@ -410,8 +417,10 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                     self.update_next_check();
                 }
             }
+
             return true;
         }
+
         let transition = self.next_transition();
         let client_host_event = self.next_client_host_event();
         let next = transition.min(client_host_event).min(self.next_invocation());
@@ -423,6 +432,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         if next >= self.bounds.pauses_at || (!self.clients.has_unfinished() && next > self.bounds.end) {
             return false;
         }
+
         self.advance_to(next);
         if next == transition {
             self.apply_fault_transitions(next);
@@ -431,6 +441,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         } else if let Some(operation) = self.clients.take_due(&self.env.members, next) {
             self.invoke(operation);
         }
+
         self.update_next_check();
         true
     }
@@ -472,6 +483,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                 if const { N::IS_EXTERNAL } && self.postpone_timeout(operation) {
                     return;
                 }
+
                 if self.clients.expire(operation, self.now) {
                     self.record_operation(TraceEvent::TimedOut, operation);
                     if const { N::IS_EXTERNAL } && self.has_client_hosts() {

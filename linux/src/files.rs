@@ -110,9 +110,11 @@ impl NodeFiles {
                 }
                 return Ok(Some(fail(errno)));
             }
+
             if !disk.caller.is_retry && disk.reopen_copied_files() {
                 return Ok(Some(Action::Continue));
             }
+
             // A series of closes is reported at its end.
             if !matches!(row.owner, Owner::Closing(decode) if decode(arguments).is_some()) {
                 disk.catch_up()?;
@@ -131,6 +133,7 @@ impl NodeFiles {
         if let Some(action) = self.ask_disk(caller, |disk| disk.handle_path_call(usage, &paths)) {
             return action;
         }
+
         if self.mount.is_none() {
             let process = caller.process();
             let stand_ins = self
@@ -141,14 +144,17 @@ impl NodeFiles {
             {
                 return action;
             }
+
             if usage == PathCall::ChangeRoot {
                 caller.notes().add_gap(Gap::Named("chroot without a disk"));
             }
         }
+
         let action = match usage {
             PathCall::Space(address) => host_calls::fix_disk_space(caller, address),
             _ => self.ask_host(caller, |host| host.handle_path_call(usage, paths[0], sockets)),
         };
+
         match action {
             Some(action) => action,
             None if caller.call.row().is_lookup => proc_calls::look_up(caller, usage, paths[0]),
@@ -165,6 +171,7 @@ impl NodeFiles {
         if let Some(action) = self.ask_disk(caller, |disk| disk.handle_file_call(request)) {
             return action;
         }
+
         let action = match request {
             FileCall::Stat { fd, address } => self.ask_host(caller, |host| {
                 host.answer_status(CallPath::of_descriptor(fd as i32), StatLayout::Stat, address, sockets)
@@ -180,6 +187,7 @@ impl NodeFiles {
             FileCall::Map { .. } if caller.call.is_trapped() => Some(caller.begin_attempt()),
             _ => None,
         };
+
         action.unwrap_or_else(|| caller.leave_to_kernel())
     }
 
@@ -203,6 +211,7 @@ impl NodeFiles {
         {
             return action;
         }
+
         if let Err(action) = caller.execute(caller.call) {
             return action;
         }

@@ -173,10 +173,12 @@ impl SocketTable {
         self.unrouted_bytes = 0;
         self.connections.expire_time_waits(now);
         self.release_due_answers(now);
+
         loop {
             while let Some(packet) = self.routing_queue.pop_front() {
                 has_changed |= self.route(packet, now);
             }
+
             let mut transitions = Vec::new();
             has_changed |= self.connections.exchange(now, &mut self.routing_queue, &mut transitions);
             for transition in transitions {
@@ -186,6 +188,7 @@ impl SocketTable {
                     Transition::Cut(cut) => self.faults.cuts.push(cut),
                 }
             }
+
             if self.routing_queue.is_empty() {
                 return has_changed;
             }
@@ -252,6 +255,7 @@ impl SocketTable {
                 }
                 continue;
             };
+
             simulator_end.record(events);
             let has_hung_up = simulator_end.has_hung_up();
             while self.sockets[id].has_datagrams()
@@ -263,6 +267,7 @@ impl SocketTable {
                 }
                 has_changed = true;
             }
+
             if has_hung_up {
                 self.close_socket(id);
             }
@@ -312,6 +317,7 @@ impl SocketTable {
             self.receive_query(&packet, now);
             return false;
         }
+
         if !self.is_local(packet.to.ip()) {
             if !self.loses_to_fault(&packet) {
                 self.note_contact(&packet);
@@ -320,6 +326,7 @@ impl SocketTable {
             }
             return false;
         }
+
         if packet.is_datagram() || packet.kind == PacketType::Unreachable {
             self.receive_datagram(packet)
         } else {
@@ -380,17 +387,21 @@ impl SocketTable {
             let was_established = connection.phase == Phase::Established;
             self.faults.prepare_split(connection, &packet);
             connection.receive(packet, now, &mut self.routing_queue);
+
             let has_completed_handshake = is_passive && connection.phase == Phase::Established;
             let initial_seq = connection.initial_seq;
             let is_in_backlog = has_completed_handshake && self.add_to_backlog(endpoints, initial_seq);
             if !was_established {
                 self.break_at(ResetMoment::Open, endpoints);
             }
+
             return is_in_backlog;
         }
+
         if self.connections.receive_in_time_wait(&packet, &mut self.routing_queue) {
             return false;
         }
+
         match (packet.kind, self.find_receiver(SocketState::Listening, endpoints)) {
             (PacketType::Reset, _) => {}
             // The peer will try again.
@@ -438,6 +449,7 @@ impl SocketTable {
         {
             return false;
         }
+
         self.queued_bytes += packet.data.len();
         socket.queue.push_back(packet);
         socket.make_readable();

@@ -229,6 +229,7 @@ impl Tracer {
         for process in self.node.processes.values_mut() {
             process.clock.rebase(now);
         }
+
         self.node.scheduler.reset_time();
         if let Some(sockets) = &mut self.sockets {
             sockets.reset_time();

@@ -123,6 +123,7 @@ fn run_node(me: NodeId, socket: &UdpSocket, addresses: &[SocketAddr], folder: &P
         let timeout = driver.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos().max(1)));
         socket.set_read_timeout(timeout)?;
         let Ok((length, sender)) = socket.recv_from(&mut buffer) else { continue };
+
         // Invalid datagrams are dropped.
         match serde_json::from_slice(&buffer[..length]) {
             Ok(Datagram::Message(from, message)) => _ = driver.message(from, message, now()),
@@ -149,12 +150,14 @@ fn run_child(me: NodeId, folder: &Path) -> Result<()> {
     println!("{}", socket.local_addr()?);
     let mut line = String::new();
     io::stdin().read_line(&mut line)?;
+
     let addresses: Vec<SocketAddr> = serde_json::from_str(&line)?;
 
     std::thread::spawn(|| {
         _ = io::copy(&mut io::stdin(), &mut io::sink());
         std::process::exit(0);
     });
+
     run_node(me, &socket, &addresses, folder)
 }
 
@@ -197,6 +200,7 @@ impl Cluster {
                 return Ok(result?);
             }
         }
+
         Err(format!("{node} has exited").into())
     }
 

@@ -112,6 +112,7 @@ pub(super) fn calibrate(
 ) -> Result<Option<Plan>, Failure> {
     let mut settings = hunt.settings.clone();
     let scenario = (hunt.load)(&settings)?;
+
     // The timeout of a command follows from the time limit, which the hunt changes.
     settings.load.timeout = Some(scenario.timeout);
     let status = StatusLine::new(hunt.batch.progress);
@@ -135,6 +136,7 @@ pub(super) fn calibrate(
         }
         result
     };
+
     let measured =
         with_lookahead(jobs, &run, |lookahead| measure(&calibration, &mut Trials::new(hunt, lookahead)))?;
     measured.map(|measurements| Plan::new(hunt, &settings, measurements)).transpose()
@@ -153,11 +155,13 @@ fn measure(
         fault: None,
         cost: None,
     });
+
     slow.log(hunt, settings)?;
 
     // The busiest node is not known yet, but it only changes the order of the outages.
     let first_node = scenario.members().iter().next().unwrap_or(NodeId(0));
     let budget = EventBudget::new(settings);
+
     // Trials with a budget cannot be made ahead, because it follows from the cost of this one.
     let outages = if budget.is_some() { Vec::new() } else { calibration.list_outages(first_node) };
     let likely = calibration.list_first_trials(&outages);
@@ -165,12 +169,14 @@ fn measure(
     let mut calm_trial = slow;
     let longer =
         LONGER_CALM_SECONDS.map(|seconds| Trial { time_limit: Span::from_secs(seconds), ..fast.clone() });
+
     for larger in hunt.settings.load.rate.is_none().then_some(fast).into_iter().chain(longer) {
         if trial.as_ref().is_some_and(|(run, _)| run.is_too_small) {
             trial = trials.take(&larger, &likely)?;
             calm_trial = larger;
         }
     }
+
     let Some((run, calm)) = trial else { return Ok(None) };
     let busiest = run.busiest;
     let goes_on = match run.outcome.verdict {
@@ -180,6 +186,7 @@ fn measure(
         Verdict::Fail => run.has_passed_check && !hunt.batch.stop.fail_fast,
         Verdict::Unknown => false,
     };
+
     if run.has_failed || !goes_on {
         count_run(run);
     }
@@ -283,10 +290,12 @@ impl Calibration<'_> {
                 let opening = choose_opening(self.scenario, node, fault, trial.pace);
                 slowest = Some(SlowestOutage { pace: trial.pace, opening });
             }
+
             if trial.has_failed || trial.spins || is_conclusive {
                 break;
             }
         }
+
         Ok(Some(slowest.unwrap_or_default()))
     }
 
@@ -317,6 +326,7 @@ impl Calibration<'_> {
                 (self.count_run)(run);
                 break;
             }
+
             let is_measured =
                 trial.pace.failover_ns.is_some() || (!has_peers && trial.pace.restart_ns.is_some());
             if run.reach.requests == 0 || is_measured {

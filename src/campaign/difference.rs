@@ -45,12 +45,14 @@ pub(crate) fn find_first_difference(
     let [(name_a, path_a), (name_b, path_b)] = traces;
     let mut trace_a = TraceLines::open(path_a)?;
     let mut trace_b = TraceLines::open(path_b)?;
+
     // A truncated trace may be empty, and so lack its header.
     let engine_of = |line: Option<String>| {
         line.and_then(|line| header(&line).ok()).map_or(ENGINE, |header| header.engine())
     };
     let engine_a = engine_of(trace_a.next_line()?);
     let engine_b = engine_of(trace_b.next_line()?);
+
     let mut context = VecDeque::new();
     for event_number in 1_u64.. {
         let mut a = trace_a.next_event()?;
@@ -66,6 +68,7 @@ pub(crate) fn find_first_difference(
                 break;
             }
         }
+
         match (a, b) {
             (None, None) => break,
             (Some(a), Some(b)) if is_same_event(&a, &b) => {
@@ -97,9 +100,11 @@ impl fmt::Display for Difference {
         for line in &self.context {
             writeln!(f, "  {:width$} {}", "", printable(line))?;
         }
+
         for (label, line) in &self.lines {
             writeln!(f, "  {:<width$} {}", format!("{label}:"), printable(line))?;
         }
+
         let [a, b] = self.lines().map(printable);
         let common_length = a.chars().zip(b.chars()).take_while(|(a, b)| a == b).count();
         let skipped = if common_length > MAX_MARKED_COLUMN { common_length - EXCERPT_CHARS / 2 } else { 0 };
@@ -109,6 +114,7 @@ impl fmt::Display for Difference {
                 writeln!(f, "  {:>width$} {excerpt}", "...")?;
             }
         }
+
         let common: String = a.chars().take(common_length).skip(skipped).collect();
         writeln!(f, "  {:width$} {}^", "", " ".repeat(common.width()))
     }

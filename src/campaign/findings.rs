@@ -163,6 +163,7 @@ impl FailedRuns {
         } else if let Some(displaced) = alike.first_mut() {
             displaced.observed = None;
         }
+
         alike.insert(position, run);
         if alike.len() > MAX_ALIKE_RUNS
             && let Some(largest) = alike.pop()
@@ -225,17 +226,21 @@ impl Examiner<'_> {
             if self.may_search(&run, &examined) {
                 run = self.prefer_kills(run);
             }
+
             let limits = self.share_limits(&run, &runs, &examined);
             let (mut finding, mut cause) = self.save_and_shrink(&run, limits, &mut examined);
+
             // One bug often hits several types of requests, of which a shrunk run has only one.
             for writes in self.absorb_runs(&mut finding, &run, &mut runs) {
                 if cause.words.as_deref() == Some(writes.symptom) {
                     cause.wrong_writes.insert(writes);
                 }
             }
+
             finding.accept = format_entry(self.sorter.subject, &cause, &finding.faults);
             examined.findings.push(finding);
         }
+
         examined.merge_explained_findings();
         examined
     }
@@ -284,6 +289,7 @@ impl Examiner<'_> {
                 return (run.to_finding(self.sorter.subject, (self.format_repeat)(run)), run.cause.clone());
             }
         };
+
         examined.files.push(file.clone());
 
         if self.may_search(run, examined) {
@@ -298,6 +304,7 @@ impl Examiner<'_> {
                 }
             }
         }
+
         examined.drawables.insert(file.clone(), Drawable::Unrecorded(Box::new(run.scenario.clone())));
         (run.to_saved_finding(self.sorter.subject, &file), run.cause.clone())
     }
@@ -330,6 +337,7 @@ impl Examiner<'_> {
                 self.progress,
             ),
         };
+
         let shrunk = shrink::search(self.built_in, &mut failing, &path, limits, self.interrupt)?;
         shrunk.write_result?;
 
@@ -342,9 +350,11 @@ impl Examiner<'_> {
                 faults.insert(FaultGroup::of(&fault.fault));
             }
         }
+
         examined
             .drawables
             .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
+
         let finding = Finding {
             message: cause.message.clone(),
             faults,
@@ -369,10 +379,12 @@ impl Examined {
                 earlier.absorb(&finding);
                 continue;
             }
+
             let is_explained = |earlier: &mut Finding| finding.is_minimal && finding.replaces(earlier);
             for earlier in self.findings.extract_if(.., is_explained).collect::<Vec<_>>() {
                 finding.absorb(&earlier);
             }
+
             self.findings.push(finding);
         }
     }
@@ -415,6 +427,7 @@ mod tests {
             finding("a", &[Kill]),
             finding("a", &[]),
         ];
+
         let mut examined = Examined {
             findings,
             files: Vec::new(),
@@ -422,6 +435,7 @@ mod tests {
             notes: Vec::new(),
             status: Ok(()),
         };
+
         examined.merge_explained_findings();
 
         let left: Vec<_> = examined.findings.iter().map(|left| (left.identity.as_str(), left.runs)).collect();

@@ -112,6 +112,7 @@ impl Hunt<'_> {
             journal.store_unfinished();
             (self.abandon)(&journal.to_unfinished_result());
         };
+
         let mut ended = match self.subject.program {
             Some(_) => {
                 let search = || with_deadline(self.find_held_deadline(), || self.search(&journal));
@@ -121,6 +122,7 @@ impl Hunt<'_> {
                 self.search(&journal)
             })?,
         };
+
         if is_restarted {
             ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());
         }
@@ -138,6 +140,7 @@ impl Hunt<'_> {
     fn choose_ends(&self, reserve: Duration) -> [Option<Instant>; 2] {
         let Some(budget) = self.budget.to_duration() else { return [None; 2] };
         let start = now();
+
         // The first runs may have taken all the time.
         let extended = self.deadline.map(|deadline| deadline.max(start + with_margin(budget)));
         let deadline = self.find_held_deadline().or(extended);
@@ -164,10 +167,12 @@ impl Hunt<'_> {
             if run.is_accepted_trial() && journal.result.shards.iter().any(|[number, _]| *number > 1) {
                 return;
             }
+
             journal.save(&run);
             journal.count(run);
             journal.result.calibration_runs += 1;
         };
+
         let mut seeds = self.batch.runs.start..self.batch.runs.start;
         let traffic = Mutex::new(None);
         let see_unfinished = |log: &RequestLog| {
@@ -176,6 +181,7 @@ impl Hunt<'_> {
                 *lock(&traffic) = log.describe_traffic();
             }
         };
+
         if let Some(plan) = calibrate(self, &count_trial, &see_unfinished)? {
             plan.describe(&mut lock(journal).result);
 
@@ -206,6 +212,7 @@ impl Hunt<'_> {
             }
             Ok(run)
         };
+
         let mut seeds = batch.runs.start..batch.runs.start;
         let count_run = |run: MeasuredRun| {
             let mut journal = lock(journal);
@@ -214,11 +221,13 @@ impl Hunt<'_> {
             journal.count(run);
             Ok(describe_progress(&journal.result.reached))
         };
+
         let is_failure = |run: &MeasuredRun| !run.failures.is_empty() || run.diverged.is_some();
         let (end, _) = batch.run_with_remarks(run_seed, is_failure, count_run)?;
 
         let mut journal = lock(journal);
         journal.result.seeds.push(format_seeds(&seeds));
+
         // What later seeds have found depends on the number of threads, and the result of `--fail-fast` must
         // not.
         if end != BatchEnd::Stopped(StopReason::FailFast) {
@@ -231,6 +240,7 @@ impl Hunt<'_> {
     fn finish(&self, journal: &Mutex<Journal<'_>>, seeds: Range<u64>, started_at: Instant) -> EndedHunt {
         let is_out_of_time =
             seeds.is_empty() && self.batch.abandonment.is_some_and(Deadlines::is_too_late_for_first_runs);
+
         // The calibration and the first seed are about as many runs as the check of a shrunk scenario.
         let first_result_at = lock(journal).first_result_at;
         let [stop_at, deadline] = self.choose_ends(first_result_at.unwrap_or_else(now) - started_at);
@@ -245,6 +255,7 @@ impl Hunt<'_> {
                 (self.format_repeat)(&(run.scenario.seed..run.scenario.seed + 1))
             },
         };
+
         let failed_runs = std::mem::take(&mut lock(journal).failed_runs);
         let mut examined = with_deadline(deadline, || examiner.examine(failed_runs));
 
@@ -256,6 +267,7 @@ impl Hunt<'_> {
         if status.is_ok() {
             journal.remove_replaced_files(&examined.files, &result);
         }
+
         let first_failure =
             result.failures.first().and_then(|first| examined.drawables.swap_remove(first.file.as_ref()?));
         EndedHunt {

@@ -101,10 +101,12 @@ impl Sorter {
         if file.known.is_empty() || !is_failure(summary, problem) {
             return Vec::new();
         }
+
         // The steps of a proof go with its first problem.
         let first_of_kind = summary.problems.iter().find(|other| other.kind == problem.kind);
         let problem = if synopsis(summary).has_steps { first_of_kind.unwrap_or(problem) } else { problem };
         let entries = file.known.iter().enumerate();
+
         // An entry may have the real text, or the stars of the report from which it was copied.
         let forms = [Some((summary, problem)), find_unmasked(summary, problem)];
         let is_described = |entry| {
@@ -113,6 +115,7 @@ impl Sorter {
                 .flatten()
                 .any(|(summary, problem)| entries::is_described(file, entry, summary, problem, part))
         };
+
         entries.filter(|(_, entry)| is_described(entry)).collect()
     }
 
@@ -149,6 +152,7 @@ impl Sorter {
                 needless_warnings: Vec::new(),
                 has_untested_needs: false,
             };
+
             return sorting.finish();
         }
 
@@ -190,9 +194,11 @@ impl Sorting {
         } else {
             failures.remove(0)
         };
+
         if self.has_untested_needs {
             withdraw_pass(&mut first.summary, UNTESTED_NEEDS);
         }
+
         SortedRun {
             first,
             further: failures,
@@ -238,6 +244,7 @@ impl Sorting {
             summary.programs.failures.clear();
             summary.programs.errors.clear();
         }
+
         ScenarioRun { scenario: run.scenario, summary }
     }
 
@@ -253,6 +260,7 @@ impl Sorting {
             self.count(*index, run, position);
             return false;
         }
+
         if entries.iter().any(|(_, entry)| entry.needs_no_fault())
             && self.is_repeated(run, problem, part, &[])
         {
@@ -268,6 +276,7 @@ impl Sorting {
         else {
             return true;
         };
+
         if self.is_repeated(run, problem, part, control.faults()) {
             return false;
         }
@@ -275,6 +284,7 @@ impl Sorting {
             self.has_untested_needs = true;
             return false;
         }
+
         match control {
             Control::WithKills(_) => true,
             Control::Without(faults) => {

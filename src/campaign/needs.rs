@@ -49,6 +49,7 @@ impl Control {
         if groups.contains(&FaultGroup::Crash) && !has_kills && substitute == CrashSubstitute::Kill {
             others = with_kills_for_crashes(faults).unwrap_or(others);
         }
+
         others.retain(|fault| !groups.iter().any(|group| group.includes(fault)));
 
         if others != faults {

@@ -167,6 +167,7 @@ impl<'a> Search<'a> {
             Reach::AllSteps if uses_anchors => wanted_runs.unwrap_or(0).max(MAX_ANCHORED_RUNS),
             Reach::AllSteps | Reach::NearSteps => usual_runs,
         };
+
         let mut search = Search {
             jobs,
             max_runs,
@@ -184,9 +185,11 @@ impl<'a> Search<'a> {
             };
             search.max_runs = wanted_runs.unwrap_or(search.run_count + further_runs).max(search.run_count);
         }
+
         if wanted_runs.is_none() {
             search.max_runs += lengths::list_longer(&saved.scenario, &search.found.lengths).len() as u64;
         }
+
         search.try_neighbours(saved);
         search.progress = None;
         search
@@ -228,6 +231,7 @@ impl<'a> Search<'a> {
         if self.is_over() {
             return;
         }
+
         // A system has booted before the scenario begins, so it rarely needs pauses.
         // More often its fault has missed the step.
         if saved.scenario.system.is_some() && self.max_runs > FIRST_MOVES {
@@ -247,10 +251,12 @@ impl<'a> Search<'a> {
             started.filter(|trial| trial.pace > saved.pace).unwrap_or(saved);
         let after_steps = |millis| pauses::insert(&started, |_| Span::from_millis(millis));
         let Some(spaced) = self.try_all(STEP_PAUSES_MS.map(after_steps).into()) else { return };
+
         // A slower program may have missed the faults, however long they were.
         if spaced.pace > saved_pace {
             self.try_all(lengths::list_longer(&spaced.scenario, &self.found.lengths));
         }
+
         // Most bugs need each step to end before the next. A race needs requests that still overlap.
         let bases = [spaced.scenario, with_longer_waits(started, last_answer_at + EXTRA_TIME)];
         // Each number gives a neighbour, or one that is already known.
@@ -265,6 +271,7 @@ impl<'a> Search<'a> {
                 let moved = if number % 4 < 2 { self.move_one(base, number / 4) } else { None };
                 batch.push(moved.unwrap_or_else(|| self.draw(base, number)));
             }
+
             self.try_all(batch);
         }
     }
@@ -274,6 +281,7 @@ impl<'a> Search<'a> {
         if self.is_over() {
             return None;
         }
+
         scenarios.retain(|scenario| self.known.insert(stable_hash(scenario)));
         let protocol = self.protocol;
         let mut fastest = None::<Trial>;
@@ -295,11 +303,13 @@ impl<'a> Search<'a> {
             progress.set_total(self.max_runs);
             progress.show(self.run_count.min(self.max_runs), None);
         }
+
         // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
         let mut outcome = RunOutcome::new(&trial.scenario, &trial.summary);
         outcome.warnings.retain(|warning| {
             warning.kind.topic == WarningTopic::Nodes && !self.known_warnings.contains(&warning.kind)
         });
+
         self.tally.add(&outcome);
         self.served_types.extend(trial.summary.programs.served_types.iter().cloned());
         let finding = weigh(trial, &self.found, self.sought.as_deref());
@@ -317,6 +327,7 @@ impl<'a> Search<'a> {
         if faults.len() > MAX_MOVED {
             faults.clear();
         }
+
         let count = (faults.len() + base.deviations.len()) as u64;
         let turn = number.checked_rem(count)? as usize;
         let rank = (number / count) as usize;
@@ -325,10 +336,12 @@ impl<'a> Search<'a> {
                 .place_deviations(base.clone(), |index| if index == turn - faults.len() { rank } else { 0 });
             return Some(moved).filter(|moved| !self.known.contains(&stable_hash(moved)));
         };
+
         let times = self.list_times(base, index);
         let round = rank.checked_div(times.len())?;
         let at = times[rank % times.len()];
         let mut moved = base.clone();
+
         // What a power loss keeps is drawn from its time, so each round has other draws.
         // Other faults would only repeat themselves.
         move_fault(&mut moved, index, at + Span::from_nanos(round as u64));
@@ -355,6 +368,7 @@ impl<'a> Search<'a> {
         if scenario.deviations.is_empty() || scenario.deviations.len() > MAX_MOVED {
             return scenario;
         }
+
         let mut saved = std::mem::take(&mut scenario.deviations);
         saved.sort_by_key(|deviation| deviation.injection_point().at);
         let mut window = Time::ZERO..Time::ZERO;
@@ -362,6 +376,7 @@ impl<'a> Search<'a> {
             window.end = end + EXTRA_TIME;
             window.end
         });
+
         // The saved and the new time of the last deviation that has a place.
         let mut last = (Time::ZERO, Time::ZERO);
         for (index, deviation) in saved.iter().enumerate() {
@@ -369,6 +384,7 @@ impl<'a> Search<'a> {
                 self.run_count += 1;
                 self.protocol.trials(&scenario).decisions(&scenario.deviations, &window)
             });
+
             let saved_at = deviation.injection_point().at;
             let places = list_places(*deviation, last.1 + saved_at.since(last.0), points);
             if let Some(place) = places.get(rank(index)).or(places.first()) {
@@ -376,6 +392,7 @@ impl<'a> Search<'a> {
                 scenario.deviations.push(*place);
             }
         }
+
         if scenario.deviations.is_empty() {
             scenario.deviations = saved;
         }
@@ -391,6 +408,7 @@ impl<'a> Search<'a> {
             0 => Span::ZERO,
             _ => stream.span(Span::ZERO, longest),
         });
+
         for index in list_movable_faults(&scenario) {
             let Fault { at, fault, .. } = &mut scenario.faults[index];
             if let FaultKind::Aimed(aimed) = fault {
@@ -401,6 +419,7 @@ impl<'a> Search<'a> {
                 move_fault(&mut scenario, index, earliest + stream.span(Span::ZERO, longest + longest));
             }
         }
+
         let mut has_stalls = false;
         for fault in &mut scenario.faults {
             if let FaultKind::Stall(stall) = &mut fault.fault {
@@ -409,9 +428,11 @@ impl<'a> Search<'a> {
                 has_stalls = true;
             }
         }
+
         if !has_lasting_damage(base) && (has_stalls || stream.below(2) == 0) {
             scenario.seed = stream.below(1 << 32);
         }
+
         self.place_deviations(scenario, |_| draw_small(stream, 2))
     }
 }

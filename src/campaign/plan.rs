@@ -264,12 +264,14 @@ impl Plan {
                 Err(Refusal::Error(failure)) => return Err(failure),
             }
         }
+
         // A costly system may get only one run, and steps find the most in it.
         // Other nodes first meet all kinds.
         let openers: &[&str] =
             if given.nodes.has_disks() { &[steps::NAME] } else { &[nemesis::NAME, swarm::NAME] };
         let openers: Vec<_> =
             (0..strategies.len()).filter(|index| openers.contains(&strategies[*index].0)).collect();
+
         let mut deal =
             Deal::new(&strategies.iter().map(|(_, strategy)| strategy.share()).collect::<Vec<_>>(), &openers);
         if !matches!(given.nodes, NodeKind::Rust) {
@@ -283,6 +285,7 @@ impl Plan {
             (sweep.count_runs(&planner.basis) * SEEDS_PER_CYCLE).div_ceil(deal.count_seeds(0))
         };
         calibrated.runs_for_steps = sweep.as_ref().map(seeds_for);
+
         let steps = sweep.map(|sweep| sweep.to_coverage()).unwrap_or_default();
 
         // The date depends on the day on which a shard runs.

@@ -92,6 +92,7 @@ impl Retester {
         if has_failed || !has_neighbours(&scenario) {
             return Ok(Retest { scenario, summary: run.summary, timeline, neighbours: None });
         }
+
         self.try_neighbours(subject, scenario, run, saved_run, name)
     }
 
@@ -125,9 +126,11 @@ impl Retester {
                 let timeline = tracing::record_timeline(protocol, scenario, summary);
                 return (search, timeline, None);
             }
+
             let served = search.served_types.clone();
             (search, None, find_unserved_type(protocol, &saved, served_types.as_deref(), served))
         })?;
+
         let unreached_count = search.find_unreached_count();
         let Search { best, as_saved, run_count, has_untried_steps, tally, .. } = search;
 
@@ -142,6 +145,7 @@ impl Retester {
             let _saving = lock(&self.saving);
             file = Some(save_failing_scenario(subject, &with_identity(near, &summary), Some(&summary)));
         }
+
         Ok(Retest {
             scenario,
             summary,
@@ -166,10 +170,12 @@ impl Retest {
     pub(crate) fn find_replaced_identity<'a>(&self, saved: &'a SystemChoices) -> Option<&'a str> {
         let identity = saved.failure.as_deref()?;
         let checks = &self.scenario.system.as_ref()?.checks;
+
         // An identity has the name of its check, so after a rename it cannot be compared.
         if self.summary.verdict != Verdict::Fail || saved.checks.iter().any(|name| !checks.contains(name)) {
             return None;
         }
+
         let present = self.summary.fingerprint(&self.scenario)?;
         // Files without limits are older than 0.1.6, and tell wrong outputs apart by another rule.
         let is_same = present == identity

@@ -128,6 +128,7 @@ impl<'a> Batch<'a> {
         let Batch { runs_per_seed, stop, interrupt, stored: (stored_runs, mut failures), .. } = *self;
         let first = self.runs.start;
         let deadline = stop.duration.map(|duration| now() + duration);
+
         // A worker lowers this as soon as it sees a failure.
         // When a result is delivered, all earlier runs have had their say.
         let end = Arc::new(AtomicU64::new(self.runs.end));
@@ -136,6 +137,7 @@ impl<'a> Batch<'a> {
             let is_late = begins_later_seed && deadline.is_some_and(|deadline| now() >= deadline);
             !is_late && *number < end.load(Ordering::Relaxed) && !interrupt.load(Ordering::Relaxed)
         };
+
         let make_run = |(): &mut (), number: u64| {
             let result = match self.abandonment {
                 None => run(number),
@@ -148,12 +150,15 @@ impl<'a> Batch<'a> {
                     with_abandonment(is_unwanted, || run(number))?
                 }
             };
+
             if stop.fail_fast && result.as_ref().is_ok_and(&is_failure) {
                 let rest_of_seed = runs_per_seed - (number - first) % runs_per_seed;
                 end.fetch_min(number.saturating_add(rest_of_seed), Ordering::Relaxed);
             }
+
             (!has_cancelled()).then_some(result)
         };
+
         let total = (!is_endless(&self.runs)).then(|| stored_runs + (self.runs.end - first));
         let mut bar = ProgressBar::with_limits(self.progress, self.unit, total, stored_runs, stop.duration);
         let mut count = 0;
@@ -161,15 +166,18 @@ impl<'a> Batch<'a> {
             if first + count >= end.load(Ordering::Relaxed) {
                 return ControlFlow::Break(Ok(()));
             }
+
             count += 1;
             failures += u64::from(result.as_ref().is_ok_and(&is_failure));
             match result.and_then(&mut on_result) {
                 Ok(remark) => bar.remark = remark,
                 Err(failure) => return ControlFlow::Break(Err(failure)),
             }
+
             bar.show(stored_runs + count, Some(failures));
             ControlFlow::Continue(())
         };
+
         let mut workers = vec![(); self.jobs.unwrap_or_else(core_count).max(1)];
         run_in_order(self.runs.clone().take_while(may_start), &mut workers, make_run, deliver).transpose()?;
         let cause = match first + count {
@@ -195,6 +203,7 @@ mod tests {
             std::thread::sleep(Duration::from_millis(if number == 13 { 30 } else { 0 }));
             Ok(number)
         };
+
         let mut delivered = Vec::new();
         let on_result = |number| {
             delivered.push(number);
@@ -225,6 +234,7 @@ mod tests {
             }
             Ok(number)
         };
+
         let result =
             Batch { abandonment: Some(Deadlines::default()), ..batch }.run(run, |_| true, |_| Ok(()));
         assert_eq!(result.unwrap(), (BatchEnd::Stopped(StopReason::FailFast), 1));

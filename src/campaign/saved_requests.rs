@@ -44,6 +44,7 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
     let Some(sample) = sample_load(subject, saved) else { return Vec::new() };
     let obsolete = find_obsolete(subject, saved, &sample);
     let mut changes = Vec::new();
+
     // The type of an HTTP request is only a label, so another one would not change what is sent.
     let is_http = subject.system_file().is_some_and(|file| file.clients.http.is_some());
     let renamed = if is_http { Vec::new() } else { find_renamed(&obsolete, saved, &sample) };
@@ -53,6 +54,7 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
         for request in requests.chain(finals).filter(|request| Shape::of(request) == old) {
             *request = with_key(request, "type", &new.name.as_str().into());
         }
+
         changes.push(format!(
             "its requests `{}` do not succeed, so it sends them as `{}`, like the load",
             old.name, new.name
@@ -62,6 +64,7 @@ pub(crate) fn update(subject: Subject, saved: &mut Scenario) -> Vec<String> {
     let Some((system, present)) = saved.system.as_mut().zip(sample.system) else { return changes };
     let mut finals = system.final_requests.clone();
     finals.retain(|request| !obsolete.contains(&Shape::of(request)));
+
     // With other arguments than the saved run's, even an unchanged load may print other words.
     let to_form = if system.load_arguments.is_some() { without_numbers } else { without_values };
     add_new_requests(&mut finals, &present.final_requests, to_form);
@@ -85,6 +88,7 @@ pub(crate) fn find_unserved_type(
     if saved.workload.name != REQUESTS {
         return None;
     }
+
     let listed: IndexSet<String> = list_shapes(saved).into_iter().map(|shape| shape.name).collect();
     // A fix may reject the very request that has crashed a server.
     // But if a fault has hit the only request, that one is still needed.
@@ -113,6 +117,7 @@ fn sample_load(subject: Subject, saved: &Scenario) -> Option<Scenario> {
     {
         return None;
     }
+
     let [seed, count] = saved.system.as_ref()?.load_arguments.unwrap_or([saved.seed, SAMPLE_SIZE]);
     let mut open = Scenario { seed, operations: None, nemesis: None, ..saved.clone() };
     let one_second = with_key(&open.workload.config, "time_limit", &"1s".into());
@@ -139,6 +144,7 @@ fn find_obsolete(subject: Subject, saved: &Scenario, sample: &Scenario) -> Index
         shapes.extend(scenario.system.iter().flat_map(|system| &system.final_requests).map(Shape::of));
         shapes
     };
+
     let mut unproven =
         UnprovenShapes { shapes: &list_all(saved) - &list_all(sample), sent: IndexMap::default() };
     if !unproven.shapes.is_empty() {

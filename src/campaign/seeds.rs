@@ -82,6 +82,7 @@ pub(crate) fn count_seeds<T: Send>(
         let run = (outcome.verdict != Verdict::Pass).then(|| Box::new(run));
         Ok(Some(CountedSeed { outcome, figures, elapsed: now() - started_at, run }))
     };
+
     let is_failure = |seed: &Option<CountedSeed<T>>| {
         seed.as_ref().is_some_and(|seed| seed.outcome.verdict == Verdict::Fail)
     };
@@ -96,8 +97,10 @@ pub(crate) fn count_seeds<T: Send>(
         if is_first_failure || example.is_none() {
             example = seed.run.map(|run| *run);
         }
+
         results.add(&seed.outcome, &seed.figures);
         Ok(())
     })?;
+
     Ok(CountedSeeds { results, example, end })
 }

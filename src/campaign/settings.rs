@@ -172,6 +172,7 @@ impl Settings {
                 .expect("the scenario was checked");
             workload.get("time_limit").and_then(Result::ok)
         };
+
         load.time_limit = load.time_limit.or(time_limit);
         load.settle = load.settle.or(Some(scenario.settle));
         load.timeout = load.timeout.or(Some(scenario.timeout));

@@ -50,6 +50,7 @@ pub(super) fn reopen(folder: &Path, hunt: &HuntResult) -> Result<Vec<Finding>, F
     {
         return Ok(earlier.failures);
     }
+
     create(folder)?;
     Ok(Vec::new())
 }
@@ -65,22 +66,27 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
         atomic_file::write(path, bytes)
             .map_err(|error| Failure::io(&format!("{}: cannot be written", path.display()), &error))
     };
+
     let mut copies: Vec<PathBuf> = Vec::new();
     for finding in &mut result.failures {
         let Some(file) = &finding.file else { continue };
         let name = file.file_name().unwrap_or_default();
         let mut copy = to_copy(folder, file);
+
         // Each shard makes the runs of the calibration, and may shrink their failure differently.
         if copies.contains(&copy) {
             copy.set_file_name(format!("{}-{}", copies.len() + 1, name.to_string_lossy()));
         }
+
         // The user may take a file away while the hunt goes on.
         if file.exists() || !copy.exists() {
             write(&copy, &read_file(file)?)?;
         }
+
         point_to(finding, copy.clone());
         copies.push(copy);
     }
+
     write(&folder.join(RESULT), result.to_json().as_bytes())?;
     Ok(result)
 }
@@ -113,6 +119,7 @@ fn read(folder: &Path) -> Result<HuntResult, Failure> {
     let to_failure = |cause| {
         Failure::bad_scenario(format!("{}: this is no result of `hunt --out`: {cause}", path.display()))
     };
+
     let mut result = HuntResult::from_json(&read_file(&path)?).map_err(to_failure)?;
     for finding in &mut result.failures {
         if let Some(file) = &finding.file {
@@ -134,6 +141,7 @@ pub(crate) fn merge(parts: &[PathBuf], target: &Path) -> Result<HuntResult, Fail
         Some(folder) => read(folder)?,
         None => HuntResult::new(String::new()),
     };
+
     for folder in stored.iter().skip(1) {
         let part = read(folder)?;
         if let Some(conflict) = find_conflict(&whole, &part) {

@@ -100,6 +100,7 @@ pub(crate) fn run_with_requests(
     let work = move |lines| {
         let mut tracer = is_traced.then(|| Tracer::new(lines, &to_header(&scenario)));
         let mut recorder = page_window.map(new_recorder);
+
         // Repeating a run of an external program takes long.
         // A built-in protocol is faster without an observer, and most runs pass.
         let is_unseen = scenario.program.is_some() && first.as_ref().is_none_or(|first| !first.was_observed);
@@ -110,11 +111,13 @@ pub(crate) fn run_with_requests(
         let timelines = timeline.iter_mut().chain(&mut focused);
         observers.0.extend(timelines.map(|timeline| timeline as &mut dyn Observer));
         observers.0.extend(requests.as_mut().map(|requests| requests as &mut dyn Observer));
+
         let summary = run_with_stories(protocol, &scenario, observers.as_observer());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, final_report) {
             let report = Report::new(&scenario, &summary, overridden, "").to_summary();
             tracer.result(summary.ended, &serialize_report(&report));
         }
+
         // Passing lines to the writing thread cannot fail. File errors come back in `write_result` below.
         _ = tracer.map(Tracer::finish);
         let timeline = match timeline {
@@ -125,9 +128,11 @@ pub(crate) fn run_with_requests(
             }
             partial => record_events(protocol, &scenario, &summary).or(partial),
         };
+
         let explicit = requests.map(|requests| requests.finish(&scenario, Some(&summary)));
         (summary, recorder.map(Recorder::finish), timeline, explicit)
     };
+
     let mut sink = io::sink();
     let out = draft.as_mut().map_or(&mut sink as &mut dyn Write, |draft| draft);
     let WorkerOutput { result, write_result } = interrupt.run_with_output(out, work)?;
@@ -137,6 +142,7 @@ pub(crate) fn run_with_requests(
         }
         (None, _) | (_, None) => Ok(()),
     };
+
     let Some((summary, recording, timeline, explicit)) = result else {
         let trace_note = match (trace, trace_result) {
             (Some(path), Ok(())) => format!("; the events until then are in {}", path.display()),
@@ -145,6 +151,7 @@ pub(crate) fn run_with_requests(
         };
         return Err(interrupt.to_failure(&format!("{NOT_JUDGED}{trace_note}")));
     };
+
     crate::subject::require_start(&summary)?;
     let mut run = TracedRun { summary, trace_result, recording, timeline };
     let will_repeat =
@@ -173,6 +180,7 @@ impl TracedRun {
             add_neighbours(protocol, &scenario, &summary, &mut timeline);
             timeline
         })?;
+
         if let Some(compared) = compared {
             if let Some(recording) = &mut self.recording {
                 recording.timeline = Arc::new(compared.clone());

@@ -42,12 +42,14 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
     if args.system_schema {
         return print(out, &deployment::schema()).map(|()| 0);
     }
+
     let Some(name) = &args.scenario else {
         note_unused(&args.overrides.given(), "the schema is the same for all scenarios");
         let text = serde_json::to_string_pretty(&schema(protocols)).map_err(Failure::internal)?;
         print(out, &(text + "\n"))?;
         return Ok(0);
     };
+
     let path = to_path(name);
     // A scenario could have this extension before there were system files.
     if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
@@ -56,12 +58,14 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         note_unused(&args.overrides.given(), "a system file is no scenario");
         let file = system_file::load(&path, protocols)?;
         super::program::read_size(&file)?;
+
         // This command has no --env, so a template may use any variable that could be passed on.
         file.resolve_names(&system_file::read_variable)
             .map_err(|error| system_file::to_failure(&file, error))?;
         let nodes = file.node_names().join(", ");
         return print(out, &format!("{} is valid. Its nodes are {nodes}.\n", printable(name))).map(|()| 0);
     }
+
     let loaded = match load(protocols, name, &args.overrides) {
         Err(_) if Path::new(FILE_NAME).exists() && system_file::needs_system_file(name) => {
             let mut document = Document::parse(name, &read_scenario(name)?).map_err(Failure::bad_scenario)?;
@@ -74,6 +78,7 @@ pub(super) fn check(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> 
         }
         loaded => loaded?,
     };
+
     let file = ScenarioFile { scenario: loaded.scenario, anchors: loaded.anchors, found: loaded.found };
     let document = with_program(file.to_document(), loaded.saved_program.as_ref());
     print(out, &document.root().pretty())?;

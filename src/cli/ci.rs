@@ -185,6 +185,7 @@ impl Suite {
                     Outcome::Error => "had an error",
                     Outcome::Skipped => "had no turn",
                 };
+
                 let name = format!("{} that {result}", format_count(count - MAX_CASES, "more run"));
                 self.cases.push(Case { message: name.clone(), ..Case::new(name, outcome) });
             }
@@ -214,6 +215,7 @@ impl CiArgs {
         let started_at = now();
         check_conflicts(reserved, &[("--junit", path)])?;
         path.map_or(Ok(()), prepare_path)?;
+
         let is_wanted = path.is_some() || crate::report::ci_log::is_running_actions();
         let mut suite = Suite { name: command_name.to_owned(), is_wanted, ..Suite::default() };
         let result = command(&mut suite);
@@ -222,10 +224,12 @@ impl CiArgs {
         if let Err(failure) = &result {
             suite.cases.push(Case::of_error(format!("rumormill {command_name}"), failure));
         }
+
         github::annotate(
             &suite,
             if matches!(result, Ok(0)) { github::Level::Warning } else { github::Level::Error },
         );
+
         let written = export(path, "--junit", &|| junit::format_suite(&suite, now() - started_at));
         result.and_then(|code| written.map(|()| code))
     }

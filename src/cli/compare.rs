@@ -98,10 +98,12 @@ pub(super) fn compare(
     if let Some(contenders) = protocols::parse_contenders(protocols, &operands) {
         return protocols::compare(protocols, args, &contenders?, terminal, out);
     }
+
     let [first, second] = operands[..] else {
         let text = "write the folders of two sweeps, or the names of protocols; `list` shows them";
         return Err(Failure::usage(text));
     };
+
     args.cluster.note_unused("the runs of sweeps are compared as they are stored");
     compare_sweeps(protocols, args, [first, second], out)
 }
@@ -111,6 +113,7 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     let before = before?;
     let after = after?;
     let columns = load::stored_columns(&args.figures, &after.base, &folders)?;
+
     // Runs are paired by seed and by the label of their varied settings. If each sweep has only one
     // combination of settings, the label is left empty, so that the runs are paired even if these settings
     // differ.
@@ -123,6 +126,7 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
         })?;
         Ok::<_, Failure>(runs)
     };
+
     let earlier_runs = read_runs(&before)?;
     let later_runs = read_runs(&after)?;
     let comparison = Comparison::new(&earlier_runs, &later_runs, &columns);
@@ -134,6 +138,7 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
             format!("{names} have no runs with the same seed and settings, so nothing can be compared");
         return Err(Failure::usage(text));
     }
+
     let columns = &columns;
     let comparison = &comparison;
     let is_repair = comparison.mended > 0 && !earlier_runs.has_pass();
@@ -145,6 +150,7 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
         is_repair,
         tolerance_percent: args.worse_than,
     };
+
     let text = report.to_text();
     print(out, &if args.json { report.to_json() } else { text.clone() })?;
     let is_worse = report.is_worse();
@@ -158,6 +164,7 @@ fn compare_sweeps(protocols: &Protocols, args: &Args, folders: [&Path; 2], out: 
     if let Some(path) = &args.svg {
         write_picture_file(path, "--svg", &svg())?;
     }
+
     export(args.export_csv.as_deref(), "--export-csv", &|| report.to_csv())?;
     let export_note = args.all.write(None, &|| [report.to_csv(), svg(), page(&compared)])?;
     print(out, if args.json { "" } else { &export_note })?;
@@ -279,6 +286,7 @@ impl ComparisonReport<'_> {
         let mut text = header.map(|line| paragraph(&line, indent)).concat() + "\n";
         self.write_failures(&mut text);
         self.write_table(&mut text);
+
         let min_pairs = comparison.min_pairs();
         text += "\nbetter, worse: number of pairs in which the figure got better or worse.\nunclear: the difference may be chance.";
         let has_allowed = self.has_trend(Trend::Allowed);
@@ -300,13 +308,16 @@ impl ComparisonReport<'_> {
                 format!("  - {runs}{settings} that did not fail before; the first of them has seed {seed}");
             *text += &paragraph(&line, 4);
         }
+
         if fixed_count > 0 {
             let runs = if fixed_count == 1 { "1 run does" } else { &format!("{fixed_count} runs do") };
             _ = writeln!(text, "  + {runs} not fail any more");
         }
+
         if !comparison.broken.is_empty() && !comparison.fails_more() {
             text.push_str("  = the new failures may be chance\n");
         }
+
         let UnknownRuns { all, new } = self.unknown;
         if all > 0 {
             _ = writeln!(text, "  ? {} with an unknown verdict, {new} of them new", format_count(all, "run"));
@@ -355,6 +366,7 @@ impl ComparisonReport<'_> {
         for sweep in ["before", "after"] {
             head.extend(["p50", "p95", "p99", "worst", "mean", "sd"].map(|name| format!("{name}_{sweep}")));
         }
+
         let to_row = |change: &Change| {
             let mut cells = vec![change.point.clone(), self.columns[change.column].key()];
             cells.extend([change.before.runs, change.better, change.worse].map(|count| count.to_string()));
@@ -364,6 +376,7 @@ impl ComparisonReport<'_> {
             }
             cells.into_iter().map(Cell::left_aligned).collect()
         };
+
         Table { head, rows: self.comparison.changes.iter().map(to_row).collect(), ..Table::default() }.csv()
     }
 
@@ -380,6 +393,7 @@ impl ComparisonReport<'_> {
                 "worse_by": worse_by.is_finite().then_some(worse_by),
             })
         };
+
         let failure_to_json = |(point, count, seed): &(String, u64, u64)| serde_json::json!({ "at": point, "runs": count, "first_seed": seed });
         let json = serde_json::json!({
             "format": FORMAT,

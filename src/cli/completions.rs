@@ -79,6 +79,7 @@ fn with_possible_values(mut command: clap::Command, protocols: &Protocols) -> cl
         ("test", "nemesis", &fault_kinds),
         ("serve", "protocol", &protocols),
     ];
+
     choices.extend(SCENARIO_ARGS.map(|(subcommand, arg_id)| (subcommand, arg_id, &scenarios)));
     for (subcommand, arg_id, values) in choices {
         command = command.mut_subcommand(subcommand, |command| {

@@ -40,6 +40,7 @@ pub(super) fn find_nondeterminism(
     write_temporary_trace(loaded, &first, interrupt)?;
     write_temporary_trace(loaded, &second, interrupt)?;
     trace_in_subprocess(loaded, arguments, &fresh, interrupt)?;
+
     let reruns = [(&second, "a second run in the same process"), (&fresh, "a run in a fresh process")];
     for (rerun, label) in reruns {
         if let Some(difference) = find_first_difference([("first run", &first), ("other run", rerun)])? {
@@ -49,6 +50,7 @@ pub(super) fn find_nondeterminism(
                     "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address.\n{ADVICE_ON_DEPENDENCIES}"
                 ),
             };
+
             let number = difference.event_number;
             let text = format!("NOT DETERMINISTIC: event {number} of {label} differs\n{difference}{hint}\n");
             return Ok(Some(text));
@@ -69,15 +71,18 @@ fn trace_in_subprocess(
     command.arg("run").arg(to_os(&arguments[0])).args(&arguments[1..]);
     let program_options = loaded.subject().options().map(program::to_words).unwrap_or_default();
     command.arg("--trace").arg(trace).args(program_options.iter().map(|word| to_os(word)));
+
     let to_failure = |error| Failure::file(&program, &error);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().map_err(to_failure)?;
     while !interrupt.is_set() && child.try_wait().map_err(to_failure)?.is_none() {
         std::thread::sleep(Duration::from_millis(5));
     }
+
     if interrupt.is_set() {
         // The error is ignored: the signal may already have ended the child, too.
         _ = child.kill();
     }
+
     let output = child.wait_with_output().map_err(to_failure)?;
     match output.status.code() {
         _ if interrupt.is_set() => Err(interrupt.to_failure(NOT_COMPARED)),

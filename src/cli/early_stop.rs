@@ -104,6 +104,7 @@ impl CoveredSeeds {
             }
             None => {}
         }
+
         // After --fail-fast, the command for the failing seed is enough.
         let command = self.repeat_command().filter(|_| self.stop == Some(StopReason::For));
         rows.extend(command.map(|command| Row::command("repeat", &command)));

@@ -54,11 +54,13 @@ pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> 
     program.bin = Some(find_program(&args.program));
     program.args.clone_from(&args.arguments);
     program.syntax = ProgramSyntax::Positional;
+
     let run = if HAS_VIRTUAL_TIME && !args.real_time {
         in_virtual_time(&program)?
     } else {
         in_real_time(&program)?
     };
+
     let exercises = args.only.map_or(Exercise::ALL.to_vec(), |only| vec![only]);
     let grades = Grader { fanout: args.fanout, run: &run }.grade(&exercises)?;
 
@@ -69,6 +71,7 @@ pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> 
             Exercise::Gossip => format!("gossip fanout · K = {}", args.fanout),
             Exercise::Probability => "fanout probability".to_owned(),
         };
+
         screen.blank();
         match grade {
             Grade::Solved(solution) => report_solution(&subject, solution, &mut screen),
@@ -80,6 +83,7 @@ pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> 
             }
         }
     }
+
     for skipped in exercises.iter().filter(|exercise| grades.iter().all(|(graded, _)| graded != *exercise)) {
         let text = match skipped {
             Exercise::Gossip => {
@@ -93,6 +97,7 @@ pub(super) fn exercise(args: &Args, terminal: Terminal, out: &mut dyn Write) -> 
         };
         screen.row("skipped", text);
     }
+
     print(out, &screen.finish())?;
     Ok(exit_code(verdict))
 }
@@ -123,6 +128,7 @@ fn in_virtual_time(program: &ExternalProgramArgs) -> Result<Engine, Failure> {
         if let Some(error) = pool.resource_error() {
             return Err(spawn_failure(ProgramSyntax::Positional, &path, error));
         }
+
         attempt.ok_or_else(|| interrupt.to_failure(""))
     }))
 }
@@ -170,9 +176,11 @@ fn report_failure(subject: &str, trial: &FailedTrial, screen: &mut Screen) {
         screen.blank();
         screen.row("problem", &problem.text);
     }
+
     for (index, line) in attempt.failures.iter().take(1).flat_map(|failure| &failure.stderr).enumerate() {
         screen.command(if index == 0 { "stderr" } else { "" }, line);
     }
+
     for (mistake, example) in mistakes {
         screen.blank();
         screen.row("mistake", example);

@@ -55,12 +55,14 @@ impl ExportAll {
         std::fs::create_dir_all(folder).map_err(|error| {
             Failure::io(&format!("{name}: cannot be created; choose another {EXPORT_ALL} DIR"), &error)
         })?;
+
         let command = portable_command_without(&["--jobs"], seeds);
         let script = format!("# rumormill {}\n{command}\n", env!("CARGO_PKG_VERSION"));
         let [table, plot, page] = render();
         for (file, text) in FILE_NAMES.iter().zip([table, plot, page, script]) {
             export(Some(&folder.join(file)), EXPORT_ALL, &|| text.clone())?;
         }
+
         Ok(format!("\n{:<15} {name}: {}\n{:<15} {command}\n", "written", FILE_NAMES.join(", "), "repeat"))
     }
 }
@@ -170,6 +172,7 @@ fn join_for_rerun(subject: Subject, mut words: Vec<String>, option: [String; 2])
     {
         added.extend(["--start-date".to_owned(), date.to_string()]);
     }
+
     words.splice(dashes_index..dashes_index, added);
     let is_verbose = |index: usize, word: &str| index < dashes_index && matches!(word, "--verbose" | "-v");
     let kept = words.iter().enumerate().filter(|(index, word)| !is_verbose(*index, word));

@@ -153,13 +153,16 @@ impl Args {
         if self.lasting == Span::ZERO {
             return Err(Failure::usage("--lasting: an outage of 0s has no effect; give a longer time"));
         }
+
         let mut kinds = self.kinds.clone();
         kinds.sort();
         kinds.dedup();
+
         let mut sets = Vec::new();
         for text in &self.nodes {
             sets.push(super::node_option::find_set(text, scenario)?);
         }
+
         let nodes = sets.iter().flat_map(NodeSet::iter);
         Ok(Bounds {
             from: self.within.as_ref().map_or(Time::ZERO, |within| within.start),
@@ -199,15 +202,18 @@ pub(super) fn explore(
         .for_scenario(&args.run.scenario)
         .storing_runs_in(args.out.as_deref())
         .apply_to(protocols)?;
+
     let loaded = args.run.load(protocols)?;
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
     reserved.push(loaded.reserved_file());
     check_conflicts(&reserved, &[("--html", args.html.html.as_deref())])?;
+
     let bounds = args.to_bounds(&loaded.scenario)?;
     let last_node = loaded.scenario.nodes - 1;
     if let Some(node) = bounds.nodes.as_ref().and_then(NodeSet::max_node).filter(|node| node.0 > last_node) {
         return Err(Failure::usage(format!("--nodes: there is no {node}; the nodes are n0 to n{last_node}")));
     }
+
     let logs = args.run.logs.to_settings()?;
     let interrupt = Interrupt::install()?;
     let quiet = QuietPanics::begin();
@@ -225,6 +231,7 @@ pub(super) fn explore(
         print(out, &text)?;
         return Ok(crate::report::exit_code(counts.verdict()));
     }
+
     let base = args.base_scenario(&loaded, &loaded.scenario);
     let shard = args.shard;
     let engines = vec![ENGINE];
@@ -233,6 +240,7 @@ pub(super) fn explore(
     let results = run_remaining(protocols, args, &mut scope, &budget, &mut durations)?;
     log_reported_run(&logs, &loaded, &scope.base, &results);
     drop(quiet);
+
     let code = report::print_report(&scope, results, &durations, args.json, &args.html, terminal, out)?;
     let text = "interrupted; with --out DIR the same command continues where it stopped";
     if interrupt.is_set() { Err(Failure::interrupted(text)) } else { Ok(code) }
@@ -297,20 +305,24 @@ fn run_remaining(
             scope.engines = folder::manifest(path)?.map_or(manifest.engines, |stored| stored.engines);
             return Ok(results);
         };
+
         let folder = folder.insert(open_folder);
         if stored_count > 0 && !folder.manifest.has_current_engine() {
             restart_sweep(path, folder, &manifest)?;
             (results, stored_count) = (ExploreResults::default(), 0);
         }
     }
+
     let explorer = Explorer::new(scope.loaded.protocol(), &scope.base, scope.bounds.clone());
     let part_range = manifest.shard_seeds();
     let parts_per_level = part_range.end - part_range.start;
+
     let mut bar =
         ProgressBar::new(progress_output(), "parts", parts_per_level * points.len() as u64, stored_count);
     for (deviations, point) in (0..).zip(&points) {
         let parts_before_level = parts_per_level * u64::from(deviations);
         let stored_in_level = stored_count.saturating_sub(parts_before_level).min(parts_per_level);
+
         // A level is skipped if a lower one breaks the protocol or has no runs. The second rule does not hold
         // for a shard, which may have no run with two deviations but some with three.
         let is_started = stored_in_level > 0 && results.0.contains_key(&deviations);
@@ -324,24 +336,29 @@ fn run_remaining(
             let stored_part = StoredPart::new(next_part, point, runs);
             next_part += 1;
             stored_part.add_to(&mut results, deviations);
+
             // Parts are stored in order, so nothing can be stored after an incomplete part.
             if let Some(mut folder) = folder.take_if(|_| !stored_part.is_complete()) {
                 folder.sync().map_err(|error| Failure::io("--out", &error))?;
             }
+
             folder.iter_mut().try_for_each(|folder| folder.append(&stored_part))?;
             bar.show(parts_before_level + next_part - part_range.start, None);
             Ok::<_, Failure>(())
         };
+
         let started_at = now();
         run_in_parallel(first_part..part_range.end, args.jobs(), &budget.is_expired, run_part, on_result)?;
         if stored_in_level == 0 && is_needed {
             durations.insert(deviations, now() - started_at);
         }
+
         if budget.is_expired.load(Ordering::Relaxed) {
             results.mark_incomplete(deviations);
             return Ok(results);
         }
     }
+
     folder.map_or(Ok(()), Folder::finish)?;
     Ok(results)
 }

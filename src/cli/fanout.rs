@@ -57,6 +57,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
     if args.topology != Topology::Total {
         return on_links::fanout(args, out);
     }
+
     let interrupt = Interrupt::install()?;
     let report = FanoutReport::compute(args, &interrupt)?;
     print(out, &if args.json { probability_format::format_json(&report) } else { report.format_tables() })?;
@@ -74,20 +75,24 @@ fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Fa
     let mut sizes = [&CHART_CLUSTER_SIZES[..], &[args.nodes]].concat();
     sizes.sort_unstable();
     sizes.dedup();
+
     let mut reports = Vec::new();
     for nodes in sizes {
         reports.push(FanoutReport::compute(&Args { nodes, ..args.clone() }, interrupt)?);
     }
+
     let series = |name, fanout_of: fn(&FanoutReport) -> Option<u64>| FanoutSeries {
         name,
         fanouts: reports.iter().map(|report| (report.nodes, fanout_of(report))).collect(),
     };
+
     let all_series = [
         series(FORMULA_SERIES, |report| report.formula.min_fanout),
         series("each round, a given node", |report| report.push.min_fanout_per_node),
         series("each round, all nodes", |report| report.push.min_fanout_atomic),
         series("only once, all nodes", |report| report.push_once.min_fanout_atomic),
     ];
+
     let round_count = format_count(args.rounds.into(), "round");
     let requested = reports.iter().find(|report| report.nodes == args.nodes);
     let answer = requested.and_then(|requested| requested.push.min_fanout_atomic);
@@ -152,6 +157,7 @@ impl FanoutReport {
             let setting = Setting { nodes: args.nodes, fanout: 0, rounds, loss: args.loss, mode };
             ExactFanouts::compute(setting, target, interrupt)
         };
+
         Ok(FanoutReport {
             format: report::FORMAT,
             version: env!("CARGO_PKG_VERSION"),
@@ -181,6 +187,7 @@ impl FanoutReport {
             let miss_below = format_rounded(miss_below.map(|miss| miss.max(f64::MIN_POSITIVE)));
             row(name, [count_or_dash(fanout), format_rounded(miss), miss_below, format_messages(messages)])
         };
+
         let mut text =
             format!("{}\n\nTo reach a given node with a probability of {target}:\n", wrapped(&title, 0));
         text += &header_row("not reached");
@@ -188,16 +195,19 @@ impl FanoutReport {
         let [fanout, miss, miss_below] =
             [count_or_dash(*min_fanout), format_rounded(*miss_prob), format_rounded(*miss_prob_below)];
         text += &row("formula", [fanout, miss, miss_below, format_messages(None)]);
+
         let models = [("push", &self.push), ("push-once", &self.push_once)];
         for (name, model) in models {
             let figures = [model.per_node_miss, model.per_node_miss_below, model.expected_messages];
             text += &exact_row(name, model.min_fanout_per_node, figures);
         }
+
         text += &format!("\nTo reach all nodes with a probability of {target}:\n{}", header_row("not all"));
         for (name, model) in models {
             let figures = [model.p_not_all, model.p_not_all_below, model.expected_messages_atomic];
             text += &exact_row(name, model.min_fanout_atomic, figures);
         }
+
         text += LEGEND;
         let model_reasons = models.map(|(name, model)| (name, &model.reason));
         for (name, reason) in [("formula", reason)].into_iter().chain(model_reasons) {
@@ -205,6 +215,7 @@ impl FanoutReport {
                 text += &format!("{}\n", wrapped(&format!("{name}: {reason}."), 2));
             }
         }
+
         for (name, model) in models {
             if let (Some(method @ "approximate"), Some(bound)) = (model.method, model.error_bound) {
                 text += &format!("{name}: {}.\n", probability_format::format_method(method, bound));
@@ -273,6 +284,7 @@ impl ExactFanouts {
         let answer = &result.at;
         let messages = Some(result.at.expected_messages);
         let failure_below = result.below.as_ref().map(|answer| criterion.failure(answer));
+
         match criterion {
             Criterion::PerNode => {
                 (self.min_fanout_per_node, self.expected_messages) = (fanout, messages);
@@ -283,6 +295,7 @@ impl ExactFanouts {
                 (self.p_not_all, self.p_not_all_below) = (Some(answer.p_not_all), failure_below);
             }
         }
+
         let (method, bound) = method_and_bound(answer);
         if self.error_bound.is_none_or(|previous| previous < bound) {
             (self.method, self.error_bound) = (Some(method), Some(bound));
@@ -305,6 +318,7 @@ mod tests {
             svg: None,
             json: false,
         };
+
         let report = FanoutReport::compute(&args, &Interrupt::already_set()).unwrap();
         assert!(report.formula.min_fanout.is_some() && report.push.min_fanout_per_node.is_none());
         assert!(report.format_tables().contains("\npush: interrupted before all results were computed.\n"));

@@ -120,6 +120,7 @@ fn calc_fanout(fields: &RequestFields) -> Result<Response, String> {
         }
         _ => formula::min_fanout(nodes, rounds, target).map(|min| (min.fanout, min.miss)),
     };
+
     let fanout = fanout_and_miss.ok().map(|(fanout, _)| fanout);
     Ok(Response::CalcFanoutOk {
         min_fanout: fanout,
@@ -146,6 +147,7 @@ impl ModeResults {
         let answer = answer.ok().flatten();
         let [per_node, atomic] = [per_node, atomic].map(|result| result.as_ref().ok());
         let answers = [answer.as_ref(), per_node.map(|min| &min.at), atomic.map(|min| &min.at)];
+
         // If any answer is approximate, report that: `min` picks "approximate", which sorts before "exact".
         let methods = answers.into_iter().filter_map(|answer| Some(method_and_bound(answer?).0));
         ModeResults {
@@ -174,6 +176,7 @@ fn simulate_gossip(fields: &RequestFields) -> Result<Response, String> {
         "push-pull" => Mode::PushPull,
         _ => Mode::Push,
     };
+
     let factors = [trials, nodes.max(1), rounds.max(1), fanout.max(1)];
     let pushes: u128 = factors.map(u128::from).iter().product();
     if pushes > MAX_REQUEST_PUSHES {
@@ -182,6 +185,7 @@ fn simulate_gossip(fields: &RequestFields) -> Result<Response, String> {
              `rumormill spread`"
         ));
     }
+
     let setting = Setting { nodes, fanout, rounds: Some(rounds as u32), loss, mode };
     let stats = monte_carlo::trials(&setting, trials, seed).map_err(|error| error.to_string())?;
     let rounds_to_all = stats.rounds_to_all.as_ref();

@@ -52,11 +52,13 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
     if let Some(limit) = args.files {
         process::set_open_file_limit(limit);
     }
+
     #[cfg(target_arch = "x86_64")]
     if args.sockets {
         rumormill_linux::trap_socket_calls()
             .map_err(|error| Failure::io("--sockets needs seccomp filters", &error))?;
     }
+
     #[cfg(target_arch = "x86_64")]
     if let Some(folder) = &args.disk {
         node.current_dir(folder);
@@ -66,10 +68,12 @@ pub(super) fn guard(args: &Args, out: &mut dyn Write) -> CliResult {
         rumormill_linux::trap_file_calls()
             .map_err(|error| Failure::io("--disk needs seccomp filters", &error))?;
     }
+
     if args.held {
         let node = args.like.and_then(process::command_of_process).unwrap_or(node);
         let error = process::stop_then_exec(node, out);
         return Err(Failure::io("a node cannot be started in a stopped state", &error));
     }
+
     process::guard(args.runner, node, out).map_err(|error| Failure::io("a node cannot be supervised", &error))
 }

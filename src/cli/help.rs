@@ -73,6 +73,7 @@ pub(super) fn group_commands(command: Command) -> Command {
             _ = writeln!(page, "  {name:<12} {}", about.map(ToString::to_string).unwrap_or_default());
         }
     }
+
     // clap's `{all-args}` would list the commands a second time.
     page.push_str("\nOptions:\n{options}{after-help}");
     command.help_template(page).after_help(AFTER_HELP)
@@ -133,6 +134,7 @@ fn shorten_option(arg: Arg, main_options: Option<&str>) -> Arg {
         (Some(long), Some(options)) => options.split(' ').position(|option| option == long),
         (Some(_), None) => Some(arg.get_display_order()),
     };
+
     match position {
         Some(position) => arg.help(first_sentence(&help).to_owned()).display_order(position),
         None => arg.hide(true),

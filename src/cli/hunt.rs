@@ -154,11 +154,13 @@ fn run_hunt(
         });
         load_settings(protocols, settings, &overrides)
     };
+
     let named_kinds = settings.faults.kinds.clone();
     // Without a strategy, this kind needs a long `--time-limit`. The plan chooses one.
     if named_kinds.contains(&NemesisKind::LongOutage) && settings.load.time_limit.is_none() {
         settings.faults.kinds = kinds::with_strategy(named_kinds.clone());
     }
+
     let loaded = load(&settings)?;
     let is_maelstrom_node =
         matches!(settings.nodes, NodeKind::Program { has_disks: false, has_sockets: false });
@@ -166,6 +168,7 @@ fn run_hunt(
     if settings.faults.has_all && !settings.nodes.has_disks() {
         super::fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(&settings));
     }
+
     settings.disk = args.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
     suite.name.clone_from(&loaded.scenario.name);
 
@@ -176,6 +179,7 @@ fn run_hunt(
             optimised_command()
         ));
     }
+
     let mut empty = HuntResult::new(describe_subject(&loaded.scenario));
     empty.system = subject.to_hash();
     empty.not_tried = kinds::list_untried(&settings);
@@ -194,12 +198,15 @@ fn run_hunt(
             .budget
             .to_duration()
             .and_then(|budget| started_at.checked_add(with_margin(duration + budget)));
+
         // Only a time that the user has chosen may leave a hunt without a result.
         if subject.program.is_some() && stop.duration.is_some_and(|given| given >= MIN_HELD_DURATION) {
             deadlines.first_runs = deadlines.later_runs;
         }
+
         stop.duration = Some(duration.saturating_sub(now() - started_at));
     }
+
     let logs = args.logs.to_settings()?;
     let abandon = |result: &HuntResult| abandon(args, &loaded.scenario.name, result, terminal, interrupt);
     let hunt = Hunt {
@@ -222,6 +229,7 @@ fn run_hunt(
         abandon: &abandon,
         interrupt,
     };
+
     let EndedHunt {
         result,
         first_failure,
@@ -237,9 +245,11 @@ fn run_hunt(
     for note in &notes {
         print_note(note);
     }
+
     let mut commands = Vec::new();
     let is_cut_short = is_out_of_time && result.complete;
     let needed = first_result_at.or(is_cut_short.then(now)).map_or(Duration::ZERO, |at| at - started_at);
+
     let mut next_duration = duration;
     if is_cut_short || (stop.duration.is_some() && !duration.is_zero() && needed > with_grace(duration)) {
         let seconds = needed.as_secs() + 1;
@@ -249,24 +259,30 @@ fn run_hunt(
         } else {
             format!("took {seconds} s")
         };
+
         let text = format!(
             "--for is too short for this system: measuring it and making one run {took}. To try every kind of fault, use at least --for {}s",
             next_duration.as_secs()
         );
+
         if args.json {
             print_note(&format!("warning: {text}"));
         }
+
         commands.push(Row::warning(&text));
         commands.extend(unfinished_traffic.map(|text| Row::warning(&text)));
     }
+
     if is_maelstrom_node {
         commands.extend(describe_faults_beyond_maelstrom(&result).map(|text| Row::text("Maelstrom", &text)));
     }
+
     if stop.duration.is_some()
         && let Some(text) = estimate_time_for_steps(&result, now() - started_at)
     {
         commands.push(Row::text("all steps", &text));
     }
+
     if result.settings.is_none()
         && !is_cut_short
         && result.complete
@@ -276,16 +292,20 @@ fn run_hunt(
         commands
             .push(Row::warning("no faults were tried, because a run without them fails and passes no check"));
     }
+
     if !seeds.is_empty() {
         commands.push(Row::command("repeat", &command_for_part(subject, &seeds)));
     }
+
     if (is_cut_short || !seeds.is_empty()) && result.failures.is_empty() && result.not_deterministic.is_none()
     {
         commands.push(Row::command("go on", &command_from_seed(seeds.end, next_duration)));
     }
+
     if !interrupt.is_set() {
         log_failures(protocols, &result, &logs);
     }
+
     add_cases(&result, suite);
     let draw = || first_failure?.into_run(subject, interrupt);
     let drawn = if args.json { None } else { with_deadline(deadline, draw) };
@@ -293,6 +313,7 @@ fn run_hunt(
         let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
         terminal.draw_diagram_without(&[], &timeline, &summary, lines)
     });
+
     let cost = describe_cost(terminal, now() - started_at);
     print(
         out,
@@ -326,6 +347,7 @@ fn abandon(args: &Args, name: &str, result: &HuntResult, terminal: Terminal, int
         )?;
         Err(interrupt.to_failure(ALL_KEPT))
     });
+
     _ = out.flush();
     signal_hook::low_level::exit(super::end_command(status, out).into());
 }
@@ -378,6 +400,7 @@ impl Args {
                 "note: a hunt draws other faults than the scenario, so it ignores `expect` and any `deviations`; the workload still judges every run",
             );
         }
+
         self.scenario.to_settings(protocols, &self.program, &self.overrides, file.as_ref())
     }
 
@@ -408,10 +431,12 @@ pub(super) fn add_cases(result: &HuntResult, suite: &mut Suite) {
         let mut details =
             format!("{}\n{}\n  rerun  {}\n", describe_finding(finding), finding.message, finding.rerun);
         details.extend(finding.accept.iter().map(|entry| format!("\nTo accept it:\n{entry}")));
+
         let kind = finding.kind.clone();
         let message = finding.message.clone();
         suite.add(Case { file, kind, message, details, ..Case::new(name, Outcome::Fail) });
     }
+
     if result.failures.is_empty() {
         let message = describe_obstacle(result).unwrap_or_default();
         let details = format_hunt(result, "", Terminal::PIPE, "", Vec::new());
@@ -422,5 +447,6 @@ pub(super) fn add_cases(result: &HuntResult, suite: &mut Suite) {
             ..Case::new("hunt".to_owned(), result.verdict().into())
         });
     }
+
     suite.add_known(&result.tally.known);
 }

@@ -81,22 +81,26 @@ pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> Cli
         &[("the history", path.clone())],
         &[("--html", args.html.html.as_deref())],
     )?;
+
     let settings = Settings {
         transactions: args.to_txn_config()?,
         initial: args.initial.clone(),
         is_strict: args.strict,
     };
+
     let name = if is_stdin(&path) { "stdin".to_owned() } else { path.display().to_string() };
     let to_failure = |error| Failure::bad_scenario(format!("{name}: {error}"));
     let text = read_text(&path, &name, &args.rename)?;
     let history = History::read(&text, &args.rename).map_err(to_failure)?;
     let workload = args.workload.map_or_else(|| history.infer_workload(), Ok).map_err(to_failure)?;
     args.check_options(workload)?;
+
     let judgement = history.judge(workload, &settings).map_err(to_failure)?;
     let models = match &args.consistency_models[..] {
         [] if workload.has_transactions() => "strict-serializable".to_owned(),
         models => models.join(", "),
     };
+
     let command = args.format_command(workload);
     let report = HistoryReport {
         name: &name,
@@ -106,6 +110,7 @@ pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> Cli
         judgement: &judgement,
         command: &command,
     };
+
     if args.json {
         print(out, &report.json())?;
     } else {
@@ -113,9 +118,11 @@ pub(super) fn judge(args: &Args, terminal: Terminal, out: &mut dyn Write) -> Cli
         let hint = wants_page.then(|| Row::command("see it", &format!("{command} --html history.html")));
         print(out, &report.text(terminal, hint.into_iter().collect::<Vec<_>>()))?;
     }
+
     if args.html.html.is_some() {
         write_page(&report, &args.html)?;
     }
+
     Ok(crate::report::exit_code(report.judgement.summary.verdict))
 }
 
@@ -136,6 +143,7 @@ impl Args {
                 "--consistency-models: {name} has no transactions; remove the option"
             )));
         }
+
         if self.initial.is_some() && ![WorkloadKind::LinKv, WorkloadKind::TxnRwRegister].contains(&workload) {
             return Err(Failure::usage(format!("--initial: {name} has no registers; remove the option")));
         }
@@ -154,12 +162,14 @@ impl Args {
         if let Some(initial) = &self.initial {
             words.extend(["--initial".to_owned(), initial.to_string()]);
         }
+
         if !self.rename.is_empty() {
             words.push(format!(
                 "--rename={}",
                 self.rename.iter().map(Rename::to_string).collect::<Vec<_>>().join(",")
             ));
         }
+
         words.extend(self.strict.then(|| "--strict".to_owned()));
         format!("{} judge {}", program_path(), shell_words(&words))
     }
@@ -191,19 +201,23 @@ fn read_text(path: &Path, name: &str, renames: &[Rename]) -> Result<String, Fail
         let length = file.metadata().map_err(to_failure)?.len();
         (Box::new(file), length)
     };
+
     let mut bytes = Vec::new();
     if length <= MAX_BYTES {
         bytes.reserve_exact(length as usize);
         source.take(MAX_BYTES + 1).read_to_end(&mut bytes).map_err(to_failure)?;
     }
+
     if length.max(bytes.len() as u64) > MAX_BYTES {
         let limit = format!("a history has at most {} MiB; split it by key", MAX_BYTES >> 20);
         return Err(Failure::bad_scenario(format!("{name}: this file is too large: {limit}")));
     }
+
     if text_file::is_packed(&bytes) || bytes.len() >= MIN_COUNTED_BYTES {
         check_size(text_file::unpack(&bytes), renames)
             .map_err(|error| Failure::bad_scenario(format!("{name}: this file is too large: {error}")))?;
     }
+
     text_file::decode(bytes, MAX_BYTES).map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))
 }
 

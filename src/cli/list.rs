@@ -45,6 +45,7 @@ pub(super) fn list(protocols: &Protocols, args: &Args, terminal: Terminal, out: 
         print(out, &glossary(protocols))?;
         return Ok(0);
     }
+
     let mut sections = vec![list_workloads(protocols), list_protocols(protocols), list_scenarios()];
     let mut has_details = terminal.is_verbose();
     match args.name.as_deref() {
@@ -61,6 +62,7 @@ pub(super) fn list(protocols: &Protocols, args: &Args, terminal: Terminal, out: 
             has_details = true;
         }
     }
+
     let names = sections.iter().flat_map(|section| &section.items).map(|item| item.name.len());
     let name_width = names.max().unwrap_or_default();
     let mut text = String::new();
@@ -72,17 +74,21 @@ pub(super) fn list(protocols: &Protocols, args: &Args, terminal: Terminal, out: 
                 _ = writeln!(text, "  {name:<name_width$}  {summary}");
                 continue;
             }
+
             _ = writeln!(text, "  {name}");
             for (label, detail) in details {
                 let lines = wrap(detail, terminal.width.saturating_sub(DETAIL_COLUMN));
                 _ = writeln!(text, "    {label:<10}{}", lines.join(&format!("\n{:DETAIL_COLUMN$}", "")));
             }
         }
+
         text.push('\n');
     }
+
     if !has_details {
         text.push_str("`list NAME` has the details; ");
     }
+
     text.push_str("`list --glossary` explains every figure, setting and fault.\n");
     print(out, &text)?;
     Ok(0)
@@ -94,6 +100,7 @@ fn check_name(sections: &[Section], name: &str) -> Result<(), Failure> {
     if names.contains(&name) {
         return Ok(());
     }
+
     let hint = match nearest(name, &names) {
         Some(similar) => format!("did you mean `{similar}`?"),
         None => "`list` shows all names".to_owned(),
@@ -114,6 +121,7 @@ fn list_workloads(protocols: &Protocols) -> Section {
         ];
         items.push(Item { name: entry.workload, summary: entry.workload_about.to_owned(), details });
     }
+
     Section { name: "workloads", usage: format!("{} test -w NAME", program_path()), items }
 }
 
@@ -128,9 +136,11 @@ fn list_protocols(protocols: &Protocols) -> Section {
                 default.unwrap_or_else(|| if is_required { "(must be given)" } else { "null" }.to_owned());
             details.push((if index == 0 { "settings" } else { "" }, format!("{name} = {default}")));
         }
+
         let summary = format!("({}) {}", protocol.workload, protocol.about);
         items.push(Item { name: protocol.name, summary, details });
     }
+
     Section { name: "protocols", usage: "test -p NAME, and --set protocol.NAME.KEY=VALUE".to_owned(), items }
 }
 

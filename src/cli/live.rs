@@ -24,6 +24,7 @@ pub(super) fn serve(loaded: &LoadedScenario<'_>, port: u16, out: &mut dyn Write)
     let server = Server::bind(port).map_err(|error| {
         Failure::io(&format!("cannot listen on 127.0.0.1:{port}; choose another --port"), &error)
     })?;
+
     let interrupt = Interrupt::install()?;
     let _quiet = QuietPanics::begin();
     let settings = Arc::new(Settings::new(loaded.subject(), &loaded.scenario));
@@ -32,6 +33,7 @@ pub(super) fn serve(loaded: &LoadedScenario<'_>, port: u16, out: &mut dyn Write)
     let (runner, page) = startup.ok_or_else(|| interrupt.to_failure(""))??;
     print(out, &format!("Open this address in a browser. Ctrl+C stops the server.\n{}\n", server.url()))?;
     out.flush().map_err(|error| Failure::stdout(&error))?;
+
     let serve_forever = move || server.serve(&|request| respond(request, &page, &settings, &runner));
     interrupt.run_interruptible(serve_forever)?;
     Ok(0)

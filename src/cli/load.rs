@@ -150,6 +150,7 @@ pub(super) fn parse_seeds(text: &str) -> Result<Range<u64>, String> {
             "a range cannot include the largest seed, {max}; run it alone with run --seed {max}"
         ));
     }
+
     let end = u64::try_from(end).map_err(|_| usage())?;
     if first < end { Ok(first..end) } else { Err(format!("{text} contains no seed; {}", usage())) }
 }
@@ -288,6 +289,7 @@ pub(super) fn load<'a>(
         );
         return Err(Failure::usage(text));
     }
+
     let document = Document::parse(name, &text).map_err(Failure::bad_scenario)?;
     load_document(protocols, name, document, overrides)
 }
@@ -322,6 +324,7 @@ fn load_with<'a>(
     let program = protocols.program();
     let file = program.and_then(|program| program.system_file());
     let labels = NodeLabels::show(file.map(|file| file.node_names()).unwrap_or_default());
+
     // The scenario may leave its workload to the system file.
     if let Some(deployment) = file
         && !has_key(&document, "workload")
@@ -329,11 +332,13 @@ fn load_with<'a>(
     {
         system_file::add_defaults(&mut document, deployment);
     }
+
     if let Some(deployment) = file {
         for change in system_file::follow_longer_limits(&mut document, deployment) {
             named_file::print_once(format!("note: {name}: {change}"));
         }
     }
+
     for assignment in &overrides.set {
         let is_malformed =
             assignment.split_once('=').is_none_or(|(path, _)| path.split('.').any(str::is_empty));
@@ -342,16 +347,19 @@ fn load_with<'a>(
                 document.set(assignment).expect_err("an assignment without a key or without `=` is an error");
             return Err(Failure::usage(error));
         }
+
         check_protocol_or_workload_name(&document, assignment)?;
         round_trips::note_ineffective(&document, assignment);
         apply_assignment(&mut document, assignment)?;
     }
+
     if overrides.bytes {
         document.set("bytes=true").map_err(Failure::bad_scenario)?;
     }
     if let Some(seed) = overrides.seed {
         document.set(&format!("seed={seed}")).map_err(Failure::bad_scenario)?;
     }
+
     let source_of = |key: &str| {
         let mut paths = overrides.set.iter().filter_map(|assignment| assignment.split('=').next());
         let is_set = paths.any(|path| key == path || key.starts_with(&format!("{path}.")));
@@ -360,11 +368,13 @@ fn load_with<'a>(
     let latency_guess = edges::inline_graph(name, &source_of, &mut document)?;
     round_trips::inline_matrix(name, &source_of, &mut document)?;
     tested_program::migrate_about(&mut document);
+
     let saved_program = tested_program::saved_program(&document);
     let saved_system = document
         .get::<SystemChoices>("system")
         .and_then(Result::ok)
         .filter(|system| !system.roles.is_empty());
+
     if let Some(program) = program
         && let Some(deployment) = file
     {
@@ -374,10 +384,12 @@ fn load_with<'a>(
         }
         system_file::fit_scenario(&mut document, deployment, &program.options.env)?;
     }
+
     let date_assignment = program.and_then(|program| choose_start_date(&document, program.start_date?));
     if let Some(assignment) = &date_assignment {
         document.set(assignment).map_err(Failure::bad_scenario)?;
     }
+
     fill_in_protocol(protocols, &mut document, saved_program.is_some() || program.is_some())?;
     let named_entry =
         document.root().find("protocol").and_then(|choice| protocols.find(choice.keys().first()?));
@@ -388,30 +400,36 @@ fn load_with<'a>(
         let hint = cause.and_then(|assignment| suggest_full_key(protocols, &document, assignment));
         Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
+
     let ScenarioFile { scenario, anchors, found } = contents;
     let Some(registry_entry) = protocols.find(&scenario.protocol.name) else {
         let name = &scenario.protocol.name;
         let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");
         return Err(Failure::bad_scenario(document.locate_error(error)));
     };
+
     let scenario = registry_entry.protocol.in_full(&scenario, &document).map_err(|error| {
         let hint = explain_foreign_option(protocols, registry_entry.workload, &error);
         Failure::bad_scenario(hint.unwrap_or_else(|| error.to_string()))
     })?;
+
     // A program that replaces the nodes is told their ids.
     let labels =
         show_role_names(registry_entry.protocol, &scenario).filter(|_| program.is_none()).unwrap_or(labels);
     for (key, default) in nulls_with_defaults(&document, &scenario) {
         super::print_note(&format!("{key} cannot be switched off, so null gives its default, {default}"));
     }
+
     let is_overridden =
         !overrides.set.is_empty() || overrides.bytes || overrides.seed.is_some() || date_assignment.is_some();
+
     // Without "./" a file name such as `--seed.json` would be taken for an option.
     let path = if name.starts_with('-') { format!("./{name}") } else { name.to_owned() };
     let mut arguments = vec![path, "--seed".to_owned(), scenario.seed.to_string()];
     for assignment in overrides.set.iter().chain(&date_assignment) {
         arguments.extend(["--set".to_owned(), assignment.clone()]);
     }
+
     arguments.extend(overrides.bytes.then(|| "--bytes".to_owned()));
     let overridden = if is_overridden { Overridden::Yes } else { Overridden::No };
     Ok(LoadedScenario {
@@ -453,6 +471,7 @@ fn nulls_with_defaults(document: &Document, scenario: &Scenario) -> Vec<(String,
             found.push((path, used.clone()));
             continue;
         }
+
         for (key, value) in written.as_object().into_iter().flatten() {
             pending.push((format!("{path}.{key}"), value, &used[key]));
         }
@@ -479,6 +498,7 @@ fn fill_in_protocol(
 ) -> Result<(), Failure> {
     let root = document.root();
     let is_missing = root.child("protocol").is_none_or(|protocol| protocol.json() == "null");
+
     // Parsing the scenario reports a misspelt key, and a file that is no scenario.
     let is_misspelt = |key: &&str| *key != "protocol" && nearest(key, &["protocol"]).is_some();
     let workload = root.child("workload").filter(|_| is_missing && !root.keys().iter().any(is_misspelt));
@@ -489,6 +509,7 @@ fn fill_in_protocol(
         let error = unknown_workload(protocols, workload);
         return Err(to_failure(error.under_key(workload).under_key("workload")));
     };
+
     let protocol = serde_json::json!({ entry.name: {} });
     if !has_program && !entry.is_own_default() {
         let text = format!(
@@ -497,6 +518,7 @@ fn fill_in_protocol(
         );
         return Err(to_failure(ScenarioError::at("", text)));
     }
+
     document.set(&format!("protocol={protocol}")).map_err(Failure::bad_scenario)
 }
 
@@ -509,6 +531,7 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
     let paths = [path_in("protocol"), path_in("workload"), Some(format!("network.{key}"))];
     let mut base = document.clone();
     base.remove_key(key);
+
     let is_valid = |path: &str| {
         let mut document = base.clone();
         let Ok(_) = document.set(&format!("{path}={value}")) else { return false };
@@ -516,6 +539,7 @@ fn suggest_full_key(protocols: &Protocols, document: &Document, assignment: &str
         let registry_entry = protocols.find(&scenario.protocol.name);
         registry_entry.is_some_and(|entry| entry.protocol.in_full(&scenario, &document).is_ok())
     };
+
     let path = paths.iter().find_map(|path| path.as_deref().filter(|path| is_valid(path)))?;
     Some(format!("--set {}: unknown key `{key}`; did you mean `{path}`?", truncate_chars(assignment, 60)))
 }
@@ -555,6 +579,7 @@ pub(super) fn unknown_workload(protocols: &Protocols, name: &str) -> ScenarioErr
                     (docs/guides/crdts.md)";
         return ScenarioError::at("", text);
     }
+
     if [Channel::NAME, ReplicatedLog::NAME].contains(&name) {
         let text = format!(
             "the workload `{name}` is only for your own nodes in Rust, whose events it judges \
@@ -562,6 +587,7 @@ pub(super) fn unknown_workload(protocols: &Protocols, name: &str) -> ScenarioErr
         );
         return ScenarioError::at("", text);
     }
+
     let names: Vec<_> = protocols.one_for_each_workload().map(|entry| entry.workload).collect();
     ScenarioError::unknown_name("workload", name, &names)
 }
@@ -574,10 +600,12 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
     let (Some(section @ ("protocol" | "workload")), Some(name)) = (keys.next(), keys.next()) else {
         return Ok(());
     };
+
     let names = document.root().find(section).map(|item| item.keys()).unwrap_or_default();
     if names.contains(&name) {
         return Ok(());
     }
+
     let error = match names.as_slice() {
         [current] if nearest(name, &[current]).is_none() => ScenarioError::at(
             name,
@@ -587,6 +615,7 @@ fn check_protocol_or_workload_name(document: &Document, assignment: &str) -> Res
         ),
         names => ScenarioError::unknown_name("key", name, names).under_key(name),
     };
+
     let error = error.under_key(section);
     Err(Failure::bad_scenario(error.with_position(format!("--set {assignment}"))))
 }
@@ -606,22 +635,26 @@ pub(super) fn read_scenario(name: &str) -> Result<String, Failure> {
     if let Some(text) = find_builtin_text(name) {
         return Ok(text.to_owned());
     }
+
     let names = builtin::names();
     if !path.exists() {
         let error = format!("{name}: no such file, and no scenario of that name");
         if to_path(&format!("{name}.json")).exists() {
             return Err(Failure::usage(format!("{error}; did you mean `{name}.json`?")));
         }
+
         // For `quickstart.json` the error suggests the built-in `quickstart`.
         let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or(name);
         let hint =
             nearest(stem, &names).map_or(String::new(), |similar| format!("; did you mean `{similar}`?"));
         return Err(Failure::usage(format!("{error}{hint}\n  scenarios: {}", names.join(", "))));
     }
+
     if path.is_dir() {
         let text = format!("{name}: this is a folder; name a scenario file, or one of: {}", names.join(", "));
         return Err(Failure { exit: Exit::Io, text });
     }
+
     let bytes = to_utf8(read_bytes(name, path)?);
     String::from_utf8(bytes).map_err(|error| {
         let valid_prefix = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);

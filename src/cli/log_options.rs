@@ -39,6 +39,7 @@ impl LogArgs {
             let context = format!("--logs {}: the folder cannot be created", folder.display());
             std::fs::create_dir_all(folder).map_err(|error| Failure::io(&context, &error))?;
         }
+
         let kinds = [
             self.log_stderr.then_some(LineKind::Log),
             self.log_net_send.then_some(LineKind::Sent),

@@ -50,6 +50,7 @@ pub(super) fn merge(
     if args.parts.iter().any(|folder| stored_hunt::is_stored_hunt(folder)) {
         return args.ci.report("merge", &[], |suite| merge_hunts(args, suite, terminal, out));
     }
+
     note_unused(&[("--junit", args.ci.junit.is_some())], "only hunts are merged into test cases");
     let folders: Vec<&Path> = args.parts.iter().chain([&args.out]).map(PathBuf::as_path).collect();
     args.exports.check_output_paths(None, &folders)?;
@@ -63,6 +64,7 @@ pub(super) fn merge(
         let shards = Shards { manifest: &manifest, parts: &parts, target: &args.out };
         return merge_shards(&shards, &base, args.exports.json, &args.exports.html, terminal, out);
     }
+
     let mut summary = args.exports.empty_summary(&base, points.len(), &folders[..args.parts.len()])?;
     let interrupt = Interrupt::install()?;
     let on_run = |point, record: &RunLine| summary.add(point, record);
@@ -73,6 +75,7 @@ pub(super) fn merge(
             format!("interrupted: {runs} runs are merged in {out}; the same command continues after them");
         return Err(Failure::interrupted(text));
     }
+
     args.exports.check_figures_stored(&summary, &args.out)?;
     let sweep =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file: None };
@@ -87,6 +90,7 @@ fn merge_hunts(args: &Args, suite: &mut Suite, terminal: Terminal, out: &mut dyn
         ("--svg", svg),
         ("--html", &html.html),
     ];
+
     note_unused(&outputs.map(|(name, path)| (name, path.is_some())), "a hunt has no figures");
 
     let whole = stored_hunt::merge(&args.parts, &args.out)?;

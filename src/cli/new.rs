@@ -69,6 +69,7 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         print(out, &examples::write(given_name)?)?;
         return Ok(0);
     }
+
     if args.own_crate {
         let example = args.example.unwrap_or(Example::Gossip);
         if let Some(advice) = own_crate::write(protocols, Path::new(given_name), example)? {
@@ -77,6 +78,7 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         print(out, &format_next_steps(given_name))?;
         return Ok(0);
     }
+
     let stem = given_name.strip_suffix(".json").unwrap_or(given_name);
     let name = stem.rsplit(std::path::is_separator).next().unwrap_or(stem);
     let is_allowed = |c: char| c.is_alphanumeric() || c == '-' || c == '_';
@@ -86,17 +88,20 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         );
         return Err(Failure::usage(text));
     }
+
     let path = PathBuf::from(format!("{stem}.json"));
     let mut text = fill_template(args)?.replace("NAME", name);
     if let Some(own) = protocols.own_default() {
         text = with_own_node(&text, own);
     }
+
     folder::create_parent(&path)?;
     let file = OpenOptions::new().write(true).create_new(true).open(&path);
     let result = file.and_then(|mut file| {
         // A partial file, as on a full disk, is removed.
         file.write_all(text.as_bytes()).inspect_err(|_| _ = std::fs::remove_file(&path))
     });
+
     let name = path.display();
     result.map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => {
@@ -104,6 +109,7 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         }
         _ => Failure::file(&path, &error),
     })?;
+
     print(
         out,
         &format!("{name} is written. Run it: {} run {}\n", program_path(), shell_word(&name.to_string())),
@@ -119,6 +125,7 @@ fn fill_template(args: &Args) -> Result<String, Failure> {
     let count = args
         .nodes
         .unwrap_or(args.regions.map_or(DEFAULT_NODES, |regions| regions * DEFAULT_NODES_PER_REGION));
+
     let (text, fanout) = match args.regions {
         None => (TEMPLATE.replace("HALF", &equal_ranges(count / 2, 1).collect::<String>()), 3),
         Some(regions) if regions > count => {
@@ -133,6 +140,7 @@ fn fill_template(args: &Args) -> Result<String, Failure> {
             (TEMPLATE_WITH_REGIONS.replace("REGIONS", &entries.join(", ")), 4)
         }
     };
+
     Ok(text.replace("COUNT", &count.to_string()).replace("FANOUT", &(count - 1).min(fanout).to_string()))
 }
 

@@ -23,6 +23,7 @@ pub(super) fn find_in_scenario(text: &str, scenario: &Scenario) -> Result<NodeId
         1..=MAX_LISTED_NAMES => scenario.names.join(", "),
         _ => format!("{} and others", scenario.names[..MAX_LISTED_NAMES].join(", ")),
     };
+
     let absent_note = if scenario.absent.is_empty() { "" } else { ", without the absent ones" };
     Err(Failure::usage(format!("--node {text}: there is no {text}; the nodes are {nodes}{absent_note}")))
 }

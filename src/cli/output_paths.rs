@@ -28,6 +28,7 @@ pub(super) fn check_conflicts(
         if *option != "--trace" && path.is_some_and(|path| path == Path::new("-")) {
             return Err(Failure::usage(format!("{option} -: only a trace can go to stdout; name a file")));
         }
+
         // Terminals, pipes and /dev/null can be the target of several options.
         let Some(path) = path.filter(|path| !path.exists() || path.is_file()) else { continue };
         let resolved = canonical_path(path);
@@ -35,6 +36,7 @@ pub(super) fn check_conflicts(
             let text = format!("{option} {}: this is {description}; choose another file", path.display());
             return Err(Failure::usage(text));
         }
+
         reserved.push((resolved, format!("the output of {option}")));
     }
     Ok(())

@@ -134,6 +134,7 @@ pub(super) fn rerun_for_page(
     if html.html.is_none() {
         return Ok(());
     }
+
     let _quiet = QuietPanics::begin();
     let mut recorder = new_recorder(Window::ALL);
     let summary = run_with_stories(protocol, scenario, Some(&mut recorder));

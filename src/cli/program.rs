@@ -179,6 +179,7 @@ impl ExternalProgramArgs {
             args: saved.arguments,
             ..
         } = self.clone();
+
         saved.system = self.system.as_ref().map(|path| from_os(path.as_os_str()));
         saved.disk = self.to_saved_disk(deployment);
         saved
@@ -201,17 +202,20 @@ pub(super) fn to_words(program: &SavedProgram) -> Vec<String> {
             vec![option.to_owned(), value.to_owned()]
         }
     };
+
     let mut words = match (program.system.as_deref(), &program.client) {
         (Some(HERE), _) => Vec::new(),
         (Some(path), _) => with_value(("--system", path)),
         (None, Some(_)) => list_commands(program).flat_map(with_value).collect(),
         (None, None) => [with_value(("--bin", &program.bin)), vec!["--virtual".to_owned()]].concat(),
     };
+
     words.extend(program.sockets.then(|| "--sockets".to_owned()));
     let is_implied = |word: &String| program.client.is_some() && word == "--disk";
     words.extend(program.disk.iter().flat_map(SavedDisk::to_words).filter(|word| !is_implied(word)));
     words.extend(program.clean_env.then(|| "--clean-env".to_owned()));
     words.extend(program.env.iter().flat_map(|variable| with_value(("--env", to_public_option(variable)))));
+
     if !program.arguments.is_empty() {
         words.push("--".to_owned());
         words.extend_from_slice(&program.arguments);

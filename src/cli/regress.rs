@@ -154,9 +154,11 @@ impl FileResult {
             for warning in &tally.warnings {
                 self.warnings.push(format!("with other timing, {}", describe_warning(warning, tally)));
             }
+
             if let Some(count) = unreached_count {
                 self.warnings.push(format!("there was time for only {run_count} runs with other timing; --neighbours {count} tries all"));
             }
+
             if *as_saved != Finding::Pass {
                 self.warnings
                     .push("with its own timing it proves nothing, so only its neighbours count".to_owned());
@@ -260,6 +262,7 @@ fn run_files(
         logs: args.logs.to_settings()?,
         terminal,
     };
+
     let _quiet = QuietPanics::begin();
     let stop = StopArgs { fail_fast: args.fail_fast, duration: None };
     let batch = stop.to_batch(0..files.len() as u64, args.jobs, regression.retester.interrupt.flag());
@@ -270,12 +273,15 @@ fn run_files(
             .run_file(index, file)
             .unwrap_or_else(|failure| FileResult::of_error(&file.name, &failure)))
     };
+
     let on_result = |result| {
         results.push(result);
         Ok(())
     };
+
     let is_failure = |result: &FileResult| result.case.outcome == Outcome::Fail;
     let (end, _) = Batch { unit: "files", ..batch }.run(run, is_failure, on_result)?;
+
     // A command that names a program must not pass without running it.
     if has_program
         && results.iter().all(|result| result.case.outcome == Outcome::Pass && !result.has_run_program)
@@ -287,20 +293,24 @@ fn run_files(
             *result = FileResult::of_error(&result.case.name, &failure);
         }
     }
+
     let cause = if end == BatchEnd::Interrupted { "an interrupt" } else { "--fail-fast" };
     for file in &files[results.len()..] {
         let message = format!("not run, because of {cause}");
         let case = Case { message, ..Case::new(file.name.clone(), Outcome::Skipped) };
         results.push(FileResult::without_run(case, 0));
     }
+
     print(
         out,
         &if args.json { report::format_json(&results) } else { report::format_text(&results, terminal) },
     )?;
+
     let exit_code = report::exit_code(&results);
     for result in results {
         suite.add(result.case);
     }
+
     if regression.retester.interrupt.is_set() {
         Err(regression.retester.interrupt.to_failure(""))
     } else {
@@ -322,6 +332,7 @@ impl Regression<'_> {
             (Some(Ok(protocols)), _) => load::load(protocols, name, &Overrides::default())?,
             (Some(Err(failure)), _) => return Err(failure.clone()),
         };
+
         let Some(saved) = &loaded.saved_program else { return Ok(loaded) };
         let advice = match loaded.subject().options() {
             None if saved.system.is_some() => {
@@ -333,6 +344,7 @@ impl Regression<'_> {
             }
             Some(_) => return Ok(loaded),
         };
+
         let options = format_options(saved);
         Err(Failure::usage(format!("{name}: this was saved from a run of a program, and {advice} {options}")))
     }
@@ -347,6 +359,7 @@ impl Regression<'_> {
         };
         let mut warnings = update_to_system_file(&mut loaded);
         warnings.extend(self.describe_other_nodes(&loaded));
+
         let path = to_path(name);
         let stem = sanitize_file_name(&path.file_stem().unwrap_or_default().to_string_lossy());
         let logs = self.logs.with_label(name, &format!("{}-{stem}", index + 1));
@@ -366,6 +379,7 @@ impl Regression<'_> {
             warnings,
             ..FileResult::without_run(Case::new(name.clone(), Outcome::Unknown), 0)
         };
+
         if let Some(saved) =
             loaded.saved_system.as_ref().and_then(|saved| retest.find_replaced_identity(saved))
         {
@@ -374,12 +388,14 @@ impl Regression<'_> {
                 .warnings
                 .insert(0, format!("this is another failure than the saved one, which was \"{saved}\""));
         }
+
         let rows = match &retest.neighbours {
             Some(neighbours) => result.add_neighbours(neighbours, &loaded),
             None => {
                 vec![Row::text("more", "`view` in place of `regress` draws it; `replay` lists every event")]
             }
         };
+
         let report = Report::new(&retest.scenario, &retest.summary, Overridden::Yes, "");
         let has_passed = report.outcome() == Verdict::Pass;
         match has_passed
@@ -390,6 +406,7 @@ impl Regression<'_> {
             Some(reason) => result.set_unknown(&reason),
             None => self.judge(&mut result, &report, retest.timeline.as_ref(), rows),
         }
+
         result.case.file = Some(name.clone());
         result.case.elapsed = now() - started_at;
         Ok(result)
@@ -424,10 +441,12 @@ impl Regression<'_> {
             commands: rerun.chain(rows).collect(),
             ..Findings::default()
         };
+
         let terminal = Terminal { is_interactive: false, ..self.terminal };
         result.report_text = (verdict != Verdict::Pass).then(|| report.failure_text(terminal, &findings));
         result.case = Case::of_run(result.case.name.clone(), report, verdict, || findings);
         result.exit_code = report.exit_code();
+
         if verdict == Verdict::Pass {
             result.warnings.extend(report.relevant_warnings());
             let warnings: String = result.warnings.iter().map(|text| format!("warning: {text}\n")).collect();
@@ -444,8 +463,10 @@ impl Regression<'_> {
                 format!("it has run the built-in {protocol}; remove its key `protocol` to run your program")
             });
         }
+
         let saved = loaded.saved_program.as_ref()?;
         let given = loaded.subject().options()?;
+
         // Folders are ignored, because that of a build may have another name each time.
         let identify = |program: &SavedProgram| {
             let mut program = program.clone();
@@ -454,6 +475,7 @@ impl Regression<'_> {
             let words = options.split(' ').map(|word| word.rsplit('/').next().unwrap_or(word));
             words.map(|word| word.replace('\'', "")).collect::<Vec<_>>()
         };
+
         let as_saved_now = loaded.subject().to_saved_program()?;
         let is_same = [given, &as_saved_now].into_iter().any(|program| identify(program) == identify(saved));
         (!is_same).then(|| match format_options(&without_unknown_values(saved, given)).as_str() {
@@ -499,6 +521,7 @@ fn explain_missing_options(loaded: &LoadedScenario<'_>) -> Option<String> {
         subject.system_file(),
         loaded.saved_system.as_ref(),
     );
+
     (!words.is_empty()).then(|| {
         let options = printable(&shell_words(&words));
         format!("it was saved from a run with {options}; add that to the command, with the same value or a new one")
@@ -529,6 +552,7 @@ fn explain_untested(retest: &Retest) -> Option<String> {
             if name.is_empty() { "requests".to_owned() } else { format!("requests `{}`", printable(name)) };
         return Some(format!("none of its {requests} succeeds now, even without faults"));
     }
+
     let reason = match neighbours.finding {
         Finding::Pass if neighbours.has_untried_steps => {
             "its faults have not been tried at all steps of their requests; raise --neighbours, or shrink it"

@@ -72,12 +72,14 @@ pub(super) fn replay(
         args.run.logs.note_unused("a trace is printed as it is");
         return print_stored_trace(args, file, out);
     }
+
     let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
     note_unused(
         &[("--bytes", args.run.overrides.bytes)],
         "events have no sizes; `run --bytes` prints the totals",
     );
+
     let interrupt = Interrupt::install()?;
     let (summary, traces_differ) = match &args.against {
         Some(trace) => compare_with_trace(&loaded, trace, &interrupt, out)?,
@@ -92,16 +94,20 @@ pub(super) fn replay(
             false,
         ),
     };
+
     let names = (0..)
         .map(NodeId)
         .zip(&loaded.scenario.names)
         .map(|(node, name)| format!("{node:?} is {}", printable(name)));
+
     if !loaded.scenario.names.is_empty() {
         print(out, &format!("\nWhere an id appears, {}.\n", names.collect::<Vec<_>>().join(", ")))?;
     }
+
     let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
     print(out, &format!("\n{}", report.short_text(colours)))?;
+
     // With `--against` the exit code only says whether the traces differ, whatever the verdict.
     Ok(if args.against.is_some() { u8::from(traces_differ) } else { report.exit_code() })
 }
@@ -126,6 +132,7 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
             format!("{path}: a trace is printed as it is; --seed, --set and --against need a scenario");
         return Err(Failure::usage(text));
     }
+
     note_unused(&args.run.overrides.given(), "a trace is printed as it is");
     let window = args.window(find_in_trace)?;
     let file = open_text(trace)?;
@@ -141,6 +148,7 @@ fn print_stored_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResu
         Some(report) => format!("{}: {}", format_verdict(&report), report.verdicts),
         None => "The trace ends before the run was judged.".to_owned(),
     };
+
     let printed_note = if window == Window::ALL { String::new() } else { format!("{printed_count} of ") };
     let subject = format!("{scenario}: {protocol}, {nodes} nodes, seed {seed}, written by version {version}");
     print(out, &format!("\n{printed_note}{event_count} events of {subject}\n{missing_note}{verdict}\n"))?;
@@ -168,6 +176,7 @@ fn print_events(
             if summary.verdict == Verdict::Fail { last_states(&transcript).compare(offender) } else { None };
         ((summary, comparison), transcript.finish())
     };
+
     let WorkerOutput { result, write_result } = interrupt.run_with_output(out, work)?;
     write_result.map_err(|error| Failure::stdout(&error))?;
     let ((summary, comparison), counts) = result.ok_or_else(|| interrupt.to_failure(NOT_JUDGED))?;
@@ -197,11 +206,13 @@ fn compare_with_trace(
         print(out, &format!("{}: every event the same\n", trace.display()))?;
         return Ok((summary, false));
     };
+
     let engine_note = if engine == ENGINE {
         String::new()
     } else {
         format!(" (theirs is from engine {engine}, ours from engine {ENGINE})")
     };
+
     let path = trace.display();
     let number = difference.event_number;
     print(out, &format!("{path}: event {number} differs{engine_note}\n{difference}"))?;
@@ -224,6 +235,7 @@ fn check_header(loaded: &LoadedScenario<'_>, trace: &Path) -> Result<u32, Failur
         let text = format!("{path}: the trace is of {field} {stored}, and this run of {current}");
         return Err(Failure::usage(text));
     }
+
     let stored_seed = stored.seed;
     let seed = current.seed;
     if stored_seed != seed {

@@ -71,6 +71,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     if let [moment, command] = &args.exec[..] {
         return exec::run(&loaded, moment, command, terminal, out);
     }
+
     let html = args.html.html.as_deref();
     check_conflicts(&[loaded.reserved_file()], &[("--trace", args.trace.as_deref()), ("--html", html)])?;
     let interrupt = Interrupt::install()?;
@@ -82,8 +83,10 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
         wants_timeline: !args.json && !terminal.is_verbose(),
         will_shrink: false,
     };
+
     let TracedRun { summary, trace_result, recording, timeline } = run_traced(&loaded, options, &interrupt)?;
     let out = &mut *choose_report_writer(args.trace.as_deref(), out);
+
     // `Ok(None)`: not checked. `Ok(Some(None))`: checked, and no difference was found.
     let difference = args
         .check_determinism
@@ -99,8 +102,10 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
                 format_difference(difference, &rerun, terminal)
             },
         )?;
+
         return trace_result.map(|()| NOT_DETERMINISTIC);
     }
+
     let replay = loaded.replay_command();
     let report = Report::new(&loaded.scenario, &summary, loaded.overridden, &replay);
     let is_deterministic = difference.as_ref().is_ok_and(Option::is_some);
@@ -116,6 +121,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             .then(|| Row::text("determinism", &describe_same_runs(&loaded)))
             .into_iter()
             .collect();
+
         let elapsed = now() - started_at;
         let text = if report.is_plain_pass() {
             let hint = format!("add --verbose, or see it: {}", loaded.command("view", &[]));
@@ -126,6 +132,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             commands.push(Row::command("rerun", &loaded.command("run", &[])));
             commands.extend(point_to_regress(&loaded, &report));
             commands.push(next_step(&loaded, &report));
+
             let run_command = Some(loaded.command("run", &[]));
             let findings = Findings {
                 timeline: timeline.as_ref(),
@@ -135,10 +142,13 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
                 elapsed,
                 ..Findings::default()
             };
+
             report.failure_text(terminal, &findings)
         };
+
         print(out, &text)?;
     }
+
     if let Some(saved) = &loaded.saved_program
         && let Some(program) = loaded.subject().program
         && let Some(note) =
@@ -146,6 +156,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     {
         super::print_note(&format!("note: {note}"));
     }
+
     let page_result = recording.map_or(Ok(()), |recording| {
         RunPage::new(&loaded.scenario, &recording, &report.to_summary()).write(&args.html)
     });

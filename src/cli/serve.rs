@@ -49,10 +49,12 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
     for assignment in settings.chain(args.set.iter().cloned()) {
         config.set(&assignment).map_err(Failure::usage)?;
     }
+
     let Some(protocol) = protocols.find(name) else {
         let error = super::load::unknown_protocol(protocols, name).with_position("serve");
         return Err(Failure::usage(error));
     };
+
     if args.protocol.is_none()
         && let Some(text) = protocols.describe_unused_own(protocol)
     {
@@ -73,6 +75,7 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
         }
         None => stdio::serve(node, input, output, &mut io::stderr()),
     };
+
     match result {
         Ok(()) => Ok(0),
         Err(stdio::Failure::Io(error)) => Err(Failure::io("stdin or stdout", &error)),

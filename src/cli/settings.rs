@@ -66,10 +66,12 @@ impl ScenarioArgs {
             }
             None => NodeKind::Rust,
         };
+
         let workload = match file {
             Some(file) => &file.scenario.workload.name,
             None => self.choose_workload(protocols, nodes)?,
         };
+
         let mut protocol = None;
         if file.is_none() || self.protocol.is_some() {
             protocol = Some(self.choose_protocol(protocols, workload, nodes)?);
@@ -99,6 +101,7 @@ impl ScenarioArgs {
                 .map(str::to_owned)
                 .collect(),
         };
+
         if let Some(file) = file {
             if self.network.latency_dist.is_some() && self.network.latency.is_none() {
                 return Err(Failure::usage(
@@ -107,6 +110,7 @@ impl ScenarioArgs {
             }
             settings.merge_scenario(&file.scenario, file.document.clone());
         }
+
         settings.merge_system_file();
         if let Some(text) = &self.clients.concurrency {
             settings.load.client_count = Some(parse_concurrency(text, settings.node_count())?);
@@ -143,6 +147,7 @@ impl ScenarioArgs {
             let text = "--workload command: add --client COMMAND, and --server COMMAND for the servers that it tests";
             return Err(Failure::usage(text));
         }
+
         if workload == REQUESTS
             && default.name == REQUESTS
             && self.protocol.is_none()
@@ -151,6 +156,7 @@ impl ScenarioArgs {
             let text = "--workload requests: a system file has these requests; use --system FILE";
             return Err(Failure::usage(text));
         }
+
         if self.protocol.is_some() && nodes.servers().is_some() {
             let text = "--protocol: with --client the nodes are programs of your own; remove one of the two";
             return Err(Failure::usage(text));
@@ -162,6 +168,7 @@ impl ScenarioArgs {
         {
             print_note(&format!("warning: {text}; choose it with --protocol"));
         }
+
         let ShortForm { name, settings } = ShortForm::parse(self.protocol.as_deref().unwrap_or(default.name))
             .map_err(|error| Failure::usage(format!("--protocol {error}")))?;
         let option = if self.protocol.is_some() { "--protocol" } else { "--workload" };
@@ -221,6 +228,7 @@ impl FaultArgs {
                 "--nemesis: the list is empty; name a kind of fault, or leave out the option",
             ));
         }
+
         let has_all = names.contains(&ALL_KINDS);
         names.retain(|name| *name != ALL_KINDS);
         let excluded =
@@ -230,6 +238,7 @@ impl FaultArgs {
                 "--nemesis: swarm and reactive cannot be excluded; name the one that you want",
             ));
         }
+
         names.retain(|name| !name.starts_with('-'));
         let kinds = parse_kinds(&names)?;
 

@@ -70,9 +70,11 @@ pub(super) fn shrink(
     let loaded = args.run.load(protocols)?;
     let _quiet = QuietPanics::begin();
     let input = to_path(&args.run.scenario);
+
     // The file of a search that has stopped is only its state so far.
     let is_replaced = args.out.is_none() && args.resume.is_some() && input.is_file();
     let path = if is_replaced { input } else { args.out.clone().unwrap_or_else(|| to_small_path(&input)) };
+
     // An unusable path is reported before the search, which can take long.
     let outputs = [("--out", (!is_replaced).then_some(&*path)), ("--html", args.html.html.as_deref())];
     check_conflicts(&[loaded.reserved_file()], &outputs)?;
@@ -82,11 +84,13 @@ pub(super) fn shrink(
             format!("{}: cannot write the scenario; give a file in an existing folder", path.display());
         return Err(Failure { exit: Exit::Io, text });
     }
+
     let protocol = loaded.protocol();
     let logs = args.run.logs.to_settings()?;
     let interrupt = Interrupt::install()?;
     let mut failing = FailingRun::new(loaded.subject(), &loaded.scenario, progress_output());
     failing.found_lengths.clone_from(&loaded.found.lengths);
+
     let limits = SearchLimits { start: args.resume, ..SearchLimits::new(args.budget, args.jobs) };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;
     logs.log_run(protocol, &result.after.scenario);
@@ -97,6 +101,7 @@ pub(super) fn shrink(
     } else {
         describe_briefly(&result, terminal, Findings { elapsed: now() - started_at, ..Findings::default() })
     };
+
     print(out, &text)?;
     let page_result = write_page(protocol, &result, &args.html);
     result.into_status().and(page_result).map(|()| 0)
@@ -132,6 +137,7 @@ fn format_json(result: &ShrinkResult) -> String {
             "needs": result.needs,
         },
     });
+
     let ScenarioRun { scenario, summary } = &result.after;
     extend_json(&Report::new(scenario, summary, Overridden::Yes, &result.rerun_command).json(None), &more)
 }
@@ -163,19 +169,23 @@ pub(super) fn describe_briefly(result: &ShrinkResult, terminal: Terminal, findin
             None => Row::text("more", SMALL_RUN_HINT),
         });
     }
+
     let reason = match result.end {
         SearchEnd::Finished => None,
         SearchEnd::BudgetUsedUp => Some("used up its budget"),
         SearchEnd::Interrupted => Some("was interrupted"),
     };
+
     let mut remarks = findings.remarks;
     if !result.needs.is_empty() {
         remarks.push(Row::text(label_needs(result), &result.needs.join(", ")));
     }
+
     remarks.extend(reason.map(|reason| {
         let tried = format_count(result.candidates_tried, "scenario");
         Row::warning(&format!("the search {reason} after {tried}, so a smaller failure may exist"))
     }));
+
     let shrunk_from = Some((&result.before.scenario, &result.before.summary));
     let Findings { seeds, elapsed, .. } = findings;
     let run_command = result.write_result.is_ok().then(|| result.rerun_command.clone());
@@ -210,11 +220,13 @@ fn describe_search(result: &ShrinkResult) -> String {
             ("events", run.summary.counters.events.to_string()),
         ]
     };
+
     let mut text = format!("{}\n\n", printable(&result.fingerprint));
     let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
     for ((label, before), (_, after)) in size_rows(&result.before).iter().zip(size_rows(&result.after)) {
         row(label, &format!("{before} -> {after}"));
     }
+
     let [before, after] = [&result.before, &result.after].map(|run| run.scenario.deviations.len());
     if before > 0 {
         // If the scenario comes from `explore`, `before` was reported as the minimum.
@@ -222,9 +234,11 @@ fn describe_search(result: &ShrinkResult) -> String {
         let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };
         row("deviations", &format!("{before} -> {after}{note}"));
     }
+
     if !result.needs.is_empty() {
         row(label_needs(result), &result.needs.join(", "));
     }
+
     let outcome = match result.end {
         SearchEnd::Finished => "; no smaller one fails the same way",
         SearchEnd::BudgetUsedUp => ", then the budget was used up",
@@ -240,11 +254,13 @@ pub(super) fn describe_in_full(result: &ShrinkResult, terminal: Terminal) -> Str
     let mut text = describe_search(result) + "\n";
     let summary = &result.after.summary;
     text.extend(summary.problems.iter().map(|problem| paragraph(&format!("  - {}", problem.text), 4)));
+
     let diagram = terminal.draw_diagram(&result.timeline, summary, DIAGRAM_LINES);
     text += &format!("\n{diagram}\n{}", format_row("digest", &summary.digest.to_string()));
     if result.write_result.is_err() {
         return text + &format_unwritten(result);
     }
+
     text += &format_row("written", &printable(&from_os(result.path.as_os_str())));
     text += &format_row("replay", &result.rerun_command);
     text + &result

@@ -107,6 +107,7 @@ impl Args {
         if self.retransmit_mult.is_some() && self.mode != ModeName::Limited {
             return Err(Failure::usage("--retransmit-mult: this works only with --mode limited"));
         }
+
         let mode = match self.mode {
             ModeName::Push => Mode::Push,
             ModeName::PushOnce if self.not_back_to_sender => Mode::PushOnce(Sender::LeftOut),
@@ -117,12 +118,14 @@ impl Args {
                 Mode::limited(self.retransmit_mult.unwrap_or(DEFAULT_RETRANSMIT_MULT), self.nodes)
             }
         };
+
         let stops_by_itself = matches!(mode, Mode::PushOnce(_) | Mode::Limited { .. });
         if self.rounds.is_none() && !stops_by_itself {
             let text =
                 "--rounds: missing; in this mode nodes never stop sending, so give the number of rounds";
             return Err(Failure::usage(text));
         }
+
         Ok(Setting { nodes: self.nodes, fanout: self.fanout, rounds: self.rounds, loss: self.loss, mode })
     }
 }
@@ -138,11 +141,13 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
         topology::check(args.topology, args.nodes)?;
         Err("none: exact results exist only if all nodes can contact each other".to_owned())
     };
+
     let trial_count = args.trials.or((args.topology != Topology::Total).then_some(DEFAULT_TRIALS));
     let trials = trial_count.map(|count| run_trials(args, &setting, count, &interrupt));
     let trials = trials.transpose()?.flatten();
     let spread = SpreadReport { args, setting, exact, trials };
     print(out, &if args.json { format_json(&spread.to_json()) } else { spread.format_report() })?;
+
     if let (Some(path), Ok(answer)) = (&args.svg, &spread.exact) {
         let title = spread.format_heading().trim().to_owned();
         let chart = rounds(&title, &answer.rounds, spread.trials.as_ref());
@@ -150,6 +155,7 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
     } else if args.svg.is_some() {
         print_note("--svg is not written: the chart needs an exact result");
     }
+
     let completed = spread.trials.as_ref().map_or(0, |trials| trials.trials);
     match trial_count {
         Some(requested) if completed < requested => {
@@ -197,12 +203,14 @@ impl SpreadReport<'_> {
             per_node_miss: state.per_node_miss,
             p_not_all: state.p_not_all,
         };
+
         let per_round = answer.map(|exact| exact.rounds.iter().enumerate().map(round_json).collect());
         let rounds_if_reached = answer.and_then(|exact| exact.rounds_to_all_if_reached.as_ref());
         let copies = match setting.mode {
             Mode::Limited { copies } => Some(copies),
             Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull => None,
         };
+
         SpreadJson {
             format: report::FORMAT,
             version: env!("CARGO_PKG_VERSION"),
@@ -271,6 +279,7 @@ impl SpreadReport<'_> {
             }
             Err(reason) => _ = writeln!(text, "{:<18} {reason}", "exact"),
         }
+
         if let Some(trials) = &self.trials {
             text += &self.format_trials(trials);
         }
@@ -285,10 +294,12 @@ impl SpreadReport<'_> {
             Mode::PushOnce(Sender::LeftOut) => text += ", never back to the sender",
             Mode::Push | Mode::PushOnce(Sender::Drawn) | Mode::Pull | Mode::PushPull => {}
         }
+
         match rounds {
             Some(rounds) => _ = write!(text, ", {}", format_count(rounds.into(), "round")),
             None => text += ", until no node has anything left to send",
         }
+
         if self.args.topology != Topology::Total {
             text += &format!(", neighbours only ({})", topology::format_name(self.args.topology));
         }
@@ -304,6 +315,7 @@ impl SpreadReport<'_> {
         /// Smallest change of a probability that counts as visible.
         const MIN_CHANGE: f64 = 1e-6;
         const BAR_WIDTH: f64 = 40.0;
+
         let Some(last) = answer.rounds.last() else { return String::new() };
         let is_settled = |state: &Round| {
             last.share_informed - state.share_informed < MIN_CHANGE
@@ -311,6 +323,7 @@ impl SpreadReport<'_> {
         };
         let settled_round = answer.rounds.iter().position(is_settled);
         let line_count = settled_round.map_or(answer.rounds.len(), |round| round + 1).min(MAX_PLOT_LINES);
+
         let mut text = format!("{:>5} {:>9} {:>10}\n", "round", "informed", "not all");
         for (round, state) in answer.rounds.iter().enumerate().take(line_count) {
             let bar = "█".repeat((state.share_informed * BAR_WIDTH).round() as usize);
@@ -318,6 +331,7 @@ impl SpreadReport<'_> {
             let not_all = probability_format::format_probability(state.p_not_all, answer);
             _ = writeln!(text, "{round:>5} {share:>9} {not_all:>10}  {bar}");
         }
+
         let omitted = answer.rounds.len() - line_count;
         if omitted > 0 {
             _ = writeln!(text, "  ... {}; --json has them", format_count(omitted as u64, "more round"));
@@ -333,6 +347,7 @@ impl SpreadReport<'_> {
             let z = z.map_or_else(String::new, |z| format!(", off by {z:+.1} standard errors"));
             _ = writeln!(text, "{label:<18} {figure}{error}{z}");
         };
+
         let delivery_rate = format!("{:.6}", stats.delivery_rate);
         row("delivery rate", delivery_rate, stats.delivery_rate_error, stats.delivery_rate_z);
         row("atomic rate", format!("{:.6}", stats.atomic_rate), stats.atomic_rate_error, stats.atomic_rate_z);
@@ -346,6 +361,7 @@ impl SpreadReport<'_> {
             }
             _ => row("rounds to all", "no trial reached all nodes".to_owned(), None, None),
         }
+
         row("messages", format!("{:.2}", stats.messages), stats.messages_error, stats.messages_z);
         text
     }
@@ -358,17 +374,20 @@ fn format_figures(answer: &Answer) -> String {
     let mut row = |label: &str, value: String| _ = writeln!(text, "{label:<18} {value}");
     row("a node is missed", probability_format::format_probability(answer.per_node_miss, answer));
     row("not all reached", probability_format::format_probability(answer.p_not_all, answer));
+
     let deviation = libm::sqrt(answer.var_informed);
     row("informed", format!("mean {:.4}, standard deviation {deviation:.4}", answer.mean_informed));
     let mut messages = format!("{:.1}", answer.expected_messages);
     if answer.expected_answers > 0.0 {
         _ = write!(messages, ", and {:.1} responses", answer.expected_answers);
     }
+
     row("messages", messages);
     let mut rounds_row = |stats: &RoundsToAll, label: &str, condition: &str| {
         let RoundsToAll { mean, p50, p90, p99, .. } = stats;
         row(label, format!("mean {mean:.3}; 50 % {p50}, 90 % {p90}, 99 % {p99}{condition}"));
     };
+
     let if_reached = answer.rounds_to_all_if_reached.as_ref();
     match (answer.rounds_to_all.as_ref(), if_reached) {
         (Some(unconditional), if_reached) => {
@@ -384,6 +403,7 @@ fn format_figures(answer: &Answer) -> String {
         (None, Some(if_reached)) => rounds_row(if_reached, "rounds to all", " (if all are reached)"),
         (None, None) => {}
     }
+
     let (method, bound) = method_and_bound(answer);
     row("method", probability_format::format_method(method, bound));
     text

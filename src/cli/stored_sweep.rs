@@ -52,12 +52,14 @@ pub(super) fn load_original_scenario<'a>(
     let stored = manifest(folder)?.filter(|_| find_builtin_text(name).is_some());
     let Some(stored) = stored else { return Ok(None) };
     let Ok(original) = load_stored_scenario(protocols, folder, &stored)? else { return Ok(None) };
+
     // The stored scenario includes the values of `--set`.
     // If they differ from those of this command, this is another sweep.
     let mut patched = original.document.clone();
     let has_same_overrides =
         overrides.set.iter().all(|assignment| apply_assignment(&mut patched, assignment).is_ok())
             && patched.root().json() == original.document.root().json();
+
     let has_changed = id(&original.scenario) != id(&current.scenario);
     let has_same_name = original.scenario.name == current.scenario.name;
     Ok((has_same_name && has_same_overrides && has_changed).then_some(original))
@@ -97,11 +99,13 @@ impl<'a> StoredSweep<'a> {
             let text = format!("{name}: this folder contains no sweep; `sweep ... --out DIR` writes one");
             return Err(Failure::usage(text));
         };
+
         if manifest.explore.is_some() {
             return Err(Failure::usage(format!(
                 "{name}: this is an exploration, not a sweep; `merge {name} --out DIR` prints its result"
             )));
         }
+
         let points = stored_points(folder, &manifest)?;
         let base = load_stored_scenario(protocols, folder, &manifest)??;
         Ok(StoredSweep { base, manifest, points, folder })

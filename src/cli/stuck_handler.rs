@@ -74,11 +74,13 @@ fn report(stuck: &StuckHandler) -> u8 {
             &join_facts([*title, &Case::name_seed(*seed)]),
             message,
         );
+
         screen.blank();
         screen.row(
             "note",
             "a handler cannot be stopped, so the command ends here, and this run cannot be shrunk",
         );
+
         screen.add_rows(saved.as_ref().err().map(|failure| Row::warning(&failure.text)));
         screen.command("rerun", &rerun);
         if file.is_some() {
@@ -89,6 +91,7 @@ fn report(stuck: &StuckHandler) -> u8 {
         }
         screen.finish()
     };
+
     let text = if output.is_json {
         let details = serde_json::json!({ "kind": title, "message": message, "file": file, "rerun": rerun });
         format!(
@@ -98,10 +101,12 @@ fn report(stuck: &StuckHandler) -> u8 {
     } else {
         format(output.terminal)
     };
+
     if super::supports_ansi(&io::stderr()) {
         // This erases the line of progress.
         write_without_lock(io::stderr(), "\r\x1b[K");
     }
+
     write_without_lock(io::stdout(), &escape_commands(&text));
 
     let case = Case {
@@ -110,6 +115,7 @@ fn report(stuck: &StuckHandler) -> u8 {
         details: format(Terminal::PIPE),
         ..Case::new(Case::name_seed(*seed), Outcome::Fail)
     };
+
     if let Err(failure) = output.ci.write_single_case(&output.command_name, case) {
         write_without_lock(io::stderr(), &format!("error: {}\n", printable(&failure.text)));
     }

@@ -101,6 +101,7 @@ impl Exports {
             ("--html", self.html.html.as_deref()),
             ("--svg", self.svg.as_deref()),
         ];
+
         self.all.check_conflicts(&reserved, &outputs)
     }
 
@@ -140,6 +141,7 @@ impl Exports {
         let columns = load::table_columns(&self.figures, base, folders)?;
         let has_figure =
             |name: &&&str| Figure::find(base.registry_entry.figures.iter().chain(METRICS), name).is_some();
+
         // `--within` and the comparison of several settings need the latency and the cost, which are among
         // the chart figures.
         let needs_chart_figures = self.html.html.is_some()
@@ -175,6 +177,7 @@ impl FinishedSweep<'_> {
             let words = [&[file.to_owned()], &base.arguments[3..]].concat();
             base.run_command(&shell_words(&words))
         });
+
         Findings {
             scenario: &base.scenario,
             manifest,
@@ -204,6 +207,7 @@ impl FinishedSweep<'_> {
             let value = if is_duration { format_unquoted(value) } else { value.0.clone() };
             words.extend([option.to_owned(), format!("{key}={value}")]);
         }
+
         words.extend(within.into_iter().flat_map(|limit| ["--within".to_owned(), limit.to_string()]));
         let program = tested_program::program_arguments(self.base);
         Some(format!("{} sweep {} {program}", program_path(), shell_words(&words)).trim_end().to_owned())
@@ -245,6 +249,7 @@ pub(super) fn print_summary(
         }
         Err(failure) => SaveOutcome::Unsaved { why: failure.text },
     });
+
     // `--within` limits the time in which values spread, so it does not apply to workloads without such
     // values.
     let has_latency = Figure::find(sweep.base.registry_entry.figures, LATENCY).is_some();
@@ -254,12 +259,14 @@ pub(super) fn print_summary(
             "--within is ignored: the workload {name} has no values that spread; bound one of its figures in `expect` instead"
         ));
     }
+
     let mut closing_rows = Vec::new();
     // Among varied settings, failures are expected, and are no bugs to fix.
     if let Some(SaveOutcome::Saved { path, .. }) = saved.as_ref().filter(|_| sweep.manifest.vary.is_empty()) {
         closing_rows
             .push(regress::pointer_row(Path::new(path), &tested_program::program_arguments(sweep.base)));
     }
+
     let stop_rows = covered.map(CoveredSeeds::to_rows).unwrap_or_default();
     closing_rows.extend_from_slice(&stop_rows);
     let shortened = covered.and_then(CoveredSeeds::shortened);
@@ -270,6 +277,7 @@ pub(super) fn print_summary(
         Some(covered) => extend_json(&findings.json(), &covered.to_json()),
         None => findings.json(),
     };
+
     let text = if exports.json {
         json()
     } else if terminal.is_verbose() {
@@ -284,8 +292,10 @@ pub(super) fn print_summary(
             closing_rows: &closing_rows,
         })
     };
+
     print(out, &text)?;
     let print_paths = |lines: String| print(out, if exports.json { "" } else { &lines });
+
     // All exports are tried before the first error is returned.
     let exported = [
         export(exports.export_json.as_deref(), "--export-json", &json),
@@ -295,6 +305,7 @@ pub(super) fn print_summary(
         export(exports.svg.as_deref(), "--svg", &svg),
         exports.all.write(shortened, &|| [findings.csv(), svg(), page(&findings)]).and_then(print_paths),
     ];
+
     exported.into_iter().collect::<Result<(), Failure>>()?;
     Ok(exports.to_exit_code(summary.verdicts().verdict()))
 }
@@ -315,6 +326,7 @@ fn save_first_failure(
 ) -> Result<PathBuf, Failure> {
     let loaded = load_point(protocols, &sweep.base.document, &sweep.points[first.point])?;
     let protocol = loaded.protocol();
+
     // The program is not part of the scenario document.
     // `merge` has no `--bin` to supply it, so fall back to the base scenario.
     let program = loaded.scenario.program.clone().or_else(|| sweep.base.scenario.program.clone());
@@ -323,11 +335,13 @@ fn save_first_failure(
     if let Some(system) = &mut scenario.system {
         system.failure = Some(first.fingerprint.clone());
     }
+
     scenario.expect.digest = Some(first.digest.clone());
     scenario.expect.engine = match sweep.manifest.engines.as_slice() {
         [engine] => Some(*engine),
         _ => None,
     };
+
     let program = loaded.subject().to_saved_program().or_else(|| tested_program::program_of(sweep.base));
     // A sweep keeps no steps.
     let has_faults = scenario.nemesis.is_some() || !scenario.faults.is_empty();

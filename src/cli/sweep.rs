@@ -117,6 +117,7 @@ fn load_and_sweep(
     let mut base = load(protocols, &args.scenario, &overrides)?;
     let set_keys = assigned_keys(&args.set);
     check_program_given(&base, set_keys.chain(args.vary.iter().map(|vary| vary.key.as_str())))?;
+
     let mut file = Some(args.scenario.as_str());
     if let Some(folder) = &args.out
         && let Some(original) = load_original_scenario(protocols, folder, &args.scenario, &base, &overrides)?
@@ -128,6 +129,7 @@ fn load_and_sweep(
         ));
         (base, file) = (original, None);
     }
+
     sweep_loaded(protocols, args, base, file, suite, terminal, out)
 }
 
@@ -166,16 +168,19 @@ pub(super) fn sweep_loaded(
     args.exports
         .check_output_paths(junit.into_iter().chain([base.reserved_file()]), out_folder.as_slice())?;
     suite.name.clone_from(&base.scenario.name);
+
     let seeds = args.seeds.clone().unwrap_or(seeds_from(0));
     let points = grid(&args.vary).map_err(|error| Failure::usage(format!("--vary: {error}")))?;
     let mut set_keys = args.set.iter().filter_map(|assignment| assignment.split('=').next());
     if let Some(key) = set_keys.find(|key| args.vary.iter().any(|vary| vary.key == *key)) {
         return Err(Failure::usage(format!("--set {key}: --vary changes the same key; remove one of them")));
     }
+
     let mut loaded = Vec::new();
     for point in &points {
         loaded.push(load_point(protocols, &base.document, point)?);
     }
+
     let manifest = Manifest {
         format: manifest::FORMAT,
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -188,6 +193,7 @@ pub(super) fn sweep_loaded(
         protocol: Some(base.scenario.protocol_or_program().to_owned()),
         scenario: Raw(stored_document(&base).root().json()),
     };
+
     if manifest.shard_seeds().is_empty() {
         let seeds = seeds.end - seeds.start;
         let text = format!(
@@ -196,16 +202,19 @@ pub(super) fn sweep_loaded(
         );
         return Err(Failure::usage(text));
     }
+
     let mut manifest = resume_manifest(protocols, out_folder, manifest)?;
     let summary = args.exports.empty_summary(&base, points.len(), out_folder.as_slice())?;
     let quiet = QuietPanics::begin();
     let mut cases = Cases { suite, base: &base, file, points: &points };
     let (summary, end) = run_remaining(args, &mut manifest, &loaded, summary, &mut cases)?;
     drop(quiet);
+
     let end_of_seeds = if args.may_shorten_seeds() { end } else { BatchEnd::Complete };
     let covered =
         CoveredSeeds::new(base.subject(), seeds, end_of_seeds, summary.runs() / points.len() as u64);
     manifest.seeds = covered.seeds.clone();
+
     let is_cut_short = end == BatchEnd::Stopped(StopReason::For) && !args.may_shorten_seeds();
     if is_cut_short || end == BatchEnd::Interrupted {
         let failure = Failure::interrupted(format!(
@@ -214,6 +223,7 @@ pub(super) fn sweep_loaded(
         ));
         suite.add(Case::of_error("the remaining runs".to_owned(), &failure));
     }
+
     let results =
         FinishedSweep { base: &base, manifest: &manifest, points: &points, summary: &summary, file };
     let code = summary::print_summary(protocols, &args.exports, &results, Some(&covered), terminal, out)?;
@@ -239,6 +249,7 @@ impl Cases<'_> {
         if !self.suite.is_wanted() {
             return;
         }
+
         let point = &self.points[point_index];
         let name = join_facts([point.short_label(), Case::name_seed(line.seed)]);
         let mut case = Case { elapsed, ..Case::new(name, line.verdict().into()) };
@@ -252,6 +263,7 @@ impl Cases<'_> {
                 case.details += &format!("\nrerun  {}", self.base.run_command(&shell_words(&words)));
             }
         }
+
         self.suite.add(case);
     }
 }
@@ -279,6 +291,7 @@ fn run_remaining(
     let seeds = manifest.shard_seeds();
     let seeds_per_point = seeds.end - seeds.start;
     let total = seeds_per_point.saturating_mul(points.len() as u64);
+
     let mut folder = None;
     if let Some(path) = &args.out {
         // Collect the stored runs 1, 2, 4, 8, ... and the last.
@@ -289,23 +302,28 @@ fn run_remaining(
             summary.add(point, record);
             cases.add(point, record, Duration::ZERO);
             stored_count += 1;
+
             // The previous run stays in the sample only if its number is a power of two.
             if !(stored_count - 1).is_power_of_two() {
                 samples.pop();
             }
+
             samples.push((point, record.clone()));
         })?;
+
         args.exports.check_figures_stored(&summary, path)?;
         let FolderState::Open(open_folder) = state else {
             print_note(&format!("{}: all {total} runs are stored already", path.display()));
             return Ok((summary, BatchEnd::Complete));
         };
+
         let folder = folder.insert(open_folder);
         let has_current_engine = folder.manifest.has_current_engine();
         let rerun_count = if has_current_engine { 1 } else { samples.len() };
         let rerun = |(point, record): &(usize, RunLine)| {
             find_rerun_mismatch(&points[*point], &loaded[*point], record)
         };
+
         match samples.iter().rev().take(rerun_count).find_map(rerun) {
             None if folder.manifest.format == manifest.format => {
                 if !has_current_engine {
@@ -322,8 +340,10 @@ fn run_remaining(
                 cases.suite.clear();
             }
         }
+
         manifest.engines.clone_from(&folder.manifest.engines);
     }
+
     let protocols = logged_protocols(&args.logs, points, loaded)?;
     // A folder has all seeds of the first point, then those of the second one.
     // If the seeds may be shortened, the points take turns instead, so that all get the same seeds.
@@ -347,6 +367,7 @@ fn run_remaining(
             elapsed: now() - started_at,
         })
     };
+
     let batch = Batch {
         runs_per_seed: if takes_turns { point_count } else { 1 },
 
@@ -354,6 +375,7 @@ fn run_remaining(
         stored: (summary.runs(), summary.failures()),
         ..args.stop.to_batch(summary.runs()..total, args.jobs, interrupt.flag())
     };
+
     let is_failure = |run: &SweptRun| run.line.verdict() == Verdict::Fail;
     let mut tally = Tally::default();
     let end = if args.stop.fail_fast && summary.failures() > 0 && summary.runs() < total {
@@ -368,10 +390,12 @@ fn run_remaining(
         };
         batch.run(run, is_failure, on_result)?.0
     };
+
     // Stored runs have only the number of their warnings, and the report is the same for stored and new runs.
     for warning in &tally.warnings {
         print_note(&format!("warning: {}", describe_warning(warning, &tally)));
     }
+
     match end {
         BatchEnd::Complete => folder.map_or(Ok(()), Folder::finish)?,
         BatchEnd::Stopped(_) if takes_turns => {}
@@ -416,6 +440,7 @@ fn note_resume(path: &Path, folder: &Folder, total: u64) {
     } else if folder.cut_off > 0 {
         print_note(&format!("{path}: the last run is incomplete ({} bytes); it is repeated", folder.cut_off));
     }
+
     if folder.runs > 0 {
         print_note(&format!("{path}: {} of {total} runs are stored; continuing", folder.runs));
     }
@@ -434,6 +459,7 @@ fn report_incomplete(
         BatchEnd::Stopped(StopReason::For) => ("stopped by --for", ""),
         BatchEnd::Complete | BatchEnd::Interrupted => ("interrupted", ""),
     };
+
     if let (Some(mut folder), Some(path)) = (folder, &args.out) {
         let path = path.display();
         folder.sync().map_err(|error| Failure::io(&path.to_string(), &error))?;
@@ -464,6 +490,7 @@ pub(super) fn restart_sweep(path: &Path, folder: &mut Folder, manifest: &Manifes
 fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunLine) -> Option<String> {
     let scenario = Scenario { seed: stored.seed, ..loaded.scenario.clone() };
     let rerun = RunLine::new(&scenario, point, &loaded.protocol().run(&scenario, None, None), &[]);
+
     // The rerun may lack figures such as `time_to_all_within_400ms`, which are only stored on request.
     let is_same =
         |(key, value): (&String, &Option<f64>)| rerun.figures.get(key).is_none_or(|rerun| rerun == value);
@@ -471,6 +498,7 @@ fn find_rerun_mismatch(point: &Point, loaded: &LoadedScenario<'_>, stored: &RunL
     if has_same_outcome && stored.figures.iter().all(is_same) {
         return None;
     }
+
     Some(format!(
         "seed {} has another result than the stored run (stored digest {}, new digest {}): the program has changed; \
          start again with another --out DIR",

@@ -38,6 +38,7 @@ pub(super) fn add_default(
     if !Path::new(FILE_NAME).exists() {
         return words;
     }
+
     let mut command = command().ignore_errors(true);
     let Ok(matches) = command.try_get_matches_from_mut(&words) else { return words };
     let Some((name, matches)) = matches.subcommand() else { return words };
@@ -48,10 +49,12 @@ pub(super) fn add_default(
     if !takes_programs || ["system", "bin", "server", "client", "protocol"].iter().any(has) {
         return words;
     }
+
     let is_needed = if matches!(name, "test" | "hunt") && !has(&"scenario") {
         if has(&"node_count") && !has(&"workload") {
             print_note(&format!("{FILE_NAME} is used, so set `count` in its roles"));
         }
+
         if has(&"workload") {
             print_note(&format!(
                 "{FILE_NAME} is not used, because -w alone tests a built-in protocol; for that file, add --system {FILE_NAME}"
@@ -63,15 +66,18 @@ pub(super) fn add_default(
         let inputs: Vec<String> = inputs.into_iter().flatten().flatten().cloned().collect();
         let files = if name == "regress" { regress::list_files(&inputs) } else { inputs };
         let mut changes = matches.try_get_many::<String>("set").ok().flatten().into_iter().flatten();
+
         // An option such as --env needs a program. That error must not hide why the file cannot be read.
         let lacks_program = || {
             let parsed = command.clone().ignore_errors(false).try_get_matches_from(&words);
             parsed.is_err_and(|error| error.kind() == ErrorKind::MissingRequiredArgument)
         };
+
         !changes.any(|change| change.starts_with("protocol"))
             && (files.iter().any(|file| needs_system_file(file))
                 || (files.iter().any(|file| is_broken_file(file)) && lacks_program()))
     };
+
     if let Some(position) = words.iter().skip(1).position(|word| word == name).filter(|_| is_needed) {
         words.insert(position + 2, format!("--system={HERE}").into());
     }
@@ -113,12 +119,14 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
             format!("{name}: there is no such system file; `{} new --system` writes one", program_path());
         return Err(Failure { exit: Exit::Usage, text });
     }
+
     let mut deployment =
         Deployment::parse(&path, read_bytes(&name, &path)?).map_err(Failure::bad_scenario)?;
     if protocols.default_for(deployment.workload()).is_none() {
         let error = super::load::unknown_workload(protocols, deployment.workload());
         return Err(to_failure(&deployment, error.under_key("clients.workload")));
     }
+
     known::check_names(&deployment).map_err(|error| to_failure(&deployment, error))?;
     let folder = deployment.to_absolute(".");
     let folder_name = folder.file_name().map(|name| sanitize_file_name(&name.to_string_lossy()));
@@ -162,6 +170,7 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
         let value = option.split_once('=').map(|(_, value)| value.to_owned());
         Some(value.or_else(|| read_variable(name)).unwrap_or_default())
     };
+
     deployment.clients.secrets =
         deployment.resolve_names(&find_option).map_err(|error| to_failure(deployment, error))?;
 
@@ -174,6 +183,7 @@ pub(super) fn resolve_names(deployment: &mut Deployment, options: &[String]) -> 
                 || secrets.iter().any(|secret| value.contains(secret))
         })
     };
+
     set_secret_options(options.iter().filter(is_secret).cloned().collect());
     Ok(())
 }
@@ -253,6 +263,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
         saved.roles.keys(),
         &choices.roles.keys().cloned().collect::<Vec<_>>(),
     )?;
+
     require_known("node", "names", saved_names.iter(), &names)?;
     require_known(
         "variable",
@@ -260,6 +271,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
         saved.settings.keys().filter(|name| !is_replaced(name)),
         &choices.vary.keys().cloned().collect::<Vec<_>>(),
     )?;
+
     for (name, value) in saved.settings.into_iter().filter(|(name, _)| !is_replaced(name)) {
         let value = deployment.to_listed_value(&name, value);
         if !choices.vary[&name].contains(&value) {
@@ -268,8 +280,10 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
             );
             return Err(ScenarioError::at(format!("system.settings.{name}"), text));
         }
+
         choices.settings.insert(name, value);
     }
+
     if saved_names.is_empty()
         && document.get::<usize>("nodes").and_then(Result::ok).is_some_and(|count| count != names.len())
     {
@@ -278,6 +292,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
             format!("the system file has {}; remove this key", names.len()),
         ));
     }
+
     // The file has gained nodes, or has another order, so only names still mean the same.
     if !saved_names.is_empty() && saved_names != names {
         if document.root().find("deviations.0").is_some() {
@@ -288,6 +303,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
         }
         *document = with_node_names(document);
     }
+
     choices.draws_counts = saved.draws_counts;
     choices.final_requests = saved.final_requests;
     choices.load_arguments = saved.load_arguments;
@@ -295,10 +311,12 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     choices.covered = saved.covered;
     choices.strict_disk = saved.strict_disk;
     choices.separate_changes = saved.separate_changes;
+
     // A saved scenario leaves out the keys that have the defaults of scenarios.
     if saved.roles.is_empty() {
         add_defaults(document, deployment);
     }
+
     let choices = serde_json::to_string(&choices).expect("choices can be written as JSON");
     for (key, json) in
         [("nodes", names.len().to_string()), ("names", json!(names).to_string()), ("system", choices)]
@@ -343,6 +361,7 @@ pub(super) fn add_defaults(document: &mut Document, deployment: &Deployment) {
         ("network", json!({})),
         ("network.latency", json!({ "constant": deployment.latency() })),
     ];
+
     for (path, value) in defaults {
         if !value.is_null() && !has_key(document, path) {
             *document = with_value(document, path, value.to_string());

@@ -205,6 +205,7 @@ fn load_and_test(
             count => seed..seed.saturating_add(count.unwrap_or(1)),
         }
     });
+
     let overrides = Overrides { seed: Some(seeds.start), ..args.overrides.clone() };
     let loaded = load_settings(protocols, &settings, &overrides)?;
     let html = args.html.html.as_deref();
@@ -214,6 +215,7 @@ fn load_and_test(
         ("--html", html),
         ("--junit", args.ci.junit.as_deref()),
     ];
+
     suite.name.clone_from(&loaded.scenario.name);
     check_conflicts(&[], &outputs)?;
     note_unfair_faults(&settings, &loaded);
@@ -229,15 +231,19 @@ fn load_and_test(
             let text = format!("{name}: a run in real time cannot be repeated; add --virtual");
             return Err(Failure::usage(text));
         }
+
         if (args.seeds.is_some() || is_timed) && html.is_some() {
             print_note("--html is not written with --seeds in real time; use --seed, or add --virtual");
         }
+
         return real_time::test(args, &loaded, seeds, suite, terminal, out);
     }
+
     args.reject_unused_options()?;
     if seeds.end - seeds.start > 1 && args.trace.is_some() {
         print_note("--trace is not written for several seeds; choose one with --seed");
     }
+
     let save_result = args.save.as_deref().map(|path| save::write(loaded.subject(), &loaded.scenario, path));
     let interrupt = Interrupt::install()?;
     if args.check_determinism {
@@ -253,10 +259,12 @@ fn load_and_test(
                     format_difference(&difference, &rerun, terminal)
                 },
             )?;
+
             return Ok(NOT_DETERMINISTIC);
         }
         print_note(&format!("determinism of seed {}: {}", seeds.start, describe_same_runs(&loaded)));
     }
+
     let saved_first_seed = args.save.as_deref().filter(|_| matches!(save_result, Some(Ok(()))));
     let test = VirtualTest {
         built_in,
@@ -268,10 +276,12 @@ fn load_and_test(
         interrupt: &interrupt,
         started_at: now(),
     };
+
     let code = match seeds.end - seeds.start {
         0 | 1 if !is_timed => single_seed::test(&test, suite, out)?,
         _ => many_seeds::test(&test, seeds, suite, out)?,
     };
+
     // An error of `--save` is reported only after the results.
     save_result.transpose().map(|_| code)
 }

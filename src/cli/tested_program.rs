@@ -73,6 +73,7 @@ pub(super) fn load_to_run<'a>(
     let mut loaded = load(protocols, name, overrides)?;
     check_program_given(&loaded, assigned_keys(&overrides.set))?;
     note_other_disk(&loaded);
+
     // A new check may need a new request. Otherwise the run stays the saved one.
     if let Some((saved, present)) = loaded.saved_system.as_ref().zip(loaded.scenario.system.as_ref())
         && saved.checks != present.checks
@@ -91,11 +92,13 @@ pub(super) fn update_to_system_file(loaded: &mut LoadedScenario<'_>) -> Vec<Stri
     let Some((saved, file)) = loaded.saved_system.as_ref().zip(subject.system_file()) else {
         return Vec::new();
     };
+
     let mut changes = Vec::new();
     for name in saved.checks.iter().filter(|name| !file.checks.contains_key(*name)) {
         changes
             .push(format!("it was saved with the check `{name}`, which the system file does not have now"));
     }
+
     changes.extend(saved_requests::update(subject, &mut loaded.scenario));
     changes
 }
@@ -132,6 +135,7 @@ pub(super) fn check_program_given<'a>(
     if program.system.is_some() {
         return Err(Failure::usage(format!("{file}: {NEEDS_SYSTEM_FILE}")));
     }
+
     let built_in = &loaded.scenario.protocol.name;
     Err(Failure::usage(format!(
         "{file}: this scenario was saved from a run of a program; add {options}\n  \

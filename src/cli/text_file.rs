@@ -47,12 +47,14 @@ pub(super) fn decode(bytes: Vec<u8>, max_bytes: u64) -> Result<String, NotText> 
         [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => return Err(NotText::Utf32),
         _ => {}
     }
+
     let mut text =
         String::from_utf8(to_utf8(bytes)).unwrap_or_else(|error| from_windows_1252(error.as_bytes()));
     if text.contains('\r') {
         // Python's csv module writes \r\r\n on Windows, unless the file is opened with newline="".
         text = text.replace("\r\r\n", "\n").replace("\r\n", "\n").replace('\r', "\n");
     }
+
     // DOS programs end a file with Ctrl-Z.
     text.truncate(text.trim_end_matches('\u{1a}').len());
     match text.find('\0') {

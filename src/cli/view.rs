@@ -106,6 +106,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     {
         return Err(Failure::usage(format!("--from {from} is not before --until {until}")));
     }
+
     let file = &*to_path(&args.input);
     if args.live {
         if is_trace_file(file)? {
@@ -115,12 +116,14 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         let loaded = load_to_run(protocols, &args.input, &args.overrides)?;
         return super::live::serve(&loaded, args.port.unwrap_or(0), out);
     }
+
     if !file.is_dir() {
         note_unused(&[("--within", args.within.is_some())], "it applies only to the folder of a sweep");
     }
     if let Some(format) = args.format {
         return export(protocols, args, format, out);
     }
+
     if file.is_dir() {
         args.note_unused_run_options("the runs of a sweep are shown as they are stored");
         let options = [
@@ -131,12 +134,14 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
         note_unused(&options, "it selects a part of one run, and a sweep has many");
         return view_sweep(protocols, args, file, out);
     }
+
     let page_path = args.page_path();
     let output = args.svg.as_deref().map_or(("--out", Some(&*page_path)), |svg| ("--svg", Some(svg)));
     check_conflicts(&[("the input", file.to_owned())], &[output])?;
     if is_trace_file(file)? {
         return view_trace(args, file, out);
     }
+
     let protocols = &args.protocols(protocols, LoggedRuns::OneSeed)?;
     let loaded = load_to_run(protocols, &args.input, &args.overrides)?;
     let interrupt = Interrupt::install()?;
@@ -144,6 +149,7 @@ pub(super) fn view(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> C
     let options = RecordOptions { page_window: Some(args.window()), ..RecordOptions::default() };
     let run = tracing::run(loaded.protocol(), &loaded.scenario, options, &interrupt)?;
     drop(quiet);
+
     let report =
         Report::new(&loaded.scenario, &run.summary, loaded.overridden, &loaded.replay_command()).to_summary();
     let recording = run.recording.unwrap_or_default();
@@ -181,17 +187,20 @@ impl Args {
             let text = format!("--from: the run ends at {ended}, so there is nothing to show");
             return Err(Failure::usage(text));
         }
+
         let is_unknown = |value: &str| !page.recording.values.contains(&label(value));
         note_unused(
             &[("--value", self.value.as_deref().is_some_and(is_unknown))],
             "the run has no such value",
         );
+
         let prefix = page.report.map(|report| format!("{}  {}: ", format_verdict(report), report.scenario));
         let prefix = prefix.unwrap_or_default();
         print(out, &format!("{prefix}{}\n", page.subject))?;
         if !page.annotations.note.is_empty() {
             print(out, &format!("{}\n", page.annotations.note))?;
         }
+
         self.write_picture(out, &|| page.to_svg(), &|| page.to_html(), &self.page_path())
     }
 
@@ -224,10 +233,12 @@ fn view_sweep(protocols: &Protocols, args: &Args, folder: &Path, out: &mut dyn W
     let StoredSweep { base, manifest, points, .. } = &stored;
     let mut summary = Exports::for_charts(args.within).empty_summary(base, points.len(), &[folder])?;
     stored.for_each_run(&mut |point, run| summary.add(point, run))?;
+
     let sweep = FinishedSweep { base, manifest, points, summary: &summary, file: None };
     let findings = sweep.findings(None, args.within);
     print(out, findings.header_text().split("\n\n").next().unwrap_or_default())?;
     print(out, "\n")?;
+
     let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
     let name = folder.file_name().map_or_else(|| "sweep".into(), |name| name.to_string_lossy().into_owned());
     let default_path = PathBuf::from(format!("{name}.html"));
@@ -245,6 +256,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         FormatName::Mermaid => Format::Mermaid,
         FormatName::Perfetto => Format::Perfetto,
     };
+
     let protocols = if is_trace_file(file)? {
         args.note_unused_run_options(TRACE_IS_SHOWN);
         None
@@ -252,6 +264,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         note_unused(&[("--bytes", args.overrides.bytes)], "exported events have no sizes");
         Some(args.protocols(protocols, LoggedRuns::OneSeed)?)
     };
+
     // Load the scenario before the output is opened, so that an error in it leaves no partial output.
     let loaded = protocols.as_ref().map(|protocols| load_to_run(protocols, &args.input, &args.overrides));
     let loaded = loaded.transpose()?;
@@ -265,6 +278,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
         args.out.as_deref().map(|path| Draft::create(path).map_err(|error| write_failure(path, &error)));
     let mut draft = draft.transpose()?;
     let writer = draft.as_mut().map_or(&mut *out as &mut dyn Write, |draft| draft);
+
     match loaded {
         Some(loaded) => export_run(args, &loaded, format, filter, writer)?,
         None => {
@@ -276,6 +290,7 @@ fn export(protocols: &Protocols, args: &Args, format: FormatName, out: &mut dyn 
             exporter.finish().map_err(|error| export_failure(args, &error))?;
         }
     }
+
     if let (Some(draft), Some(path)) = (draft, &args.out) {
         draft.commit().map_err(|error| write_failure(path, &error))?;
     }
@@ -325,6 +340,7 @@ fn view_trace(args: &Args, trace: &Path, out: &mut dyn Write) -> CliResult {
         let text = format!("{path}: {TRACE_IS_SHOWN}; --seed and --set need a scenario");
         return Err(Failure::usage(text));
     }
+
     args.note_unused_run_options(TRACE_IS_SHOWN);
     let file = open_text(trace)?;
     let mut recorder = new_recorder(args.window());

@@ -79,6 +79,7 @@ pub(super) fn why(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let max_lines = MAX_TRANSCRIPT_LINES[usize::from(terminal.is_verbose())];
     let analysis = WhyAnalysis::search(&loaded, budget, max_lines, &interrupt)?;
     drop(quiet);
+
     let text = if args.json {
         analysis.to_json(&loaded)
     } else if terminal.is_verbose() {
@@ -86,11 +87,13 @@ pub(super) fn why(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     } else {
         analysis.to_brief(&loaded, terminal)
     };
+
     print(out, &text)?;
     analysis.write_page(&loaded, &args.html)?;
     if analysis.decided.is_some() {
         return Ok(0);
     }
+
     let suffix =
         format!(": {} instants were examined, but the decisive one was not found", analysis.points.len());
     Err(interrupt.to_failure(&suffix))
@@ -133,6 +136,7 @@ impl WhyAnalysis {
             let summary = protocol.run(&scenario, None, Some(&mut instants));
             (scenario, instants, summary)
         })?;
+
         let (scenario, instants, summary) =
             first_run.ok_or_else(|| interrupt.to_failure(", before it was known whether the run fails"))?;
         let fingerprint = summary.fingerprint(&scenario).ok_or_else(|| no_failure_error(loaded, &summary))?;
@@ -153,6 +157,7 @@ impl WhyAnalysis {
                 }
             }
         };
+
         let samples = budget.samples;
         // After the grid, a binary search examines more instants. Assume at most 32 of them.
         let max_runs = u64::from(samples) * (u64::from(budget.grid) + 32);
@@ -166,6 +171,7 @@ impl WhyAnalysis {
             failures += u64::from(point.same);
             bar.show(runs, Some(failures));
         };
+
         let curve =
             why_on_threads(scenario.seed, &instants, budget, interrupt.flag(), make_replayer, on_point);
         drop(bar);
@@ -173,12 +179,14 @@ impl WhyAnalysis {
             points.sort_by_key(|point| point.from);
             return Ok(WhyAnalysis { fingerprint, problem, samples, points, decided: None, excerpt: None });
         };
+
         let make_excerpt = |decisive_time, from, until| {
             let window = Window { from, until, node: None };
             let transcript =
                 format_transcript(protocol, &scenario, window, decisive_time, max_transcript_lines);
             Some(TranscriptExcerpt { window, transcript })
         };
+
         let excerpt = match decided {
             PointOfNoReturn::FromTheStart | PointOfNoReturn::Gradually(..) => None,
             PointOfNoReturn::At(Point { from, .. }, _) => {
@@ -189,6 +197,7 @@ impl WhyAnalysis {
                 make_excerpt(low.from, low.from, instants.step_from(high.from, -1))
             }
         };
+
         Ok(WhyAnalysis { fingerprint, problem, samples, points, decided: Some(decided), excerpt })
     }
 }
@@ -218,6 +227,7 @@ fn format_transcript(
     let latest_first = lines.len().saturating_sub(max_lines);
     let first = decisive_index.saturating_sub(max_lines / 2).min(latest_first);
     let mark = |line: &&str| format!("{} {line}", if is_decisive(line) { ">" } else { " " });
+
     let mut output: Vec<String> = lines.iter().skip(first).take(max_lines).map(mark).collect();
     if output.len() < lines.len() {
         let omitted = format_count((lines.len() - output.len()) as u64, "more event");
@@ -236,6 +246,7 @@ impl WhyAnalysis {
             Some(At(point, _) | Between(point, _) | Gradually(point, _)) => Some(point.from),
             Some(FromTheStart) | None => None,
         };
+
         let note = self.decided.as_ref().map(|decided| self.describe(decided)).unwrap_or_default();
         let replay = loaded.replay_command();
         let annotations =
@@ -254,6 +265,7 @@ impl WhyAnalysis {
                 ("gradually", Some([low, high].map(redrawn_from_ns)))
             }
         };
+
         let points = self.points.iter().map(|point| PointJson {
             redrawn_from_ns: redrawn_from_ns(point),
             samples: point.samples,
@@ -261,6 +273,7 @@ impl WhyAnalysis {
             other: point.other,
             share: point.share(),
         });
+
         let json = WhyJson {
             format: FORMAT,
             version: env!("CARGO_PKG_VERSION"),

@@ -27,6 +27,7 @@ impl Deployment {
             }
             Cause::NoResponse(_) => return None,
         };
+
         let (path, template) = self.find_template(request, error.stage)?;
         let is_login = matches!(error.stage, Stage::Login { .. });
         let has_login = !self.clients.login.steps.is_empty();
@@ -91,10 +92,12 @@ impl Deployment {
             }
             Stage::First | Stage::Page(_) => 0,
         };
+
         if request.listing.is_some() {
             let (name, check) = *self.list_readers(request).first()?;
             return Some((format!("checks.{name}"), check.request()?));
         }
+
         let lists = [("clients.send", &clients.send), ("clients.final", &clients.final_requests)];
         lists.into_iter().find_map(|(key, flows)| {
             let position = flows.iter().position(|flow| flow.kind() == request.kind)?;

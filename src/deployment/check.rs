@@ -92,6 +92,7 @@ impl TryFrom<CheckKeys> for Check {
             }
             Some(Kinds::Several(kinds)) => Some(kinds),
         };
+
         let (text, demand) = match (run, prints, once_in, latest_in) {
             (None, None, Some(text), None) => (text, Demand::OnceIn { of }),
             (None, None, None, Some(text)) => (text, Demand::LatestIn { of }),
@@ -115,6 +116,7 @@ impl TryFrom<CheckKeys> for Check {
             (Some(text), Some(expected), None, None) => (text, Demand::Prints(expected.to_string())),
             (Some(text), None, None, None) => (text, Demand::Nothing),
         };
+
         let source = match demand {
             _ if !looks_like_request(&text) => Source::Command(text),
             // GET is also the name of a program.
@@ -126,6 +128,7 @@ impl TryFrom<CheckKeys> for Check {
                 Source::Request(Box::new(text.try_into()?))
             }
         };
+
         Ok(Check { source, demand, layout: Layout { ids, next }, on, equal })
     }
 }

@@ -33,6 +33,7 @@ impl Deployment {
         let nodes = NodeSet::from_nodes(
             members.iter().filter(|node| self.role(self.role_of(*node)).upgrade.is_some()),
         );
+
         let at = Time::ZERO + Span::from_nanos(time_limit.as_nanos() / 4);
         (!nodes.is_empty()).then(|| Fault {
             at,
@@ -79,6 +80,7 @@ impl Deployment {
         let nodes = |role| self.nodes_of(role, members);
         let link =
             |a, b| if a == b { LinkSet::Within(nodes(a)) } else { LinkSet::Between(nodes(a), nodes(b)) };
+
         let mut links = Vec::new();
         if let Some(listed) = &self.faults.links {
             for pair in listed {
@@ -101,10 +103,12 @@ impl Deployment {
                     LinkSet::Between(nodes(role), others.collect()),
                 ]);
             }
+
             if self.has_client_links() && self.has_faults(self.served_role()) {
                 links.push(LinkSet::ToClients(nodes(self.served_role())));
             }
         }
+
         links.retain(|links| match links {
             LinkSet::Within(nodes) => nodes.len() > 1,
             LinkSet::Between(a, b) => !a.is_empty() && !b.is_empty(),

@@ -59,6 +59,7 @@ impl Deployment {
             deployment.file = Some(file.clone());
             deployment.validate().map(|()| deployment)
         });
+
         parsed.map_err(|error| file.locate(error))
     }
 }
@@ -81,6 +82,7 @@ fn to_json(bytes: Vec<u8>, lines: &mut BTreeMap<String, usize>) -> Result<String
             "a system file has at most 1 MiB; move long commands into scripts",
         ));
     }
+
     let bytes = to_utf8(bytes);
     let text = String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let mut converter =
@@ -91,6 +93,7 @@ fn to_json(bytes: Vec<u8>, lines: &mut BTreeMap<String, usize>) -> Result<String
             .insert(String::new(), bytes[..error.valid_up_to()].split(|byte| *byte == b'\n').count());
         return Err(ScenarioError::at("", "not UTF-8; save the file as UTF-8"));
     }
+
     match DeTable::parse(&text) {
         Ok(table) => converter.convert_table(table.get_ref(), ""),
         Err(error) => {
@@ -122,12 +125,15 @@ impl Converter<'_> {
             let name = key.get_ref();
             let path = if parent.is_empty() { name.to_string() } else { format!("{parent}.{name}") };
             self.record(&path, key.span().start);
+
             let mut json = self.convert(value, &path)?;
             if TABLES_OF_COMMANDS.contains(&parent) && value.get_ref().is_str() {
                 json = format!("{{\"run\": {json}}}");
             }
+
             fields.push(format!("{}: {json}", json!(name)));
         }
+
         Ok(format!("{{{}}}", fields.join(", ")))
     }
 
@@ -169,6 +175,7 @@ impl Converter<'_> {
             },
             DeValue::Datetime(_) => Err("no key takes a date; write it in quotes"),
         };
+
         json.map_err(|text| ScenarioError::at(path, text))
     }
 }

@@ -163,6 +163,7 @@ impl HttpRequest {
             let (method, _) = kind.split_once(' ')?;
             METHODS.contains(&method).then_some((kind, method))
         });
+
         let mut steps: Vec<_> = self.steps().map(|step| (&*step.kind, &*step.method)).collect();
         // A command or a person may have chosen any type.
         if let Some(named) = named.collect::<Option<Vec<_>>>()
@@ -171,6 +172,7 @@ impl HttpRequest {
         {
             steps = named;
         }
+
         for (kind, method) in steps.iter_mut().skip(1) {
             if *method == "POST" && DELETE_WORDS.contains(&to_last_segment(kind)) {
                 *method = "DELETE";
@@ -196,12 +198,14 @@ impl HttpRequest {
             }
             step.validate()?;
         }
+
         if self.body.len() > MAX_BODY_BYTES {
             return Err("a body has at most 1 MiB; send a shorter one".to_owned());
         }
         if self.id.as_ref().is_some_and(|id| id.is_empty() || id.contains(char::is_control)) {
             return Err("`id` must be a text of printable characters".to_owned());
         }
+
         self.headers.iter().try_for_each(|(name, value)| validate_header(name, value))
     }
 }
@@ -286,6 +290,7 @@ pub(super) fn validate_target(method: &str, path: &str) -> Result<(), String> {
             METHODS.join(", ")
         ));
     }
+
     if !path.starts_with('/') {
         return Err("the path must begin with /, as in 'GET /orders'; `talk_to` and `http` name the host and the port".to_owned());
     }

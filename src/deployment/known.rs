@@ -38,6 +38,7 @@ impl KnownFailure {
         if self.requests.as_ref().is_some_and(Vec::is_empty) {
             return Err(ScenarioError::at("requests", "name a type of request, or remove the key"));
         }
+
         for (index, name) in self.needs.iter().flatten().enumerate() {
             if FaultGroup::from_key(name).is_none() {
                 let error = ScenarioError::unknown_name("fault", name, &FaultGroup::list_keys());

@@ -72,6 +72,7 @@ impl Clients {
             if flow.uses(Variable::Key) || self.has_in_headers(Variable::Key) {
                 key = key % self.key_count() + 1;
             }
+
             let fill = |number| {
                 let id = RequestId::Load(2 * (round * self.send.len() + index) + number);
                 self.fill(flow, &Values { id, key, second_key: 1 + key % self.key_count() })
@@ -80,12 +81,14 @@ impl Clients {
             let methods: Vec<_> =
                 request.list_planned_steps().into_iter().map(|(_, method)| method).collect();
             let last_write = methods.iter().rposition(|method| is_write(method));
+
             if let Some(last_write) = last_write
                 && methods[last_write..].contains(&"DELETE")
             {
                 samples.push(fill(1));
                 request.then.truncate(last_write);
             }
+
             if request.method != "DELETE" || last_write.is_some() {
                 samples.push(request);
             }
@@ -114,6 +117,7 @@ impl Clients {
                 &Values { id: RequestId::Final(index), key, second_key: 1 + key % self.key_count() },
             )
         };
+
         keys.zip(first_index..).map(fill).collect()
     }
 
@@ -153,6 +157,7 @@ impl Clients {
                 json => serde_json::from_str(json).map_err(|error| error.to_string())?,
             };
         }
+
         let mut request: HttpRequest =
             serde_json::from_value(object).map_err(|error| format!("{error}; {advice}"))?;
         if request.kind.is_empty() {
@@ -165,12 +170,14 @@ impl Clients {
             needs_id |= ID_VARIABLE.is_match(text);
             *text = ID_VARIABLE.replace_all(text, NoExpand(&id)).into_owned();
         }
+
         if needs_id {
             request.id = Some(id);
         }
         if request.key.is_none() && self.has_in_headers(Variable::Key) {
             return Err("a header has $KEY, so print the field `key`, too".to_owned());
         }
+
         request.validate().map(|()| request)
     }
 }
@@ -214,6 +221,7 @@ impl Deployment {
         if readers.is_empty() || self.clients.http.is_none() {
             return json;
         }
+
         request.listing = Some(Layout {
             ids: readers.iter().find_map(|(_, check)| check.layout.ids.clone()),
             next: readers.iter().find_map(|(_, check)| check.layout.next.clone()),

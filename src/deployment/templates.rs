@@ -142,6 +142,7 @@ impl TryFrom<String> for RequestTemplate {
         let (method, rest) = split_first_word(text.trim());
         let (path, body) = split_first_word(rest);
         let path = TextTemplate::try_from(path.to_owned());
+
         // A path may be a link that a response has had.
         let is_link = path.as_ref().is_ok_and(|path| path.split_first_name().is_some());
         validate_target(method, if is_link { "/" } else { rest })?;
@@ -151,11 +152,13 @@ impl TryFrom<String> for RequestTemplate {
                     .to_owned(),
             );
         }
+
         if matches!(method, "GET" | "HEAD") && !body.is_empty() && !body.starts_with('{') {
             return Err(
                 "all that follows the path is the body; for a space in the path, write %20".to_owned()
             );
         }
+
         Ok(RequestTemplate {
             method: method.to_owned(),
             path: path?,

@@ -38,6 +38,7 @@ impl Deployment {
                 && !name.contains(|c: char| c.is_control() || c == '/')
         };
         require(self.name.iter().all(is_name), "name", "write 1 to 64 printable characters, without /")?;
+
         for (path, span) in [
             ("time_limit", self.time_limit),
             ("patience", self.patience),
@@ -46,6 +47,7 @@ impl Deployment {
         ] {
             require(span != Some(Span::ZERO), path, "write a longer duration than 0s")?;
         }
+
         require(matches!(self.processors, None | Some(1..=64)), "processors", "write a number from 1 to 64")?;
         require(self.patience() <= MAX_PATIENCE, "patience", &format!("write at most {}", MAX_PATIENCE))?;
         require(
@@ -53,6 +55,7 @@ impl Deployment {
             "grace",
             "only `once_in` and built-in workloads can forgive a lost write; add such a check, or remove the key",
         )?;
+
         self.validate_sizes()?;
         self.validate_roles()?;
         self.validate_aliases()?;
@@ -62,11 +65,13 @@ impl Deployment {
         for (path, command) in self.list_commands() {
             require(!command.trim().is_empty(), &path, "the command is empty; write one, or remove the key")?;
         }
+
         let tables = [
             ("checks", self.checks.keys().collect::<Vec<_>>()),
             ("actions", self.actions.keys().collect()),
             ("logs.sometimes", self.logs.sometimes.keys().collect()),
         ];
+
         for (table, names) in tables {
             for name in names {
                 require(
@@ -76,6 +81,7 @@ impl Deployment {
                 )?;
             }
         }
+
         for (name, check) in &self.checks {
             let path = format!("checks.{name}");
             check.on.iter().try_for_each(|role| self.require_role(role, &format!("{path}.on")))?;
@@ -90,11 +96,13 @@ impl Deployment {
                 "there is nothing to compare; name a role with several nodes in `on`",
             )?;
         }
+
         for (name, action) in &self.actions {
             let path = format!("actions.{name}");
             require(name != UPGRADE, &path, "this name stands for the `upgrade` of a role; choose another")?;
             self.require_role_or_only(action.on.as_deref(), &format!("{path}.on"))?;
         }
+
         for (index, path) in self.real_paths.iter().enumerate() {
             require(
                 !path.is_empty(),
@@ -102,6 +110,7 @@ impl Deployment {
                 "the path is empty; for the file's own folder, write \".\"",
             )?;
         }
+
         for (index, entry) in self.known.iter().enumerate() {
             entry.validate().map_err(|error| error.under_key(&format!("known.{index}")))?;
             if let Some(role) = &entry.role {
@@ -118,6 +127,7 @@ impl Deployment {
             "roles",
             &format!("a system has at most {MAX_NODES} nodes; write smaller counts"),
         )?;
+
         let tables = [
             ("real_paths", self.real_paths.len()),
             ("env", self.env.len()),
@@ -132,6 +142,7 @@ impl Deployment {
             ("logs.sometimes", self.logs.sometimes.len()),
             ("faults.links", self.faults.links.as_ref().map_or(0, Vec::len)),
         ];
+
         let text = format!("at most {MAX_ENTRIES} entries are allowed; remove some");
         tables.into_iter().try_for_each(|(path, count)| require(count <= MAX_ENTRIES, path, &text))
     }
@@ -163,11 +174,13 @@ impl Deployment {
             let is_host_name = name.len() <= MAX_ROLE_CHARS
                 && name.starts_with(is_letter)
                 && name.chars().all(|c| is_letter(c) || c.is_ascii_digit() || "-_".contains(c));
+
             require(
                 is_host_name,
                 &path,
                 "a role's name is a host name: a small letter, and then at most 19 small letters, digits, - and _",
             )?;
+
             let is_free = is_usable_name(name) && ![CLIENTS, "localhost"].contains(&name.as_str());
             require(is_free, &path, "this word has another meaning; choose another name")?;
             require(
@@ -175,31 +188,37 @@ impl Deployment {
                 &format!("{path}.may_exit"),
                 "a server that is restarted may always exit; remove one of the two keys",
             )?;
+
             let Role { ready, upgrade, restart, may_exit, .. } = role;
             let needs_server = ready.is_some()
                 || upgrade.is_some()
                 || *restart
                 || *may_exit
                 || name != self.role_name(self.served_role());
+
             require(
                 role.run.is_some() || !needs_server,
                 &path,
                 "the key `run` is missing; write the command that starts the server",
             )?;
+
             role.after.iter().try_for_each(|other| self.require_role(other, &format!("{path}.after")))?;
         }
+
         let names = self.node_names();
         for (node, name) in (0..).map(NodeId).zip(&names) {
             let role = self.role_name(self.role_of(node));
             let is_unique = !names[..node.index()].contains(name)
                 && (name == role || !self.roles.contains_key(name))
                 && name.parse::<NodeId>().ok().is_none_or(|id| id == node);
+
             require(
                 is_unique,
                 &format!("roles.{role}"),
                 &format!("its node {name} would have the name of another node or role; rename the role"),
             )?;
         }
+
         // Starts the roles in turn. Those that are left wait for each other.
         let mut waiting: Vec<&String> = self.roles.keys().collect();
         while let Some(index) = waiting
@@ -208,6 +227,7 @@ impl Deployment {
         {
             waiting.remove(index);
         }
+
         let Some(name) = waiting.first() else { return Ok(()) };
         require(
             false,
@@ -221,6 +241,7 @@ impl Deployment {
             (1..=63).contains(&label.len())
                 && label.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c))
         };
+
         let mut taken = self.node_names();
         taken.extend(self.roles.keys().cloned());
         for (name, role) in &self.roles {
@@ -236,11 +257,13 @@ impl Deployment {
                     &path,
                     "write a host name in small letters, such as \"api.payments.test\", and no address, scheme or port",
                 )?;
+
                 require(
                     !taken.contains(alias) && domain != "localhost" && alias.parse::<NodeId>().is_err(),
                     &path,
                     "this name already leads to a node; choose another",
                 )?;
+
                 taken.push(alias.clone());
             }
         }
@@ -256,39 +279,47 @@ impl Deployment {
             "clients.must_recover",
             "this needs clients of your own that send one request after the other to a server; remove the key",
         )?;
+
         if !self.clients.exist() {
             require(
                 !has_requests && self.clients.final_requests.is_empty(),
                 "clients",
                 "the key `run` is missing; write the command of a client, or `http = PORT` for the built-in one",
             )?;
+
             require(
                 self.roles.values().any(|role| role.run.is_some()),
                 "",
                 "nothing runs; add a table such as [roles.db], with the key `run`",
             )?;
+
             return talk_to.iter().try_for_each(|role| self.require_role(role, "clients.talk_to"));
         }
+
         require(
             has_requests,
             "clients",
             "clients need requests; add `send` with templates of HTTP requests, `requests` with a command that prints them, or a `workload` such as \"lin-kv\"",
         )?;
+
         require(
             requests.is_none() || workload.is_none(),
             "clients.workload",
             "write either `requests` or `workload`",
         )?;
+
         require(
             count.is_none_or(|count| (1..=MAX_CLIENTS).contains(&count)),
             "clients.count",
             &format!("write a number from 1 to {MAX_CLIENTS}"),
         )?;
+
         require(
             rate.is_none_or(|rate| rate > 0.0 && rate <= 1e6),
             "clients.rate",
             "write requests per second, above 0 and up to 1000000",
         )?;
+
         self.require_role_or_only(talk_to.as_deref(), "clients.talk_to")
     }
 
@@ -304,12 +335,14 @@ impl Deployment {
                 &path,
                 "a variable's name has at most 64 letters, digits and _, and does not begin with a digit",
             )?;
+
             require(
                 !name.starts_with("RUMORMILL_"),
                 &path,
                 "the simulator sets the variables that begin with RUMORMILL_; choose another name",
             )?;
         }
+
         for (name, values) in &self.vary {
             let path = format!("vary.{name}");
             require(
@@ -317,6 +350,7 @@ impl Deployment {
                 &path,
                 &format!("write 1 to {MAX_ENTRIES} values"),
             )?;
+
             require(
                 !self.env.contains_key(name),
                 &path,
@@ -335,6 +369,7 @@ impl Deployment {
                 &format!("the role {name} is spared; remove it here, or its key `spared`"),
             )
         };
+
         self.faults.roles.iter().flatten().try_for_each(|name| require_target(name, "faults.roles"))?;
         for (index, link) in self.faults.links.iter().flatten().enumerate() {
             let path = format!("faults.links.{index}");
@@ -354,6 +389,7 @@ impl Deployment {
                 _ => require(false, &path, "clients have no link to each other; name a role")?,
             }
         }
+
         let kinds = &self.faults.kinds;
         require(
             (1..kinds.len()).all(|index| !kinds[..index].contains(&kinds[index])),

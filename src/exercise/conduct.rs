@@ -149,6 +149,7 @@ impl Conduct {
             if !sources.contains(&Some(receiver)) {
                 self.forwarding_types.insert(message_type.clone());
             }
+
             sends.push(SentCopy {
                 at,
                 receiver,
@@ -163,9 +164,11 @@ impl Conduct {
             self.init_response.get_or_insert_with(|| body.clone());
             return;
         }
+
         let is_answered = |request: &&mut Request| {
             request.client == client && request.body["msg_id"] == body["in_reply_to"]
         };
+
         if let Some(request) = self.requests.iter_mut().rfind(is_answered) {
             request.response.get_or_insert_with(|| body.clone());
         }

@@ -110,9 +110,11 @@ pub(super) fn find_reading(conduct: &Conduct) -> Result<String, Finding> {
                 closest.describe(),
                 miss(nodes, fanout, rounds)
             );
+
             return Err((Mistake::WrongFanout, example));
         }
     }
+
     Ok(format!("In `calc_fanout`, the target is the probability of reaching {}.", readings[0].describe()))
 }
 

@@ -36,6 +36,7 @@ impl Repetition {
             later_rounds.any(|(index, round)| round > sends[index].arrival_count)
                 && is_same_round(sends[0].at, sends[fanout - 1].at)
         };
+
         // A busy machine can split a few rounds.
         let count = conduct.handlings.values().filter(|handling| repeats(handling)).count();
         if count * 50 > conduct.handlings.len() { Repetition::InLaterRounds } else { Repetition::Never }
@@ -85,6 +86,7 @@ impl Rules {
                 Err(mistakes) => findings.extend(mistakes),
             }
         }
+
         draws.sort_by_key(|draw| draw.at);
         findings.extend(randomness::check(trial, &draws));
         findings
@@ -111,10 +113,12 @@ impl Judge<'_> {
         let includes_sender =
             sources.iter().all(|source| source.is_some_and(|sender| peers.contains(&sender)));
         let candidate_count = (self.trial.nodes.len() - 1).saturating_sub(avoidable.len());
+
         // A round may draw its peers first, and then leave out for each of them the values that came from it.
         let left_out = if self.has_rounds && self.relays { sources.iter().flatten().count() } else { 0 };
         let min_count = fanout.saturating_sub(left_out).min(candidate_count);
         let is_due = handling.first_arrival + MAX_FORWARDING_DELAY <= self.trial.end();
+
         // A round that repeats values has no single sender.
         // With too few peers, it can pass for the first round.
         let may_be_repeat = repeats && (self.has_rounds || candidate_count < fanout);
@@ -122,6 +126,7 @@ impl Judge<'_> {
         let source = format_source(sources[0]);
         let receivers = format_nodes(round.iter().map(|send| send.receiver));
         let example = format!("{node} got {value} from {source}, and sent it to {receivers}.");
+
         let mut mistakes = Vec::new();
         for (is_made, mistake) in [
             (peers.contains(&node), Mistake::SendsToItself),
@@ -134,6 +139,7 @@ impl Judge<'_> {
                 mistakes.push((mistake, example.clone()));
             }
         }
+
         if let Some(SentCopy { receiver, .. }) = later_sends.first().filter(|_| !repeats) {
             mistakes
                 .push((Mistake::ForwardsTwice, format!("{example} Later it sent it again, to {receiver}.")));
@@ -142,6 +148,7 @@ impl Judge<'_> {
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
+
         Ok((peers.len() == fanout).then(|| Draw {
             node,
             at: round[0].at,
@@ -166,6 +173,7 @@ impl Judge<'_> {
         if sends.len() <= fanout || (follow_one_arrival && peers.len() == sends.len()) {
             return sends.len();
         }
+
         count_first_burst(sends).max(fanout)
     }
 
@@ -187,6 +195,7 @@ impl Judge<'_> {
                 }
             }
         }
+
         peers.remove(&node);
         peers
     }

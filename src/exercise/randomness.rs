@@ -32,6 +32,7 @@ pub(super) fn check(trial: &Trial, draws: &[Draw]) -> Option<Finding> {
     for draw in draws.iter().filter(|draw| draw.avoidable.iter().eq(&draw.source)) {
         by_source.entry((draw.node, draw.source)).or_default().push(draw);
     }
+
     let pattern = by_source.into_values().find_map(|series| find_pattern(trial, &keep_independent(series)));
 
     let independent = keep_independent(draws);
@@ -73,6 +74,7 @@ fn list_unchosen(trial: &Trial, draws: &[&Draw]) -> Vec<String> {
                 count += 1;
             }
         }
+
         let chooser = chooser.map_or("The nodes".to_owned(), |node| node.to_string());
         (chance < COINCIDENCE)
             .then(|| format!("{chooser} never chose {peer} in {}.", format_count(count, "draw")))
@@ -89,6 +91,7 @@ fn find_pattern(trial: &Trial, draws: &[&Draw]) -> Option<String> {
     let series: Vec<_> = draws.iter().map(|draw| &draw.peers).collect();
     let possible = count_subsets((trial.nodes.len() - 1 - avoidable.len()) as f64, peers.len());
     let used = series.iter().collect::<BTreeSet<_>>().len();
+
     // An upper bound for the probability that all random choices fall among some `used` of the possible sets.
     let chance = count_subsets(possible, used) * libm::pow(used as f64 / possible, series.len() as f64);
     let is_period = |period: &usize| {
@@ -103,6 +106,7 @@ fn find_pattern(trial: &Trial, draws: &[&Draw]) -> Option<String> {
     } else {
         format!("chose only {used} of the {possible:.0} possible sets of peers")
     };
+
     Some(format!("{node} got many values from {}, and {pattern}.", format_source(*source)))
 }
 

@@ -39,6 +39,7 @@ fn find_flaw(read: &Request, result: &Value, earlier: &[Request], conduct: &Cond
     let Some(items) = result["messages"].as_array() else {
         return Some(format!("has no list `messages`: {}", quote(result)));
     };
+
     let own_requests = earlier.iter().filter(|request| request.node == read.node);
     let from_client: BTreeSet<i64> =
         own_requests.filter_map(|request| request.body["message"].as_i64()).collect();
@@ -60,6 +61,7 @@ fn find_flaw(read: &Request, result: &Value, earlier: &[Request], conduct: &Cond
     if let Some(missing) = from_client.difference(&listed).next() {
         return Some(format!("lacks {missing}, which the node had got from a client"));
     }
+
     let missing = read.known_values.iter().find(|value| !listed.contains(&i64::from(**value)))?;
     let source = format_source(conduct.handlings[&(read.node, *missing)].sources[0]);
     Some(format!("lacks {missing}, which the node had got from {source}"))

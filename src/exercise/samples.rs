@@ -63,6 +63,7 @@ fn list_reactions(attempt: &Attempt) -> Vec<Reaction> {
     if let Some(first) = attempt.problems.first() {
         return vec![Reaction::Problem { kind: first.problem.kind.to_string(), error: find_error(attempt) }];
     }
+
     let to_reaction = |response: Option<&Value>| match response {
         None => Reaction::Silence,
         Some(body) if body["type"] == "error" => Reaction::Error { code: body["code"].clone() },
@@ -70,6 +71,7 @@ fn list_reactions(attempt: &Attempt) -> Vec<Reaction> {
             fields: body.as_object().into_iter().flatten().map(|(name, _)| name.clone()).collect(),
         },
     };
+
     attempt.conduct.requests.iter().map(|request| to_reaction(request.response.as_ref())).collect()
 }
 
@@ -86,6 +88,7 @@ pub(super) fn knows_requests(
     if responses.any(|body| RESULT_FIELDS.iter().any(|field| body.get(field).is_some())) {
         return Ok(true);
     }
+
     let reactions: Vec<Reaction> = runs.iter().flat_map(|(_, attempt)| list_reactions(attempt)).collect();
     if reactions.iter().all(|reaction| *reaction == Reaction::Silence) {
         return Ok(false);

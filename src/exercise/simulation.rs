@@ -102,6 +102,7 @@ impl Incomplete {
             Incomplete::AsRoundsRun => Some(spread.last_round.min(question.rounds)),
             Incomplete::Continued => spread.is_complete.then_some(spread.last_round),
         };
+
         let values: Vec<_> = spreads.iter().filter_map(measure).map(f64::from).collect();
         Estimate::new(&values, question, ROUNDS_ROUNDING)
     }
@@ -162,6 +163,7 @@ pub(super) fn find_reading(conduct: &Conduct) -> Result<String, Finding> {
             Err(misfit) => misfits.push(misfit),
         }
     }
+
     // Any model can fit a few figures by accident. Then the usual one explains the most.
     let closest =
         misfits.into_iter().rev().max_by_key(|misfit| misfit.fitting_count.max(QUESTIONS.len() / 2));
@@ -185,6 +187,7 @@ fn fit(model: Model, results: &[(Question, &Value)]) -> Result<Rate, Misfit> {
             estimate.mean,
             estimate.tolerance.unwrap_or_default()
         );
+
         Misfit { fitting_count, example }
     };
 
@@ -202,6 +205,7 @@ fn fit(model: Model, results: &[(Question, &Value)]) -> Result<Rate, Misfit> {
                 closest.estimate(question, &spreads),
             ));
         }
+
         simulations.push(spreads);
     }
 

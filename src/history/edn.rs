@@ -123,13 +123,16 @@ impl<'a> EdnReader<'a> {
                 json.truncate(key_start);
                 push_string(&self.text[key_offset..self.offset], json);
             }
+
             json.push(':');
             if self.peek_at(depth)? == Some(b'}') {
                 return Err(EdnError::NoValue);
             }
+
             self.convert_form(json, depth + 1)?;
             json.push(',');
         }
+
         close_collection(json, '}');
         Ok(())
     }
@@ -141,15 +144,18 @@ impl<'a> EdnReader<'a> {
             push_string(self.take_word(), json);
             return Ok(());
         }
+
         if let Some(close) =
             [("#\"", '"'), ("#<", '>')].iter().find(|(open, _)| self.rest().starts_with(open))
         {
             return self.take_verbatim(close.1).map(|text| push_string(text, json));
         }
+
         if !self.rest().starts_with("#{") {
             self.take_word();
             return self.convert_form(json, depth + 1);
         }
+
         self.offset += 2;
         let mut elements = Vec::new();
         while self.has_element(b'}', depth)? {
@@ -157,6 +163,7 @@ impl<'a> EdnReader<'a> {
             self.convert_form(&mut element, depth + 1)?;
             elements.push(element);
         }
+
         // Equal sets become equal arrays. Shorter texts come first, so that numbers ascend.
         elements.sort_unstable_by(|a, b| (a.len(), a).cmp(&(b.len(), b)));
         json.extend(["[", &elements.join(","), "]"]);
@@ -191,6 +198,7 @@ impl<'a> EdnReader<'a> {
         if close == '>' && text.contains('\n') {
             return Err(EdnError::Unclosed(close));
         }
+
         self.offset += text.len() + 3;
         Ok(text)
     }
@@ -205,6 +213,7 @@ impl<'a> EdnReader<'a> {
             if self.text.as_bytes()[self.offset - 1] == b'"' {
                 return Ok(text);
             }
+
             // The escapes are those of JSON. The two halves of a surrogate pair are read together.
             let length = match self.rest().as_bytes() {
                 [b'u', b'd' | b'D', b'8'..=b'9' | b'a'..=b'b' | b'A'..=b'B', ..] => 11,
@@ -249,6 +258,7 @@ fn convert_word(word: &str, json: &mut String) -> Result<(), EdnError> {
                 text.starts_with(|c: char| c == '-' || c.is_ascii_digit())
                     && serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok()
             };
+
             let unsigned = word.strip_prefix('+').unwrap_or(word);
             let number = unsigned.strip_suffix(['N', 'M']).unwrap_or(unsigned);
             let is_ratio = number.split_once('/').is_some_and(|(a, b)| is_number(a) && is_number(b));

@@ -37,6 +37,7 @@ impl<'de> Deserialize<'de> for Members<'de> {
                 Ok(Members(members))
             }
         }
+
         deserializer.deserialize_map(MembersVisitor)
     }
 }
@@ -72,10 +73,12 @@ impl<'a> Entry<'a> {
                 }
                 KeyMeaning::Dropped => continue,
             };
+
             // Null is a value of a register. For other fields it stands for a missing key.
             if json == "null" && !matches!(field, Field::Value | Field::Result | Field::To) {
                 continue;
             }
+
             let slot = Slot { field, rank, key, json, is_used: Cell::new(false) };
             match entry.slots.iter_mut().find(|other| other.field == field) {
                 None => entry.slots.push(slot),
@@ -173,14 +176,17 @@ impl<'a> Entry<'a> {
             self.read(Field::Result, |json| (json == "true" || to_name(json) == "ok").then_some(()));
             return self.get(Field::Value).map(|value| self.to_value(value, function));
         }
+
         let second = if first == Field::Value { Field::Result } else { Field::Value };
         let response = self.get(first).or_else(|| self.get(second))?;
+
         // The `value` of a read is no argument, so it is ignored unless it repeats the response.
         if let Some(other) =
             self.slot(second).filter(|_| second == Field::Result || READS.contains(&function))
         {
             other.is_used.set(other.json == response);
         }
+
         Some(self.to_value(response, function))
     }
 
@@ -208,6 +214,7 @@ impl<'a> Entry<'a> {
         }
         let Some(result) = self.slot(Field::Result).filter(|_| function != "echo") else { return Ok(None) };
         let has_value = self.peek(Field::Value).is_some_and(|value| value != "null" && value != result.json);
+
         match EntryType::from_name(&to_name(result.json)) {
             Some(EntryType::Ok) if UPDATES.contains(&function) => Ok(None),
             Some(_) if has_value || UPDATES.contains(&function) => Err(format!(

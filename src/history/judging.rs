@@ -137,6 +137,7 @@ impl History<'_> {
                 Some(error) => errors.push((count, error)),
             }
         }
+
         let closest = errors.into_iter().rev().max_by_key(|(count, _)| *count).map(|(_, error)| error);
         closest.filter(|_| kinds.is_empty()).map_or(Ok(kinds), Err)
     }
@@ -164,10 +165,12 @@ impl History<'_> {
                 translate(self).map(|echoes| self.judge_as_run::<Echo>(&Default::default(), echoes))
             }
         };
+
         let mut judgement = judgement.map_err(|error| match self.fitting_workloads() {
             Ok(kinds) => error.with_advice(&format!("The history fits {}", list_options(&kinds))),
             Err(_) => self.explain_misfit(error),
         })?;
+
         let has_one_key = kind.has_transactions() || kind == WorkloadKind::UniqueIds;
         if has_one_key && self.operations.iter().any(|operation| operation.key.is_some()) {
             judgement
@@ -175,6 +178,7 @@ impl History<'_> {
                 .warnings
                 .push(format!("`key` is ignored in {}; judge each key in a file of its own", kind.name()));
         }
+
         let verdict = judgement.summary.verdict;
         if let Some(of_run) =
             self.trace.as_ref().and_then(|trace| trace.verdict).filter(|of_run| *of_run != verdict)
@@ -218,10 +222,12 @@ impl History<'_> {
     ) -> Summary {
         let mut witness = W::witness(&self.members);
         let wipes = self.trace.as_ref().map_or(&[][..], |trace| &trace.wipes);
+
         // Only the events of nodes show whether a value was lost with the only disk that had it.
         if let Some(trace) = self.trace.as_ref().filter(|_| !wipes.is_empty()) {
             trace.replay_events::<W>(&mut witness);
         }
+
         let context =
             RunContext { wipes, storm_end: self.ended, ended: self.ended, ..RunContext::new(members) };
         let mut summary =
@@ -239,6 +245,7 @@ impl History<'_> {
         if summary.verdict == Verdict::Pass && self.count_outcomes().ok == 0 {
             summary.verdict = Verdict::Unknown;
         }
+
         if summary.verdict == Verdict::Pass {
             // The writes of initial values are not operations of the history.
             let is_update = |(entry, number): (&EntryOf<W>, &usize)| {
@@ -246,6 +253,7 @@ impl History<'_> {
                     && matches!(entry.outcome, Outcome::Ok(_))
                     && W::writes(&entry.request)
             };
+
             let warning = if !operations.entries.iter().any(is_observation) {
                 Some("no read succeeded, so this pass proves nothing".to_owned())
             } else if !operations.entries.iter().zip(&operations.numbers).any(is_update) {
@@ -253,8 +261,10 @@ impl History<'_> {
             } else {
                 self.describe_functions_without_success()
             };
+
             summary.warnings.splice(..0, warning);
         }
+
         let total = operations.entries.len();
         let drawn = events::select(operations, summary.evidence());
         let drawn_count = Some(drawn.entries.len()).filter(|count| *count < total && self.trace.is_none());

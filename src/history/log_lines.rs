@@ -35,6 +35,7 @@ pub(super) fn read(text: &str, names: Names<'_>, pairing: &mut Pairing) -> Resul
             pairing.skip_line(place);
             continue;
         };
+
         let damaged = |cause: String| HistoryError::at(place, format!("this line is damaged: {cause}"));
         match columns.to_json() {
             Ok(json) => pairing.add(place, &Entry::parse(&json, names).map_err(damaged)?)?,
@@ -53,6 +54,7 @@ fn split_columns(line: &str) -> Option<Columns<'_>> {
     if after_logger.is_some() && ["-", ":"].contains(&process) {
         (process, rest) = split_word(rest);
     }
+
     let (entry_type, rest) = split_word(rest);
     let (function, rest) = split_word(rest);
     let is_process = process == ":nemesis" || process.parse::<u64>().is_ok();
@@ -79,12 +81,14 @@ impl Columns<'_> {
         let entry_type = self
             .parse_type()
             .ok_or_else(|| format!("{} is not :invoke, :ok, :fail or :info", quote(self.entry_type)))?;
+
         let text = |text: &str| serde_json::Value::from(text.trim()).to_string();
         let function = match self.function {
             "nil" => "null".to_owned(),
             function if function.starts_with(':') => text(function),
             _ => return Err("the function is missing, such as :read".to_owned()),
         };
+
         let mut value = String::new();
         let mut reader = EdnReader::new(self.rest, 0);
         match reader.convert(&mut value) {
@@ -97,6 +101,7 @@ impl Columns<'_> {
             }
             Err(error) => return Err(error.to_string()),
         }
+
         let error = Some(self.rest[reader.offset..].trim()).filter(|error| !error.is_empty());
         let process = text(self.process);
         let entry_type = text(self.entry_type);

@@ -80,6 +80,7 @@ impl EntryType {
             ("unknown", Info),
             ("timeout", Info),
         ];
+
         types
             .into_iter()
             .find(|(known, _)| known.eq_ignore_ascii_case(name))
@@ -126,6 +127,7 @@ impl FromStr for Rename {
                 operations.join(", ")
             ));
         };
+
         Ok(Rename { from, to, target, is_used: Arc::default() })
     }
 }
@@ -165,6 +167,7 @@ impl<'a> Names<'a> {
             Target::Key(None) => Some(KeyMeaning::Dropped),
             Target::Type(_) | Target::Operation => None,
         });
+
         let known = || {
             let position = KEYS.iter().position(|(known, _)| known.eq_ignore_ascii_case(key))?;
             let (known, field) = KEYS[position];

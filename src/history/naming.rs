@@ -22,6 +22,7 @@ pub(super) fn assign_numbers(
     let node_numbers = to_numbers(nodes.iter().map(|name| name.strip_prefix('n').unwrap_or(name)));
     let first_free =
         node_numbers.iter().flatten().max().map_or(MAX_KEPT_NUMBER.min(nodes.len() as u32), |last| last + 1);
+
     let mut meanings = IndexMap::default();
     for operation in operations {
         let process = operation.client.0 as usize;
@@ -29,6 +30,7 @@ pub(super) fn assign_numbers(
         if let Some(numbers) = &client_numbers {
             operation.client = ClientId(numbers[process]);
         }
+
         if operation.node == NO_NODE {
             operation.node = NodeId(first_free + operation.client.0 % MAX_KEPT_NUMBER);
             if !nodes.is_empty() {
@@ -43,6 +45,7 @@ pub(super) fn assign_numbers(
             meanings.entry(operation.node).or_insert_with(|| nodes[node].clone());
         }
     }
+
     let clients = if client_numbers.is_some() { Vec::new() } else { processes };
     Naming { has_nodes: !nodes.is_empty(), nodes: meanings, clients }
 }

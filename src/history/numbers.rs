@@ -39,6 +39,7 @@ fn parse_timestamp(text: &str) -> Option<Attos> {
             (number / 100 * 60 + number % 100).into()
         }
     };
+
     let attos: u64 = format!("{fraction:0<18}").get(..18)?.parse().ok()?;
     Some((i128::from(seconds) - 60 * offset_minutes) * ATTOS_PER_SECOND + i128::from(attos))
 }
@@ -63,6 +64,7 @@ pub(crate) fn normalize_numbers(json: &str) -> Cow<'_, str> {
                     is_float |= !next.is_ascii_digit();
                     offset += 1;
                 }
+
                 if is_float
                     && let Ok(float) = json[start..offset].parse::<f64>()
                     && float.fract() == 0.0
@@ -75,5 +77,6 @@ pub(crate) fn normalize_numbers(json: &str) -> Cow<'_, str> {
             _ => {}
         }
     }
+
     if copied == 0 { json.into() } else { (normalized + &json[copied..]).into() }
 }

@@ -42,6 +42,7 @@ pub(super) fn resolve_disorder(
             "{step_back}, but `index` decides the order. With --rename index= the times do"
         ));
     }
+
     Some(match find_flaw_of_times(events, operations.len()) {
         Some(flaw) => format!("{step_back}, but the file decides the order, because {flaw}"),
         None => {
@@ -65,6 +66,7 @@ fn find_flaw_of_times(events: &[Event], operation_count: usize) -> Option<String
             (Some(time), Side::End) => has_durations |= time > starts[*operation],
         }
     }
+
     let has_overlap =
         events.windows(2).any(|pair| pair[1].side == Side::End && pair[0].operation != pair[1].operation);
     (has_overlap && !has_durations).then(|| "each completion repeats the time of its invocation".to_owned())
@@ -90,6 +92,7 @@ pub(super) fn put_in_order(
     } else {
         Clock::Events
     };
+
     // Times since 1970 become times since the first event.
     let is_offset = |(first, last): &(Attos, Attos)| *first < 0 || last / ATTOS_PER_NANO > *shown_nanos.end();
     let origin = range.filter(is_offset).map_or(0, |(first, _)| first);
@@ -102,6 +105,7 @@ pub(super) fn put_in_order(
             Clock::Events => Span::from_secs(index + 1).as_nanos(),
         };
         now = now.max(Time::from_nanos(nanos));
+
         let operation = &mut operations[event.operation];
         match event.side {
             Side::Start => operation.invoked = HistoryIndex { index, at: now },
@@ -115,8 +119,10 @@ pub(super) fn put_in_order(
                 ));
             }
         }
+
         has_started[event.operation] = true;
     }
+
     operations.sort_by_key(|operation| operation.invoked);
     for (number, operation) in operations.iter_mut().enumerate() {
         operation.number = number;

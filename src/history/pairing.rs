@@ -76,6 +76,7 @@ impl Pairing {
             self.nemesis.push(NemesisEntry { place, text });
             return Ok(());
         }
+
         self.add_of_client(place, entry).map_err(|text| HistoryError::at(place, text))?;
         self.ignore_keys(entry.ignored_keys());
         Ok(())
@@ -92,10 +93,12 @@ impl Pairing {
                 "this entry has no `process` or `client`.{advice} `rumormill judge --help` shows the forms of a history"
             ));
         };
+
         let client = match self.processes.get_index_of(&*process) {
             Some(client) => client,
             None => self.processes.insert_full(process.into_owned(), None).0,
         };
+
         match (entry_type, self.processes[client].take()) {
             (Some(EntryType::Invoke), open) => {
                 self.first_abandoned =
@@ -122,6 +125,7 @@ impl Pairing {
         if start.is_none() {
             self.first_without_start.get_or_insert(place);
         }
+
         self.has_intervals |= start.is_some();
         let operation = self.invoke(place, client, entry, start.or_else(|| entry.time()))?;
         let entry_type = match (entry_type, start, end) {
@@ -143,6 +147,7 @@ impl Pairing {
                 implied.unwrap_or(EntryType::Ok)
             }
         };
+
         self.complete(place, operation, entry_type, entry, end.or(start).or_else(|| entry.time()))
     }
 
@@ -157,6 +162,7 @@ impl Pairing {
         if number == MAX_OPERATIONS {
             return Err(describe_operation_limit());
         }
+
         let name = entry.function().unwrap_or("txn".into());
         let function = self.functions.get(&*name).cloned().unwrap_or_else(|| Rc::from(&*name));
         self.functions.insert(Rc::clone(&function));
@@ -174,6 +180,7 @@ impl Pairing {
             completed: unordered,
             places: [Some(place), None],
         });
+
         self.events.push(Event { operation: number, side: Side::Start, time, place });
         self.add_details(number, entry).map(|()| number)
     }
@@ -188,10 +195,12 @@ impl Pairing {
                 return Err("this entry has another `key` than its invocation".to_owned());
             }
         }
+
         if let Some(node) = entry.name(Field::Node) {
             let index = self.nodes.get_index_of(&*node);
             operation.node = NodeId(index.unwrap_or_else(|| self.nodes.insert_full(node.into()).0) as u32);
         }
+
         if entry.is_final() {
             operation.phase = Phase::Final;
         }
@@ -216,10 +225,12 @@ impl Pairing {
                 "this entry completes {completed}, but its process has invoked {open} in {invoked}"
             ));
         }
+
         let function = &*operation.function;
         let is_whole = operation.places[0] == Some(place);
         let is_denied = is_whole && entry_type == EntryType::Ok && entry.is_denied(function);
         let entry_type = if is_denied { EntryType::Fail } else { entry_type };
+
         // A completion may repeat its argument.
         // Only if it is ok do its values matter, and only if it is not does its error.
         let unneeded: &[Field] = match entry_type {
@@ -229,11 +240,13 @@ impl Pairing {
                 &[Field::Value, Field::Result, Field::Error]
             }
         };
+
         for field in
             unneeded.iter().chain(if is_whole { &[][..] } else { &[Field::Value, Field::From, Field::To] })
         {
             entry.get(*field);
         }
+
         operation.outcome = match entry_type {
             EntryType::Ok => {
                 // In Jepsen's form, the value of a completion is the response.
@@ -245,6 +258,7 @@ impl Pairing {
                         self.first_read_without_value = Some((place, quote_keys(entry.unknown_keys())));
                     }
                 }
+
                 Outcome::Ok(response.unwrap_or("null".into()))
             }
             // Whatever the error says, it is no observation of the state.
@@ -255,6 +269,7 @@ impl Pairing {
             }
             EntryType::Info | EntryType::Invoke => Outcome::Info(Reason::TimedOut),
         };
+
         operation.places[1] = Some(place);
         self.events.push(Event { operation: number, side: Side::End, time, place });
         if is_whole { Ok(()) } else { self.add_details(number, entry) }
@@ -266,16 +281,19 @@ impl Pairing {
         warnings.extend(
             self.cut_line.map(|place| format!("{place} was skipped, because the file is cut off in it")),
         );
+
         warnings.extend(self.check_starts()?);
         warnings.extend(self.check_values_of_reads()?);
         warnings.extend(self.first_abandoned.map(|place| {
             format!("the operation of {place} has no completion, although its process goes on. Its outcome counts as unknown")
         }));
+
         warnings.extend(self.first_with_only_error.map(|place| {
             format!(
                 "the operation of {place} has an `error`, but no `outcome`. Such an outcome counts as unknown"
             )
         }));
+
         warnings.extend(self.describe_missing_key());
         warnings.extend(self.describe_skipped());
         let Pairing { mut operations, mut events, processes, nodes, nemesis, .. } = self;
@@ -285,6 +303,7 @@ impl Pairing {
         } else {
             resolve_disorder(&mut events, &operations, self.is_in_order_of_indices)
         };
+
         let (clock, ended) = put_in_order(&mut operations, &events)?;
         let client_count = processes.len();
         let naming = assign_numbers(&mut operations, processes.into_keys().collect(), &nodes);
@@ -337,15 +356,18 @@ impl Pairing {
         {
             return Err(HistoryError::at(place, "this operation has no `start`, although others have one"));
         }
+
         let Some(place) = self.first_without_start else { return Ok(None) };
         if !self.has_invocations {
             let text = "no operation has an invocation or a `start`, so each is taken to begin after the previous one has ended";
             return Ok(Some(text.to_owned()));
         }
+
         let cause = match self.skipped.iter().rfind(|skipped| **skipped < place) {
             Some(skipped) => format!("It may be in {skipped}, which is damaged or not an operation"),
             None => "An entry is missing, or the entries are out of order".to_owned(),
         };
+
         Err(HistoryError::at(
             place,
             format!("this entry completes an operation that its process has not invoked. {cause}"),

@@ -106,6 +106,7 @@ pub(super) fn assess<W: Recorded>(history: &History<'_>) -> Fit {
             Err(error) => errors.push(error),
         }
     }
+
     Fit { count, first_error: errors.into_iter().next() }
 }
 
@@ -130,18 +131,21 @@ fn translate_each<W: Recorded>(
             Some(_) => decode_bodies::<W>(&call),
             None => W::translate(&call).map(|(request, response)| (request, Some(response))),
         };
+
         let (request, response) = translated.map_err(|cause| {
             let text = format!("this operation does not fit {}: {cause}", W::NAME);
             // Whatever is wrong with a read is in its completion.
             let [invoked, completed] = operation.places;
             HistoryError { place: if is_read(operation) { completed.or(invoked) } else { invoked }, text }
         })?;
+
         let outcome = match (&operation.outcome, response) {
             (Outcome::Ok(_), Some(response)) => Outcome::Ok(response),
             (Outcome::Fail(reason), _) => Outcome::Fail(reason.clone()),
             (Outcome::Info(reason), _) => Outcome::Info(reason.clone()),
             (Outcome::Ok(_) | Outcome::Open, _) => Outcome::Open,
         };
+
         let Operation { client, node, invoked, completed, .. } = *operation;
         let phase = if has_final_request { operation.phase } else { Phase::Storm };
         Ok((Entry { client, node, request, phase, invoked, completed, outcome }, call.key))
@@ -231,11 +235,13 @@ pub(super) fn describe_possible_keys(operations: &[Operation]) -> Option<&'stati
     if LinKv::has_pairs(operations) || operations.iter().any(|operation| operation.key.is_some()) {
         return None;
     }
+
     let lock_values =
         || operations.iter().filter(|operation| is_of_lock(operation)).map(|lock| &lock.argument);
     if lock_values().zip(lock_values().skip(1)).any(|(a, b)| a != b) {
         return Some("all operations count for one lock. If their values name locks, add --rename value=key");
     }
+
     are_all_pairs(operations, |_| true).then_some(
         "the pairs count as values of one register. If they begin with a key, invoke reads with [key nil], or write the key in `key`",
     )
@@ -281,6 +287,7 @@ impl Recorded for LinKv {
                 key != "null" && split_pair(key).is_none() && split_pair(value).is_some()
             })
         };
+
         // Without keys, a lock is invoked with nil or with its owner.
         let names_lock = |operation: &Operation| {
             is_of_lock(operation)
@@ -290,6 +297,7 @@ impl Recorded for LinKv {
                     .and_then(split_pair)
                     .is_some_and(|(_, value)| value == "null")
         };
+
         let shows_key =
             |operation| is_keyed_cas(operation) || is_flat_cas(operation) || names_lock(operation);
         operations.iter().any(names_key_of_read)
@@ -302,6 +310,7 @@ impl Recorded for LinKv {
         if call.argument.is_some_and(is_transaction) {
             return Err("its value is a transaction".to_owned());
         }
+
         if call.has_pairs && !call.has_key {
             if let Some((key, from, to)) = split_flat_cas(call.function, call.argument) {
                 return Ok((Request::Cas { key, from, to }, Response::CasOk));
@@ -310,6 +319,7 @@ impl Recorded for LinKv {
                 return Err("its value has no key, although others are [key value]".to_owned());
             }
         }
+
         Ok(match call.function {
             "read" | "get" | "r" => {
                 (Request::Read { key }, Response::ReadOk { value: call.parse(call.result, "a value")? })
@@ -351,6 +361,7 @@ impl<S: Store> Recorded for Txn<S> {
                 *seen = None;
             }
         }
+
         let executed: Option<Vec<Step<S>>> = call.parse(call.result, &expected)?;
         Ok((txn::Request::Txn { txn: requested }, txn::Response::TxnOk { txn: executed.unwrap_or_default() }))
     }

@@ -35,6 +35,7 @@ pub(crate) fn check_size(mut text: impl Read, renames: &[Rename]) -> Result<(), 
             let limit = MAX_BYTES >> 20;
             return Err(HistoryError::new(format!("a history has at most {limit} MiB; split it by key")));
         }
+
         if is_counted {
             tally.add(bytes);
         }
@@ -70,11 +71,13 @@ impl Tally {
                 (self.word, self.is_escaped) = (self.word << 8 | (*byte | 0x20) as u64, false);
                 continue;
             }
+
             match self.word {
                 INVOKE if self.depth < 3 && !self.is_in_comment => self.invocations[self.depth] += 1,
                 NEMESIS if self.depth < 3 => self.nemesis_entries[self.depth] += 1,
                 _ => {}
             }
+
             self.word = 0;
             match byte {
                 b'\n' => (self.is_in_string, self.is_escaped, self.is_in_comment) = (false, false, false),

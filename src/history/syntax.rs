@@ -41,6 +41,7 @@ pub(super) fn find_start(text: &str) -> Option<Start> {
         if !content.is_empty() && !content.starts_with(';') {
             title.get_or_insert(Place::at_line(index + 1));
         }
+
         offset += line.len();
     }
     None
@@ -58,6 +59,7 @@ pub(super) fn read(text: &str, start: Start, names: Names<'_>) -> Result<Pairing
     let mut parser = EntryParser { text: &text[..range.end], names, json: String::new(), notation: None };
     let mut pairing = Pairing::default();
     let mut first_error = None;
+
     // The index, the offset and the place of each entry, as long as all operations have an index.
     let mut indexed: Option<Vec<(Option<u64>, usize, Place)>> = Some(Vec::new());
     let mut has_index = false;
@@ -71,13 +73,16 @@ pub(super) fn read(text: &str, start: Start, names: Names<'_>) -> Result<Pairing
         if first_error.is_none() {
             first_error = pairing.add(place, entry).err();
         }
+
         // The error may vanish when the entries are sorted.
         first_error.take_if(|_| indexed.is_none()).map_or(Ok(()), Err)
     })?;
+
     let mut indexed = indexed.unwrap_or_default();
     let is_sorted = indexed.iter().filter_map(|(index, ..)| *index).is_sorted();
     indexed.sort_unstable();
     let is_distinct = indexed.windows(2).all(|pair| pair[0].0.is_none() || pair[0].0 != pair[1].0);
+
     if is_distinct && !is_sorted {
         pairing = Pairing::default();
         for (_, offset, place) in &indexed {
@@ -87,6 +92,7 @@ pub(super) fn read(text: &str, start: Start, names: Names<'_>) -> Result<Pairing
     } else if let Some(error) = first_error {
         return Err(error);
     }
+
     pairing.is_in_order_of_indices = is_distinct && !indexed.is_empty();
     let unused_index = (has_index && !pairing.is_in_order_of_indices).then_some("index");
     pairing.ignore_keys(outer_keys.iter().map(String::as_str).chain(unused_index));
@@ -113,6 +119,7 @@ fn find_entries(
     let (lists, others): (Vec<_>, Vec<_>) = members.into_iter().partition(|(_, value)| {
         text[value.clone()].strip_prefix(['[', '(']).is_some_and(|inner| begins_with_map(inner.trim_start()))
     });
+
     match &lists[..] {
         _ if is_entry || lists.is_empty() => Ok((offset..text.len(), Vec::new())),
         [(_, list)] => Ok((list.clone(), others.into_iter().map(|(key, _)| key).collect())),
@@ -133,10 +140,12 @@ fn split_single_map(text: &str, offset: usize) -> Option<Vec<(String, Range<usiz
             let start = value.as_ptr().addr() - text.as_ptr().addr();
             start..start + value.len()
         };
+
         return Some(
             members.iter().map(|(key, value)| (to_name(key.get()).into(), locate(value.get()))).collect(),
         );
     }
+
     let mut reader = EdnReader::new(text, offset + 1);
     let mut members = Vec::new();
     while reader.peek().ok()?? != b'}' {
@@ -146,6 +155,7 @@ fn split_single_map(text: &str, offset: usize) -> Option<Vec<(String, Range<usiz
         reader.convert(&mut String::new()).ok()?;
         members.push((to_name(&key).into(), start..reader.offset));
     }
+
     reader.offset += 1;
     reader.peek().ok()?.is_none().then_some(members)
 }
@@ -170,6 +180,7 @@ impl EntryParser<'_> {
         let text = self.text;
         let mut reader = EdnReader::new(text, start);
         let mut places = Places::new(text);
+
         // The bracket that closes the vector around the entries.
         let mut vector: Option<u8> = None;
         loop {
@@ -177,6 +188,7 @@ impl EntryParser<'_> {
             let next =
                 reader.peek().map_err(|error| HistoryError::at(places.next(before), error.to_string()))?;
             let offset = reader.offset;
+
             match (next, vector) {
                 (None, None) => return Ok(None),
                 (None, Some(close)) => {
@@ -221,6 +233,7 @@ impl EntryParser<'_> {
         if !rest.starts_with(['{', '#']) {
             return Err("a `{` is missing".to_owned());
         }
+
         let (json, end) = match *self.notation.get_or_insert_with(|| detect_notation(rest)) {
             Notation::Json => take_json(rest).map(|json| (json, offset + json.len()))?,
             Notation::Edn => {
@@ -230,6 +243,7 @@ impl EntryParser<'_> {
                 (self.json.as_str(), reader.offset)
             }
         };
+
         Ok((Entry::parse(json, self.names)?, end))
     }
 }

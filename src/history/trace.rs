@@ -56,6 +56,7 @@ pub(super) fn read(text: &str) -> Result<History<'_>, HistoryError> {
     struct RunResult {
         verdict: Verdict,
     }
+
     let mut collector = OperationCollector::default();
     let reader = replay_trace(text.as_bytes(), &mut collector)
         .map_err(|error| HistoryError::new(error.to_string()))?;
@@ -64,6 +65,7 @@ pub(super) fn read(text: &str) -> Result<History<'_>, HistoryError> {
     if verdict.is_some() {
         collector.mark_final_reads();
     }
+
     let OperationCollector { operations, mut wipes, down, event_count, now, .. } = collector;
     wipes.extend(down);
     let mut operations: Vec<Operation> = operations.into_values().map(|(operation, _)| operation).collect();
@@ -72,6 +74,7 @@ pub(super) fn read(text: &str) -> Result<History<'_>, HistoryError> {
     {
         operation.completed = HistoryIndex { index, at: now };
     }
+
     Ok(History {
         client_count: operations.iter().map(|operation| operation.client).collect::<IndexSet<_>>().len(),
         operations,
@@ -125,6 +128,7 @@ impl OperationCollector {
         let Some(last) = self.operations.last().map(|(_, (operation, _))| operation.invoked.at) else {
             return;
         };
+
         let mut nodes = IndexSet::default();
         for (operation, access) in self.operations.values_mut().rev() {
             let is_late = last.since(operation.invoked.at) <= MAX_FINAL_SPREAD;
@@ -156,6 +160,7 @@ impl Observer for OperationCollector {
                     completed: invoked,
                     places: [None; 2],
                 };
+
                 self.operations.entry(number).or_insert((operation, access));
             }
             TraceEvent::Response(number, _, _, Ok(response)) => {

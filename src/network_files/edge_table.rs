@@ -39,6 +39,7 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
             "this is a matrix; write one link in each line, or name this file in `regions.round_trips`";
         return Err(Message::new(None, text));
     }
+
     let mut graph = Graph::default();
     let mut column_names = layout.column_names();
     graph.notes.extend(layout.titles.iter().map(|row| table.message(row, "`§` is skipped as a title")));
@@ -47,11 +48,13 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
     {
         graph.notes.push(table.message(row, "`§` is read as the heading"));
     }
+
     for row in layout.data {
         // Files that were joined repeat their heading.
         if row.cells == layout.headings {
             continue;
         }
+
         let ends = layout.node_columns.map(|column| row.cell(column));
         if graph.edges.is_empty() && is_row_of_units(row, ends) {
             for (name, unit) in column_names.iter_mut().zip(&row.cells).filter(|(_, unit)| !unit.is_empty()) {
@@ -59,6 +62,7 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
             }
             continue;
         }
+
         if ends.iter().any(|cell| cell.is_empty() || is_spreadsheet_error(cell)) {
             return Err(table.message(row, NO_PAIR));
         }
@@ -68,16 +72,19 @@ pub(super) fn read(table: &Table) -> Result<Graph, Message> {
         if let Some(text) = layout.find_ambiguity(row, table.delimiter) {
             return Err(table.message(row, text));
         }
+
         let cells = row.cells.iter().enumerate().filter(|(column, _)| !layout.node_columns.contains(column));
         let cells = cells.map(|(column, cell)| (column_names[column].clone(), cell.clone()));
         graph.add_edge(ends, cells.chain(row.dictionary.iter().flatten().cloned()).collect(), Some(row.line));
     }
+
     let third = column_names.get(layout.node_columns[0].max(layout.node_columns[1]) + 1);
     graph.third_column = third.and_then(|name| graph.columns.get_index_of(name));
     if let Some((line, text)) = find_misspelt_node(&graph).or_else(|| find_third_node(&graph, &layout)) {
         let row = layout.data.iter().find(|row| row.line == line).expect("each link has a row");
         return Err(table.message(row, text));
     }
+
     graph.notes.extend(describe_similar_names(&graph));
     Ok(graph)
 }
@@ -170,6 +177,7 @@ fn find_third_node(graph: &Graph, layout: &Layout<'_>) -> Option<(usize, &'stati
             .enumerate()
             .any(|(column, cell)| !layout.node_columns.contains(&column) && is_node(cell))
     };
+
     layout
         .data
         .iter()
@@ -193,6 +201,7 @@ impl<'a> Layout<'a> {
             let is_plain = columns.iter().all(|column| headings::is_node_word(row.cell(*column)));
             (is_plain || !has_known_node(row, columns, rows)).then_some((index, columns))
         };
+
         // With spaces between cells, a title such as "from A to B" looks like a heading, too.
         let mut candidates = (0..rows.len().min(MAX_PREAMBLE_ROWS)).filter_map(named).peekable();
         while let Some((index, node_columns)) = candidates.next() {
@@ -203,6 +212,7 @@ impl<'a> Layout<'a> {
                 return Layout { titles, headings, names_nodes: true, node_columns, data };
             }
         }
+
         if let Some(node_columns) = headings::node_columns(&table.last_comment)
             && rows.first().is_some_and(|row| row.cells.len() == table.last_comment.len())
         {
@@ -214,6 +224,7 @@ impl<'a> Layout<'a> {
                 data: rows,
             };
         }
+
         let is_numbered =
             2 * rows.iter().filter(|row| begins_with_number(row)).count() >= rows.len() - text_rows.min(1);
         let preamble =
@@ -224,6 +235,7 @@ impl<'a> Layout<'a> {
                 && (table.delimiter != ' '
                     || data.first().is_some_and(|first| first.cells.len() == row.cells.len()))
         };
+
         let (titles, headings) = match above.split_last() {
             Some((last, titles)) if is_heading(last) => (titles, &last.cells[..]),
             Some(_) | None => (above, &[][..]),
@@ -253,6 +265,7 @@ impl<'a> Layout<'a> {
         if self.names_nodes || size < 2 {
             return false;
         }
+
         let headings: IndexSet<&str> = self.headings.iter().map(String::as_str).collect();
         let has_zero_diagonal =
             |(index, row): (usize, &Row)| row.cells.len() == size && row.cell(index).parse() == Ok(0.0);
@@ -269,6 +282,7 @@ impl<'a> Layout<'a> {
             // Below a heading for the nodes alone, a third cell is the latency.
             return (width > self.headings.len().max(3)).then_some(text);
         }
+
         let has_only_numbers = row.cells.iter().all(|cell| node_number(cell).is_some());
         let has_split_name =
             delimiter == ' ' && width > 2 && !is_quantity(row.cell(2)) && !is_missing(row.cell(2));
@@ -293,6 +307,7 @@ fn count_rows_above_names(rows: &[Row]) -> usize {
         if row.filled_count() < 2 || names_latency {
             return true;
         }
+
         let nodes: IndexSet<&str> = below.iter().flat_map(|row| [row.cell(0), row.cell(1)]).collect();
         let names = || row.cells.iter().filter(|cell| !cell.is_empty());
         let is_graph_below = nodes.len() < 2 * below.len() || below.first().is_some_and(has_latency);
@@ -300,5 +315,6 @@ fn count_rows_above_names(rows: &[Row]) -> usize {
             && !has_latency(row)
             && !nodes.iter().any(|node| names().any(|name| are_alike(node, name)))
     };
+
     (0..rows.len().min(MAX_PREAMBLE_ROWS)).take_while(is_above).count()
 }

@@ -26,6 +26,7 @@ fn tokens(text: &str) -> impl Iterator<Item = (usize, Token<'_>)> {
         while rest.starts_with('#') {
             rest = rest.split_once('\n').map_or("", |(_, rest)| rest).trim_start();
         }
+
         let offset = text.len() - rest.len();
         let token;
         (token, rest) = match rest.chars().next()? {
@@ -53,6 +54,7 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
     let mut graph = Graph::default();
     let mut lines = LineCounter::new(text);
     let mut tokens = tokens(text);
+
     // The keys of the open lists, each with its line.
     let mut open: Vec<(&str, usize)> = Vec::new();
     let mut attributes = Attributes::new();
@@ -72,6 +74,7 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
                     }
                     _ => {}
                 }
+
                 open.pop();
                 continue;
             }
@@ -79,6 +82,7 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
                 return Err(Message::new(line, "a key is missing here, or a quote before this line"));
             }
         };
+
         match (tokens.next().map(|(_, value)| value), &open[..]) {
             (Some(Token::Open), []) if key == "graph" && std::mem::replace(&mut has_graph, true) => {
                 return Err(Message::new(
@@ -100,6 +104,7 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
             (Some(Token::Close) | None, _) => return Err(Message::new(line, "`§` has no value").quoting(key)),
         }
     }
+
     match open.last() {
         Some((key, line)) => {
             Err(Message::new(*line, "the file ends before the `]` of this `§`").quoting(key))

@@ -70,6 +70,7 @@ impl Graph {
         if std::mem::replace(&mut node.is_listed, true) {
             return Err(Message::new(line, "two nodes have the id `§`").quoting(&id));
         }
+
         node.label = take_attribute(&mut attributes, &["label", "name"]).filter(|label| !label.is_empty());
         self.node_attributes.extend(attributes.into_iter().map(|(name, _)| name));
         self.has_node_list = true;

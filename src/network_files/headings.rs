@@ -78,6 +78,7 @@ fn words(heading: &str) -> Vec<String> {
         follows_lower_case = c.is_lowercase();
         text.extend(c.to_lowercase());
     }
+
     text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
@@ -146,22 +147,26 @@ pub(super) fn find_units(heading: &str) -> Vec<UnitWord> {
         let is_in_brackets = [format!("({word})"), format!("[{word}]")]
             .iter()
             .any(|text| heading.to_lowercase().contains(text));
+
         let ends_phrase = index + 1 == words.len()
             && previous.is_none_or(|previous| {
                 [&ROUND_TRIP_WORDS[..], &LATENCY_WORDS, &AVERAGE_WORDS, &["in", "time", "way"]]
                     .concat()
                     .contains(&previous)
             });
+
         // "Every 5 seconds" is a duration, and the short units are also parts of `us-east`, `Mbit/s` and
         // `node's`.
         let is_duration = previous.is_some_and(|number| {
             number.bytes().all(|byte| byte.is_ascii_digit())
                 && heading.to_lowercase().contains(&format!("{number} {word}"))
         });
+
         let is_short = ["s", "us", "ns"].contains(&word.as_str());
         if is_duration || (is_short && !is_in_brackets && !ends_phrase) {
             continue;
         }
+
         let mut spellings = heading.split(|c: char| !c.is_alphanumeric() && c != '_');
         match spellings.rfind(|spelling| spelling.eq_ignore_ascii_case(word)).filter(|_| is_short) {
             Some("US" | "NS") if heading.contains(char::is_lowercase) => {}
@@ -170,6 +175,7 @@ pub(super) fn find_units(heading: &str) -> Vec<UnitWord> {
             _ => units.push(UnitWord::Certain(unit)),
         }
     }
+
     if units.is_empty() && has_doubt { vec![UnitWord::Doubtful] } else { units }
 }
 

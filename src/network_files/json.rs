@@ -23,6 +23,7 @@ pub(super) fn parse(text: &str) -> Result<Value, Message> {
                 .replace(",NaN", ",null"),
         )
         .ok();
+
         let value = document.and_then(|document| serde_json::from_str(&document.root().json()).ok());
         value.ok_or_else(|| Message::new(error.line(), "this is not JSON: §").quoting(&error.to_string()))
     })
@@ -65,6 +66,7 @@ pub(super) fn read_graph(root: &Value) -> Result<Graph, Message> {
             "this JSON has no list `links` or `edges`, as networkx's node_link_data writes it",
         ));
     };
+
     for (index, node) in root["nodes"].as_array().into_iter().flatten().enumerate() {
         let mut attributes = to_attributes(node);
         // The links of d3 refer to nodes without an id by their position.
@@ -72,6 +74,7 @@ pub(super) fn read_graph(root: &Value) -> Result<Graph, Message> {
         attributes.push(("id".to_owned(), id.unwrap_or_else(|| index.to_string())));
         graph.add_listed_node(attributes, None)?;
     }
+
     for link in links {
         let cells: Option<Vec<String>> =
             link.as_array().and_then(|cells| cells.iter().map(to_cell).collect());
@@ -101,6 +104,7 @@ pub(super) fn read_matrix(root: &Value) -> Result<Graph, Message> {
         let keys: Vec<&str> = found.iter().map(|(key, _)| *key).collect();
         return Err(Message::new(None, "there are several matrices (§); keep one").quoting(&keys.join(", ")));
     }
+
     let text = r#"this JSON has no matrix; write { "eu": { "us": 75 } }, or a list of { "from": "eu", "to": "us", "rtt_ms": 75 }"#;
     let (key, mut graph) = found.pop().ok_or_else(|| Message::new(None, text))?;
     if let Some(name) = graph.columns.first().filter(|_| graph.columns.len() == 1) {
@@ -108,6 +112,7 @@ pub(super) fn read_matrix(root: &Value) -> Result<Graph, Message> {
         let unit =
             [&root["unit"], &root["units"], &root["metadata"]["unit"]].into_iter().find_map(Value::as_str);
         let unit = unit.map(|unit| format!("({})", unit.to_lowercase()));
+
         // A key alone may be a place, such as "us".
         let words = [Some(name.clone()), (key.len() > 2 || key == "ms").then(|| key.to_owned()), unit];
         graph.columns = [words.into_iter().flatten().collect::<Vec<_>>().join(" ")].into_iter().collect();
@@ -149,6 +154,7 @@ fn read_nested_objects(rows: &Map<String, Value>) -> Option<Graph> {
             add_cell(&mut graph, [from, to], cell);
         }
     }
+
     (2 * time_count > graph.edges.len()).then_some(graph)
 }
 
@@ -162,6 +168,7 @@ fn read_labelled_lists(fields: &Map<String, Value>) -> Option<Graph> {
     let mut lists =
         fields.values().filter_map(Value::as_array).filter(|rows| rows.first().is_some_and(Value::is_array));
     let rows = lists.next().filter(|rows| rows.len() == row_labels.len() && lists.next().is_none())?;
+
     let mut graph = Graph::default();
     for (from, row) in row_labels.iter().zip(rows) {
         for (to, value) in columns.iter().zip(row.as_array().filter(|row| row.len() == columns.len())?) {
@@ -179,6 +186,7 @@ fn read_records(records: &[Value]) -> Option<Graph> {
         if add_record(&mut graph, to_attributes(record)).is_some() {
             continue;
         }
+
         let (times, names): (Attributes, Attributes) =
             to_attributes(record).into_iter().partition(|(_, cell)| is_time(cell));
         let [(_, from)] = &names[..] else { return None };

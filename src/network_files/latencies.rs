@@ -105,6 +105,7 @@ pub(super) fn find_column(graph: &Graph, choice: &LatencyColumn) -> Result<Optio
     let list = |columns: &[usize]| {
         columns.iter().map(|column| graph.columns[*column].as_str()).collect::<Vec<_>>().join(", ")
     };
+
     let mut columns: Vec<usize> = (0..graph.columns.len()).collect();
     match choice {
         LatencyColumn::None => return Ok(None),
@@ -123,12 +124,14 @@ pub(super) fn find_column(graph: &Graph, choice: &LatencyColumn) -> Result<Optio
         }
         LatencyColumn::Detect => {}
     }
+
     let rank = |column: usize| {
         let heading = &graph.columns[column];
         (headings::content(heading), headings::is_average(heading))
     };
     let Some(best) = columns.iter().map(|column| rank(*column)).max() else { return Ok(None) };
     columns.retain(|column| rank(*column) == best);
+
     let cells = |column: usize| graph.edges.iter().filter_map(move |edge| edge.cell(column));
     match (best.0, &columns[..]) {
         (Content::Other, _) => Ok(None),
@@ -156,6 +159,7 @@ pub(super) fn parse_column(
     let numbers = || cells().filter_map(|(_, cell)| split_quantity(cell?)).map(|(number, _)| number);
     let has_sign = |sign| numbers().any(|number| certain_decimal_sign(number) == Some(sign));
     let decimal_sign = [',', '.'].into_iter().find(|sign| has_sign(*sign));
+
     let mut latencies = Vec::new();
     for (line, cell) in cells() {
         let parse =
@@ -175,6 +179,7 @@ fn parse_latency(cell: &str, unit: Unit, column_sign: Option<char>) -> Result<Sp
     };
     let mut plain: String = number.chars().filter(|c| *c == sign || !is_separator(*c)).collect();
     plain = plain.replace(sign, ".");
+
     let nanos = plain.parse::<f64>().map_err(|_| Flaw::NoNumber)? * own_unit.unwrap_or(unit).nanos();
     if nanos < 0.0 {
         return Err(Flaw::Negative);
@@ -182,6 +187,7 @@ fn parse_latency(cell: &str, unit: Unit, column_sign: Option<char>) -> Result<Sp
     if nanos > MAX_LATENCY.as_nanos() as f64 {
         return Err(Flaw::TooLong);
     }
+
     Ok(Span::from_nanos(nanos.round() as u64))
 }
 
@@ -210,6 +216,7 @@ fn split_quantity(cell: &str) -> Option<(&str, Option<Unit>)> {
         "" => None,
         word => Some(Unit::from_word(word)?),
     };
+
     let number = number.trim();
     // Spaces and apostrophes only group thousands: `80 120` could be one number, but `8 12` is two.
     let mut groups = number.split(|c| is_separator(c) && !".,".contains(c)).skip(1);

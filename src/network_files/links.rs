@@ -64,6 +64,7 @@ pub(crate) fn read(text: &str, count: NodeCount, choice: &LatencyChoice) -> Resu
     if links.is_empty() {
         return Err(Message::new(1, "no line has a pair of nodes; write lines such as n0,n1"));
     }
+
     let untimed_count = links.iter().filter(|(_, latency)| latency.is_none()).count();
     if column.is_some() && untimed_count > 0 {
         let text = format!(
@@ -72,6 +73,7 @@ pub(crate) fn read(text: &str, count: NodeCount, choice: &LatencyChoice) -> Resu
         );
         notes.push(Message::new(None, text));
     }
+
     notes.extend(describe_unused(&graph, column));
     notes.extend(describe_unreachable(&links, node_count));
     Ok(Network { node_count, names, links: to_links(links), notes, guess })
@@ -83,6 +85,7 @@ fn number_nodes(graph: &Graph, count: NodeCount) -> Result<Numbering, Message> {
     let labels = graph.labels();
     let numbers: Option<Vec<u64>> = labels.iter().map(|label| node_number(label)).collect();
     let distinct: IndexSet<u64> = numbers.iter().flatten().copied().collect();
+
     // A table may write one node in two ways, as `n1` and `1`. Nodes of a list are distinct.
     let numbers = numbers.filter(|numbers| !graph.has_node_list || distinct.len() == numbers.len());
     let mut order: Vec<usize> = (0..labels.len()).collect();
@@ -102,6 +105,7 @@ fn number_nodes(graph: &Graph, count: NodeCount) -> Result<Numbering, Message> {
                 (is_dense || has_node_names).then(|| end.min(MAX_NODES.into()) as u32)
             }
         };
+
         if let Some(node_count) = node_count {
             if let Some(index) = numbers.iter().position(|number| *number >= node_count.into()) {
                 let text = format!(
@@ -110,11 +114,14 @@ fn number_nodes(graph: &Graph, count: NodeCount) -> Result<Numbering, Message> {
                 );
                 return Err(Message::new(graph.nodes[index].line, text).quoting(&numbers[index].to_string()));
             }
+
             let ids = numbers.iter().map(|number| NodeId(*number as u32)).collect();
             return Ok(Numbering { ids, names: Vec::new(), node_count });
         }
+
         order.sort_by_key(|index| numbers[*index]);
     }
+
     let mut ids = vec![NodeId(0); labels.len()];
     let mut names = IndexSet::default();
     for index in order {
@@ -126,6 +133,7 @@ fn number_nodes(graph: &Graph, count: NodeCount) -> Result<Numbering, Message> {
         }
         ids[index] = NodeId(names.insert_full(name).0 as u32);
     }
+
     Ok(Numbering { ids, node_count: choose_count(names.len(), count)?, names: names.into_iter().collect() })
 }
 
@@ -159,6 +167,7 @@ fn read_latencies(
     let is_guess = content < Content::RoundTrip
         && matches!(choice.column, LatencyColumn::Detect)
         && choice.unit.is_none();
+
     let mut spans = match parse_column(graph, column, unit.unwrap_or(Unit::Ms)) {
         Ok(spans) => spans,
         Err(cell) => {
@@ -169,19 +178,23 @@ fn read_latencies(
                 Flaw::NoNumber if content <= Content::Weight => Some("not a number"),
                 Flaw::Negative | Flaw::NoNumber | Flaw::AmbiguousComma => None,
             };
+
             if let Some(cause) = other_data.filter(|_| is_guess) {
                 let text = format!("`§` is ignored: it cannot be the latency, because here it is {cause}");
                 notes.push(Message::new(cell.line, text).quoting(heading));
                 return Ok(None);
             }
+
             let mut message = cell.to_message();
             message.template += r#". To use no latencies, or others, write "edges": { "file": FILE, "latency": null or NAME }"#;
             return Err(message);
         }
     };
+
     let has_units = unit.is_some() || graph.edges.iter().filter_map(|edge| edge.cell(column)).all(has_unit);
     let in_unit = if has_units { "" } else { " in ms" };
     let one_way = format!("`§` is read as the one-way latency{in_unit}");
+
     let mut guess = None;
     if content == Content::RoundTrip {
         for span in spans.iter_mut().flatten() {
@@ -194,6 +207,7 @@ fn read_latencies(
     } else if content != Content::Latency || !has_units {
         notes.push(Message::new(None, one_way).quoting(heading));
     }
+
     Ok(Some(Latencies { column, spans, guess }))
 }
 
@@ -213,23 +227,28 @@ fn merge_edges(
             loop_lines.push(edge.line);
             continue;
         }
+
         let key = [a.min(b), a.max(b)];
         repeat_lines.extend(pairs.contains_key(&key).then_some(edge.line));
         pairs.entry(key).or_insert(([a, b], Vec::new())).1.extend(latency);
     }
+
     if let Some(line) = loop_lines.first() {
         let count = format_count(loop_lines.len() as u64, "link");
         notes.push(Message::new(*line, format!("left out: {count} from a node to itself")));
     }
+
     if let Some(line) = repeat_lines.first() {
         let differs = pairs.values().any(|(_, spans)| spans.iter().any(|span| *span != spans[0]));
         let mean = if differs { ", with the mean of their latencies" } else { "" };
         let count = format_count(repeat_lines.len() as u64, "link");
         notes.push(Message::new(*line, format!("merged: {count} between nodes that have one already{mean}")));
     }
+
     if graph.is_directed {
         notes.push(Message::new(None, "the graph is directed, but each link is used in both directions"));
     }
+
     pairs.into_values().map(|(ends, spans)| (ends, mean(&spans))).collect()
 }
 
@@ -246,6 +265,7 @@ pub(super) fn describe_unused(graph: &Graph, latency_column: Option<usize>) -> V
         .enumerate()
         .filter(|(column, _)| Some(*column) != latency_column)
         .map(|(_, name)| name);
+
     let lists: [(&str, Vec<&String>); 2] =
         [("links", of_links.collect()), ("nodes", graph.node_attributes.iter().collect())];
     let mut notes = Vec::new();
@@ -267,6 +287,7 @@ fn describe_unreachable(links: &[([NodeId; 2], Option<Span>)], node_count: u32) 
         neighbours[a.index()].push(*b);
         neighbours[b.index()].push(*a);
     }
+
     let start = links.first()?.0[0];
     let mut is_reached = vec![false; neighbours.len()];
     let mut pending = vec![start];
@@ -274,6 +295,7 @@ fn describe_unreachable(links: &[([NodeId; 2], Option<Span>)], node_count: u32) 
         is_reached[node.index()] = true;
         pending.append(&mut neighbours[node.index()]);
     }
+
     let first = is_reached.iter().position(|is_reached| !is_reached)?;
     let count = is_reached.iter().filter(|is_reached| !**is_reached).count();
     let text = format!(

@@ -30,6 +30,7 @@ impl Matrix {
             Format::Json => json::read_matrix(&json::parse(text)?)?,
             Format::Gml | Format::Xml | Format::Pajek => read_graph(text)?,
         };
+
         let error = "there are no round trips; write a matrix with names in its first row and column, or lines such as eu,us,75";
         let column = find_column(&graph, &LatencyColumn::Detect)?.ok_or_else(|| Message::new(None, error))?;
         let mut places = IndexMap::default();
@@ -44,6 +45,7 @@ impl Matrix {
         let unit = read_unit(heading)?;
         let spans =
             parse_column(&graph, column, unit.unwrap_or(Unit::Ms)).map_err(|cell| cell.to_message())?;
+
         // The first edge between each two places.
         let mut spellings: IndexMap<[usize; 2], [usize; 2]> = IndexMap::default();
         for (edge, span) in graph.edges.iter().zip(spans) {
@@ -53,11 +55,13 @@ impl Matrix {
                 let text = "`§` and `§` count as the same place, but each has its own times; spell them alike, or rename one";
                 return Err(Message::new(edge.line, text).quoting(labels[a]).quoting(labels[b]));
             }
+
             // Zero stands for a cell that was not measured, such as those of the diagonal.
             if let Some(span) = span.filter(|span| !span.is_zero()) {
                 times.entry(pair).or_default().push(if is_one_way { span + span } else { span });
             }
         }
+
         let mut numbers =
             graph.edges.iter().filter_map(|edge| edge.cell(column)).filter(|cell| is_quantity(cell));
         if unit != Some(Unit::Ms) && !numbers.all(has_unit) {
@@ -66,13 +70,16 @@ impl Matrix {
                 format!("the times are read in {}", unit.unwrap_or(Unit::Ms).symbol()),
             ));
         }
+
         notes.extend(
             is_one_way
                 .then(|| Message::new(None, "the times are one-way, so a round trip takes twice as long")),
         );
+
         if times.values().any(|spans| spans.len() > 1) {
             notes.push(Message::new(None, "some pairs are measured several times; each gets its mean"));
         }
+
         notes.extend(describe_unused(&graph, Some(column)));
         let has_both_ways = times.keys().any(|[from, to]| from != to && times.contains_key(&[*to, *from]));
         let [rows, columns] =
@@ -166,6 +173,7 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
     let Some(first) = rows.iter().position(is_data).filter(|_| is_matrix) else {
         return edge_table::read(table);
     };
+
     let is_names = |row: &Row| {
         row.cells.iter().skip(1).any(|cell| !is_time(cell)) && !has_times(row) && !is_unit_row(row)
     };
@@ -175,6 +183,7 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
             "the matrix has no names; write those of the places above its columns",
         ));
     };
+
     let titles = &rows[..start];
     let heading = &rows[start];
     let column_name = describe_times(&rows[..first])?;
@@ -185,6 +194,7 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
         let text = format!("the matrix has {} rows without names, but {} columns", data.len(), names.len());
         return Err(Message::new(heading.line, text));
     }
+
     let mut graph = Graph { is_matrix: true, ..Graph::default() };
     graph.notes.extend(titles.iter().map(|row| table.message(row, "`§` is skipped as a title")));
     let first_column = usize::from(has_row_names);
@@ -199,6 +209,7 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
             .iter()
             .map(|column| Message::new(heading.line, "the column `§` has no times").quoting(names[*column])),
     );
+
     for (index, row) in data.iter().enumerate() {
         let from = if has_row_names { row.cell(0) } else { names[index] };
         let cells = &row.cells[first_column..];
@@ -206,9 +217,11 @@ fn read_table(table: &Table) -> Result<Graph, Message> {
             let text = "`§` does not fit the heading; a row has a name, and a time for each column. Put quotes around decimal commas";
             return Err(table.message(row, text));
         }
+
         if cells.is_empty() && !names.contains(&from) {
             graph.notes.push(table.message(row, "`§` is skipped, because it has no times"));
         }
+
         for (_, (to, cell)) in
             names.iter().zip(cells).enumerate().filter(|(column, _)| !remarks.contains(column))
         {
@@ -254,6 +267,7 @@ fn describe_times(above: &[Row]) -> Result<String, Message> {
             unit = unit.or(found);
         }
     }
+
     let unit = unit.map_or_else(String::new, |unit| format!("({})", unit.symbol()));
     let way = if above.iter().flat_map(|row| &row.cells).any(|cell| headings::is_one_way(cell)) {
         "one way"

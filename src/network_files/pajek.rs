@@ -22,6 +22,7 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
     let mut edges = Vec::new();
     let mut is_in_edges = false;
     let attribute = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+
     for (line, text) in (1..).zip(text.lines()) {
         let invalid = |template| Message::new(line, template).quoting(text);
         let words = split_words(text);
@@ -56,10 +57,12 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
             _ => return Err(invalid("`§` is neither a node nor a link")),
         }
     }
+
     for id in (1..=count).map(|id: u32| id.to_string()) {
         let label = labels.get(id.as_str()).map(|label| attribute("label", label));
         graph.add_listed_node([attribute("id", &id)].into_iter().chain(label).collect(), None)?;
     }
+
     for (ends, attributes, line) in edges {
         graph.add_edge(ends, attributes, Some(line));
     }

@@ -75,6 +75,7 @@ pub(super) fn split(text: &str) -> Table {
         }
         has_rows |= !line.trim().is_empty();
     }
+
     let delimiter = declared.unwrap_or_else(|| detect_delimiter(&lines));
     let mut rows = parse_rows(&lines.join("\n"), delimiter);
     let mut dictionaries = dictionaries.into_iter().peekable();
@@ -89,11 +90,13 @@ pub(super) fn split(text: &str) -> Table {
             row.cells = split_line(cell, other);
         }
     }
+
     let margin =
         rows.iter().filter_map(|row| row.cells.iter().position(|cell| !cell.is_empty())).min().unwrap_or(0);
     for row in &mut rows {
         row.cells.drain(..margin.min(row.cells.len()));
     }
+
     Table { rows, last_comment: split_line(last_comment, delimiter), delimiter }
 }
 
@@ -118,12 +121,14 @@ fn split_dictionary(line: &str) -> Option<(&str, Attributes)> {
     {
         return None;
     }
+
     let to_attribute = |entry: &str| {
         let (name, value) = entry.split_once("': ")?;
         // numpy writes its numbers as `np.float64(1.5)`.
         let number = value.strip_prefix("np.").and_then(|call| call.strip_suffix(')')?.split_once('('));
         Some((trim_cell(name), trim_cell(number.map_or(value, |(_, number)| number))))
     };
+
     Some((&cells[..cells.len() - 1], entries.split(", '").filter_map(to_attribute).collect()))
 }
 
@@ -133,9 +138,11 @@ fn detect_delimiter(lines: &[&str]) -> char {
     for (count, delimiter) in counts[1..].iter_mut().zip(DELIMITERS) {
         count.0 = delimiter;
     }
+
     for line in lines.iter().filter(|line| !line.trim().is_empty()).take(SAMPLE_LINES) {
         let unquoted = line.trim().split('"').step_by(2).collect::<Vec<_>>().join("_");
         let word_count = unquoted.split_whitespace().count();
+
         // In `a b 1,5` and in `a;b;1,5` the comma is a decimal sign.
         let has_decimal_commas = (word_count > 2 || unquoted.contains(&DELIMITERS[1..]))
             && unquoted.split([' ', '|', ';', '\t']).filter(|word| word.contains(',')).all(is_quantity);
@@ -145,6 +152,7 @@ fn detect_delimiter(lines: &[&str]) -> char {
             *count += usize::from(if *delimiter == ' ' { has_only_spaces } else { has(*delimiter) });
         }
     }
+
     counts
         .into_iter()
         .filter(|(_, count)| *count > 0)
@@ -166,12 +174,14 @@ fn split_line(line: &str, delimiter: char) -> Vec<String> {
 fn parse_rows(text: &str, delimiter: char) -> Vec<Row> {
     let spaced = (delimiter == ' ').then(|| text.replace('\t', " "));
     let text = spaced.as_deref().unwrap_or(text);
+
     // A quote that is never closed would swallow the rest of the file.
     let has_paired_quotes = text.matches('"').count().is_multiple_of(2);
     let mut parser = ReaderBuilder::new().delimiter(delimiter as u8).quoting(has_paired_quotes).build();
     let mut rows = Vec::new();
     let mut lines = LineCounter::new(text);
     let mut cells = Vec::new();
+
     // No cell is longer than the text, so the buffer never fills up.
     let mut buffer = vec![0; text.len() + 1];
     let mut length = 0;
@@ -185,6 +195,7 @@ fn parse_rows(text: &str, delimiter: char) -> Vec<Row> {
             ReadFieldResult::Field { record_end } => record_end,
             ReadFieldResult::End => return rows,
         };
+
         cells.push(trim_cell(&String::from_utf8_lossy(&buffer[..std::mem::take(&mut length)])));
         if record_end {
             let empty_lines = text.as_bytes()[row_start..].iter().take_while(|byte| **byte == b'\n').count();

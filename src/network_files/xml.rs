@@ -46,6 +46,7 @@ pub(super) fn read(text: &str) -> Result<Graph, Message> {
     let mut lines = LineCounter::new(text);
     let mut parser = Parser::default();
     reader.config_mut().expand_empty_elements = true;
+
     loop {
         let line = lines.line_at(reader.buffer_position() as usize);
         match reader.read_event().map_err(|error| not_xml(line, &error))? {
@@ -113,6 +114,7 @@ impl Parser {
                 let id = take(&["id"]);
                 let name = Some(take(&["attr.name", "title", "yfiles.type"])).filter(|name| !name.is_empty());
                 let name = name.unwrap_or_else(|| id.clone());
+
                 // In GraphML, a key without `for` is for all elements.
                 let owner = if self.class.is_empty() { take(&["for"]) } else { self.class.clone() };
                 let is_of_edges = ["edge", "all", ""].contains(&owner.as_str());

@@ -29,9 +29,11 @@ pub(super) fn adapt<'a>(
         }
         _ => false,
     };
+
     if steps.list.is_empty() {
         return proposals.clone();
     }
+
     let nearest = proposals.rest.iter().copied();
     let cited = nearest.clone().filter(is_required).collect();
     let splits = nearest.clone().filter(|candidate| is_split_of_step(analysis, candidate, steps)).take(FEW);
@@ -42,12 +44,14 @@ pub(super) fn adapt<'a>(
             matches!(candidate.subject, Subject::Note(node, Note::File { .. }, _) if steps.is_serving(node, analysis.entries[candidate.position].at))
         });
         proposals.stages[0].splice(..0, splits.chain(stored.take(FEW)));
+
         for stage in &mut proposals.stages {
             stage.retain(|candidate| {
                 !matches!(candidate.subject, Subject::Note(_, Note::Log, _))
                     || !is_about_access(&analysis.entries[candidate.position].body)
             });
         }
+
         return proposals;
     }
 
@@ -57,6 +61,7 @@ pub(super) fn adapt<'a>(
     let with_id = nearest.filter(|candidate| {
         list_named(analysis, candidate).iter().any(|request| steps.requests.contains(request))
     });
+
     let mut templates = IndexSet::default();
     let notes = with_id.chain(proposed).filter(|candidate| {
         adds_to_calls(analysis, candidate, steps)
@@ -80,6 +85,7 @@ fn list_faults<'a>(
         }
         _ => matches!(candidate.subject, Subject::FaultBegins(_) | Subject::Deviation),
     };
+
     let all = proposals.rest.iter().copied().filter(is_fault);
     let mut faults = steps.find_faults(&proposals.rest);
     faults.truncate(MAX_FAULTS);

@@ -118,6 +118,7 @@ impl Packet {
         if !is_tcp_segment(body) {
             return None;
         }
+
         let PacketBody { name, text, base64, packet_header } = serde_json::from_str(body).ok()?;
         let kind = match name.split_once(':')?.0 {
             "tcp_open" => SegmentKind::Open,
@@ -127,6 +128,7 @@ impl Packet {
             "tcp_reset" => SegmentKind::Reset,
             _ => return None,
         };
+
         // The header is "FROM > TO seq SEQ ack ACK".
         let mut values = packet_header.split(' ').step_by(2);
         Some(Packet {
@@ -188,6 +190,7 @@ impl Connections {
             SegmentKind::Data | SegmentKind::Close => connection.receive(sender, packet, arrival)?,
             SegmentKind::Reset | SegmentKind::ResetWithLoss => Vec::new(),
         };
+
         Some(Segment {
             connection: connection.number,
             sender,
@@ -203,6 +206,7 @@ impl Connections {
         let key = [from.min(to), from.max(to)];
         let opened_with = (packet.kind == SegmentKind::Open).then_some(packet.seq);
         let is_same = |known: &Connection| opened_with.is_none() || known.opened_with == opened_with;
+
         if !self.by_addresses.get(&key).is_some_and(is_same) {
             let connection = Connection {
                 number: self.count,
@@ -211,6 +215,7 @@ impl Connections {
                 streams: Default::default(),
                 dialogue: if opened_with.is_some() { Dialogue::default() } else { Dialogue::joined_late() },
             };
+
             self.by_addresses.insert(key, connection);
             self.count += 1;
         }
@@ -233,6 +238,7 @@ impl Connection {
             let segment = WaitingSegment { data: packet.data, messages: Vec::new(), has_arrived: false };
             waiting.entry(packet.seq).or_insert(segment);
         }
+
         while let Some(segment) = waiting.get_mut(next_seq) {
             segment.messages = self.dialogue.read(sender, &std::mem::take(&mut segment.data));
             *next_seq = next_seq.wrapping_add(1);
@@ -242,6 +248,7 @@ impl Connection {
         if arrival == Arrival::Dropped {
             return Some(segment.messages.clone());
         }
+
         segment.has_arrived = true;
         let mut messages = Vec::new();
         while let Some(first) = waiting.first_entry()
@@ -250,6 +257,7 @@ impl Connection {
         {
             messages.extend(first.remove().messages);
         }
+
         (!waiting.contains_key(&packet.seq)).then_some(messages)
     }
 }

@@ -31,6 +31,7 @@ pub(super) fn select_with_calls(
             analysis.requests[index].role = analysis.requests[index].role.max(Role::Cited);
         }
     }
+
     let candidates = find_candidates(&analysis);
     let proposals = propose(&analysis, &candidates);
 
@@ -46,6 +47,7 @@ pub(super) fn select_with_calls(
         if flows.is_service {
             other_rows += count_rows(&analysis, &places, &proposals.cited);
         }
+
         let chosen = choose(&analysis, &places, &proposals, other_rows);
 
         let layout = Layout::new(&analysis, &places, &chosen);
@@ -53,6 +55,7 @@ pub(super) fn select_with_calls(
         let format = layout.choose_format(&steps.list.iter().map(|step| step.at).collect::<Vec<_>>());
         layout.to_selection(&steps.to_rows(format), max_rows)
     };
+
     if flows.is_service {
         draw(&select, height.max(SERVICE_ROWS));
     } else {

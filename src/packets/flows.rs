@@ -55,6 +55,7 @@ impl<'a> Flows<'a> {
                 call.awaits_response = false;
             }
         }
+
         let (flows, owners) = owners::find_flows(&calls, analysis);
         let mut flows = Flows { calls, owners, flows, serials, ..Flows::default() };
         flows.suspects = suspects::find_suspects(&flows, analysis);
@@ -74,6 +75,7 @@ impl<'a> Flows<'a> {
                 || asked.contains(&to_lane(callee))
                 || role_of(caller).is_some_and(|role| Some(role) == role_of(callee))
         };
+
         let is_tier = |call: &Call<'_>| match (call.protocol, call.caller) {
             (Protocol::Sql, _) => true,
             (Protocol::Binary | Protocol::Tls, _) => false,
@@ -83,6 +85,7 @@ impl<'a> Flows<'a> {
                     && !are_peers(call.caller, call.callee)
             }
         };
+
         let requests =
             self.suspects.iter().filter(|flow| matches!(self.flows[*flow].source, Source::Request(_)));
         requests

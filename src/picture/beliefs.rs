@@ -66,6 +66,7 @@ impl BeliefTracker {
         if old == new {
             return;
         }
+
         let mut count = history.last().map_or(BeliefCount::default(), |(_, count)| *count);
         for (belief, delta) in [(old, -1), (new, 1)] {
             match belief {
@@ -74,6 +75,7 @@ impl BeliefTracker {
                 Some(Belief::Removed) => count.removed = count.removed.saturating_add_signed(delta),
             }
         }
+
         history.push((time, count));
     }
 
@@ -97,6 +99,7 @@ fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
             exits.push((time, node));
         }
     }
+
     exits.sort();
     let mut exits = exits.into_iter().peekable();
     for &(time, observer, event) in &view.run.beliefs {
@@ -111,6 +114,7 @@ fn count_beliefs(view: &RunView<'_>) -> Vec<Vec<(Time, BeliefCount)>> {
             Event::Removed { peer } => tracker.set(time, observer, peer, Some(Belief::Removed)),
         }
     }
+
     for (exited_at, node) in exits {
         tracker.reset(exited_at, node);
     }
@@ -146,6 +150,7 @@ impl Bars {
         if !view.stretch.overlaps(period.from, period.until) {
             return;
         }
+
         let left = view.stretch.x(period.from);
         let right = view.stretch.x(period.until).max(left + MIN_BAR_WIDTH);
         match self.0.last_mut() {
@@ -171,12 +176,14 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
     if view.run.beliefs.is_empty() {
         return None;
     }
+
     let beliefs = group_by_node(view, belief_periods(view));
     let outages = group_by_node(view, downtimes(view, &leaves(view)));
     let max_removed = |node: &NodeId| {
         let removals = beliefs[node.index()].iter().filter(|period| period.kind == PeriodKind::Removed);
         removals.map(|period| period.count).max()
     };
+
     let has_changed = |node: &NodeId| !beliefs[node.index()].is_empty() || !outages[node.index()].is_empty();
     let mut rows: Vec<NodeId> = view.members.iter().filter(has_changed).collect();
     let omitted = rows.len().saturating_sub(MAX_BELIEF_ROWS);
@@ -185,12 +192,14 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
         rows.truncate(MAX_BELIEF_ROWS);
         rows.sort();
     }
+
     let unaffected = view.members.present_count() as usize - rows.len() - omitted;
 
     let mut drawing = Drawing::default();
     let height = (rows.len().max(1) as u32) * ROW_HEIGHT;
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
+
     let peer_count = view.members.present_count().saturating_sub(1).max(1);
     let mut crosses = Vec::new();
     let mut suspected = Bars::default();
@@ -207,6 +216,7 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
                 suspected.add(view, period, top + 1);
                 continue;
             }
+
             let shade = ((count * 3).div_ceil(peer_count).clamp(1, 3) - 1) as usize;
             removed[shade].add(view, period, top + 1);
             let is_down = outages.iter().any(|outage| outage.contains(from));
@@ -218,16 +228,19 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
                 crosses.push((view.stretch.x(from), y, tooltip, label));
             }
         }
+
         for outage in outages {
             down.add(view, outage, top + ROW_HEIGHT - 3);
         }
     }
+
     let suspected = suspected.path(ROW_HEIGHT - 4);
     let down = down.path(3);
     let removed = removed.map(|bars| bars.path(ROW_HEIGHT - 4));
     let mut paths = vec![("suspected", suspected.as_str()), ("down", down.as_str())];
     paths.extend(REMOVED_CLASSES.into_iter().zip(removed.iter().map(String::as_str)));
     drawing.paths(HEADER_HEIGHT, height, &paths);
+
     // A false removal adds a cross for each node that adopts it.
     // With many crosses, labels would be unreadable.
     let has_labels = crosses.len() <= MAX_LABELLED_CROSSES;
@@ -237,10 +250,12 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
             drawing.text(x + 90, y + 4, Anchor::Start, "bad", &label);
         }
     }
+
     for (row, node) in (0..).zip(&rows) {
         let baseline = HEADER_HEIGHT + (row + 1) * ROW_HEIGHT - 2;
         drawing.text(20, baseline, Anchor::Start, "quiet", &node.to_string());
     }
+
     drawing.add_space(4);
     let footer = match (unaffected, omitted) {
         (0, 0) => return Some(drawing),
@@ -249,6 +264,7 @@ pub(super) fn draw_beliefs(view: &RunView<'_>) -> Option<Drawing> {
             "not shown: {omitted} members that fewer nodes removed, and {unaffected} that nobody doubted"
         ),
     };
+
     drawing.text(20, drawing.height() + 12, Anchor::Start, "quiet", &footer);
     Some(drawing)
 }

@@ -44,6 +44,7 @@ fn named_groups(view: &RunView<'_>) -> Vec<(String, Vec<NodeId>)> {
         let present = |nodes: &NodeSet| nodes.iter().filter(|node| view.members.contains(*node)).collect();
         return regions.iter().map(|(name, nodes)| (name.clone(), present(nodes))).collect();
     }
+
     let mut groups = Vec::new();
     if let Some(group_of) = longest_partition(view.run, view.members)
         && group_of.iter().all(|group| *group < Some(MAX_PARTITION_GROUPS))
@@ -56,6 +57,7 @@ fn named_groups(view: &RunView<'_>) -> Vec<(String, Vec<NodeId>)> {
             }
         }
     }
+
     if groups.len() < 2 { vec![("all nodes".to_owned(), view.members.iter().collect())] } else { groups }
 }
 
@@ -70,18 +72,22 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
         }
         groups.push(GroupCurve { name, node_count: 0, actual: Vec::new(), expected: Vec::new() });
     }
+
     for group in group_of.iter().flatten() {
         groups[*group].node_count += 1;
     }
+
     let values = &view.spread.values;
     let grace_period = view.spread.patience;
     let acknowledged = values.iter().map(|value| value.acknowledged.filter(|_| !value.is_forgiven));
     let due_from: Vec<Option<Time>> = acknowledged.map(|time| Some(time? + grace_period)).collect();
+
     for time in due_from.iter().flatten() {
         for group in &mut groups {
             group.expected.push((*time, group.node_count));
         }
     }
+
     let mut wipes = view.run.lives.iter().filter(|(.., event)| *event == Lifecycle::IsWiped).peekable();
     // For each value, the nodes that have it.
     let mut holders = vec![BitSet::with_capacity(group_of.len()); values.len()];
@@ -95,6 +101,7 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
             groups[group].actual.push((time.max(due_from), if has_value { 1 } else { -1 }));
         }
     };
+
     for update in &view.run.news {
         while let Some((time, node, _)) = wipes.next_if(|(time, ..)| *time <= update.at) {
             for value in 0..values.len() {
@@ -105,11 +112,13 @@ fn count_replicas(view: &RunView<'_>) -> Vec<GroupCurve> {
             set_holder(update.at, update.value as usize, update.node, update.how.is_new());
         }
     }
+
     for (time, node, _) in wipes {
         for value in 0..values.len() {
             set_holder(*time, value, *node, false);
         }
     }
+
     for group in &mut groups {
         accumulate(&mut group.actual);
         accumulate(&mut group.expected);
@@ -125,6 +134,7 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
     let time_at = |point: u64| {
         Time::from_nanos(from + (u128::from(length) * u128::from(point) / u128::from(CURVE_POINTS)) as u64)
     };
+
     let mut curves = vec![Vec::new(); groups.len()];
     let mut min_share = 1.0;
     for (curve, group) in curves.iter_mut().zip(&groups) {
@@ -137,25 +147,30 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
             }
         }
     }
+
     // The axis begins at a round share, so that small gaps are visible, too.
     let axis_min =
         [0.99, 0.95, 0.9, 0.75, 0.0].into_iter().find(|share| *share <= min_share - 1e-9).unwrap_or(0.0);
     let y = |share: f64| 14 + (f64::from(HEIGHT - 18) * (1.0 - share) / (1.0 - axis_min)) as u32;
     let marks = [1.0, f64::midpoint(1.0, axis_min), axis_min];
+
     let mut grid = String::new();
     for mark in &marks {
         _ = write!(grid, "M0 {}H{WIDTH}", y(*mark));
     }
+
     let lines: Vec<String> =
         curves.iter().map(|curve| polyline(curve.iter().map(|(x, share)| (*x, y(*share))))).collect();
     let mut paths = vec![("grid", grid.as_str())];
     for (index, line) in lines.iter().enumerate() {
         paths.push((CLASSES[index.min(CLASSES.len() - 1)], line));
     }
+
     drawing.paths(top, HEIGHT, &paths);
     for mark in marks {
         drawing.text(0, top + y(mark) - 2, Anchor::Start, "quiet", &format!("{} %", 100.0 * mark));
     }
+
     if groups.len() > 1 {
         for (index, group) in groups.iter().enumerate().take(CLASSES.len() - 1) {
             // At the right edge the curves are usually complete, so there is room below them.
@@ -164,6 +179,7 @@ pub(super) fn draw_group_curves(drawing: &mut Drawing, view: &RunView<'_>, top: 
             drawing.text(WIDTH - 40, baseline, Anchor::End, &class, &group.name);
         }
     }
+
     mark_caught_up(drawing, view, top);
 }
 
@@ -175,6 +191,7 @@ fn mark_caught_up(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
     let is_partition_and_end =
         |fault| (partition_groups(fault, view.members).is_some(), view.fault_end(fault));
     let Some((_, healed_at)) = view.run.faults.values().map(is_partition_and_end).max() else { return };
+
     if let Some((time, _)) = missing_replicas.iter().find(|(time, count)| *time >= healed_at && *count == 0)
         && view.stretch.contains(*time)
     {
@@ -183,6 +200,7 @@ fn mark_caught_up(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
         let label = format!("all had caught up at {:.1} s", time.as_nanos() as f64 / 1e9);
         drawing.text(x + 60, top + HEIGHT - 8, Anchor::Start, "name strong", &label);
     }
+
     if let Some((_, count)) = missing_replicas.last().filter(|(_, count)| *count > 0) {
         let label = format!("{count} copies are missing in the end");
         drawing.text(WIDTH - 60, top + HEIGHT - 8, Anchor::End, "name bad", &label);

@@ -80,6 +80,7 @@ fn with_axes(chart: &Drawing, y_title: &str, x_title: &str) -> Drawing {
         drawing.text(0, 11, Anchor::Start, "title quiet", y_title);
         drawing.add_space(3);
     }
+
     drawing.append(chart);
     if !x_title.is_empty() {
         let baseline = drawing.height() + 12;
@@ -147,15 +148,18 @@ pub(super) fn heat_map(
         median_badness.push(badness(cell.quantiles.p50));
         extremes.extend(cell.extremes());
     }
+
     let (min, max) = finite_extremes(&median_badness);
     let shade_scale = if is_share { Scale::log(1e-4, 1.0) } else { Scale::linear(max) };
     let bar_scale = choose_scale(column, &extremes);
     let width = (RIGHT - CELLS_LEFT) / x_names.len().max(1) as u32;
     let x = |index: usize| CELLS_LEFT + width * index as u32;
+
     let mut drawing = Drawing::default();
     for (index, name) in x_names.iter().enumerate() {
         drawing.text(x(index) + width / 2, 12, Anchor::Middle, "quiet", &shorten_label(name));
     }
+
     for (row, name) in y_names.iter().enumerate() {
         let top = 18 + CELL_HEIGHT * row as u32;
         drawing.text(0, top + CELL_HEIGHT / 2 + 4, Anchor::Start, "quiet", &shorten_label(name));
@@ -168,6 +172,7 @@ pub(super) fn heat_map(
                 true => 8 + shade_scale.position(badness(p50), 42),
                 false => 60,
             };
+
             let is_missed = misses_limit(worst);
             let tooltip = cell.tooltip(column) + if is_missed { ", misses the limit" } else { "" };
             let edges = [x(index), x(index + 1) - 20];
@@ -175,6 +180,7 @@ pub(super) fn heat_map(
             if is_missed {
                 drawing.band(edges, top + 1, CELL_HEIGHT - 4, "missed", "");
             }
+
             bars.add(cell, &bar_scale, x(index) + width / 12, width * 5 / 6 - 20);
             if x_names.len() <= 12 {
                 let middle = x(index) + width / 2;
@@ -184,9 +190,11 @@ pub(super) fn heat_map(
                 drawing.text(middle, top + 29, Anchor::Middle, "bare", &worst);
             }
         }
+
         let paths = [("faint", &*bars.tracks), ("range", &bars.ranges), ("interval", &bars.intervals)];
         drawing.paths(top + 35, 10, &paths);
     }
+
     with_axes(&drawing, &format!("{} \u{2193}", last_segment(y_key)), last_segment(x_key))
 }
 
@@ -243,6 +251,7 @@ fn pareto_front(points: &[(f64, f64)]) -> Vec<usize> {
         let b = &points[*b];
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1))
     });
+
     let mut best_latency = f64::INFINITY;
     order.retain(|index| {
         let is_faster = points[*index].1 < best_latency;
@@ -267,21 +276,25 @@ pub(super) fn cost_chart(
         times.extend(latency.extremes());
         costs.extend(cost.interval.unwrap_or([cost.quantiles.p50; 2]));
     }
+
     times.extend(limit.map(|limit| limit.as_nanos() as f64));
     let x_scale = Scale::around(costs.into_iter());
     let y_scale = choose_scale(latency_column, &times);
     let y = |value: f64| {
         if value.is_finite() { COST_HEIGHT - 8 - y_scale.position(value, COST_HEIGHT - 40) } else { 8 }
     };
+
     let x = |value: f64| LEFT + x_scale.position(value, RIGHT - LEFT - 300);
     let mut drawing = Drawing::default();
     draw_y_grid(&mut drawing, COST_HEIGHT, label_ticks(latency_column, &y_scale.ticks(), y));
     draw_x_grid(&mut drawing, COST_HEIGHT, label_ticks(cost_column, &x_scale.ticks(), x));
+
     if let Some(limit) = limit {
         let y = y(limit.as_nanos() as f64);
         drawing.limit(y);
         drawing.text(WIDTH, y - 3, Anchor::End, "bad", &format!("limit {limit}"));
     }
+
     let marks: Vec<(f64, f64)> = points.iter().map(CostPoint::mark).collect();
     let positions: Vec<(u32, u32)> = marks.iter().map(|(cost, worst)| (x(*cost), y(*worst))).collect();
     let front = pareto_front(&marks);
@@ -297,6 +310,7 @@ pub(super) fn cost_chart(
             _ = write!(error_bars, "M{} {}h50m-25 0V{}m-25 0h50", mark_x - 25, y(low), y(high));
         }
     }
+
     let front_line = polyline(front.iter().map(|index| positions[*index]));
     drawing.paths(0, COST_HEIGHT, &[("each", &whiskers), ("median", &front_line), ("range", &error_bars)]);
     for (CostPoint { name, cost, latency, meets_requirements, .. }, (x, y)) in points.iter().zip(&positions) {
@@ -307,6 +321,7 @@ pub(super) fn cost_chart(
             drawing.cross(*x, *y, &tooltip)
         }
     }
+
     // Label the cheapest choice first, then the rest of the front, then all others.
     // Labels without room are left out.
     let mut order: Vec<usize> = (0..points.len()).collect();
@@ -319,6 +334,7 @@ pub(super) fn cost_chart(
             false => ("name", ""),
         };
         let name = format!("{prefix}{}", shorten_label(name));
+
         // No mark lies below and to the left of the front, so the labels of the front go there.
         let (x, y) = positions[index];
         if front.contains(&index) && x > 3_000 {
@@ -327,6 +343,7 @@ pub(super) fn cost_chart(
             drawing.text(x + 60, y.saturating_sub(8), Anchor::Start, class, &name)
         }
     }
+
     let y_title = y_scale.axis_title(&figure_label(&latency_column.name));
     with_axes(&drawing, &y_title, &figure_label(&cost_column.name))
 }
@@ -340,18 +357,21 @@ pub(super) fn rate_chart(rates: &[(String, Rate)]) -> Drawing {
     let height = ROW_HEIGHT * rates.len() as u32;
     let marks = scale.ticks().into_iter().map(|percent| (x(percent / 100.0), format!("{percent} %")));
     draw_x_grid(&mut drawing, height, marks.collect());
+
     for (index, (name, rate)) in rates.iter().enumerate() {
         let top = ROW_HEIGHT * index as u32;
         let y = MARK_Y;
         drawing.text(0, top + 11, Anchor::Start, "", &shorten_label(name));
         let class = if rate.estimate > 0.0 { "worst" } else { "before" };
         drawing.paths(top, ROW_HEIGHT, &[(class, &format!("M{} {y}H{}", x(rate.low), x(rate.high)))]);
+
         if rate.estimate > 0.0 {
             drawing.cross(x(rate.estimate), top + y, &format!("{name}: {rate}"))
         } else {
             drawing.dot(x(rate.estimate), top + y, "", &format!("{name}: {rate}"), "")
         }
     }
+
     with_axes(&drawing, "", "share of the runs that fail")
 }
 

@@ -119,11 +119,13 @@ mod tests {
         columns.ascending("a.none", std::iter::empty());
         columns.optional_ascending("b.sparse", [Some(3), None, Some(7)].into_iter());
         columns.lines("b.words", "a\nü\n");
+
         let (headers, text) = columns.pack();
         assert_eq!(
             serde_json::to_string(&headers).unwrap(),
             r#"[["a","large",0,4,2,[]],["a","none",4,4,1,["delta"]],["b","sparse",4,7,1,["optional","delta"]],["b","words",7,12,0,[]]]"#
         );
+
         let mut bytes = Vec::new();
         let deflated = STANDARD.decode(text).unwrap();
         flate2::read::DeflateDecoder::new(&deflated[..]).read_to_end(&mut bytes).unwrap();

@@ -58,12 +58,14 @@ fn figure_chart(content: &ComparisonPage<'_>, index: usize) -> Option<Chart> {
         [change] => format!("{}: {}", figure_title(column), describe_pairs(content.comparison, change)),
         _ => figure_title(column),
     };
+
     let mut rows = Vec::new();
     for Change { point, values: [old, new], .. } in changes.into_iter().take(MAX_COMPARED_POINTS) {
         let prefix = if point.is_empty() { String::new() } else { format!("{point}: ") };
         rows.extend(SeedValues::new(format!("{prefix}{before}"), column, old).map(SeedValues::into_baseline));
         rows.extend(SeedValues::new(format!("{prefix}{after}"), column, new));
     }
+
     Some(Chart { title, caption: caption(&rows), drawing: strip_chart(column, &rows) })
 }
 
@@ -89,10 +91,12 @@ pub fn page(content: &ComparisonPage<'_>) -> String {
     let (_, figures_text) = content.text.split_once("\n\n").unwrap_or_default();
     let badge = format!("<span class=\"verdict {class}\">{verdict}</span> ");
     let answer = sentence(content.names, content.columns, content.comparison);
+
     let mut body = header_html(&badge, &answer, &describe_conditions(content), content.repeat);
     for chart in &charts(content) {
         body.push_str(&section_html(chart));
     }
+
     let figures_html = text_lines(figures_text);
     _ = writeln!(body, "<section>\n<h2>All figures</h2>\n<pre>{figures_html}</pre>\n</section>");
     finish_page(&format!("{before} and {after}"), body)
@@ -124,6 +128,7 @@ pub(crate) fn sentence([before, after]: [&str; 2], columns: &[Column], compariso
     if comparison.fails_more() {
         return format!("The runs of \"{after}\" fail more often than those of \"{before}\".");
     }
+
     let describe = |change: &&Change| {
         let column = &columns[change.column];
         let point = if change.point.is_empty() { String::new() } else { format!(" at {}", change.point) };
@@ -133,6 +138,7 @@ pub(crate) fn sentence([before, after]: [&str; 2], columns: &[Column], compariso
         };
         format!("{}{point} ({amount})", figure_label(&column.name))
     };
+
     let significant = significant_changes(columns, comparison);
     let gain = significant.iter().find(|change| change.better > change.worse).map(describe);
     let loss = significant.iter().find(|change| change.better < change.worse).map(describe);

@@ -161,6 +161,7 @@ pub(super) fn page_data(
     add_logs(&mut columns, &logs, run.ended, unit);
     add_activity(&mut columns, select_activity(view.run, focus), run.ended, unit);
     add_states(&mut columns, view.run, unit);
+
     let (columns, packed_columns) = columns.pack();
     let mut bodies = body_columns(run);
     add_steps(&mut bodies, view.run, focus, unit);
@@ -169,6 +170,7 @@ pub(super) fn page_data(
     let latencies = || run.messages.iter().map(|message| unit.between(message.passage.sent, message.at));
     let mut sample: Vec<u64> = latencies().take(LATENCY_SAMPLE).filter(|latency| *latency > 0).collect();
     sample.sort_unstable();
+
     // A node may panic at its start, but the time axis needs a length.
     let end = unit.time(run.ended).max(1);
     let moment_data =
@@ -207,6 +209,7 @@ pub(super) fn page_data(
         body_columns,
         first_body: run.bodies.first,
     };
+
     vec![("run", page::json(&data)), ("columns", packed_columns), ("bodies", packed_bodies)]
 }
 

@@ -31,6 +31,7 @@ pub fn section(results: &ExploreResults, durations: &BTreeMap<u32, Duration>) ->
         escaped(&sentence(results)),
         draw_bars(results).inline("runs by the number of deviations")
     );
+
     for (deviations, level) in &results.0 {
         let runs = format_thousands(level.runs) + if level.is_complete() { "" } else { " and more" };
         let [broken, no_disk, unknown] = [Class::Broken, Class::NoDiskLeft, Class::Unknown]
@@ -41,9 +42,11 @@ pub fn section(results: &ExploreResults, durations: &BTreeMap<u32, Duration>) ->
         for cell in [deviations.to_string(), runs, broken, no_disk, unknown, seconds] {
             _ = write!(section, "<td class=\"number\">{cell}</td>");
         }
+
         let reasons: Vec<String> = level.failures.iter().map(|group| escaped(&group.fingerprint)).collect();
         _ = writeln!(section, "<td>{}</td></tr>", reasons.join("<br>"));
     }
+
     section + "</table></div>\n</section>\n"
 }
 
@@ -57,6 +60,7 @@ fn sentence(results: &ExploreResults) -> String {
             "None of the {runs} runs that were tried fails, with up to {max_deviations} faults each. The report lists what was left out."
         );
     };
+
     let failures = format_thousands(level.failing(Class::Broken));
     let runs = format_thousands(level.runs);
     match deviations {

@@ -51,6 +51,7 @@ impl Failure {
         let operation =
             offending.and_then(|cited| run.operations.iter().rposition(|op| op.index == cited.index));
         let offender = evidence.nodes.first().copied();
+
         // Evidence names another node than that of the request only if it knows better, as for a command.
         let request =
             operation.map(|index| &run.operations[index]).filter(|request| Some(request.node) == offender);
@@ -58,6 +59,7 @@ impl Failure {
             Some(cited) if !is_check(report) => format!("{} → {}", cited.request_text, cited.outcome_text),
             Some(_) | None => report.problems.first()?.text.clone(),
         };
+
         // The requests of a system that a diagram follows need not be cited.
         let followed = selection.rows.iter().find(|row| selection.has_clients && row.operation.is_some());
         let since = followed.map(|row| row.at).or(evidence.operations.first().map(|cited| cited.invoked));
@@ -99,6 +101,7 @@ pub(super) fn select_rows(run: &Recording, report: Option<&ReportSummary>) -> Se
         None if run.messages.len() > MAX_MESSAGES_WITHOUT_PROBLEM => return Selection::default(),
         None => Focus::with_values(report.evidence(), None),
     };
+
     run.timeline.select(&focus, if run.timeline.has_rust_nodes() { RUST_DIAGRAM_ROWS } else { DIAGRAM_ROWS })
 }
 

@@ -64,17 +64,20 @@ impl InitialView {
         let value = opening.value;
         let failure = opening.wanted_failure();
         let is_crowded = subject == Subject::Requests && view.run.operations.len() > MAX_REQUESTS_IN_VIEW;
+
         // A check may cite a request long after it, and the evidence would then be a sliver.
         let is_early = |failure: &Failure| {
             subject == Subject::Requests
                 && failure.at + MIN_LEAD < Time::from_nanos(view.run.ended.as_nanos() / 4)
         };
+
         let TimeRange { from, until } = match failure {
             _ if !is_full_run => view.stretch,
             Some(failure) if is_crowded || is_early(failure) => around_evidence(failure, view.run.ended),
             Some(failure) if failure.at >= busy_until(view, subject) => view.stretch,
             Some(_) | None => TimeRange::new(Time::ZERO, busy_until(view, subject)),
         };
+
         let worst = moments.iter().find(|moment| moment.is_worst && is_full_run && value.is_none());
         InitialView {
             value,
@@ -119,6 +122,7 @@ fn busy_until(view: &RunView<'_>, subject: Subject) -> Time {
         Subject::Members => None,
         Subject::Requests => run.operations.last().map(|operation| operation.ended.unwrap_or(run.ended)),
     };
+
     let faults_end = run.faults.values().map(|fault| view.fault_end(fault)).max();
     let last = last_activity.map_or(run.ended, |last| last.max(faults_end.unwrap_or_default()));
     let with_margin = Time::from_nanos(last.as_nanos() / 16 * 17);

@@ -75,6 +75,7 @@ impl<'a> Controls<'a> {
             slider,
             texts: slider.steps.iter().map(|step| slider.text(step)).collect(),
         };
+
         let list_fault = |fault: &'a Fault| {
             let text = format!("{} {}", truncate_chars(&describe_fault(fault), 60), fault_times(fault));
             ListedFault { entry: fault, text, at_ns: fault.at.as_nanos() }

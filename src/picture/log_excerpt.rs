@@ -31,6 +31,7 @@ impl<'a> LogExcerpt<'a> {
         let last_of_node: BTreeMap<_, _> = logs[..start].iter().map(|line| (line.node, line)).collect();
         let mut lines: Vec<_> = last_of_node.into_values().chain(&logs[start..end]).collect();
         lines.sort_by_key(|line| line.at);
+
         // A recording that left lines out begins with one earlier line for each node.
         let node_count = logs.iter().map(|line| line.node.index() + 1).max().unwrap_or(0);
         let first_whole = if run.logs_left_out > 0 { start.max(node_count) } else { start };

@@ -30,6 +30,7 @@ pub(super) fn key_moments(view: &RunView<'_>, subject: Subject, periods: &[Perio
         Subject::Members => member_moments(view, periods),
         Subject::Requests => request_moments(view),
     };
+
     let finished_fault = |(index, fault): (&usize, &RecordedFault)| Some((*index, fault.from, fault.until?));
     let mut faults: Vec<_> = view.run.faults.iter().filter_map(finished_fault).collect();
     faults.sort_by_key(|(_, from, until)| Reverse(until.since(*from)));
@@ -38,6 +39,7 @@ pub(super) fn key_moments(view: &RunView<'_>, subject: Subject, periods: &[Perio
         let text = format!("A fault ends: {}", truncate_chars(&fault, 44));
         moments.push(Moment { time: just_before(until, from), text, is_worst: false });
     }
+
     moments.truncate(MAX_MOMENTS);
     moments.sort_by_key(|moment| moment.time);
     moments
@@ -55,6 +57,7 @@ fn value_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
     let Some((time, count)) = counts.iter().max_by_key(|(time, count)| (*count, Reverse(*time))) else {
         return Vec::new();
     };
+
     let text = format!("{count} of {} nodes lack old values", view.members.present_count());
     let mut moments = vec![Moment { time: *time, text, is_worst: true }];
     if let Some((time, _)) = counts.last().filter(|(time, _)| *time < view.run.ended) {
@@ -81,6 +84,7 @@ fn member_moments(view: &RunView<'_>, periods: &[Period]) -> Vec<Moment> {
         text: format!("{} of {peer_count} others have removed {}, which is alive", period.count, period.node),
         is_worst: true,
     });
+
     let detection = detection.map(|period| Moment {
         time: period.from,
         text: format!("{} of {peer_count} others know that {} is down", period.count, period.node),
@@ -100,6 +104,7 @@ fn request_moments(view: &RunView<'_>) -> Vec<Moment> {
         text: format!("{} gets no answer from {}", op.client, op.node),
         is_worst: true,
     });
+
     let slowest = operations().max_by_key(|op| (latency(op), Reverse(op.asked)));
     let slowest = slowest.filter(|op| latency(op) > Span::ZERO).map(|op| Moment {
         time: just_before(op.ended.unwrap_or(view.run.ended), op.asked),

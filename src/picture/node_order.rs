@@ -48,6 +48,7 @@ fn find_tiers(run: &Recording, members: &Members) -> Option<Vec<Vec<NodeId>>> {
     if !run.timeline.has_clients() {
         return None;
     }
+
     let ends = run.messages.iter().map(|message| (message.passage.src, message.passage.dst));
     let links: BTreeSet<_> = ends.flat_map(|(src, dst)| [(src, dst), (dst, src)]).collect();
     let is_linked = |node: NodeId, tier: &[NodeId]| tier.iter().any(|other| links.contains(&(node, *other)));
@@ -60,9 +61,11 @@ fn find_tiers(run: &Recording, members: &Members) -> Option<Vec<Vec<NodeId>>> {
         let next = rest.extract_if(.., |node| is_linked(*node, &tier)).collect();
         tiers.push(std::mem::replace(&mut tier, next));
     }
+
     if tiers.len() < 2 || (tiers.len() == 2 && tiers[1].iter().all(|node| is_linked(*node, &tiers[1]))) {
         return None;
     }
+
     // The nodes that have had nothing to do are usually further servers behind the first tier.
     tiers[1].extend(rest);
     Some(tiers)
@@ -106,6 +109,7 @@ impl Network {
                 shape: Some(Shape::Tree(rows)),
             };
         }
+
         if !links.is_empty() {
             let linked: BTreeSet<_> = links.iter().map(|(one, other)| in_order(*one, *other)).collect();
             // A protocol that spreads values along the links may repair them with any node.
@@ -116,6 +120,7 @@ impl Network {
                 return Network { links, shape };
             }
         }
+
         if view.members.present_count() <= MAX_MESHED_NODES {
             let mut used = BTreeSet::new();
             used.extend(
@@ -123,6 +128,7 @@ impl Network {
             );
             return Network { links: used.into_iter().collect(), shape: None };
         }
+
         // Without links, rows and columns are only a compact arrangement.
         Network { links: Vec::new(), shape: shape.filter(|shape| matches!(shape, Shape::Grid(_))) }
     }
@@ -134,6 +140,7 @@ fn topology_links(members: &Members, topology: Option<Topology>, seed: Option<u6
     let is_drawn = |topology: &Topology| *topology != Topology::Total && count <= MAX_LINKED_NODES;
     let Some(topology) = topology.filter(is_drawn) else { return Vec::new() };
     let neighbours = topology.all_neighbours_with_seed(count, seed);
+
     let mut links = Vec::new();
     for node in members.iter() {
         // A link that both ends list is taken from the lower one.
@@ -150,6 +157,7 @@ pub(super) fn sorted_by_links(members: &Members, links: &[(NodeId, NodeId)]) -> 
     let mut is_visited = vec![false; members.id_count() as usize];
     let mut stack: Vec<NodeId> = members.iter().collect();
     stack.reverse();
+
     while let Some(node) = stack.pop() {
         if !std::mem::replace(&mut is_visited[node.index()], true) {
             sorted.push(node);
@@ -185,6 +193,7 @@ fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
         }
         rows
     };
+
     match topology {
         _ if !view.spread.regions.is_empty() => None,
         Topology::Tree | Topology::Tree2 => Some(Shape::Tree(rows(1, 2))),
@@ -212,6 +221,7 @@ pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let members_where = |contains: &dyn Fn(NodeId) -> bool| {
         NodeSet::from_nodes(members.iter().filter(|node| contains(*node)))
     };
+
     let regions = &view.spread.regions;
     let to_area =
         |(name, nodes): &(String, NodeSet)| (name.clone(), members_where(&|node| nodes.contains(node)));
@@ -222,6 +232,7 @@ pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
     let mut group_ids = groups.clone().unwrap_or_default();
     group_ids.sort();
     group_ids.dedup();
+
     match groups.filter(|_| group_ids.len() <= MAX_AREAS) {
         Some(groups) => {
             for group in group_ids {
@@ -230,6 +241,7 @@ pub(super) fn cluster_areas(view: &RunView<'_>) -> Vec<(String, NodeSet)> {
         }
         None => areas.push((String::new(), members_where(&|node| !is_in_region(node)))),
     }
+
     areas.retain(|(_, nodes)| !nodes.is_empty());
     areas
 }

@@ -35,9 +35,11 @@ pub fn overview(view: &RunView<'_>) -> Drawing {
             bottom += PANEL_TITLE_HEIGHT + height + PANEL_GAP;
         }
     }
+
     if panels.is_empty() && view.run.faults.is_empty() {
         return drawing;
     }
+
     let bottom = bottom.max(FAULT_NAMES_HEIGHT + 20) - PANEL_GAP;
     draw_faults(&mut drawing, view, bottom);
     draw_time_axis(&mut drawing, &view.stretch, FAULT_NAMES_HEIGHT, bottom - FAULT_NAMES_HEIGHT);
@@ -65,6 +67,7 @@ pub(super) fn draw_time_axis(drawing: &mut Drawing, stretch: &TimeRange, top: u3
     for (x, _) in &ticks {
         _ = write!(lines, "M{x} 0v{height}");
     }
+
     drawing.paths(top, height, &[("grid", &lines)]);
     for (x, name) in ticks {
         let anchor = match x {
@@ -84,11 +87,13 @@ pub(super) fn draw_faults(drawing: &mut Drawing, view: &RunView<'_>, height: u32
         if !view.stretch.overlaps(*from, until) {
             continue;
         }
+
         let x = view.stretch.x(*from);
         let end = view.stretch.x(until);
         let title = format!("{}, {from} to {until}", descriptions::fault(*index, fault));
         let class = if is_link_fault(fault) { "fault" } else { "host" };
         drawing.band([x, end], 0, height, class, &title);
+
         let name = fault.fault.description();
         if x >= next_free_x && x + CHAR_WIDTH * name.len() as u32 <= WIDTH {
             drawing.text(x + 20, 11, Anchor::Start, "strong", name);
@@ -134,6 +139,7 @@ fn draw_operations(drawing: &mut Drawing, view: &RunView<'_>, top: u32) {
             Outcome::Ok => {}
         }
     }
+
     let axis = format!("M0 {MARKS_HEIGHT}H{WIDTH}");
     let paths = [("axis", axis.as_str()), ("old", &stale.path), ("info", &info.path), ("fail", &fail.path)];
     let title = format!(

@@ -57,6 +57,7 @@ impl Page<'_> {
         // The nonce is a hash of the content, so that the output is deterministic.
         let nonce = format!("{:016x}", hash_of(&(body, data)));
         let title = escaped(title);
+
         let mut html = format!(
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
              <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; img-src data:; {directives}\
@@ -65,13 +66,16 @@ impl Page<'_> {
              <title>{title}</title>\n<style nonce=\"{nonce}\">\n{}{STYLE}{style}</style>\n</head>\n<body>\n{body}",
             svg::STYLE
         );
+
         for (name, text) in data {
             _ = writeln!(html, "<script type=\"text/plain\" id=\"{name}\">{text}</script>");
         }
+
         for script in scripts.iter().chain([&include_str!("labels.js")]) {
             let script = strip_comments(script);
             _ = writeln!(html, "<script nonce=\"{nonce}\">\n\"use strict\";\n{script}</script>");
         }
+
         html.push_str("</body>\n</html>\n");
         html
     }

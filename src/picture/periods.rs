@@ -139,9 +139,11 @@ fn lifecycle_periods(
             periods.push(Period { from, until: time, node, kind, count: 1 });
         }
     }
+
     for &(time, node) in leaves {
         began_at.entry(node).or_insert(time);
     }
+
     for (node, from) in began_at {
         periods.push(Period { from, until: view.run.ended, node, kind, count: 1 });
     }

@@ -52,9 +52,11 @@ impl<'a> ReportData<'a> {
                 Some(number) if value.is_f64() && number > 1.0 => format!("{number:.1}"),
                 Some(_) | None => text.clone(),
             };
+
             let label = figure_label(key.trim_end_matches("_ns")).into_owned();
             figures.push(FigureData { key, value, text, label });
         }
+
         let verdict = report.displayed_verdict().to_string();
         ReportData { sentence, verdict, digest: &report.digest, figures }
     }

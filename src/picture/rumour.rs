@@ -29,6 +29,7 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
         ),
         (None, None) => String::new(),
     };
+
     let mut drawing = drawing_with_title(&sentence, title);
     let top = drawing.height() + 6;
     let last_round = rounds.len().saturating_sub(1).max(1) as u32;
@@ -38,12 +39,14 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     let step = (last_round / 10 + 1) as usize;
     let x_ticks = (0..=last_round).step_by(step).map(|round| (x(round), round.to_string()));
     draw_grid(&mut drawing, top, &y_ticks, &x_ticks.collect::<Vec<_>>());
+
     let path = |share_of: fn(&Round) -> f64| {
         polyline((0..).zip(rounds).map(|(round, state)| (x(round), y(share_of(state)))))
     };
     let informed = path(|state| state.share_informed);
     let all_informed = path(|state| 1.0 - state.p_not_all);
     drawing.paths(top, HEIGHT, &[("worst", &all_informed), ("median", &informed)]);
+
     if let Some(middle) = rounds.get(rounds.len() / 2) {
         let label_x = x(rounds.len() as u32 / 2) + 80;
         // Both curves rise, so there is room above and left of the upper curve, and below and right of the
@@ -53,6 +56,7 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
         let baseline = top + y(1.0 - middle.p_not_all) + 16;
         drawing.text(label_x, baseline, Anchor::Start, "name bad", "probability that all are informed");
     }
+
     drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "rounds \u{2192}");
     if let Some(trials) = trials {
         let Trials { trials: count, trials_reached_all: reached_all, .. } = *trials;
@@ -91,6 +95,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
     let mut drawing =
         drawing_with_title(title, "The lowest fanout that is enough, for each number of nodes.");
     drawing.text(0, drawing.height() + 18, Anchor::Start, "title quiet", "fanout (logarithmic)");
+
     let top = drawing.height() + 6;
     let mut min_nodes = f64::MAX;
     let mut max_nodes = 2.0_f64;
@@ -105,6 +110,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
             }
         }
     }
+
     let y_max = 2.0 * max_fanout.unwrap_or(1) as f64;
     let y_scale = Scale::log(1.0, y_max);
     let x_scale = Scale::log(min_nodes, max_nodes);
@@ -114,6 +120,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
         y_scale.ticks().into_iter().map(|mark| (y(mark as u64), mark.to_string())).collect();
     let sizes: Vec<_> = x_scale.ticks().into_iter().map(|mark| (x(mark as u64), mark.to_string())).collect();
     draw_grid(&mut drawing, top, &fanouts, &sizes);
+
     let mut names = Vec::new();
     for (curve, class) in curves.iter().zip(CLASSES) {
         let mut points = Vec::new();
@@ -125,20 +132,24 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
                 None => {}
             }
         }
+
         drawing.paths(top, HEIGHT, &[(class, &polyline(points.iter().copied()))]);
         let name =
             if is_clipped { format!("{} (higher and higher)", curve.name) } else { curve.name.to_owned() };
         names.extend(points.last().map(|(x, y)| (*y, *x, name, class)));
     }
+
     names.sort();
     for (y, x, name, class) in names {
         drawing.text(x + 90, top + y + 4, Anchor::Start, &format!("name {class}"), &name);
     }
+
     if let Some((nodes, fanout)) = answer {
         drawing.dot(x(nodes), top + y(fanout), "", &format!("{fanout} peers for {nodes} nodes"), "");
         let label = if fanout == 1 { "1 peer".to_owned() } else { format!("{fanout} peers") };
         drawing.text(x(nodes) - 60, top + y(fanout).saturating_sub(6), Anchor::End, "name strong", &label);
     }
+
     drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "nodes (logarithmic) \u{2192}");
     drawing
 }
@@ -156,13 +167,16 @@ fn draw_grid(drawing: &mut Drawing, top: u32, y_ticks: &[(u32, String)], x_ticks
     for (y, _) in y_ticks {
         _ = write!(lines, "M{LEFT} {y}H{WIDTH}");
     }
+
     for (x, _) in x_ticks {
         _ = write!(lines, "M{x} 0v{HEIGHT}");
     }
+
     drawing.paths(top, HEIGHT, &[("grid", &lines)]);
     for (y, name) in y_ticks {
         drawing.text(LEFT - 100, top + y + 4, Anchor::End, "quiet", name);
     }
+
     for (x, name) in x_ticks {
         drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "quiet", name);
     }

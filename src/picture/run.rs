@@ -100,6 +100,7 @@ fn render_page<'a>(
     if drawings == StaticDrawings::Included {
         add_static_drawings(&mut body, view, full_run);
     }
+
     body.push_str(extra_html);
     body.push_str("<footer>\n");
     if !is_short_note(note) {
@@ -107,24 +108,30 @@ fn render_page<'a>(
         body +=
             &format!("<details open><summary>Result</summary>\n<pre class=\"note\">{note}</pre></details>\n");
     }
+
     if let Some(report) = report {
         add_report(&mut body, report);
     }
+
     let slowest = slowest_first(view);
     add_slow_values(&mut body, view, &slowest);
     if let Some(report) = report.filter(|report| !report.figures.is_empty()) {
         add_figures(&mut body, &report.figures);
     }
+
     let version = env!("CARGO_PKG_VERSION");
     _ = write!(body, "{SHORTCUTS}<p class=\"quiet\">Made by rumormill {version}.</p>\n</footer>\n");
+
     // If no value is selected, a page of the full run opens with the slowest value, unless the run failed for
     // another reason.
     let slowest = slowest.first().filter(|_| view.shows_full_run() && failure.is_none());
     let initial_value = value.or(slowest.map(|(index, _)| *index));
+
     // The user may have asked for another time or another value.
     let is_failure_wanted = cursor.is_none()
         && failure.as_ref().is_some_and(|failure| view.stretch.contains(failure.at))
         && about.value == report.and_then(ReportSummary::first_problem_value);
+
     let report = report.map(|report| ReportData::new(report, &title));
     let opening = Opening { value: initial_value, cursor, failure: failure.as_ref(), is_failure_wanted };
     let data = page_data(view, &thinned, subject, about, &opening, report);
@@ -144,6 +151,7 @@ fn detect_subject(view: &RunView<'_>, report: Option<&ReportSummary>) -> Subject
     if !run.beliefs.is_empty() || has_figure("false_alarms") {
         return Subject::Members;
     }
+
     // Any workload's requests can contain something that looks like a value.
     // So check the figures, or else the request types.
     let tracks_values = match report {
@@ -165,6 +173,7 @@ fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -
             (operation.value, operation.lacks) = (None, 0);
         }
     }
+
     let spread = Spread { regions: view.spread.regions.clone(), ..Spread::default() };
     draw(&RunView { run: &run, spread: &spread, ..*view })
 }
@@ -176,10 +185,12 @@ fn add_static_drawings(body: &mut String, view: &RunView<'_>, full_run: &RunView
         _ = write!(body, "<section class=\"still\">\n<h2>{title}</h2>\n{svg}{legend}</section>\n");
     };
     add_section("The whole run", &overview(full_run), "the whole run", "");
+
     if let Some(drawing) = draw_beliefs(full_run) {
         let alt_text = "what nodes believe about each member";
         add_section("Who is believed to be alive", &drawing, alt_text, BELIEFS_LEGEND);
     }
+
     add_section("Every node over time", &spacetime(view), "messages between nodes", LANES_LEGEND);
 }
 
@@ -188,6 +199,7 @@ fn omitted_messages_note(run: &Recording, thinned: &Recording) -> String {
     if thinned.messages.len() == run.messages.len() {
         return String::new();
     }
+
     let [kept, total] = [thinned, run].map(|recording| format_thousands(recording.messages.len() as u64));
     let suspicions =
         if run.beliefs.is_empty() { "" } else { " Elsewhere, a suspicion has its highest count." };
@@ -215,6 +227,7 @@ fn add_explanations(
         _ = write!(body, "<div id=\"failure\" class=\"system\">\n{sequence}{proof}</div>\n");
         return;
     }
+
     let sections: String = explain(run, report, selection).into_iter().map(draw).collect();
     if !sections.is_empty() {
         _ = write!(body, "<div id=\"failure\">\n{sections}</div>\n");
@@ -262,9 +275,11 @@ fn draw_failure(view: &RunView<'_>, about: &RunDescription<'_>) -> Option<Drawin
         column.append(drawing);
         columns.push(column);
     }
+
     if columns.is_empty() {
         return None;
     }
+
     let mut drawing = draw_heading(view, about, FAILURE_FILE_WIDTH);
     drawing.append_columns(&columns, FAILURE_FILE_WIDTH);
     Some(drawing)
@@ -286,6 +301,7 @@ fn draw_run(view: &RunView<'_>, about: &RunDescription<'_>) -> Drawing {
         drawing.append(&beliefs);
         return drawing;
     }
+
     drawing.text(0, drawing.height() + 12, Anchor::Start, "title quiet", &lanes_caption(view));
     drawing.append(&spacetime(view));
     drawing
@@ -302,15 +318,18 @@ fn lanes_caption(view: &RunView<'_>) -> String {
     } else {
         ("each row is a node".into(), "it")
     };
+
     let mut legend = vec![rows];
     if !view.spread.stale.is_empty() {
         legend.push(format!("yellow: {pronoun} lacks a value older than {}", view.spread.patience));
     }
+
     if view.run.lives.iter().any(|(time, ..)| *time > Time::ZERO) {
         let has_syncs = view.run.lives.iter().any(|(.., event)| *event == Lifecycle::WaitsForSync);
         let or_syncs = if has_syncs { ", or waits for its disk" } else { "" };
         legend.push(format!("grey: {pronoun} is down or paused{or_syncs}"));
     }
+
     let mut visible = view.run.messages.iter().filter(|message| view.stretch.contains(message.at));
     let are_messages_drawn = visible.nth(MAX_DRAWN_MESSAGES).is_none();
     if are_messages_drawn {
@@ -328,10 +347,12 @@ fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
     let name =
         halves.filter(|(first, rest)| rest.strip_prefix('-') == Some(first)).map_or(name, |(first, _)| first);
     body.push_str("<header>\n<h1>");
+
     if let Some(report) = report {
         let verdict = report.displayed_verdict().to_string();
         _ = write!(body, "<span class=\"verdict {verdict}\">{}</span> ", verdict.to_uppercase());
     }
+
     _ = write!(
         body,
         "{}</h1>\n<p class=\"quiet\"><b>{}</b>{}: {}",
@@ -340,6 +361,7 @@ fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
         report.map_or(String::new(), |report| escaped(&report.expected)),
         escaped(subject)
     );
+
     match report {
         None => body.push_str(". The trace ends before the run was judged."),
         Some(report) if !report.replay.is_empty() => {
@@ -351,6 +373,7 @@ fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
         }
         Some(_) => {}
     }
+
     body.push_str("</p>\n");
     if let Some(report) = report {
         add_problems(body, report);
@@ -358,6 +381,7 @@ fn add_header(body: &mut String, about: &RunDescription<'_>, sentence: &str) {
     if !note.is_empty() && is_short_note(note) {
         _ = writeln!(body, "<pre class=\"note\">{}</pre>", text_lines(note));
     }
+
     body.push_str("</header>\n");
 }
 
@@ -373,12 +397,14 @@ fn add_report(body: &mut String, report: &ReportSummary) {
         "" => String::new(),
         digest => format!("; digest <code>{}</code>", escaped(digest)),
     };
+
     _ = write!(
         body,
         "<details open><summary>Report</summary>\n<pre id=\"report\">{}</pre>\n<p class=\"quiet\">{}{digest}</p>\n</details>\n",
         text_lines(&report.text),
         escaped(&report.verdicts)
     );
+
     if !report.stories.is_empty() {
         let stories: Vec<String> = report.stories.iter().map(|story| text_lines(story)).collect();
         body.push_str("<details><summary>Logs, lost writes and lost values</summary>\n");
@@ -402,8 +428,10 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
             None => format!("<li>{text}</li>\n"),
         }
     };
+
     let mut items: String =
         report.unmet_beyond_verdict().map(|text| format!("<li>{}</li>\n", escaped(text))).collect();
+
     // Most warnings say why a pass would prove little.
     // Above a failure, they would only push its explanation down.
     let open_count = if report.verdict == Verdict::Fail { 0 } else { report.warnings.len() };
@@ -413,6 +441,7 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
     if !items.is_empty() {
         _ = write!(body, "<ul class=\"trouble\">\n{items}</ul>\n");
     }
+
     if !folded.is_empty() {
         let count = format_count(folded.len() as u64, "warning");
         let lines: String = folded.iter().map(to_warning).collect();
@@ -421,6 +450,7 @@ fn add_problems(body: &mut String, report: &ReportSummary) {
             "<details><summary>{count}</summary>\n<ul class=\"trouble\">\n{lines}</ul>\n</details>\n"
         );
     }
+
     let count = report.problems.len();
     if count > 1 {
         let lines: String = report.problems.iter().take(MAX_PAGE_PROBLEMS).map(list_item).collect();
@@ -469,11 +499,13 @@ fn add_slow_values(body: &mut String, view: &RunView<'_>, slowest: &[(usize, &Va
     if count < 2 {
         return;
     }
+
     _ = write!(
         body,
         "<details id=\"slowest\"><summary>The slowest of {count} values</summary>\n<p class=\"quiet\">The time from the acknowledgement until the last live node has the value, without the time that nodes were down or paused.</p>\n\
          <table>\n<thead><tr><th>value</th><th class=\"number\">time to all nodes</th><th class=\"number\">requested at</th></tr></thead>\n"
     );
+
     for (index, value) in slowest.iter().take(10) {
         let label = &view.run.values[*index];
         let invoked_at = value.asked.unwrap_or_default();
@@ -485,6 +517,7 @@ fn add_slow_values(body: &mut String, view: &RunView<'_>, slowest: &[(usize, &Va
             escaped(label)
         );
     }
+
     body.push_str("</table></details>\n");
 }
 

@@ -62,9 +62,11 @@ impl Scale {
             let has_room = all.len() as f64 <= MAX_TICK_GAPS + 2.0;
             return if has_room || powers_of_ten.len() < 2 { all } else { powers_of_ten };
         }
+
         let min_step = (self.max - self.min) / MAX_TICK_GAPS;
         let steps = round_numbers(min_step / 10.0, min_step * 10.0);
         let step = steps.into_iter().find(|step| *step >= min_step).unwrap_or(self.max);
+
         // Ticks are multiples of `step`. The tolerances keep a tick at either end despite rounding errors.
         let first_multiple = libm::ceil(self.min / step - 1e-6);
         let ticks = (0..=20).map(|index| (first_multiple + f64::from(index)) * step);

@@ -72,6 +72,7 @@ fn encode(run: &Recording, inputs: &[(u64, NodeId)], unit: TimeUnit) -> (Vec<u64
         while let Some((time, node)) = inputs.next_if(|(time, _)| *time <= now) {
             handled.record(*node, *time);
         }
+
         let steps_back = handled.inputs_back(message.passage.src, sent);
         inputs_back.push(steps_back);
         if steps_back == 0 {
@@ -110,6 +111,7 @@ mod tests {
         let inputs = non_message_inputs(&run, unit);
         let (inputs_back, latencies) = encode(&run, &inputs, unit);
         assert!(run.messages.len() > 1_000 && latencies.len() < 50, "{latencies:?}");
+
         // The same steps as in the page's script.
         let mut handled = InputTimes::default();
         let mut inputs = inputs.into_iter().peekable();
@@ -119,6 +121,7 @@ mod tests {
             while let Some((time, node)) = inputs.next_if(|(time, _)| *time <= now) {
                 handled.record(node, time);
             }
+
             let times = handled.times_mut(message.passage.src);
             let sent = match count {
                 0 => now - latencies.next().unwrap(),

@@ -11,6 +11,7 @@ pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary
     if let Some(report) = report.filter(|report| !report.sentence.is_empty()) {
         return report.sentence.clone();
     }
+
     let faults =
         view.run.faults.values().map(|fault| (&fault.fault, view.fault_end(fault).since(fault.from)));
     let faults = describe_faults(&faults.collect::<Vec<_>>());
@@ -18,5 +19,6 @@ pub(super) fn summary_sentence(view: &RunView<'_>, report: Option<&ReportSummary
         let nodes = format_count(view.members.present_count().into(), "node");
         return format!("A run of {nodes}, without a result{}.", format_cause(&faults));
     };
+
     describe_verdict(*verdict, problems.first().map(|problem| problem.text.as_str()), &faults)
 }

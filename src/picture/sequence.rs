@@ -61,6 +61,7 @@ pub(super) fn draw_sequence(selection: &Selection) -> Drawing {
     for (node, name) in lanes.iter().zip(names) {
         drawing.text(x(*node), 12, Anchor::Middle, "strong", name);
     }
+
     let mut parts = Parts::default();
     let mut top = 0;
     for row in rows {
@@ -72,14 +73,17 @@ pub(super) fn draw_sequence(selection: &Selection) -> Drawing {
         drawing.timed_row(HEADER_HEIGHT + top, height, class, row.at, row.operation, &row.to_string());
         top += height;
     }
+
     let paths = [("lane", &*parts.lanes), ("first", &*parts.arrows), ("divide", &*parts.dropped)];
     drawing.paths(HEADER_HEIGHT, top, &paths);
     for Sign { x, y, class, symbol } in parts.signs {
         drawing.sign(x, HEADER_HEIGHT + y, class, &symbol.to_string());
     }
+
     for Text { x, baseline, anchor, class, line } in parts.texts {
         drawing.text(x, HEADER_HEIGHT + baseline, anchor, class, &line);
     }
+
     if !omitted.is_empty() {
         drawing.paragraph("quiet", omitted, MAX_LINE_CHARS);
     }
@@ -113,12 +117,14 @@ impl Parts {
                 };
                 let y = if place.1 == Anchor::Middle { below } else { top + 9 };
                 height = if place.1 == Anchor::Middle { height } else { text_height };
+
                 let sign_class = match mark {
                     _ if row.is_offending => "bad",
                     Mark::Request => "told",
                     Mark::Log | Mark::Note => "quiet",
                     Mark::Becomes(_) => "bad",
                 };
+
                 let sign =
                     |node: &NodeId| Sign { x: x(*node), y, class: sign_class, symbol: mark_symbol(*mark) };
                 self.signs.extend(nodes.iter().map(sign));
@@ -133,12 +139,15 @@ impl Parts {
                     (left, right) = (left.min(from).min(to), right.max(from).max(to));
                     self.add_arrow([from, to], below, arrow.is_dropped);
                 }
+
                 if arrows.iter().all(|arrow| arrow.is_dropped) {
                     class = "bad";
                 }
+
                 (left.midpoint(right), Anchor::Middle)
             }
         };
+
         for (line, number) in lines.into_iter().zip(1..) {
             self.texts.push(Text {
                 x: text_x,

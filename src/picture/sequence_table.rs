@@ -19,6 +19,7 @@ const CHAR_WIDTH: usize = 8;
 pub(super) fn to_html(selection: &Selection) -> String {
     let Selection { names, rows, omitted, .. } = selection;
     let longest = names.iter().map(String::len).max().unwrap_or(0);
+
     // The policy of a page forbids the attribute `style`, so each row states its width.
     let width = names.len() * (longest + 1) * CHAR_WIDTH;
     let draw_name = |(lane, name): (usize, &String)| {
@@ -28,10 +29,12 @@ pub(super) fn to_html(selection: &Selection) -> String {
             escaped(name)
         )
     };
+
     let heads: String = names.iter().enumerate().map(draw_name).collect();
     let mut html = format!(
         "<div class=\"steps\">\n<div class=\"names\"><span></span><svg width=\"{width}\">{heads}</svg></div>\n"
     );
+
     for row in rows {
         let class = match row.shape {
             _ if row.is_offending => " offending",
@@ -40,6 +43,7 @@ pub(super) fn to_html(selection: &Selection) -> String {
             Shape::Gap | Shape::Marks(Mark::Log | Mark::Note, _) => " quiet",
             Shape::Arrows(_) | Shape::Marks(Mark::Request, _) => "",
         };
+
         let operation = row.operation.map(|index| format!(" data-operation=\"{index}\"")).unwrap_or_default();
         let remark =
             if row.remark.is_empty() { String::new() } else { format!(" <i>({})</i>", escaped(&row.remark)) };
@@ -53,6 +57,7 @@ pub(super) fn to_html(selection: &Selection) -> String {
             if row.is_offending { " ✗" } else { "" }
         );
     }
+
     html + &format!("</div>\n<p class=\"quiet\">{}</p>\n", escaped(omitted))
 }
 
@@ -75,6 +80,7 @@ fn draw_lanes(selection: &Selection, row: &Row) -> String {
             if *state == LaneState::Paused || row.shape == Shape::Gap { "lane dotted" } else { "lane" };
         _ = write!(svg, "<line x1=\"{0}\" x2=\"{0}\" y2=\"100%\" class=\"{class}\"/>", x(lane));
     }
+
     match &row.shape {
         Shape::Fault | Shape::Gap => {}
         Shape::Marks(mark, nodes) => {
@@ -93,6 +99,7 @@ fn draw_lanes(selection: &Selection, row: &Row) -> String {
                     x(from),
                     x(to)
                 );
+
                 svg += &sign(to, anchor, class, if *is_dropped { '✕' } else { head });
             }
         }

@@ -70,12 +70,14 @@ pub fn spacetime(view: &RunView<'_>) -> Drawing {
     draw_faults(&mut drawing, view, HEADER_HEIGHT + height);
     draw_time_axis(&mut drawing, &view.stretch, HEADER_HEIGHT, height);
     draw_node_states(&mut drawing, view, &lanes);
+
     let is_visible = |message: &&Message| view.stretch.overlaps(message.passage.sent, message.at);
     let messages: Vec<&Message> =
         view.run.messages.iter().filter(is_visible).take(MAX_DRAWN_MESSAGES + 1).collect();
     if messages.len() <= MAX_DRAWN_MESSAGES {
         draw_messages(&mut drawing, view, &lanes, &messages);
     }
+
     drawing.paths(HEADER_HEIGHT, height, &[("divide", &partition_lines(view, &lanes))]);
     draw_names(&mut drawing, &lanes);
     drawing
@@ -91,12 +93,14 @@ fn period_bars(view: &RunView<'_>, lanes: &Lanes, periods: &[Period]) -> String 
         let left = view.stretch.x(period.from);
         bars_by_row[row as usize].push((left, view.stretch.x(period.until).max(left + 10)));
     }
+
     let mut path = String::new();
     let height = lanes.height();
     for (row, mut bars) in (0..).zip(bars_by_row) {
         bars.sort();
         let top = height * row / row_count;
         let bottom = height * (row + 1) / row_count;
+
         let mut bars = bars.into_iter().peekable();
         while let Some((left, mut right)) = bars.next() {
             // Merge bars that touch.
@@ -115,12 +119,14 @@ fn draw_node_states(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes) {
     let stale = period_bars(view, lanes, &stale_periods(view));
     let paused = period_bars(view, lanes, &pauses(view));
     let down = period_bars(view, lanes, &downtimes(view, &[]));
+
     let mut lane_lines = String::new();
     if lanes.count() <= MAX_VISIBLE_LANES {
         for lane in 0..lanes.count() {
             _ = write!(lane_lines, "M0 {}H{WIDTH}", lanes.y(lane));
         }
     }
+
     let paths = [("stale", stale.as_str()), ("paused", &paused), ("down", &down), ("lane", &lane_lines)];
     drawing.paths(HEADER_HEIGHT, lanes.height(), &paths);
 }
@@ -137,6 +143,7 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
     let value_kinds = value_carrying_kinds(view);
     let [mut solid, mut faint, mut lost, mut cut, mut undelivered] = [const { String::new() }; 5];
     let x = |time| view.stretch.x(time);
+
     for Message { passage: envelope, at: time, kind, dropped } in messages {
         let src_y = lanes.node_y(envelope.src);
         let dst_y = lanes.node_y(envelope.dst);
@@ -144,6 +151,7 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
         let arrival_x = x(*time);
         let line = format!("M{sent_x} {src_y}L{arrival_x} {dst_y}");
         let path = if value_kinds.contains(kind) || value_kinds.is_empty() { &mut solid } else { &mut faint };
+
         match dropped {
             None => *path += &line,
             Some(Cause::Loss) => _ = write!(lost, "M{sent_x} {src_y}h0"),
@@ -159,17 +167,20 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
             }
         }
     }
+
     let mut arrived = String::new();
     let mut repaired = String::new();
     for update in arrivals.filter(|update| view.stretch.contains(update.at)) {
         let mark = if update.how == UpdateKind::Repair { &mut repaired } else { &mut arrived };
         _ = write!(mark, "M{} {}h0", x(update.at), lanes.node_y(update.node));
     }
+
     let mut events = String::new();
     let visible_events = view.run.events.iter().filter(|(time, ..)| view.stretch.contains(*time));
     for (time, node, _) in visible_events.take(MAX_DRAWN_MESSAGES) {
         _ = write!(events, "M{} {}l4 4l-4 4l-4-4z", x(*time), lanes.node_y(*node).saturating_sub(4));
     }
+
     let paths = [
         ("faint", faint.as_str()),
         ("message", &solid),
@@ -180,6 +191,7 @@ fn draw_messages(drawing: &mut Drawing, view: &RunView<'_>, lanes: &Lanes, messa
         ("repaired", &repaired),
         ("event", &events),
     ];
+
     drawing.paths(HEADER_HEIGHT, lanes.height(), &paths);
 }
 
@@ -195,6 +207,7 @@ fn partition_lines(view: &RunView<'_>, lanes: &Lanes) -> String {
         let is_split = |pair: &[NodeId]| groups[pair[0].index()] != groups[pair[1].index()];
         let borders: Vec<usize> =
             (1..lanes.order.len()).filter(|lane| is_split(&lanes.order[lane - 1..=*lane])).collect();
+
         // The lanes are sorted by the longest partition.
         // The groups of another one may interleave, which would need too many lines.
         if borders.len() <= 4 {
@@ -217,6 +230,7 @@ fn draw_names(drawing: &mut Drawing, lanes: &Lanes) {
         }
         return;
     }
+
     // Names must be 12 pixels apart; `pitch` is in hundredths of a pixel.
     let step = 1_200_u32.div_ceil(lanes.pitch).max(1);
     for lane in (0..lanes.count()).step_by(step as usize) {

@@ -201,10 +201,12 @@ impl Drawing {
             svg,
             "<rect x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" class=\"{class}\""
         );
+
         _ = match tooltip {
             "" => writeln!(svg, "/>"),
             tooltip => writeln!(svg, "><title>{}</title></rect>", escaped(tooltip)),
         };
+
         self.extend_to(top + height);
     }
 
@@ -240,6 +242,7 @@ impl Drawing {
              <title>{tooltip}</title></rect>",
             f64::from(opacity) / 100.0
         );
+
         self.extend_to(top + height);
     }
 
@@ -274,11 +277,14 @@ impl Drawing {
                 "<svg y=\"{top}\" width=\"100%\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\" \
                  preserveAspectRatio=\"none\">"
             );
+
             for (class, path) in paths {
                 _ = writeln!(self.markup(), "<path class=\"{class}\"{attrs} d=\"{path}\"/>");
             }
+
             self.markup().push_str("</svg>\n");
         }
+
         self.extend_to(top + height);
     }
 
@@ -296,6 +302,7 @@ impl Drawing {
         let top = self.height;
         let pitch = (WIDTH + GAP) / columns.len().max(1) as u32;
         let pixels = file_width.saturating_sub(2 * MARGIN) * (pitch - GAP) / WIDTH;
+
         for (index, Drawing { elements, height }) in (0..).zip(columns) {
             let x = PercentOfWidth(index * pitch);
             let width = PercentOfWidth(pitch - GAP);
@@ -304,6 +311,7 @@ impl Drawing {
                 self.markup(),
                 "<svg x=\"{x}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" overflow=\"visible\">\n{markup}</svg>"
             );
+
             self.extend_to(top + height);
         }
     }

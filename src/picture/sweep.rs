@@ -36,6 +36,7 @@ pub fn page(findings: &Findings<'_>) -> String {
     let (_answer, totals) = header_text.split_once("\n\n").unwrap_or_default();
     let mut body = header_html("", &findings.answer(), &describe_conditions(findings), &findings.repeat);
     let cheapest = findings.cheapest();
+
     if cheapest.len() > 1 && findings.has_choices() {
         body +=
             "<details id=\"cheapest\"><summary>The cheapest setting for each environment</summary>\n<ul>\n";
@@ -44,10 +45,12 @@ pub fn page(findings: &Findings<'_>) -> String {
         }
         body.push_str("</ul>\n</details>\n");
     }
+
     let charts = charts(findings, Selection::All);
     body.extend(charts.first().map(section_html));
     add_table(&mut body, findings);
     add_failure_kinds(&mut body, findings);
+
     if let [_, others @ ..] = charts.as_slice()
         && !others.is_empty()
     {
@@ -59,6 +62,7 @@ pub fn page(findings: &Findings<'_>) -> String {
             sections.collect::<String>()
         );
     }
+
     _ = writeln!(body, "<details><summary>The runs</summary>\n<pre>{}</pre>\n</details>", text_lines(totals));
     finish_page(&findings.scenario.name, body)
 }
@@ -85,15 +89,18 @@ fn describe_conditions(findings: &Findings<'_>) -> String {
     if !findings.is_varied("protocol") {
         phrases.push(scenario.protocol_or_program().to_owned());
     }
+
     let loss = scenario.network.loss.as_f64();
     if loss > 0.0 && !findings.is_varied("network.loss") {
         phrases.push(format!("{} of the messages lost", format_share(loss)));
     }
+
     match scenario.faults.len() {
         0 if scenario.nemesis.is_none() => phrases.push("no faults".to_owned()),
         0 => phrases.push("random faults".to_owned()),
         count => phrases.push(format_count(count as u64, "fault")),
     }
+
     phrases.push(format_count(findings.survey.runs(), "run"));
     phrases.join(", ")
 }
@@ -105,6 +112,7 @@ pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], c
     stack.paragraph("large", sentence, 100);
     stack.paragraph("quiet", conditions, 150);
     stack.add_space(14);
+
     for Chart { title, caption, drawing } in charts {
         let top = stack.height();
         stack.text(0, top + 16, Anchor::Start, "strong", title);
@@ -113,6 +121,7 @@ pub(super) fn stack_charts(sentence: &str, conditions: &str, charts: &[Chart], c
         stack.append(drawing);
         stack.add_space(16);
     }
+
     if !command.is_empty() {
         stack.paragraph("quiet", &format!("Repeat: {command}"), 140);
     }
@@ -169,6 +178,7 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
             .take(MAX_CHART_ROWS)
             .map(|(point, row)| (point.short_label(), survey.verdicts_of(row).failure_rate()))
             .collect();
+
         charts.push(Chart {
             title: "Runs that fail".to_owned(),
             caption: match findings.within {
@@ -180,6 +190,7 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
             drawing: rate_chart(&rows),
         });
     }
+
     // A figure with the same value in all runs gets a chart only if it is in the table.
     // Such charts come last.
     let mut constant_charts = Vec::new();
@@ -188,6 +199,7 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
         let Some(first) = values.next() else { continue };
         let is_in_table = index < survey.columns.len();
         let varies = values.any(|value| value != first);
+
         if varies && (is_in_table || selection == Selection::All) {
             charts.extend(heat_map_chart(findings, column, index));
             charts.push(seeds_chart(findings, column, index));
@@ -196,6 +208,7 @@ fn charts(findings: &Findings<'_>, selection: Selection) -> Vec<Chart> {
             constant_charts.push(heat_map.unwrap_or_else(|| seeds_chart(findings, column, index)));
         }
     }
+
     charts.extend(constant_charts);
     charts
 }
@@ -211,6 +224,7 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
         |name| findings.survey.all_columns().enumerate().find(|(_, column)| column.name == name);
     let (cost_index, cost_column) = find_column(COST)?;
     let (latency_index, latency_column) = find_column(LATENCY)?;
+
     let mut choices = Vec::new();
     for (index, (point, row)) in findings.points.iter().zip(&findings.survey.points).enumerate() {
         let values = |column: &Column, index: usize| {
@@ -225,11 +239,13 @@ fn tradeoff_chart(findings: &Findings<'_>) -> Option<Chart> {
             choices.push(CostPoint { name, cost, latency, meets_requirements, is_cheapest });
         }
     }
+
     let error_bars = if choices.iter().any(|choice| choice.latency.interval.is_some()) {
         "Error bars there show the 95 % confidence intervals of the medians."
     } else {
         "Error bars need 6 seeds."
     };
+
     (choices.len() > 1 && findings.has_choices()).then(|| Chart {
         title: "Cost and latency".to_owned(),
         caption: format!(
@@ -255,11 +271,13 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
             let values = SeedValues::new(format_unquoted(value), column, &row.values[index]);
             points.extend(parse_number(value).zip(values));
         }
+
         points.sort_by(|a, b| a.0.total_cmp(&b.0));
         let (numbers, settings): (Vec<_>, Vec<_>) = points.into_iter().unzip();
         let drawing = line_chart(column, &axis.key, &numbers, &settings);
         return Chart { title, caption: caption(&settings), drawing };
     }
+
     let mut settings = Vec::new();
     for (point, row) in findings.points.iter().zip(rows) {
         if settings.len() < MAX_CHART_ROWS {
@@ -267,10 +285,12 @@ fn seeds_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Chart 
             settings.extend(SeedValues::new(name, column, &row.values[index]));
         }
     }
+
     let mut caption = caption(&settings);
     if settings.len() < rows.len() {
         _ = write!(caption, " {} of {} settings are shown.", settings.len(), rows.len());
     }
+
     Chart { title, caption, drawing: strip_chart(column, &settings) }
 }
 
@@ -281,6 +301,7 @@ fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Opt
     if x_axis.values.len() > 20 || y_axis.values.len() > 40 {
         return None;
     }
+
     let mut bounds = valid_bounds(&findings.scenario.expect.bounds);
     let bound = bounds.find(|(name, _)| *name == column.name).map(|(_, bound)| bound);
     let misses_bound =
@@ -288,15 +309,18 @@ fn heat_map_chart(findings: &Findings<'_>, column: &Column, index: usize) -> Opt
     let cell =
         |(point, row): (&Point, &Row)| SeedValues::new(point.short_label(), column, &row.values[index]);
     let cells: Vec<_> = findings.points.iter().zip(&findings.survey.points).map(cell).collect();
+
     let mut caption = "The median run, and below it the worst run. The darker, the worse. The bars have one scale, and go from the lowest \
                        to the highest run."
         .to_owned();
+
     if cells.iter().flatten().any(|cell| cell.interval.is_some()) {
         caption += " Their thick part is the 95 % confidence interval of the median.";
     }
     if bound.is_some() {
         caption += " \u{2715}: the worst run misses the limit of the scenario.";
     }
+
     let names = [x_axis, y_axis].map(|axis| axis.values.iter().map(label).collect::<Vec<_>>());
     let drawing = heat_map(column, [&x_axis.key, &y_axis.key], [&names[0], &names[1]], &cells, &misses_bound);
     Some(Chart { title: format!("{}: overview", figure_title(column)), caption, drawing })
@@ -323,6 +347,7 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
     if kinds.is_empty() {
         return;
     }
+
     body.push_str("<details><summary>Kinds of failures</summary>\n<div class=\"wide\"><table>\n<thead><tr><th class=\"number\">runs</th><th>kind</th><th>first run</th></tr></thead>\n");
     for (fingerprint, kind) in kinds.iter().take(100) {
         let seed = format!("seed {}", kind.seed);
@@ -330,6 +355,7 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
             let settings = findings.points[kind.point].short_label();
             if settings.is_empty() { seed } else { format!("{seed}, {settings}") }
         });
+
         let count = kind.count;
         let fingerprint = escaped(fingerprint);
         let replay = escaped(&replay);
@@ -338,6 +364,7 @@ fn add_failure_kinds(body: &mut String, findings: &Findings<'_>) {
             "<tr><td class=\"number\">{count}</td><td>{fingerprint}</td><td><code>{replay}</code></td></tr>"
         );
     }
+
     body.push_str("</table></div>\n</details>\n");
 }
 
@@ -347,13 +374,16 @@ fn add_table(body: &mut String, findings: &Findings<'_>) {
     body.push_str(
         "<section>\n<h2>All points</h2>\n<div class=\"wide tall\"><table id=\"points\">\n<thead><tr>",
     );
+
     for (name, span) in &table.groups {
         _ = write!(body, "<th class=\"number\" colspan=\"{span}\">{}</th>", escaped(name));
     }
+
     body.push_str("</tr>\n<tr>");
     for head in &table.head {
         _ = write!(body, "<th class=\"number\">{}</th>", escaped(head));
     }
+
     body.push_str("</tr>\n</thead>\n");
     for cells in table.cells() {
         body.push_str("<tr>");
@@ -362,5 +392,6 @@ fn add_table(body: &mut String, findings: &Findings<'_>) {
         }
         body.push_str("</tr>\n");
     }
+
     body.push_str("</table></div>\n</section>\n");
 }

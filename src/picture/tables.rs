@@ -40,6 +40,7 @@ pub(super) fn event_columns(
     add_traffic(&mut columns, view);
     columns.numbers("links.from", links.iter().map(|(node, _)| node.0));
     columns.numbers("links.to", links.iter().map(|(_, other)| other.0));
+
     for (name, nodes) in [
         ("orders.name", view.members.iter().collect()),
         ("orders.fault", sorted_by_partition(view.run, view.members)),
@@ -95,6 +96,7 @@ pub(super) fn add_steps(columns: &mut Columns, run: &Recording, around: Time, un
     if steps.is_empty() {
         return;
     }
+
     columns.ascending("steps.at", steps.iter().map(|step| unit.time(step.at)));
     columns.numbers("steps.node", steps.iter().map(|step| step.node.0));
     columns.optional("steps.sender", steps.iter().map(|step| step.sender.map(|node| node.0.into())));
@@ -102,6 +104,7 @@ pub(super) fn add_steps(columns: &mut Columns, run: &Recording, around: Time, un
 
     let links =
         || (0_u64..).zip(&steps).flat_map(|(row, step)| step.causes.iter().map(move |link| (row, link)));
+
     // In the instant of a guessed timer, a cause can have a later row.
     let links = || links().filter(|(row, (cause, _))| (*cause as u64) < *row);
     columns.ascending("causes.step", links().map(|(row, _)| row));
@@ -120,6 +123,7 @@ fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     columns.numbers("messages.src", messages().map(|message| message.passage.src.0));
     columns.numbers("messages.dst", messages().map(|message| message.passage.dst.0));
     columns.numbers("messages.kind", messages().map(|message| message.kind));
+
     let delivery_code = |(index, message): (u32, &Message)| match message.dropped {
         None => 0_u8,
         Some(_) if run.too_long.contains(&index) => 9,
@@ -132,6 +136,7 @@ fn add_messages(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         Some(Cause::Unread) => 6,
         Some(Cause::UnderWay) => 7,
     };
+
     columns.numbers("messages.delivery", (0..).zip(messages()).map(delivery_code));
     // The page lists only faults that began, so convert the index in the schedule to an index in that list.
     let cutting_fault = |message: &Message| match message.dropped {
@@ -155,6 +160,7 @@ fn add_updates(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         // message.
         UpdateKind::Ignored | UpdateKind::Gone => 3,
     };
+
     columns.numbers("updates.kind", updates().map(kind_code));
     // Most updates are about recent values, so store the highest value index so far and the distance from it,
     // which is small.
@@ -166,6 +172,7 @@ fn add_updates(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
     columns.ascending("updates.newest", newest().map(u64::from));
     columns.numbers("updates.age", newest().zip(updates()).map(|(newest, update)| newest - update.value));
     columns.optional_ascending("updates.message", updates().map(|update| update.message.map(u64::from)));
+
     let local = || updates().filter(|update| update.message.is_none());
     columns.ascending("localUpdates.at", local().map(|update| unit.time(update.at)));
     columns.numbers("localUpdates.node", local().map(|update| update.node.0));
@@ -185,6 +192,7 @@ fn add_node_events(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         Lifecycle::HasSynced => 7,
         Lifecycle::LosesWrites => 8,
     };
+
     columns.ascending("lifecycle.at", run.lives.iter().map(|(time, ..)| unit.time(*time)));
     columns.numbers("lifecycle.node", run.lives.iter().map(|(_, node, _)| node.0));
     columns.numbers("lifecycle.kind", run.lives.iter().map(|(.., event)| kind_code(*event)));
@@ -192,6 +200,7 @@ fn add_node_events(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         let lost = (0..run.lives.len()).map(|index| run.lost_files.get(&index).map_or("", String::as_str));
         columns.lines("lifecycle.lost", &join_lines(lost, usize::MAX));
     }
+
     columns.ascending("events.at", run.events.iter().map(|(time, ..)| unit.time(*time)));
     columns.numbers("events.node", run.events.iter().map(|(_, node, _)| node.0));
     columns.numbers("events.text", run.events.iter().map(|(.., text)| *text));
@@ -205,10 +214,12 @@ fn add_operations(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
         Outcome::Fail => 2,
         Outcome::Info => 3,
     };
+
     columns.ascending("operations.at", ops().map(|op| unit.time(op.asked)));
     columns.numbers("operations.took", ops().map(|op| unit.between(op.asked, op.ended.unwrap_or(op.asked))));
     columns.numbers("operations.client", ops().map(|op| op.client.0));
     columns.numbers("operations.node", ops().map(|op| op.node.0));
+
     let other_responder = |op: &Operation| op.responder.filter(|node| *node != op.node);
     columns.optional("operations.responder", ops().map(|op| other_responder(op).map(|node| node.0.into())));
     columns.numbers("operations.number", ops().map(|op| op.index as u64));
@@ -221,10 +232,12 @@ fn add_operations(columns: &mut Columns, run: &Recording, unit: TimeUnit) {
 fn add_values(columns: &mut Columns, view: &RunView<'_>, unit: TimeUnit) {
     let values = || view.spread.values.iter();
     let time = |time: Option<Time>| time.map(|time| unit.time(time));
+
     // The loss of a value is forgiven at the moment when the last node that had the value loses its disk.
     let forgiven_at = |value: &ValueSpread| {
         value.holders.iter().find(|(_, count)| value.is_forgiven && *count == 0).map(|(time, _)| *time)
     };
+
     columns.lines("values.label", &join_lines(view.run.values.iter().map(String::as_str), usize::MAX));
     columns.optional("values.askedAt", values().map(|value| time(value.asked)));
     columns.optional("values.ackedAt", values().map(|value| time(value.acknowledged)));
@@ -252,6 +265,7 @@ fn add_traffic(columns: &mut Columns, view: &RunView<'_>) {
         let at_receiver = if message.dropped.is_some() { &mut dropped } else { &mut received };
         at_receiver[message.passage.dst.index()] += 1;
     }
+
     columns.numbers("traffic.sent", sent.into_iter());
     columns.numbers("traffic.received", received.into_iter());
     columns.numbers("traffic.dropped", dropped.into_iter());

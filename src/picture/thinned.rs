@@ -56,6 +56,7 @@ fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period
             }
             latest_suspicion.insert(period.node, merged.len());
         }
+
         merged.push(period);
     }
     merged
@@ -71,12 +72,15 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         is_kept[messages].fill(true);
         firings.extend_from_slice(&run.firings[timers]);
     }
+
     for message in run.news.iter().filter_map(|update| update.message) {
         is_kept[message as usize] = true;
     }
+
     for (message, _) in &run.missed {
         is_kept[*message as usize] = true;
     }
+
     // Bodies are stored for a contiguous range of messages, so that whole range is kept.
     let Texts { first, count, .. } = run.bodies;
     is_kept[first..first + count].fill(true);
@@ -86,6 +90,7 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         new_index[old_index] = messages.len() as u32;
         messages.push(run.messages[old_index]);
     }
+
     // `..run.clone()` would copy all messages and timers.
     // The beliefs are left out, because the page shows periods instead.
     let mut thinned = Recording {
@@ -118,16 +123,20 @@ fn thin_events(run: &Recording, windows: &[Range<Time>]) -> Recording {
         shown: run.shown.clone(),
         last_reads: run.last_reads.clone(),
     };
+
     let renumber = |message: u32| new_index[message as usize];
     for update in &mut thinned.news {
         update.message = update.message.map(renumber);
     }
+
     for (message, _) in &mut thinned.missed {
         *message = renumber(*message);
     }
+
     for (all, kept) in [(&run.unsent, &mut thinned.unsent), (&run.too_long, &mut thinned.too_long)] {
         kept.extend(all.iter().copied().filter(|message| is_kept[*message as usize]).map(renumber));
     }
+
     thinned.bodies.first = new_index.get(first).map_or(0, |index| *index as usize);
     thinned
 }
@@ -147,10 +156,12 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
     let mut changes = vec![Time::ZERO];
     changes.extend(cursor);
     changes.extend(run.lives.iter().map(|(time, ..)| *time));
+
     for fault in run.faults.values() {
         changes.push(fault.from);
         changes.extend(fault.until);
     }
+
     changes.sort_unstable();
     changes.dedup();
     let selected = view.stretch.from..view.stretch.until;
@@ -163,6 +174,7 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
         let mut windows: Vec<Range<Time>> = changes.iter().map(window).collect();
         windows.extend(is_selected.then(|| selected.clone()));
         windows.sort_by_key(|window| window.start);
+
         let mut merged: Vec<Range<Time>> = Vec::new();
         for window in windows {
             match merged.last_mut().filter(|last| window.start <= last.end) {
@@ -172,10 +184,12 @@ fn detail_windows(view: &RunView<'_>, cursor: Option<Time>, max_events: usize) -
         }
         merged
     };
+
     let count_events = |window: &Range<Time>| {
         let (messages, timers) = indices_in(run, window);
         messages.len() + timers.len()
     };
+
     let mut length = run.ended - Time::ZERO;
     loop {
         let windows = windows_with_length(length);
@@ -205,6 +219,7 @@ mod tests {
             kind: PeriodKind::Suspected,
             count,
         };
+
         let periods =
             [(0, 1, 1), (1, 2, 5), (2, 3, 2), (4, 5, 1), (5, 6, 2), (6, 7, 3), (7, 8, 4), (8, 9, 1)];
         let merged =
@@ -220,6 +235,7 @@ mod tests {
         let scenario = read(of::<Gossip>(), "a scenario", text).unwrap();
         let mut recorder = Recorder::new(Window::NONE);
         of::<Gossip>().run(&scenario, None, Some(&mut recorder));
+
         let mut run = recorder.finish();
         let members = scenario.members();
         run.unsent.extend(0..run.messages.len() as u32);
@@ -230,6 +246,7 @@ mod tests {
             stretch: TimeRange::new(Time::ZERO, run.ended),
             why: &[],
         };
+
         assert!(matches!(thin_run(&view, None, MAX_PAGE_EVENTS).run, Cow::Borrowed(_)));
         let reduced = thin_run(&view, None, 300).run;
         let with_values = run.news.iter().filter(|update| update.message.is_some()).count();
@@ -237,12 +254,14 @@ mod tests {
         let all = run.messages.len();
         assert!(kept <= 300 + with_values && kept < all / 2, "{kept} of {all}");
         assert!(reduced.unsent.iter().copied().eq(0..kept as u32));
+
         let near_crash = |run: &Recording| {
             let from = Time::from_nanos(9_000_000_000);
             let until = Time::from_nanos(9_100_000_000);
             run.messages.iter().filter(|message| (from..until).contains(&message.at)).count()
         };
         assert!(near_crash(&run) > 0 && near_crash(&reduced) == near_crash(&run));
+
         // Each value still came with the same message.
         let arrivals = |run: &Recording| -> Vec<(NodeId, Time, Option<Time>)> {
             let updates = run.news.iter().filter(|update| update.how == UpdateKind::New);
@@ -250,6 +269,7 @@ mod tests {
                 .map(|update| (update.node, update.at, update.message.map(|i| run.messages[i as usize].at)))
                 .collect()
         };
+
         assert_eq!(arrivals(&reduced), arrivals(&run));
     }
 }

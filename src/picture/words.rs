@@ -23,6 +23,7 @@ pub(super) fn figure_label(figure: &str) -> Cow<'_, str> {
     if let Some(limit) = figure.strip_prefix("all_know_within_") {
         return format!("share of the failures that all know within {limit}").into();
     }
+
     Cow::Borrowed(match figure {
         "msgs_per_value" => "messages per value",
         "msgs_per_op" => "messages per operation",

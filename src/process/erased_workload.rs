@@ -125,14 +125,17 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
         let ClientSchedule { operations: typed_operations, when_busy, storm_end } =
             scenario.client_schedule::<W>();
         let sizes = scenario.value_sizes();
+
         let mut operations = Vec::with_capacity(typed_operations.len());
         for Operation { at, client, node, request, effect, phase } in typed_operations {
             let request = to_sized_body::<W>(request, sizes.as_ref());
             operations.push(Operation { at, client, node, request, effect, phase });
         }
+
         let schedule = ClientSchedule { operations, when_busy, storm_end };
         let mut setup = scenario.setup_for::<ExternalNode>(SharedRunState::default(), schedule);
         setup.memory = json_sessions::<W>;
+
         // If the clients send no final requests, the run can end with the storm.
         // The check of recovery waits as long as it needs to.
         if W::final_request().is_none() {
@@ -202,6 +205,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             ended: observed.ended,
             messages: observed.counters.sent.saturating_sub(observed.counters.services),
         };
+
         let mut collector = W::witness(&observed.members);
         collector.leave_out(&scenario.permanently_down());
         observed.observations.replay(&mut collector);
@@ -215,6 +219,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             observed.counters,
             None,
         );
+
         let Observed { faults, cut_by, ended, observations, .. } = observed;
         Summary { faults, cut_by, ended, idle: observations.idle(), ..summary }
     }
@@ -259,12 +264,14 @@ pub(super) fn list_violations(summary: &mut Summary, violations: Vec<Problem>) {
     let has_violation = |has_kind: fn(&Problem) -> bool| violations.iter().any(has_kind);
     // In Maelstrom, a node that exits or does not start aborts the whole test.
     summary.aborts = has_violation(maelstrom_aborts);
+
     // Some violations make Maelstrom ignore all further output of the node, so Maelstrom's verdict cannot be
     // predicted.
     summary.mutes = !summary.aborts && has_violation(maelstrom_mutes);
     if summary.mutes {
         summary.maelstrom = Verdict::Unknown;
     }
+
     summary.problems.splice(..0, violations);
 }
 
@@ -367,6 +374,7 @@ mod tests {
                 .map(|effect| erase_workload::<W>().waits_on(effect));
             assert_eq!((W::NAME, waits), (name, after_read_and_write));
         }
+
         assert_waits::<UniqueIds>("unique-ids", [true, true]);
         assert_waits::<LinKv>("lin-kv", [true, true]);
         assert_waits::<Txn<Lists>>("txn-list-append", [true, true]);

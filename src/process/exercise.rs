@@ -83,6 +83,7 @@ impl ErasedWorkload for Trial {
             // Unlike a request of the load, a final one is sent however late its client gets free.
             phase: Phase::Final,
         });
+
         let setup = erase_workload::<Broadcast>().setup(scenario);
         Setup { operations: operations.collect(), when_busy: WhenBusy::Waits, ..setup }
     }

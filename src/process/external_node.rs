@@ -124,6 +124,7 @@ fn run_kernel(event: KernelEvent<'_, ExternalNode>, ctx: &mut NodeContext<'_>) -
     if matches!(event, KernelEvent::Kill(_) | KernelEvent::Crash) {
         nodes.begin_outage(ctx);
     }
+
     match event {
         KernelEvent::Kill(_) => nodes.machines().kill(me),
         KernelEvent::Crash => nodes.machines().crash(me),

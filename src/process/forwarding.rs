@@ -40,17 +40,20 @@ pub(crate) fn find_forwarding(
 ) -> Option<Forwarding> {
     let lost = summary.problems.first()?.value.as_ref()?;
     let lost = recording.given.iter().position(|value| value == lost)? as u32;
+
     // A dropped message is a cause of its own, and may hide a retry.
     if recording.given.len() < MIN_VALUES
         || recording.messages.iter().any(|message| message.dropped.is_some())
     {
         return None;
     }
+
     let forwards = list_forwards(recording)?;
     let members = scenario.members();
     if members.iter().all(|node| forwards.contains_key(&(lost, node))) {
         return None;
     }
+
     let is_sent_back =
         |forward: &&Forward| forward.sender.is_some_and(|sender| forward.receivers.contains(&sender));
     let with_all_peers = Forwarding {
@@ -59,6 +62,7 @@ pub(crate) fn find_forwarding(
         sent: forwards.values().map(|forward| forward.receivers.len()).sum(),
         sent_back: forwards.values().filter(is_sent_back).count(),
     };
+
     let with_neighbours = Forwarding { neighbours: neighbour_lists(scenario), ..with_all_peers.clone() };
     let nodes: Vec<NodeId> = members.iter().collect();
     [with_all_peers, with_neighbours]
@@ -72,6 +76,7 @@ fn list_forwards(recording: &Recording) -> Option<Forwards> {
     if recording.news.iter().any(|update| matches!(update.how, UpdateKind::Ignored | UpdateKind::Gone)) {
         return None;
     }
+
     let message_at = |index: u32| recording.messages[index as usize];
     // An acknowledgement may repeat its value. But no message of its type ever brings a new one.
     let news = recording.news.iter().filter(|update| update.how == UpdateKind::New);
@@ -85,6 +90,7 @@ fn list_forwards(recording: &Recording) -> Option<Forwards> {
         if message.is_some_and(|message| !kinds.contains(&message.kind)) {
             continue;
         }
+
         let origin = *origins.entry(value).or_insert(node);
         let sender = message.map(|message| message.passage.src);
         match sender {
@@ -92,6 +98,7 @@ fn list_forwards(recording: &Recording) -> Option<Forwards> {
             None if node != origin => return None,
             None => {}
         }
+
         forwards.entry((value, node)).or_insert(Forward { origin, sender, receivers: Vec::new() });
     }
     Some(forwards)
@@ -101,6 +108,7 @@ fn list_forwards(recording: &Recording) -> Option<Forwards> {
 fn follows(rule: &Forwarding, forwards: &Forwards, nodes: &[NodeId]) -> bool {
     let mut to_sender = Trials::default();
     let mut to_origin = Trials::default();
+
     // For each link, whether it was used, and the probability that random choices never use it.
     let mut links: BTreeMap<(NodeId, NodeId), (bool, f64)> = BTreeMap::new();
     for (&(_, node), Forward { origin, sender, receivers }) in forwards {
@@ -110,6 +118,7 @@ fn follows(rule: &Forwarding, forwards: &Forwards, nodes: &[NodeId]) -> bool {
         if hit_count != receivers.len() || hit_count != rule.fanout.min(peers.len()) {
             return false;
         }
+
         let chance = hit_count as f64 / peers.len() as f64;
         for peer in peers {
             let is_hit = receivers.contains(&peer);
@@ -122,10 +131,12 @@ fn follows(rule: &Forwarding, forwards: &Forwards, nodes: &[NodeId]) -> bool {
             }
         }
     }
+
     let mut used_links = Trials::default();
     for (is_used, chance_of_none) in links.values() {
         used_links.add(*is_used, 1.0 - chance_of_none);
     }
+
     let has_choice = links.values().any(|(_, chance_of_none)| *chance_of_none > 0.0);
     has_choice && [to_sender, to_origin, used_links].iter().all(Trials::is_plausible)
 }

@@ -44,16 +44,19 @@ pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
                     response["status"] = status.into();
                     response["body"] = body.into_string().into();
                 }
+
                 Some(Body::new(response.to_string()))
             }
             Reason::TimedOut | Reason::NoAnswer => None,
         };
+
         let (outcome, response) = match &entry.outcome {
             Outcome::Ok(response) => ("ok", Some(response.clone())),
             Outcome::Fail(reason) => ("fail", to_error(reason)),
             Outcome::Info(reason) => ("info", to_error(reason)),
             Outcome::Open => ("info", None),
         };
+
         let mut arguments = list_fields(&entry.request);
         let results =
             if let Outcome::Ok(response) = &entry.outcome { list_fields(response) } else { Map::new() };
@@ -72,6 +75,7 @@ pub(super) fn to_history_lines(history: &[Entry<Body, Body>]) -> String {
             request: &entry.request,
             response,
         };
+
         // JSON has line breaks only between its tokens.
         serde_json::to_string(&line).expect("bodies are JSON").replace(['\n', '\r'], " ") + "\n"
     };

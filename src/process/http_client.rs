@@ -119,6 +119,7 @@ impl HttpClient {
             unless: clients.unless.clone(),
             variables: clients.secrets.keys().cloned().collect(),
         };
+
         let settings = serde_json::to_string(&client).expect("the settings are texts and numbers");
         Some(Program::supervised(CURRENT_EXE.into(), vec![COMMAND.to_owned(), settings]))
     }
@@ -145,6 +146,7 @@ impl HttpClient {
                     format_error(ErrorCode::MalformedRequest, HttpError { stage: Stage::First, cause })
                 }
             };
+
             sender.print(response)?;
         }
         Ok(())
@@ -199,6 +201,7 @@ impl Sender<'_> {
                     _ if may_have_effect => Stage::InDoubt(number),
                     _ => Stage::Failed(number),
                 };
+
                 let code = if has_changed_state { ErrorCode::Crash } else { failed.failure.to_code() };
                 let error = failed.into_error(stage, number);
                 (
@@ -210,6 +213,7 @@ impl Sender<'_> {
                     },
                 )
             })?;
+
             has_changed_state |= is_write(&step.method) || step.method == "DELETE";
             last = HttpResponse { is_repeated: last.is_repeated || response.is_repeated, ..response.into() };
         }
@@ -247,9 +251,11 @@ impl Sender<'_> {
                     return Err((failed.failure.to_code(), failed.into_error(pager.stage(), 1)));
                 }
             };
+
             if turn == Turn::End {
                 return Ok(pager);
             }
+
             self.print_progress();
         }
     }
@@ -275,6 +281,7 @@ impl Sender<'_> {
                 self.session.end_after(&second.cause);
             }
         }
+
         result.map_err(|failure| FailedStep { failure, login_number: None })
     }
 
@@ -283,18 +290,21 @@ impl Sender<'_> {
         if !self.session.is_needed() {
             return Ok(false);
         }
+
         self.session.reset();
         for (number, request) in (1..).zip(&self.settings.login) {
             let mut kept = Kept::default();
             let result = self.send(request, &mut kept, Purpose::Login);
             self.session.keep(kept);
             self.print_secrets();
+
             // What a login changes is no effect of the request that needs it.
             result.map_err(|failure| FailedStep {
                 failure: Failure { may_have_effect: false, ..failure },
                 login_number: Some(number),
             })?;
         }
+
         self.session.begin();
         Ok(true)
     }
@@ -324,6 +334,7 @@ impl Sender<'_> {
                 None => _ = objection.get_or_insert_with(|| Objection::NoValue(name.clone())),
             }
         }
+
         match objection {
             Some(objection) => Err(self.transport.to_failure(request, &response, objection)),
             None => Ok(response),
@@ -339,6 +350,7 @@ impl Sender<'_> {
         if purpose == Purpose::Login && is_write(&request.method) {
             self.session.note_landing(request, response);
         }
+
         let unless = request.unless.as_ref().or(self.settings.unless.as_ref());
         if self.session.is_redirected_to_login(response) {
             Some(Objection::LoginPage)
@@ -383,6 +395,7 @@ fn is_acknowledged(settings: &HttpClient, request: &HttpRequest, purpose: Purpos
     if let Some(own) = &request.ok {
         return own.contains(status);
     }
+
     let is_success = (200..300).contains(&status);
     let is_listed = settings.ok.as_ref().map_or(is_success, |ok| ok.contains(status));
     match purpose {

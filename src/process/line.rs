@@ -57,12 +57,14 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
     let text = std::str::from_utf8(text).map_err(|_| {
         (ViolationKind::NotUtf8, format!("printed a line that is not UTF-8: {excerpt}; write JSON as UTF-8"))
     })?;
+
     const STDOUT_ADVICE: &str =
         "stdout is for messages only: one JSON object per line with src, dest and body; write logs to stderr";
     let not_a_message = |reason: &str| {
         let text = format!("printed a line that is not a message ({reason}): {excerpt}; {STDOUT_ADVICE}");
         (ViolationKind::NotAMessage, text)
     };
+
     // Maelstrom ignores everything after the first JSON value of a line.
     let mut values = serde_json::Deserializer::from_str(text).into_iter::<&RawValue>();
     let json = match values.next() {
@@ -70,10 +72,12 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         Some(Err(error)) => return Err(not_a_message(&describe_json_error(&error))),
         Some(Ok(json)) => json.get(),
     };
+
     let trailing_text = text[values.byte_offset()..].trim();
     if !json.starts_with('{') {
         return Err(not_a_message("not an object"));
     }
+
     let fields: RawJsonFields<'_> =
         serde_json::from_str(json).map_err(|error| not_a_message(&describe_json_error(&error)))?;
     if let Some(key) = fields.keys().find(|key| !["id", "src", "dest", "body"].contains(&key.as_str())) {
@@ -83,16 +87,19 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         );
         return Err((ViolationKind::InvalidEnvelope, text));
     }
+
     if fields.get("id").is_some_and(|id| !is_integer(id.get())) {
         let text = format!("printed a message whose id is not an integer: {excerpt}; omit the id");
         return Err((ViolationKind::InvalidEnvelope, text));
     }
+
     let string_field = |key: &str| {
         let value = fields.get(key).and_then(|value| serde_json::from_str::<String>(value.get()).ok());
         value.ok_or_else(|| not_a_message(&format!("its {key} is missing or not a string")))
     };
     let src = string_field("src")?;
     let dest = string_field("dest")?;
+
     let mut warnings = Vec::new();
     if !trailing_text.is_empty() {
         let trailing_text = shorten(trailing_text);
@@ -102,17 +109,20 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         );
         warnings.push((ViolationKind::MoreOnALine, text));
     }
+
     let src = parse_address(&src, members).ok_or_else(|| {
         let src = shorten(&src);
         let text = format!("sends a message with src {src:?}: {excerpt}; src must be the node_id from init");
         (ViolationKind::WrongSrc, text)
     })?;
+
     if let Address::Node(sender) = src
         && sender != node
     {
         let text = format!("sends a message with src {sender}: {excerpt}; src must be the node_id from init");
         warnings.push((ViolationKind::OtherNodeAsSrc, text));
     }
+
     let dest = parse_address(&dest, members).ok_or_else(|| {
         let lowest = members.iter().next().unwrap_or(NodeId(0));
         let highest = members.iter().last().unwrap_or(NodeId(0));
@@ -120,11 +130,13 @@ pub(super) fn parse_line(text: &[u8], node: NodeId, members: &Members) -> Result
         let text = format!("sends a message to {dest}, but the nodes are {lowest} to {highest}: {excerpt}");
         (ViolationKind::UnknownDest, text)
     })?;
+
     let body = match fields.get("body").map_or("{}", |body| body.get()) {
         "null" | "[]" => "{}",
         body if body.starts_with('{') => body,
         _ => return Err(not_a_message("its body is not an object")),
     };
+
     let line_length = u32::try_from(text.len()).ok();
     Ok(ParsedMessage { src, dest, body: Body { line_length, ..Body::new(body.to_owned()) }, warnings })
 }
@@ -165,10 +177,12 @@ pub(super) fn parse_response(
             format!("sends a response that is not valid JSON ({}): {excerpt}", describe_json_error(&error));
         return Err((ViolationKind::WrongShape, text));
     }
+
     let tag = type_tag(body);
     if tag == "error" {
         return Ok(Err(parse_rejection(body)));
     }
+
     let normalized = judge.response(&tag, body).map_err(|error| match error {
         DecodeError::Unknown(allowed_types) => {
             let tag = shorten(&tag);
@@ -180,6 +194,7 @@ pub(super) fn parse_response(
             (ViolationKind::WrongShape, format!("sends a malformed {tag} ({}): {excerpt}", shorten(&reason)))
         }
     })?;
+
     check_keys(&tag, body, &field_names(&normalized))?;
     Ok(Ok(Body::new(normalized)))
 }
@@ -194,6 +209,7 @@ pub(super) fn check_keys(tag: &str, body: &str, allowed_keys: &[String]) -> Resu
         let text = format!("sends {tag} with a msg_id that is not an integer: {excerpt}; omit the msg_id");
         return Err((ViolationKind::WrongShape, text));
     }
+
     let common_keys = ["type", "msg_id", "in_reply_to"];
     let unknown_key =
         fields.keys().find(|key| !allowed_keys.contains(key) && !common_keys.contains(&key.as_str()));
@@ -318,9 +334,11 @@ mod tests {
             let with_id = plain.replacen('{', &format!(r#"{{"id": {id}, "#), 1);
             assert!(parse(&with_id).is_ok(), "{with_id}");
         }
+
         for empty in ["null", "[]", "{}"] {
             assert_eq!(body(&plain.replace(r#"{"type": "x"}"#, empty)).unwrap(), "{}");
         }
+
         assert_eq!(body(r#"{"src": "n0", "dest": "n1"}"#).unwrap(), "{}");
         for (bad, kind) in [
             (r#"{"src": "n0", "dest": "n1", "body": {}, "debug": 1}"#, ViolationKind::InvalidEnvelope),
@@ -360,10 +378,12 @@ mod tests {
             let body = format!(r#"{{"type": "txn_ok", "txn": [["r", 1, {value}]]}}"#);
             parse_response(erase_workload::<ListAppend>(), &body).map_err(|(_, text)| text)
         };
+
         for default in ["0", "\"\"", "false", "{}"] {
             let text = parse_read(default).unwrap_err();
             assert!(text.contains("; return null for a key that was never written)"), "{text}");
         }
+
         assert!(!parse_read("7").unwrap_err().contains("return null"));
         assert!(parse_read("[]").is_ok() && parse_read("null").is_ok());
     }
@@ -374,15 +394,18 @@ mod tests {
         let rejection = |code, text: &str| Ok(Err(Rejection { code, text: text.to_owned() }));
         let parsed = parse(r#"{"type": "error", "code": 14, "text": "no"}"#);
         assert_eq!(parsed, rejection(ErrorCode::Abort, "no"));
+
         let parsed = parse(r#"{"type": "error", "code": 1001, "text": "no"}"#);
         assert_eq!(parsed, rejection(ErrorCode::Crash, "error 1001: no"));
         for unknown in [r#"{"type": "error"}"#, r#"{"type": "error", "code": "x"}"#] {
             assert_eq!(parse(unknown), rejection(ErrorCode::Crash, ""), "{unknown}");
         }
+
         let echo = r#"{"type": "echo_ok", "msg_id": 1, "in_reply_to": 2, "echo": "x""#;
         assert!(parse(&format!("{echo}}}")).is_ok_and(|answer| answer.is_ok()));
         assert_eq!(parse(&format!(r#"{echo}, "more": 1}}"#)), Err(ViolationKind::ExtraKey));
         assert_eq!(parse(&echo.replace("\"x\"", "1e400}")), Err(ViolationKind::WrongShape));
+
         let null_id = format!("{}}}", echo.replace("\"msg_id\": 1", "\"msg_id\": null"));
         assert_eq!(parse(&null_id), Err(ViolationKind::WrongShape));
         assert_eq!(parse(r#"{"type": "read_ok"}"#), Err(ViolationKind::WrongType));

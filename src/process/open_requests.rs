@@ -87,6 +87,7 @@ pub(super) fn describe_late_reply(
     } else {
         (ViolationKind::LateButConnected, " and continue with another request")
     };
+
     let excerpt = shorten_line(body.as_bytes());
     let text = format!(
         "answers {client} after {latency}, but clients time out after {timeout}{suffix}: {excerpt}; answer first, and do slow work afterwards"

@@ -46,10 +46,12 @@ impl ProcessHandle {
         let is_guarded = guarded_command.is_some();
         let mut command = guarded_command.unwrap_or_else(|| Command::new(&program.path));
         command.args(program.args.iter().map(|arg| to_os(arg)));
+
         match variables {
             Some(variables) => command.env_clear().envs(variables),
             None => command.env(java::OPTIONS_VARIABLE, java::options("")),
         };
+
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         // The process gets its own group, so that Ctrl-C reaches only the runner, which then ends all nodes.
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
@@ -58,6 +60,7 @@ impl ProcessHandle {
         let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
             unreachable!("stdin, stdout and stderr were requested as pipes")
         };
+
         Ok((ProcessHandle::Child { child, is_guarded }, (stdin, stdout, stderr)))
     }
 

@@ -54,6 +54,7 @@ impl CpuUsage {
                 usage.is_busy |= ['R', 'D'].contains(&read_thread_state(thread));
             }
         }
+
         usage.is_busy |= process.supervisor_pid().is_some_and(|pid| read_thread_state(pid) == 'R');
         usage
     }
@@ -109,10 +110,12 @@ impl ProcessTimeout {
         if self.cancellation.check().is_some() {
             return true;
         }
+
         let elapsed = self.started_at.elapsed();
         if elapsed >= CHECK_INTERVAL && self.initial_usage.is_none() {
             self.initial_usage = Some(CpuUsage::sample(process));
         }
+
         if elapsed >= self.next_check {
             let usage = CpuUsage::sample(process).since(&self.initial_usage.unwrap_or_default());
             self.next_check = if usage.is_busy && usage.cpu_time < self.limit {

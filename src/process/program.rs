@@ -34,6 +34,7 @@ impl Program {
             self.wire.sent.then_some(LineKind::Sent),
             self.wire.received.then_some(LineKind::Received),
         ];
+
         let folder = match &self.logs {
             Logs::Folder(folder) | Logs::FolderForEachSeed(folder) => Some(folder.clone()),
             Logs::Nowhere | Logs::Stderr => None,

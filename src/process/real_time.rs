@@ -154,12 +154,14 @@ pub(crate) fn run_in_full<'a>(
 ) -> io::Result<FullRun> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let node_count = setup.members.id_count();
+
     // In real time the set of clients is fixed: an operation of a busy client goes to the next idle client,
     // not to a new one.
     let when_busy = match setup.when_busy {
         WhenBusy::StandIn => WhenBusy::NextFree,
         policy => policy,
     };
+
     let mut runner = Runner {
         judge,
         topology: topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
@@ -201,12 +203,14 @@ pub(crate) fn run_in_full<'a>(
         backlogs: Backlogs::default(),
         observer: RealTimeObserver::new(observer),
     };
+
     runner.start_nodes(interrupt)?;
     // If no node has started, the run fails with the problems reported so far.
     // Clients' requests would add no information.
     if runner.hosts.iter().any(|host| host.stage == StartupStage::Ready) {
         runner.run_event_loop(interrupt)?;
     }
+
     let (seen, too_busy) = runner.end_run();
     let operation_indices = runner.clients.operation_indices();
     let untouched_faults = rumormill_core::internal::unused_link_faults(&runner.network, &runner.faults);
@@ -214,6 +218,7 @@ pub(crate) fn run_in_full<'a>(
         Some(scenario) => runner.check_recovery(scenario, setup.storm_end, interrupt)?,
         None => Default::default(),
     };
+
     runner.kill_nodes(seen.ended);
     let Runner { violations, incidents, .. } = runner;
     let result = RealTimeResult {
@@ -224,12 +229,14 @@ pub(crate) fn run_in_full<'a>(
         too_busy,
         interrupted: interrupt.load(Ordering::Relaxed),
     };
+
     let evidence = EngineEvidence {
         operation_indices,
         problems: violations.evidence(),
         untouched_faults,
         warning_kinds: violations.warning_kinds(),
     };
+
     Ok(FullRun { result, incidents, evidence, recovery, held })
 }
 
@@ -364,6 +371,7 @@ impl Runner<'_> {
             if now > self.end && !self.clients.has_unfinished() {
                 break;
             }
+
             self.apply_fault_transitions(now)?;
             self.handle_due_events(now);
             self.invoke_due_operations();
@@ -383,11 +391,13 @@ impl Runner<'_> {
         if self.hosts.iter().any(|host| host.stdout_closed_at.is_some()) {
             self.reap_closed_processes();
         }
+
         // The only possible error is a timeout: the runner keeps a sender, so the channel stays open.
         let output = self.output_receiver.recv_timeout(timeout);
         self.observer.report_logs(self.now());
         let Ok(output) = output else { return Ok(()) };
         self.handle_output(output)?;
+
         // Handle the other queued outputs, too.
         // Stop after a short time, because a scheduled event may be due.
         let started_at = read_clock();
@@ -406,6 +416,7 @@ impl Runner<'_> {
             self.reap_closed_processes();
             std::thread::sleep(Duration::from_millis(1));
         }
+
         self.wait_for_newlines();
         self.observer.report_logs(now);
         let Clients { late, stand_ins, .. } = self.clients;
@@ -420,6 +431,7 @@ impl Runner<'_> {
             observations: Observations::default(),
             crashes: self.crashes.clone(),
         };
+
         (observed, self.overload_warning(now))
     }
 
@@ -430,11 +442,13 @@ impl Runner<'_> {
         for node in self.members.iter() {
             self.signal(node, Signal::KILL);
         }
+
         for (node, host) in (0..).map(NodeId).zip(std::mem::take(&mut self.hosts)) {
             if let Some(stderr) = host.process.and_then(RealTimeProcess::kill_and_take_error) {
                 self.incidents.add_error(ProgramError { node, at: None, stderr });
             }
         }
+
         self.observer.report_logs(ended);
     }
 }

@@ -98,11 +98,13 @@ mod tests {
             std::thread::sleep(Duration::from_millis(20));
             assert!(!second.is_finished());
             drop(first);
+
             let second = second.join().unwrap();
             assert!(budget.try_acquire_line(MAX_QUEUED_BYTES / 2).is_none());
             assert!(budget.try_acquire_line(MAX_QUEUED_BYTES / 4).is_some());
             drop(second);
         });
+
         assert!(budget.try_acquire_line(MAX_QUEUED_BYTES - LINE_OVERHEAD_BYTES).is_some());
     }
 
@@ -118,6 +120,7 @@ mod tests {
             let second = second.join().unwrap();
             drop((semaphore.acquire(2, 4), second));
         });
+
         assert_eq!(lock(&semaphore.0.0).reserved, 0);
     }
 }

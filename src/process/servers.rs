@@ -148,17 +148,20 @@ impl Servers {
         if !is_booting {
             self.site.machines.allow_stalls(me);
         }
+
         let mut result = self.site.machines.run_process(&mut self.site.run, input, ctx);
         log_killed_children(&mut self.site, ctx);
         read_log_files(&mut self.site, me);
         if let Some(Ok(output)) = &result {
             report_crashed_child(&mut self.site, &output.child_exits, me, ctx.host_time());
         }
+
         if find_end_of_server(&self.site, me).is_some()
             && let Some(Ok(last_step)) = result.replace(Err(ProcessFailure::Ended))
         {
             self.send_packets(last_step.packets, ctx);
         }
+
         let output = match result {
             Some(Ok(mut output)) => {
                 output.child_exits =
@@ -176,6 +179,7 @@ impl Servers {
             }
             None => self.site.machines.step_orphans(&self.site.run, input, ctx),
         };
+
         self.send_packets(output.packets, ctx);
         output.timer_updates.apply(ctx);
         self.stop_remaining_processes(ctx);
@@ -187,6 +191,7 @@ impl Servers {
         if self.readiness.observe_ports(&mut self.site, ctx) {
             self.exits.forget_children(me);
         }
+
         for line in lines {
             let Some(end) = self.readiness.read_task_line(&mut self.site, line, ctx) else { continue };
             match Task::from_code(end.code) {
@@ -197,6 +202,7 @@ impl Servers {
                 }
             }
         }
+
         // The node has just started, or a sync has ended.
         self.clients.wake_clients_on(&mut self.site, me, ctx.host_time());
         self.readiness.advance_stage(&mut self.site, ctx.host_time());
@@ -228,6 +234,7 @@ impl Servers {
             Task::Check => self.checks.check_script(),
             Task::Stop => return self.stop_for_upgrade(ctx),
         };
+
         self.step(StepInput::Script(&(self.site.scripts.update_variables(ctx.me()) + &script)), ctx);
     }
 
@@ -270,13 +277,16 @@ impl Servers {
         {
             self.clients.aim_at_client(&mut self.site, index, ctx);
         }
+
         if let Some(end) = client.and_then(|index| self.clients.end_of_pause(&self.site, index, now)) {
             self.site.agenda.add(end, event);
             return None;
         }
+
         if let Event::Packet(receiver, packet, departure) = &event {
             self.clients.note_arrival(&mut self.site, *departure, *receiver, packet);
         }
+
         match (event, client) {
             (Event::Packet(SPARE_HOST, packet, _), None) => self.checks.step_check_host(
                 &mut self.site,
@@ -348,18 +358,22 @@ impl Nodes for Servers {
         {
             return;
         }
+
         if self.take_over_booted(ctx) {
             return self.step(StepInput::Time, ctx);
         }
+
         let old_address = self.site.machines.host.subnet().address_of(me);
         if let Err(error) = self.site.machines.start(&mut self.site.run, ctx) {
             return self.site.report_start_error(error, ctx);
         }
+
         log_new_address(&self.site, old_address, ctx);
         self.site.machines.processes[&me].allow_long_steps();
         self.readiness.note_start(&mut self.site, me, ctx.host_time());
         self.exits.crashes.note_start(me, self.site.run.to_scenario_time(ctx.host_time()));
         self.exits.forget_children(me);
+
         let script = self.site.scripts.for_node(self.site.server_command(me), me);
         self.step(StepInput::Script(&script), ctx);
     }
@@ -434,6 +448,7 @@ impl Nodes for Servers {
                 && entry.phase == Phase::Final
                 && !matches!(entry.outcome, Outcome::Ok(_))
         };
+
         let unanswered: Vec<NodeId> = history.iter().filter(has_failed).map(|entry| entry.node).collect();
         report_wrong_template(&mut self.site, history, ended);
         self.clients.report_no_success(&mut self.site, ended);

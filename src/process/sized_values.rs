@@ -49,11 +49,13 @@ pub(super) fn to_sized_text(value: &Value, sizes: &ValueSizes) -> Value {
 pub(crate) fn size_error(sizes: &[ByteSize], max_read_bytes: usize) -> Option<String> {
     let megabytes = |bytes: u64| format!("{:.1} MB", bytes as f64 / 1e6);
     let oversized_count = sizes.iter().filter(|size| size.as_bytes() > MAX_TEXT_BYTES as u64).count();
+
     // If fewer than half of the values are too long, they are truncated without an error.
     if oversized_count > 0 && oversized_count * 2 >= sizes.len() {
         let error = "programs get values as real texts, and a text has at most 1MB; write a smaller size";
         return Some(error.into());
     }
+
     let total: u64 = sizes.iter().map(|size| size.as_bytes().min(MAX_TEXT_BYTES as u64)).sum();
     (total > max_read_bytes as u64).then(|| {
         format!(
@@ -92,12 +94,14 @@ impl CopyCounter {
         if first_copies == 0 || self.has_packets {
             return;
         }
+
         let rmr = Quotient::from_fraction(redundant_copies, first_copies).as_f64();
         for (name, value) in FIGURES.into_iter().zip([Metric::Count(redundant_copies), Metric::Number(rmr)]) {
             if let Some((_, metric)) = summary.metrics.iter_mut().find(|(figure, _)| figure.name == name) {
                 *metric = value;
             }
         }
+
         let row = format!(
             "{first_copies} first deliveries; {redundant_copies} redundant ({rmr:.2} per first delivery), as messages show them"
         );

@@ -53,6 +53,7 @@ pub(super) fn check_startup_reply(
         let excerpt = shorten_line(body.as_bytes());
         return Err(format!("answers {request} with {excerpt}; answer it with {expected_type}"));
     }
+
     match round {
         StartupRound::Init if sends_topology => return Ok(StartupStage::AwaitsTopology),
         // Maelstrom has a schema for `topology_ok`, but none for `init_ok`.
@@ -72,6 +73,7 @@ pub(super) fn topology_fields(members: &Members, topology: Topology, links: Opti
     let nodes: Vec<NodeId> = members.iter().collect();
     let peers_by_index =
         if links.is_none() { topology.all_neighbours(nodes.len() as u32) } else { Vec::new() };
+
     let mut entries = Vec::new();
     for (index, node) in nodes.iter().enumerate() {
         let peers = match links {
@@ -80,6 +82,7 @@ pub(super) fn topology_fields(members: &Members, topology: Topology, links: Opti
         };
         entries.push(format!("\"{node}\":{peers}"));
     }
+
     format!("\"type\":\"topology\",\"topology\":{{{}}}", entries.join(","))
 }
 

@@ -81,6 +81,7 @@ pub(super) fn copy_stderr(
         }
         stderr_log.add(&chunk[..count]);
     }
+
     stderr_log.flush();
     stderr_log.last_lines()
 }
@@ -197,6 +198,7 @@ impl StderrLog {
             None if destination.queue.is_none() => return,
             None => {}
         }
+
         for piece in text.split_inclusive(|byte| *byte == b'\n') {
             let content = piece.strip_suffix(b"\n").unwrap_or(piece);
             // One byte beyond the limit shows that the line is too long.
@@ -234,6 +236,7 @@ impl StderrLog {
         if chunk.is_empty() {
             return;
         }
+
         let was_mid_line = std::mem::replace(&mut self.is_mid_line, !chunk.ends_with(b"\n"));
         let tail = Arc::make_mut(&mut self.tail.0);
         match tail.last_mut() {

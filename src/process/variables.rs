@@ -92,6 +92,7 @@ impl ChosenVariables {
         if self.is_clean {
             variables.extend(padded_folders(to_shown));
         }
+
         variables.extend(own.iter().map(to_owned));
         // A shell keeps any value that names its working folder. The fixed path needs no slashes, with which
         // `cd ..` would stay in place in dash.
@@ -99,6 +100,7 @@ impl ChosenVariables {
             let folder = std::env::current_dir().ok();
             variables.extend(folder.map(|folder| ("PWD".into(), with_slashes(folder.into(), 256))));
         }
+
         variables.extend(self.assigned.iter().map(|(name, value)| (name.into(), value.into())));
         variables
     }
@@ -143,6 +145,7 @@ pub(super) fn pad_stack(node: &mut std::process::Command) {
     let mut variables: Environment = std::env::vars_os().collect();
     variables.extend(node.get_envs().filter_map(|(name, value)| Some((name.to_owned(), value?.to_owned()))));
     variables.remove(OsStr::new(PADDING));
+
     // Each string takes a NUL terminator and a pointer.
     // The program's path is stored a second time, without a pointer.
     let stack_size = |length: usize| length + 1 + size_of::<usize>();
@@ -150,8 +153,10 @@ pub(super) fn pad_stack(node: &mut std::process::Command) {
     for argument in node.get_args() {
         length += stack_size(argument.len());
     }
+
     for (name, value) in &variables {
         length += stack_size(name.len() + 1 + value.len());
     }
+
     node.env_clear().envs(variables).env(PADDING, "x".repeat(length.next_multiple_of(ALIGNMENT) - length));
 }

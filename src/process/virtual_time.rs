@@ -255,12 +255,14 @@ impl ProgramPool {
                        test in real time, without --virtual";
             return Err(StartError::Unready(reason.to_owned()));
         }
+
         open_file_limit::raise_to_hard_limit();
         let probe = match traced::start_probe(&system) {
             // The program cannot be traced, but it may still speak the lockstep protocol.
             Err(error @ StartError::Unready(_)) if !system.needs_tracing() => Err(error),
             result => Ok(result?),
         };
+
         let mut pool = ProgramPool {
             launcher: OnceLock::new(),
             probe: Mutex::default(),
@@ -274,6 +276,7 @@ impl ProgramPool {
             inspection: Mutex::default(),
             system,
         };
+
         match probe {
             Ok(probe) if !probe.may_speak_lockstep => {
                 pool.files_per_node += probe.process_count;
@@ -295,12 +298,14 @@ impl ProgramPool {
         if let Some(launcher) = self.launcher.get() {
             return Ok(&**launcher);
         }
+
         let launcher = match (LockstepPool::offer(&self.system, members)?, probe.take()) {
             (Some(pool), _) => Box::new(pool),
             (None, probe) => {
                 probe.unwrap_or_else(|| traced::start_probe(&self.system))?.into_launcher(&self.system)
             }
         };
+
         Ok(&**self.launcher.get_or_init(|| launcher))
     }
 

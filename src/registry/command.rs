@@ -103,12 +103,15 @@ impl Workload for Command {
                 // The run was interrupted, or a fault took down the node on which the command ran.
                 Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => continue,
             };
+
             problems.push(run_context.cite(problem, || Citation::of(*invoked)));
         }
+
         let mut judged = Judged::new(problems);
         if judged.problems.is_empty() && ended_count == 0 {
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
         }
+
         judged
             .with("attempts", Metric::Count(history.len() as u64))
             .with("acknowledged", Metric::Count(ended_count))

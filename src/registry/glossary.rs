@@ -45,6 +45,7 @@ fn settings_from_schema(schema: &Value) -> Vec<DocumentedSetting> {
         is_required: is_required(name),
         about: collapse_whitespace(property["description"].as_str().unwrap_or_default()),
     };
+
     properties.map_or(Vec::new(), |properties| properties.iter().map(setting).collect())
 }
 
@@ -70,6 +71,7 @@ pub fn glossary(protocols: &Protocols) -> String {
             .to_owned();
     write_figures(&mut page, protocols);
     page.push_str("\n## Protocols\n\nThe settings of a protocol are under its name: `\"protocol\": { \"gossip\": { \"fanout\": 3 } }`.\n");
+
     let mut written = Written(Vec::new());
     for (protocol, settings) in of_protocols(protocols) {
         _ = write!(page, "\n### {}\n\nServes {}: {}.\n", protocol.name, protocol.workload, protocol.about);
@@ -77,6 +79,7 @@ pub fn glossary(protocols: &Protocols) -> String {
             written.refer_to_earlier(&mut page, protocol.name, &settings, |setting| setting.name.clone());
         write_settings(&mut page, &own);
     }
+
     page.push_str("\n## Workloads\n\nWhat clients do.\n");
     let workloads = &schema["properties"]["workload"]["properties"];
     let mut written = Written(Vec::new());
@@ -87,14 +90,17 @@ pub fn glossary(protocols: &Protocols) -> String {
             written.refer_to_earlier(&mut page, protocol.workload, &settings, |setting| setting.name.clone());
         write_settings(&mut page, &own);
     }
+
     page.push_str(
         "\n## Faults\n\nThe kinds of `faults` in a scenario. Each fault also has a start and a duration.\n\n",
     );
+
     write_variants(&mut page, &schema["$defs"]["FaultKind"]);
     page.push_str("\n### Random faults\n\nThe kinds of `nemesis`, and of `test --nemesis`.\n\n");
     write_variants(&mut page, &schema["$defs"]["NemesisKind"]);
     page.push_str("\n## The scenario file\n");
     write_settings(&mut page, &settings_from_schema(&schema));
+
     let sections =
         [("network", "NetworkConfig"), ("nemesis", "Nemesis"), ("operations", "ExplicitOperation")];
     for (title, type_name) in sections {
@@ -125,9 +131,11 @@ impl<T: Clone + PartialEq> Written<T> {
                 None => own.push(item.clone()),
             }
         }
+
         for (section, names) in shared {
             _ = write!(page, "\nAs for {section}: {}.\n", names.join(", "));
         }
+
         self.0.extend(own.iter().map(|item| (item.clone(), title.to_owned())));
         own
     }
@@ -141,12 +149,14 @@ fn write_figures(page: &mut String, protocols: &Protocols) {
          nanoseconds, and their keys end with `_ns`. The value `never` means that the duration had not ended when the run ended. \
          A share is a number from 0 to 1. If a row has several figures, the brackets have one alternative for each.\n",
     );
+
     let mut written = Written(Vec::new());
     let mut written_lists: Vec<&[Figure]> = Vec::new();
     for protocol in protocols.iter() {
         if written_lists.contains(&protocol.figures) {
             continue;
         }
+
         written_lists.push(protocol.figures);
         let mut workloads: Vec<&str> = Vec::new();
         for other in protocols.iter().filter(|other| other.figures == protocol.figures) {
@@ -154,6 +164,7 @@ fn write_figures(page: &mut String, protocols: &Protocols) {
                 workloads.push(other.workload);
             }
         }
+
         let title = workloads.join(", ");
         _ = writeln!(page, "\n### {title}");
         let own = written.refer_to_earlier(page, &title, protocol.figures, Figure::display_name);
@@ -163,8 +174,10 @@ fn write_figures(page: &mut String, protocols: &Protocols) {
             _ if own.starts_with(time_to_all::FIGURES) => time_to_all::TERMS.to_owned(),
             _ => String::new(),
         };
+
         write_figure_table(page, &definitions, &own);
     }
+
     page.push_str("\n### Every run\n");
     write_figure_table(page, BYTES_NOTE, METRICS);
 }
@@ -182,6 +195,7 @@ fn write_figure_table(page: &mut String, definitions: &str, figures: &[Figure]) 
     if figures.is_empty() {
         return;
     }
+
     page.push_str("\n| figure | unit | meaning |\n|---|---|---|\n");
     for series in figures
         .chunk_by(|a, b| a.unit == b.unit && series_name(a).is_some_and(|name| series_name(b) == Some(name)))
@@ -192,6 +206,7 @@ fn write_figure_table(page: &mut String, definitions: &str, figures: &[Figure]) 
             Unit::Share | Unit::Within => "share",
             Unit::Span => "time",
         };
+
         let names: Vec<String> = series.iter().map(|figure| format!("`{}`", figure.display_name())).collect();
         let meanings: Vec<&str> = series.iter().map(|figure| figure.about).collect();
         _ = writeln!(page, "| {} | {unit} | {} |", names.join(", "), merge_texts(&meanings));
@@ -210,6 +225,7 @@ fn merge_texts(texts: &[&str]) -> String {
     if let [only] = texts {
         return (*only).to_owned();
     }
+
     let mut rests = texts.to_vec();
     let first = texts[0];
     let mut beginnings = first.rmatch_indices(' ').map(|(at, _)| &first[..=at]);
@@ -218,12 +234,14 @@ fn merge_texts(texts: &[&str]) -> String {
     for rest in &mut rests {
         *rest = &rest[beginning.len()..];
     }
+
     let first = rests[0];
     let mut ends = first.match_indices([' ', ',', ';', '.']).map(|(at, _)| &first[at..]);
     let end = ends.find(|part| rests.iter().all(|rest| rest.ends_with(part))).unwrap_or_default();
     for rest in &mut rests {
         *rest = &rest[..rest.len() - end.len()];
     }
+
     format!("{beginning}({}){end}", rests.join(" / "))
 }
 

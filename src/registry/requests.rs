@@ -56,6 +56,7 @@ impl<'de> Deserialize<'de> for AnyBody {
                 body.variant::<IgnoredAny>()?.1.newtype_variant().map(AnyBody)
             }
         }
+
         deserializer.deserialize_enum("AnyBody", &[], AnyVariant)
     }
 }
@@ -136,6 +137,7 @@ impl Workload for Requests {
             );
             run_context.cite(Problem::new(ProblemKind::Silent, text), || Citation::of(entry.invoked))
         });
+
         let mut judged = Judged::new(problem.into_iter().collect::<Vec<_>>());
         let ok_count = history.iter().filter(is_ok).count();
         if let Some(text) = find_standstill(history, run_context).filter(|_| judged.problems.is_empty()) {
@@ -144,6 +146,7 @@ impl Workload for Requests {
         } else if judged.problems.is_empty() && ok_count == 0 && !history.is_empty() {
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
         }
+
         judged
             .with("attempts", Metric::Count(history.len() as u64))
             .with("acknowledged", Metric::Count(ok_count as u64))
@@ -189,6 +192,7 @@ fn find_standstill(history: &[EntryOf<Requests>], run_context: &RunContext<'_>) 
         Outcome::Fail(_) => entry.completed.at < first_fault && last_success.is_none(),
         Outcome::Ok(_) | Outcome::Open => false,
     };
+
     let rest = &load[last_success.map_or(0, |index| index + 1)..];
     (rest.iter().filter(counts).count() >= MIN_FAILED_REQUESTS).then(|| {
         let since = last_success.map(|_| format!(" from {} on", format_time(rest[0].invoked.at)));

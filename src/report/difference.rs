@@ -22,14 +22,17 @@ pub(super) fn explain(scenario: &Scenario, summary: &Summary) -> Option<String> 
     if maelstrom == Verdict::Pass {
         return Some(missing_rule(&scenario.workload.name, summary).to_owned());
     }
+
     let mut reasons = Vec::new();
     if summary.stats.verdict() == maelstrom {
         let kinds = kinds_without_success(&summary.stats).join("` and no `");
         reasons.push(format!("no `{kinds}` succeeded, and it requires a success of each kind of operation"));
     }
+
     if map::availability_verdict(scenario, summary) == maelstrom {
         reasons.push("the availability is not the required one".to_owned());
     }
+
     if summary.maelstrom == maelstrom {
         let row = summary.rows.iter().find(|(label, _)| *label == Remark::MaelstromReason.id());
         let reason =
@@ -46,12 +49,14 @@ pub(crate) fn missing_rule(workload: &str, summary: &Summary) -> &'static str {
         NoOrder, NonmonotonicPoll, PollSkip, RejectedButAdded, ShownTwice, Silent, Unacceptable, Vanished,
         WrongAnswer,
     };
+
     if summary.rows.iter().any(|(label, _)| *label == Remark::FoundAfterRun.id()) {
         return "it does not read and write once more after the run";
     }
     let Some(problem) = summary.problems.first() else {
         return "it also passes a run in which nothing was acknowledged";
     };
+
     match (workload, ProblemKind::of(problem)) {
         (_, Some(Silent)) => "it does not require every node to answer in the end",
         (_, Some(WrongAnswer)) => "it takes a response of the wrong type for an unknown outcome",

@@ -81,15 +81,18 @@ impl Edn {
         if let Ok(fields) = serde_json::from_str::<RawFields<'_>>(json) {
             return Edn::from_object(fields, key);
         }
+
         let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) else {
             return Edn::Scalar(convert_scalar(json, key));
         };
+
         let convert_item = |item: &&RawValue| match Edn::from_json(item.get(), key) {
             // Maelstrom prints a list within a list as a vector.
             Edn::Collection("(", elements, _) => (None, Edn::Collection("[", elements, "]")),
             form => (None, form),
         };
         let elements = items.iter().map(convert_item).collect();
+
         if SET_KEYS.contains(&key) {
             Edn::Collection("#{", elements, "}")
         } else {
@@ -110,6 +113,7 @@ impl Edn {
             let value_key = if is_number(name) { parent_key } else { name };
             entries.push((Some(Edn::Scalar(edn_key)), Edn::from_json(value.get(), value_key)));
         }
+
         Edn::Collection("{", entries, "}")
     }
 
@@ -120,6 +124,7 @@ impl Edn {
             Ok(items) if !VECTOR_KEYS.contains(&key) => items,
             Ok(_) | Err(_) => return value::convert(json),
         };
+
         let mut elements = Vec::new();
         for item in items {
             if key != PAIRS_KEY {
@@ -128,6 +133,7 @@ impl Edn {
                 elements.push((Some(value::convert(value.get())), value::convert(count.get())));
             }
         }
+
         let elements = truncate(elements);
         if key == PAIRS_KEY { Edn::map(elements) } else { Edn::Collection("(", elements, ")") }
     }
@@ -169,6 +175,7 @@ impl Edn {
         if column + line.chars().count() <= WIDTH {
             return text.push_str(&line);
         }
+
         text.push_str(open);
         for (index, (key, value)) in elements.iter().enumerate() {
             if index > 0 {
@@ -179,6 +186,7 @@ impl Edn {
             text.push_str(&key);
             value.write(column + open.len() + key.chars().count(), text);
         }
+
         text.push_str(close);
     }
 }
@@ -206,6 +214,7 @@ fn convert_scalar(json: &str, key: &str) -> String {
     {
         return format!(":{text}");
     }
+
     let nanos = json.parse::<u64>().ok().filter(|_| key.ends_with(DURATION_SUFFIX) && key != TIMESTAMP_KEY);
     let float = json.parse::<f64>().ok().filter(|float| float.is_finite() && json.contains(['.', 'e', 'E']));
     match (nanos, float) {
@@ -250,6 +259,7 @@ mod tests {
         .assert_eq(&pretty(
             r#"{"workload":{"stable_latencies_ns":{"0":0,"0.5":64000000,"0.95":312000000,"0.99":423000000,"1":423000000},"attempt_count":96}}"#,
         ));
+
         expect![[r#"
             {:workload {:stable-latencies {0 0,
                                            0.5 738,
@@ -328,6 +338,7 @@ mod tests {
         let is_set = edn.starts_with('#');
         let edn = edn.strip_prefix('#').unwrap_or(edn);
         let first = edn.chars().next().unwrap_or_else(|| panic!("a form is missing"));
+
         if let Some(close) = [('(', ')'), ('[', ']'), ('{', '}')].iter().find(|pair| pair.0 == first) {
             let mut rest = &edn[1..];
             let mut count = 0;
@@ -340,6 +351,7 @@ mod tests {
                 (rest, count) = (after_form(rest), count + 1);
             }
         }
+
         if first == '"' {
             let mut escaped = false;
             for (index, c) in edn.char_indices().skip(1) {
@@ -350,14 +362,17 @@ mod tests {
                 }
                 escaped = !escaped && c == '\\';
             }
+
             panic!("a string without an end: {edn}");
         }
+
         let end = edn.find([' ', ',', '\n', ')', ']', '}']).unwrap_or(edn.len());
         let word = &edn[..end];
         let name = word.strip_prefix(':').unwrap_or(word);
         let is_name = !name.is_empty()
             && name.chars().all(|c| c.is_ascii_alphanumeric() || ".*+!-_?$%&=<>".contains(c))
             && !name.starts_with(|c: char| c.is_ascii_digit());
+
         let number = word.strip_suffix('N').unwrap_or(word);
         assert!(is_name || number.parse::<f64>().is_ok(), "not a word of EDN: {word:?} in {edn}");
         &edn[end..]
@@ -376,6 +391,7 @@ mod tests {
                 .prop_map(|number| format!("{number:?}")),
             Just("null".to_owned())
         ];
+
         leaf.prop_recursive(depth, 24, 20, move |inner| {
             let field = (text.clone(), inner.clone()).prop_map(|(key, value)| format!("{key}:{value}"));
             prop_oneof![

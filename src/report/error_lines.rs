@@ -71,10 +71,12 @@ pub(crate) fn choose_quote(lines: &[String], max_lines: usize) -> Vec<Option<usi
     let is_noise = |index: usize| is_frame(&lines[index]) && index.abs_diff(cause) > NEAR_FRAMES;
     let mut ranked: Vec<usize> =
         (0..lines.len()).filter(|index| lines.len() <= max_lines || !is_noise(*index)).collect();
+
     // Of two lines at the same distance, the later one may continue the error.
     ranked.sort_by_key(|index| {
         (*index != cause, *index != last_message, index.abs_diff(cause), *index < cause)
     });
+
     let with_gaps = |count: usize| {
         let mut chosen = ranked[..count].to_vec();
         let mut quote = Vec::new();
@@ -87,6 +89,7 @@ pub(crate) fn choose_quote(lines: &[String], max_lines: usize) -> Vec<Option<usi
         }
         quote
     };
+
     let mut quotes = (1..=ranked.len()).rev().map(with_gaps);
     quotes.find(|quote| quote.len() <= max_lines).unwrap_or_else(|| vec![Some(cause)])
 }

@@ -33,16 +33,19 @@ pub(super) fn check<'a>(
     let expect = &scenario.expect;
     let digest = summary.digest.to_string();
     let expected = expect.verdict.unwrap_or(Verdict::Pass);
+
     let mut misses: Vec<_> =
         (summary.verdict != expected).then_some(Miss::Verdict(expected)).into_iter().collect();
     if summary.passes_unexpectedly(scenario) {
         // Bounds and digest describe the expected failure, so they are not checked for a run that passes.
         return (misses, None);
     }
+
     let missed = |bounds| {
         valid_bounds(bounds)
             .filter(|(name, bound)| !bound.is_satisfied_by(summary.metric(name).unwrap_or(Metric::None)))
     };
+
     let pinned = expect.digest.as_deref().filter(|pinned| overridden == Overridden::No && *pinned != digest);
     // Digests depend on the engine, so a mismatch with the digest of another engine is only a note.
     let is_binding = expect.engine == Some(ENGINE);

@@ -57,6 +57,7 @@ impl Report<'_> {
             ended_ns: self.summary.ended.as_nanos(),
             deterministic,
         };
+
         serde_json::to_string_pretty(&json).expect("a report can be written as JSON")
     }
 

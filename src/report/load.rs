@@ -38,6 +38,7 @@ impl AchievedLoad {
             2 => "both clients were waiting for answers".to_owned(),
             _ => format!("all {} were waiting for answers", format_count(clients.into(), "client")),
         };
+
         let busy_text = "this machine was too busy to send requests".to_owned();
         let busy_delay = Span::from_nanos(total_delay.as_nanos().saturating_sub(waiting_delay.as_nanos()));
         let mut causes = Vec::new();
@@ -47,6 +48,7 @@ impl AchievedLoad {
                 causes.push(format!("{cause} for {:.0} % of the time", 100.0 * share));
             }
         }
+
         let why = (!causes.is_empty()).then(|| causes.join("; "));
         Some(AchievedLoad { rate, reached: pace.rate(), clients, why })
     }

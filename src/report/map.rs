@@ -90,6 +90,7 @@ impl Net {
             msg_count: sent,
             msgs_per_op,
         };
+
         let all_sent = counters.sent + client_sent;
         Net {
             all: counts(all_sent, counters.delivered + client_received, per_op(all_sent)),

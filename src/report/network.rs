@@ -63,10 +63,12 @@ fn names_row(scenario: &Scenario, nodes: impl Iterator<Item = NodeId>, max_count
     let describe = |node: NodeId| {
         Some(format!("{node} {}", truncate_chars(scenario.names.get(node.index())?, MAX_NAME_CHARS)))
     };
+
     let mut facts: Vec<String> = nodes.filter_map(describe).take(max_count + 1).collect();
     if facts.len() > max_count {
         facts[max_count] = "--verbose has all".to_owned();
     }
+
     (!facts.is_empty()).then(|| Row::text("names", &join_facts(facts)))
 }
 
@@ -99,6 +101,7 @@ fn describe_links(scenario: &Scenario) -> Option<String> {
         && scenario.network.pair_latency == Latency::ZERO
         && scenario.regions.is_none()
         && scenario.network.links.is_empty();
+
     let count = format_count(all.len() as u64, "link");
     Some(match format_range(&latencies) {
         None if is_instant => format!("{count} without latency (set network.latency)"),

@@ -102,11 +102,13 @@ impl LogSink for RunLog {
             LineKind::Sent => format!("{now} send {node}: {text}\n"),
             LineKind::Received => format!("{now} recv {node}: {text}\n"),
         };
+
         if self.settings.printed.contains(&kind) {
             // Errors are ignored: stderr may be closed.
             _ = io::stderr()
                 .write_all(escape_commands(&format!("{}{line}", self.settings.prefix)).as_bytes());
         }
+
         self.write_to_files(|files| files.timeline.write_all(line.as_bytes()));
     }
 
@@ -137,6 +139,7 @@ impl LogFiles {
                 File::create(path)?;
             }
         }
+
         Ok(LogFiles {
             folder: folder.to_owned(),
             timeline: File::create(folder.join(TIMELINE))?,

@@ -53,12 +53,14 @@ impl Report<'_> {
         if self.summary.verdict != Verdict::Pass {
             return self.describe_failure(faults);
         }
+
         let sentences = [
             self.has_only_idle_faults().then(|| capitalized(NO_FAULT_TOOK_EFFECT) + "."),
             Some(self.describe_pass()),
             (!faults.is_empty()).then(|| format!("The run had {faults}.")),
             self.unmet.first().map(|unmet| format!("This differs from the scenario: {unmet}.")),
         ];
+
         sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
@@ -80,6 +82,7 @@ impl Report<'_> {
             }
             _ => faults,
         };
+
         let problem = summary.problems.first().map(|problem| problem.text.as_str());
         match synopsis.losses.filter(|_| summary.verdict == Verdict::Fail) {
             Some(losses) => format!(
@@ -162,11 +165,13 @@ pub(crate) fn describe_faults(faults: &[(&Fault, Span)]) -> String {
             _ => format!("{name} for {}", format_duration(duration.as_nanos() as f64)),
         }
     };
+
     let mut kinds: Vec<String> = faults.iter().take(MAX_DESCRIBED_FAULTS).map(describe).collect();
     if faults.len() > MAX_DESCRIBED_FAULTS || kinds.windows(2).any(|pair| pair[0] == pair[1]) {
         let groups = count_by_name(faults.iter().map(|(fault, _)| &fault.fault), FaultKind::description);
         kinds = groups.into_values().map(|(kind, count)| count_faults(kind, count)).collect();
     }
+
     match kinds.split_last() {
         Some((last, [])) => last.clone(),
         Some((last, leading)) => format!("{} and {last}", leading.join(", ")),

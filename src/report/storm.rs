@@ -24,11 +24,13 @@ pub(super) fn summarize_faults(faults: &[Fault], deviations: &[Deviation], count
     if faults.is_empty() && deviations.is_empty() {
         return "no faults".to_owned();
     }
+
     let mut text = format_counts(faults, |fault| fault.fault.name());
     if !deviations.is_empty() {
         let kinds = format_counts(deviations, Deviation::kind);
         _ = write!(text, "{}deviations: {kinds}", if text.is_empty() { "" } else { "; " });
     }
+
     for (count, label) in [
         (counters.crashes, name_outages(faults, deviations)),
         (counters.wipes, "disks wiped"),
@@ -53,6 +55,7 @@ fn name_outages(faults: &[Fault], deviations: &[Deviation]) -> &'static str {
         FaultKind::Disk(disks) => disks.fails.then_some(Outage::Crash),
         _ => None,
     };
+
     let has = |wanted| faults.iter().any(|fault| outage(fault) == Some(wanted));
     match (has(Outage::Kill), has(Outage::Crash) || !deviations.is_empty()) {
         (false, _) => "node crashes",
@@ -139,6 +142,7 @@ pub(super) fn describe_faults(summary: &Summary) -> Vec<String> {
         };
         format!("{} to {}, {}{dropped}", format_seconds(begin), end, descriptions::fault(index, fault))
     };
+
     let listed = faults.iter().zip(drops_per_fault).enumerate().take(MAX_LISTED_FAULTS);
     let mut lines: Vec<String> = listed.map(describe).collect();
     if faults.len() > MAX_LISTED_FAULTS {
@@ -185,6 +189,7 @@ pub(super) fn describe_fault_in_words(fault: &Fault, summary: &Summary) -> Strin
         | program_fault!()
         | FaultKind::Hold { .. } => describe_fault(fault),
     };
+
     let format = |time: Time| format_span(time.since(Time::ZERO));
     match find_real_period(fault, summary) {
         (begin, Time::MAX) => format!("{effect} from {} on", format(begin)),

@@ -136,6 +136,7 @@ impl Report<'_> {
                 about: definition.map_or(String::new(), |figure| figure.about.to_owned()),
             });
         }
+
         ReportSummary {
             sentence: self.describe_run(),
             scenario: self.scenario.name.clone(),

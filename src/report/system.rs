@@ -21,14 +21,17 @@ pub(super) fn list_facts(scenario: &Scenario, summary: &Summary) -> Vec<(&'stati
         .draw_settings(scenario.seed)
         .into_iter()
         .map(|(name, value)| format!("{name}={}", Scalar(value)));
+
     let patterns = |wanted: bool| {
         join_facts(summary.reached.iter().filter(|(_, is_seen)| *is_seen == wanted).map(|(name, _)| name))
     };
+
     facts.push(("settings", join_facts(settings)));
     if summary.fingerprint(scenario).is_none() {
         let checks = join_facts(&summary.programs.passed_checks);
         facts.extend([("checks passed", checks), ("never seen", patterns(false)), ("seen", patterns(true))]);
     }
+
     facts.retain(|(_, text)| !text.is_empty());
     facts
 }

@@ -194,6 +194,7 @@ impl Screen {
                 self.push_wrapped(&format!("{word} "), word_width + 2, &format!("{}  {text}", remark.trim()))
             }
         }
+
         if !sentence.is_empty() {
             self.paragraph(word_width + 2, sentence);
         }
@@ -300,10 +301,12 @@ fn split_at_breaks(text: &str) -> Box<dyn Iterator<Item = Word<'_>> + '_> {
             pieces.push(&text[start..end]);
             start = end;
         }
+
         end += word.len();
         is_quoted ^= has_paired_backticks && !word.matches('`').count().is_multiple_of(2);
         follows_number = word.trim_end().ends_with(|c: char| c.is_ascii_digit());
     }
+
     Box::new(pieces.into_iter().chain([&text[start..]]).map(Word::from))
 }
 
@@ -367,6 +370,7 @@ mod tests {
         screen.row("messages", "\x1b[2J is only text, and it is wrapped");
         screen.command("rerun", "rumormill run a-file-with-a-long-name.json");
         screen.blank();
+
         let expected = "FAIL  a value is missing on one of\n      the five nodes\n\n  messages  \\u{1b}[2J is only text,\n            \
                         and it is wrapped\n  rerun     rumormill run a-file-with-a-long-name.json\n";
         assert_eq!(screen.finish(), expected);

@@ -64,11 +64,13 @@ impl Report<'_> {
         if *verdict == Verdict::Unknown && problems.is_empty() {
             text += &item("-", self.why_nothing_to_judge());
         }
+
         let lines = stories.iter().take(MAX_PRINTED_STORIES).flat_map(|story| story.lines());
         text.extend(lines.map(|line| paragraph(&format!("    {line}"), 8)));
         if let omitted @ 1.. = stories.len().saturating_sub(MAX_PRINTED_STORIES) {
             text += &format!("    and {omitted} more explanations (--json has them)\n");
         }
+
         let warnings = warnings::to_lines(warnings::group(self.summary));
         for (marker, items) in [("!", &self.unmet), ("WARN", &warnings), ("NOTE", &self.notes)] {
             text.extend(items.iter().map(|text| item(marker, text)));
@@ -88,19 +90,23 @@ impl Report<'_> {
                 }
             }
         }
+
         text += &row("operations", &stats.line());
         text.extend(
             load::AchievedLoad::new(self.scenario, self.summary).map(|load| row("load", &load.describe())),
         );
+
         text += &row("messages", &describe_traffic(self.summary));
         text += &row("faults", &storm::summarize_faults(faults, &self.scenario.deviations, counters));
         for fault in storm::describe_faults(self.summary) {
             text += &paragraph(&format!("{:15} {}", "", self.name_regions(fault)), 18);
         }
+
         let facts =
             [network::verbose_rows(self.scenario), super::system::list_facts(self.scenario, self.summary)];
         text.extend(facts.iter().flatten().map(|(label, value)| row(label, value)));
         let seconds = ended.as_nanos() as f64 / 1e9;
+
         // Runs with real processes count no events.
         match counters.events {
             0 => text + &row("time", &format!("{seconds:.3} s")),
@@ -131,6 +137,7 @@ fn describe_traffic(summary: &Summary) -> String {
     if sent == 0 {
         return format!("none between {endpoints}");
     }
+
     let per_op = Quotient::from_fraction(sent, invocations).as_f64();
     let per_value = summary.metric("msgs_per_value").and_then(Metric::as_f64);
     let per_value = per_value.map_or_else(String::new, |rate| format!("{rate:.2} per value, "));
@@ -148,11 +155,13 @@ fn describe_message_outcomes(counters: &Counters) -> String {
         (counters.down, "dropped at unavailable hosts"),
         (counters.duplicated, "duplicated"),
     ];
+
     let nonzero = counts.iter().filter(|(count, _)| *count > 0);
     let outcomes: Vec<String> = nonzero.map(|(count, label)| format!("{count} {label}")).collect();
     if !outcomes.is_empty() {
         return outcomes.join(", ");
     }
+
     let Counters { sent, duplicated, delivered, .. } = counters;
     match (sent + duplicated).saturating_sub(*delivered) {
         0 => "all arrived".to_owned(),

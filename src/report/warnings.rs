@@ -26,6 +26,7 @@ pub(super) fn group(summary: &Summary) -> Vec<WarningGroup> {
         let kind = summary.warning_kinds.get(text).copied().unwrap_or_else(|| WarningKind::of(text));
         kinds.entry(kind).and_modify(|(_, others)| *others += 1).or_insert((text, 0_usize));
     }
+
     let to_group = |(kind, (text, others))| {
         let more = if others > 0 { format!(" (and {others} more like this)") } else { String::new() };
         WarningGroup { kind, text: format!("{text}{more}") }

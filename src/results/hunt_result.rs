@@ -225,10 +225,12 @@ impl HuntResult {
         if result.format != FORMAT {
             return Err("another version wrote it".to_owned());
         }
+
         let tally = &mut result.tally;
         if tally.failed_runs == 0 {
             tally.failed_runs = result.failures.iter().map(|finding| finding.runs.max(1)).sum();
         }
+
         if let Some(text) = result.warning.take()
             && tally.warnings.is_empty()
         {
@@ -246,6 +248,7 @@ impl HuntResult {
             thin: bool,
             version: &'static str,
         }
+
         let warning = self.tally.warnings.first().map(|warning| warning.text.clone());
         let json = WithVerdict {
             result: HuntResult { warning, ..self.clone() },
@@ -253,6 +256,7 @@ impl HuntResult {
             thin: self.is_thin(),
             version: env!("CARGO_PKG_VERSION"),
         };
+
         serde_json::to_string_pretty(&json).expect("a result can be written as JSON") + "\n"
     }
 
@@ -264,13 +268,16 @@ impl HuntResult {
                 earlier.absorb(&finding);
                 continue;
             }
+
             for replaced in
                 self.failures.extract_if(.., |earlier| finding.stands_for(earlier)).collect::<Vec<_>>()
             {
                 finding.absorb(&replaced);
             }
+
             added.push(finding);
         }
+
         self.failures.extend(added);
     }
 
@@ -284,11 +291,13 @@ impl HuntResult {
         self.judged_fault_runs += other.judged_fault_runs;
         self.system = self.system.take().or(other.system);
         self.scenario = self.scenario.take().or(other.scenario);
+
         if self.settings.is_none() {
             self.idle_strategies = other.idle_strategies;
         } else if other.settings.is_some() {
             self.idle_strategies.retain(|name| other.idle_strategies.contains(name));
         }
+
         self.settings = self.settings.or(other.settings);
 
         self.not_deterministic = self.not_deterministic.take().or(other.not_deterministic);
@@ -298,12 +307,14 @@ impl HuntResult {
         for (name, count) in other.strategies {
             *self.strategies.entry(name).or_default() += count;
         }
+
         self.inapplicable.extend(other.inapplicable);
         for entry in other.not_tried {
             if !self.not_tried.contains(&entry) {
                 self.not_tried.push(entry);
             }
         }
+
         self.add_failures(other.failures);
     }
 

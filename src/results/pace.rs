@@ -190,6 +190,7 @@ impl RequestLog {
                 slowest = slowest.max(at.since(request.sent));
             }
         }
+
         let during = |request: &&Request| request.node != absent && outage.contains(&request.sent);
         self.requests.values().filter(during).any(|request| match request.served {
             // The failures of a node that has them anyway say nothing.
@@ -209,6 +210,7 @@ impl RequestLog {
             let served = request.served.filter(|at| *at < outage.end);
             by_node.entry(request.node).or_default().push(Request { served, ..*request });
         }
+
         let is_served = |request: &Request| request.served.is_some();
         let mut end = None;
         for requests in by_node.values() {
@@ -225,6 +227,7 @@ impl RequestLog {
                 end = end.max(streak.iter().filter_map(|request| request.served).min());
             }
         }
+
         end.map(|end| end.since(outage.start))
     }
 }
@@ -245,6 +248,7 @@ impl Observer for RequestLog {
         self.open_seconds += seconds * self.open_count as f64;
         activity.seconds += seconds;
         activity.events += 1.0;
+
         let has_ended = matches!(event, TraceEvent::Response(..) | TraceEvent::TimedOut(..));
         self.open_count = self.open_count.saturating_sub(usize::from(has_ended));
         match *event {
@@ -293,6 +297,7 @@ mod tests {
                 log.see(at(2), &TraceEvent::Deliver(envelope, message));
             }
         }
+
         let text = log.describe_traffic().unwrap();
         assert!(text.contains("5,001 messages") && text.contains("mostly `read`"), "{text}");
     }

@@ -61,6 +61,7 @@ impl ProgressBar {
             line: StatusLine::new(output),
             remark: String::new(),
         };
+
         if time_limit.is_some() {
             bar.line.show(&bar.format_line(already_done, None, Duration::ZERO));
         } else if let Some(total) = total
@@ -155,6 +156,7 @@ mod tests {
         assert_eq!(line(1, 2), "1 of 1000 seeds, 2 failed; 0.5 seeds/s, 33 min 18 s to go");
         assert_eq!(line(1, 60), "1 of 1000 seeds, 2 failed; 0.0 seeds/s, 16 h 39 min to go");
         assert_eq!(line(1_000, 25), "1000 of 1000 seeds, 2 failed; 40 seeds/s, 0 s to go");
+
         let resumed = ProgressBar::new(ProgressOutput::Silent, "trials", 1_000, 500).format_line(
             600,
             None,
@@ -175,6 +177,7 @@ mod tests {
             );
             bar.format_line(400, None, Duration::from_secs(10))
         };
+
         assert_eq!(line(None), "400 seeds; 40 seeds/s, 1 min 30 s to go");
         assert_eq!(line(Some(100_000)), "400 of 100000 seeds; 40 seeds/s, 1 min 30 s to go");
         assert_eq!(line(Some(1_000)), "400 of 1000 seeds; 40 seeds/s, 15 s to go");

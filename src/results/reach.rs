@@ -62,12 +62,15 @@ impl Reach {
         for (group, count) in &other.faults {
             *self.faults.entry(*group).or_default() += count;
         }
+
         for (name, count) in &other.seen {
             *self.seen.entry(name.clone()).or_default() += count;
         }
+
         for (name, count) in &other.actions {
             *self.actions.entry(name.clone()).or_default() += count;
         }
+
         self.steps.add(&other.steps);
         self.walks += other.walks;
         self.recoveries += other.recoveries;
@@ -129,6 +132,7 @@ impl ReachCounter {
                     u64::from(effect == FaultEffect::TookEffect);
             }
         }
+
         let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));
         let paths = rumormill_core::internal::rare_path_uses(summary).iter();
         let paths =
@@ -151,10 +155,12 @@ impl Observer for ReachCounter {
             self.leader = busiest;
             self.reach.busiest_changes += u64::from(self.has_had_fault);
         }
+
         self.finder.see(event);
         if self.finder.busiest() != busiest {
             (self.leads_since, self.lead_messages) = (now, 0);
         }
+
         match *event {
             TraceEvent::Deliver(..) => self.lead_messages += 1,
             // A system needs no recovery from a split, which may last for the whole load.

@@ -111,6 +111,7 @@ impl Tally {
         if !self.known.entries.is_empty() && outcome.verdict != Verdict::Unknown {
             self.known.judged_faults.extend(outcome.fault_groups.difference(&outcome.known.unjudged_faults));
         }
+
         self.warned += u64::from(!outcome.warnings.is_empty());
         for warning in &outcome.warnings {
             let kind = format!("{}-{:016x}", warning.kind.topic as u8, hash_of(&warning.kind));
@@ -120,6 +121,7 @@ impl Tally {
         for (name, took_effect) in &outcome.fault_kinds {
             *self.fault_kinds.entry((*name).to_owned()).or_default() += u64::from(*took_effect);
         }
+
         self.untried_paths.extend(&outcome.untried_paths);
         self.idle_runs += u64::from(outcome.coverage == FaultCoverage::NoneTookEffect);
     }
@@ -157,6 +159,7 @@ impl Tally {
         for (name, runs) in other.fault_kinds {
             *self.fault_kinds.entry(name).or_default() += runs;
         }
+
         self.known.merge(&other.known);
         self.warned += other.warned;
         for warning in other.warnings {
@@ -255,6 +258,7 @@ mod tests {
             warned(WarningTopic::Faults, "idle"),
             outcome(Verdict::Fail, "a"),
         ];
+
         let to_json = |tally: &Tally| serde_json::to_string(tally).unwrap();
         for split in 0..outcomes.len() {
             let mut merged = count(&outcomes[..split]);

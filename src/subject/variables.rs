@@ -48,6 +48,7 @@ pub(crate) fn describe_difference(
         .digest
         .as_ref()
         .filter(|digest| expect.engine == Some(ENGINE) && **digest != summary.digest.to_string())?;
+
     let sees_real_folder = saved.system.is_none() && (saved.disk.is_none() || saved.client.is_some());
     let folder = sees_real_folder.then(|| {
         "another folder may be the cause, because a program without a simulated disk sees its real path"

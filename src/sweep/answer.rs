@@ -66,6 +66,7 @@ fn list_alternatives(names: &[String]) -> String {
     let key = first.rsplit_once(' ').map_or("", |(key, _)| key);
     let values: Option<Vec<&str>> =
         names.iter().map(|name| Some(name.strip_prefix(key)?.trim_start())).collect();
+
     // More spaces mean that several keys are varied. Then each setting is named in full.
     let has_one_key =
         |values: &Vec<&str>| !key.contains(' ') && values.iter().all(|value| !value.contains(' '));
@@ -112,12 +113,14 @@ impl Findings<'_> {
         let Some(criterion) = self.criterion().filter(|_| self.has_choices() && self.is_complete()) else {
             return Vec::new();
         };
+
         let environments = self.environments();
         if let [(_, indices)] = environments.as_slice()
             && self.describe_trade_off(indices).is_some()
         {
             return Vec::new();
         }
+
         let best = environments.iter().filter_map(|(_, indices)| self.best_by(criterion.figure(), indices));
         best.map(|(index, _)| index).collect()
     }
@@ -179,19 +182,23 @@ impl Findings<'_> {
                 failing.push(point.short_label());
             }
         }
+
         if passing.len() + failing.len() < points.len() {
             let sentences = [("All runs pass with", passing), ("Some runs do not pass with", failing)];
             let sentences = sentences.iter().filter(|(_, names)| !names.is_empty());
             let sentences = sentences.map(|(start, names)| format!("{start} {}.", self.list_settings(names)));
             return sentences.collect::<Vec<_>>().join(" ");
         }
+
         if passing.is_empty() {
             return format!("There is no setting {condition} among the {} that were tried.", points.len());
         }
+
         let fails = self.within.map_or("fails".to_owned(), |limit| format!("fails or exceeds {limit}"));
         if failing.is_empty() {
             return format!("No run {fails} with any of the {} settings.", points.len());
         }
+
         let passing = self.list_settings(&passing);
         let failing = self.list_settings(&failing);
         format!("No run {fails} with {passing}, but some do with {failing}.")
@@ -205,11 +212,13 @@ impl Findings<'_> {
         let mut without_winner = Vec::new();
         let environments = self.environments();
         let criterion = self.criterion().unwrap_or(Criterion::Cost);
+
         for (environment, indices) in &environments {
             let Some((best, _)) = self.best_by(criterion.figure(), indices) else {
                 without_winner.push(environment.short_label());
                 continue;
             };
+
             let chosen = self.points[best].0.iter().filter(|setting| !environment.0.contains(setting));
             let chosen = Point(chosen.cloned().collect()).short_label();
             match winners.iter_mut().find(|(setting, _)| *setting == chosen) {
@@ -217,6 +226,7 @@ impl Findings<'_> {
                 None => winners.push((chosen, vec![environment.short_label()])),
             }
         }
+
         let list = |names: &[String]| match names.len() {
             count if count > MAX_NAMED_SETTINGS => format!("{count} of {} environments", environments.len()),
             _ => list_alternatives(names),
@@ -227,6 +237,7 @@ impl Findings<'_> {
             1..=MAX_NAMED_SETTINGS => winner_phrases.collect::<Vec<_>>().join(", and "),
             count => format!("one of {count}, depending on the environment"),
         };
+
         let mut answer = format!("The {} setting {condition} is {cheapest}.", criterion.superlative());
         if !without_winner.is_empty() {
             answer += &format!(" There is none for {}.", list(&without_winner));
@@ -260,6 +271,7 @@ impl Findings<'_> {
                 "The sweep is not complete: {runs} of {total} runs were made, and {failures} of them failed."
             );
         }
+
         if manifest.vary.is_empty() {
             return match survey.kinds().first() {
                 _ if failures == 0 => survey.verdicts().describe_no_failure(),
@@ -267,11 +279,13 @@ impl Findings<'_> {
                 None => format!("{failures} of {runs} runs failed."),
             };
         }
+
         let undecided = points.iter().zip(&survey.points).filter(|(_, row)| self.proves_nothing(row));
         let undecided: Vec<String> = undecided.map(|(point, _)| point.short_label()).collect();
         if undecided.is_empty() {
             return self.answer_for_settings();
         }
+
         let caveat =
             format!("With {}, no run fails, but some prove nothing.", self.list_settings(&undecided));
         format!("{} {caveat}", self.answer_for_settings()).trim_start().to_owned()
@@ -286,6 +300,7 @@ impl Findings<'_> {
             None if self.survey.verdicts().unknown > 0 => "with which all runs pass".to_owned(),
             None => "with which no run fails".to_owned(),
         };
+
         let environments = self.environments();
         match environments.as_slice() {
             [(_, indices)] => self.answer_for_one_environment(&condition, indices),
@@ -312,6 +327,7 @@ impl Findings<'_> {
                 failing.push(name);
             }
         }
+
         passing.sort_by(|a, b| a.1.total_cmp(&b.1).then(a.2.total_cmp(&b.2)));
         // In ascending order of bytes, a setting is worth its bytes only if it is faster than all cheaper
         // settings.
@@ -327,6 +343,7 @@ impl Findings<'_> {
                 dominated.push(name);
             }
         }
+
         let mut answer = match pareto_front.as_slice() {
             [] => return None,
             [(name, figures)] => format!(
@@ -342,12 +359,14 @@ impl Findings<'_> {
                 text
             }
         };
+
         if !dominated.is_empty() {
             answer += &format!(" With {}, more bytes save no time.", self.list_settings(&dominated));
         }
         if !failing.is_empty() {
             answer += &format!(" Some runs fail with {}.", self.list_settings(&failing));
         }
+
         Some(answer + " These are medians.")
     }
 
@@ -379,10 +398,12 @@ impl Findings<'_> {
         if let Some(answer) = self.describe_trade_off(indices) {
             return answer;
         }
+
         let criterion = self.criterion().unwrap_or(Criterion::Cost);
         let Some((best, cost)) = self.best_by(criterion.figure(), indices) else {
             return self.answer_without_cost(condition);
         };
+
         let best_row = &survey.points[best];
         let rate = |row: &Row| survey.verdicts_of(row).failure_rate();
         let mut answer = format!(
@@ -393,6 +414,7 @@ impl Findings<'_> {
             best_row.runs,
             100.0 * rate(best_row).high
         );
+
         answer.extend(self.describe_fastest(best, indices));
         if let Some(alarms) = self.quantiles(best_row, "false_alarms").filter(|alarms| alarms.worst > 0.0) {
             answer += &format!(
@@ -400,23 +422,27 @@ impl Findings<'_> {
                 alarms.worst
             );
         }
+
         if let Some((index, bytes)) = self.best_by(BYTES_COST, indices).filter(|(index, _)| *index != best) {
             let name = points[index].short_label();
             let bytes = format_bytes(bytes);
             answer += &format!(" {name} needs the fewest bytes: {bytes} per value.");
         }
+
         // A cheaper setting with some failures may be just as reliable, if the confidence intervals of the
         // failure rates overlap.
         let is_contender = |(_, row): &(&Point, &Row)| {
             let is_in_time = within.is_none_or(|limit| {
                 self.quantiles(row, LATENCY).is_some_and(|stats| stats.p50 <= limit.as_nanos() as f64)
             });
+
             let fails_sometimes = (1..survey.verdicts_of(row).known()).contains(&row.failures);
             fails_sometimes
                 && is_in_time
                 && rate(row).low <= rate(best_row).high
                 && self.quantiles(row, criterion.figure()).is_some_and(|stats| stats.p50 < cost)
         };
+
         let contender = points.iter().zip(&survey.points).find(is_contender);
         if let Some((point, Row { failures, runs, .. })) = contender {
             let name = point.short_label();

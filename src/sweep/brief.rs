@@ -51,6 +51,7 @@ impl Findings<'_> {
         screen.verdict(self.survey.verdicts().verdict_of(self.total_runs()), &self.format_heading());
         screen.blank();
         let columns = self.select_columns(options.figures);
+
         match self.survey.points.as_slice() {
             [row] if self.manifest.vary.is_empty() => self.write_distributions(&mut screen, row, &columns),
             _ => {
@@ -58,10 +59,12 @@ impl Findings<'_> {
                 screen.blank();
             }
         }
+
         self.write_warnings(&mut screen);
         if !self.manifest.vary.is_empty() || self.survey.first.is_none() {
             screen.paragraph(2, &self.answer());
         }
+
         screen.blank();
         self.write_choice(&mut screen, options);
         self.write_first_failure(&mut screen);
@@ -87,6 +90,7 @@ impl Findings<'_> {
             }
             (false, Verdict::Pass | Verdict::Unknown) => format_count(points.len() as u64, "setting"),
         };
+
         let unless_varied = |key: &str, fact: String| if self.is_varied(key) { String::new() } else { fact };
         let seed_count = format_count(seeds.end - seeds.start, "seed");
         join_facts([
@@ -112,11 +116,13 @@ impl Findings<'_> {
             let quantiles = self.survey.points.iter().filter_map(|row| self.quantiles(row, name));
             quantiles.map(|quantiles| quantiles.worst).collect::<Vec<_>>()
         };
+
         if !requested.is_empty() {
             let find =
                 |name: &String| all_columns().find(|column| column.name == *name || column.key() == *name);
             return requested.iter().filter_map(find).collect();
         }
+
         let cost = [COST, LOAD].into_iter().find(|name| !values(name).is_empty());
         // Other workloads only read to observe the nodes.
         let serves_clients = all_columns().any(|column| column.name == "time_to_answer_p99");
@@ -130,6 +136,7 @@ impl Findings<'_> {
             let is_wanted = self.is_bounded(name) || (is_unusual && (is_headline || is_availability));
             is_wanted && !values.is_empty() && Some(name) != cost
         };
+
         let mut columns: Vec<&Column> = all_columns().filter(is_telling).take(MAX_FIGURES - 1).collect();
         columns.extend(all_columns().find(|column| Some(column.name.as_str()) == cost));
         columns
@@ -154,6 +161,7 @@ impl Findings<'_> {
         let shown = self.select_rows(&choices);
         let mut head = vec![String::new()];
         head.extend(self.key_headings());
+
         let key_count = head.len();
         head.push("passed".to_owned());
         let mut groups = vec![(String::new(), 1); head.len()];
@@ -161,6 +169,7 @@ impl Findings<'_> {
             groups.push((figure_title(column), 1));
             head.push(if self.shows_worst_run(column) { "(worst run)" } else { "(median)" }.to_owned());
         }
+
         let format_row = |index: &usize| {
             let row = &self.survey.points[*index];
             let verdicts = self.survey.verdicts_of(row);
@@ -170,6 +179,7 @@ impl Findings<'_> {
                 Verdict::Pass if row.runs > 0 && !self.meets_requirements(row) => '✗',
                 Verdict::Pass => ' ',
             };
+
             let mut cells = vec![if choices.contains(index) { "→" } else { " " }.to_owned()];
             cells.extend(self.points[*index].0.iter().map(|(_, value)| printable(&label(value))));
             cells.push(format!("{}/{} {mark}", verdicts.known() - row.failures, row.runs));
@@ -179,13 +189,16 @@ impl Findings<'_> {
                     quantiles.map(|stats| if self.shows_worst_run(column) { stats.worst } else { stats.p50 });
                 cells.push(value.map_or("-".to_owned(), |value| format_cell(column, value)));
             }
+
             cells.into_iter().map(Cell::number).collect()
         };
+
         let head = head.iter().map(|heading| printable(heading)).collect();
         let table = Table { groups, keys: key_count, head, rows: shown.iter().map(format_row).collect() };
         let text = table.aligned_within(terminal.width);
         let text = text.replace('✗', &terminal.paint(Style::Bad, "✗"));
         screen.verbatim(&text.replace('→', &terminal.paint(Style::Good, "→")));
+
         let hidden_count = self.points.len() - shown.len();
         if hidden_count > 0 {
             let hidden_rows =
@@ -215,6 +228,7 @@ impl Findings<'_> {
                     quantiles.map_or(f64::INFINITY, |quantiles| quantiles.p50)
                 };
                 indices.sort_by(|a, b| rank(a).total_cmp(&rank(b)));
+
                 // The neighbours of the choice show what a little less or more would do.
                 let position = indices.iter().position(|index| index == choice).unwrap_or_default();
                 let start = position.saturating_sub(MAX_ROWS / 2).min(indices.len().saturating_sub(MAX_ROWS));
@@ -232,9 +246,11 @@ impl Findings<'_> {
             let runs = self.survey.runs();
             warnings.push(format!("{warned} of {runs} runs have warnings, which `run --seed N` shows"));
         }
+
         if self.shares_random_graph() {
             warnings.push(SHARED_GRAPH.to_owned());
         }
+
         warnings.extend(describe_estimates(self.scenario).map(|text| format!("round trips of {text}")));
         if !self.manifest.has_current_engine() {
             let engines = self.manifest.engine_names(" and ");
@@ -242,6 +258,7 @@ impl Findings<'_> {
                 "engine {engines} made these runs; those of this program (engine {ENGINE}) may differ"
             ));
         }
+
         for warning in warnings {
             screen.marked_row(Style::Warning, "warning", &warning);
         }
@@ -253,6 +270,7 @@ impl Findings<'_> {
         let point = &self.points[choice];
         let row = &self.survey.points[choice];
         screen.row("choose", &point.short_label());
+
         let first_seed = self.manifest.seeds.start;
         if row.runs < SURER_SEED_COUNT
             && let Some(command) =
@@ -275,12 +293,14 @@ impl Findings<'_> {
             }
             return;
         };
+
         screen.row("failure", &format!("{}: {}", describe(first.point, first.seed), first.reason));
         let other_kind_count = self.survey.kinds.len() as u64 - 1;
         if other_kind_count > 0 {
             screen
                 .row("", &format!("{} of failure (--verbose)", format_count(other_kind_count, "more kind")));
         }
+
         match &self.kept {
             Some(SaveOutcome::Saved { replay, .. }) => screen.command("rerun", replay),
             Some(SaveOutcome::Unsaved { why }) => {
@@ -299,6 +319,7 @@ fn figure_title(column: &Column) -> String {
     if let Some(limit) = column.name.strip_prefix("time_to_all_within_") {
         return format!("on all nodes in {limit}");
     }
+
     let title = match column.name.as_str() {
         "time_to_all_p50" => "50 % on all nodes",
         LATENCY => "99 % on all nodes",

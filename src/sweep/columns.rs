@@ -76,6 +76,7 @@ pub fn columns(
     if requested.is_empty() {
         return Ok(default_columns(scenario, workload));
     }
+
     let mut columns = Vec::new();
     for name in requested {
         // Also accept the JSON key of a duration, which is its name followed by `_ns`.
@@ -134,15 +135,18 @@ fn default_columns(scenario: &Scenario, workload: &[Figure]) -> Vec<Column> {
             columns.extend(find_column(workload, name));
         }
     };
+
     for (name, _) in valid_bounds(&scenario.expect.bounds) {
         add_column(name);
     }
+
     let is_headline = |figure: &Figure| figure.place == Prominence::Headline;
     if !workload.iter().any(is_headline) {
         for figure in workload.iter().filter(|figure| figure.unit != Unit::Within).take(FALLBACK_COLUMNS) {
             add_column(figure.name);
         }
     }
+
     for figure in workload.iter().chain(METRICS).filter(|figure| is_headline(figure)) {
         add_column(figure.name);
     }
@@ -177,10 +181,12 @@ impl Quantiles {
         if column.unit.is_lower_worse() {
             values.reverse();
         }
+
         let percentile = |percent: usize| values[(values.len() * percent).div_ceil(100) - 1];
         let count = values.len() as f64;
         let mean = values.iter().sum::<f64>() / count;
         let squared_deviations: f64 = values.iter().map(|value| (value - mean) * (value - mean)).sum();
+
         // If a run has an infinite value, mean and standard deviation are infinite, too.
         let sd = if mean.is_finite() { libm::sqrt(squared_deviations / (count - 1.0)) } else { mean };
         (!values.is_empty()).then(|| Quantiles {
@@ -228,9 +234,11 @@ pub fn distributions(columns: &[Column], values: &[Vec<f64>], title: &str) -> St
         let cells = quantiles.with_names().map(|(_, value)| Cell::number(column.format_value(value)));
         rows.push([Cell::left_aligned(column.heading())].into_iter().chain(cells).collect());
     }
+
     if rows.is_empty() {
         return String::new();
     }
+
     let head = [title, "50 %", "95 %", "99 %", "worst"].map(str::to_owned).to_vec();
     Table { head, rows, ..Table::default() }.aligned()
 }

@@ -120,10 +120,12 @@ impl Comparison {
                     _ => {}
                 }
             }
+
             comparison.pairs += pairs.len() as u64;
             if let Some(lowest_seed) = broken_seeds.first() {
                 comparison.broken.push((point.clone(), broken_seeds.len() as u64, *lowest_seed));
             }
+
             for (index, column) in columns.iter().enumerate() {
                 comparison.changes.extend(compare_column(point, index, column, &pairs));
             }
@@ -167,18 +169,21 @@ impl Comparison {
         if change.worse <= change.better || self.is_significant(change) {
             return None;
         }
+
         let at_point = self.changes.iter().filter(|other| other.point == change.point);
         let seeds = at_point.map(|other| other.values[0].len() as u64).max()?;
         let is_suspicious = change.chance <= SIGNIFICANCE_LEVEL && change.worse_by(column) >= 1.0;
         if seeds >= u64::from(self.min_pairs()) && !is_suspicious {
             return None;
         }
+
         let level = self.corrected_significance_level();
         let would_tell = |more: &u64| {
             let better = change.better * more / seeds;
             let worse = change.worse * more / seeds;
             worse > better && sign_test(better, worse) <= level
         };
+
         // Steps of 2 % keep the search short for large sweeps.
         // It ends, because more pairs are worse than better.
         std::iter::successors(Some(seeds + 1), |more| Some(more + 1 + more / 50)).find(would_tell)
@@ -203,6 +208,7 @@ impl Change {
             (true, true) if before == after => 0.0,
             (true, true) => (after - before) / before.abs().max(f64::MIN_POSITIVE),
         };
+
         if column.unit.is_lower_worse() { -change } else { change }
     }
 }
@@ -229,6 +235,7 @@ fn compare_column(
             increases += u64::from(new > old);
         }
     }
+
     let (better, worse) =
         if column.unit.is_lower_worse() { (increases, decreases) } else { (decreases, increases) };
     Some(Change {
@@ -248,6 +255,7 @@ fn compare_column(
 pub fn sign_test(a: u64, b: u64) -> f64 {
     let n = a + b;
     let min = a.min(b);
+
     // Logarithm of the binomial probability 2^-n * C(n, k), updated from one k to the next.
     let mut log_probability = -(n as f64) * libm::log(2.0);
     let mut tail = 0.0;
@@ -293,6 +301,7 @@ mod tests {
                 digest: String::new(),
                 figures,
             };
+
             runs.add("k=1", &run, &columns);
         }
         runs
@@ -311,6 +320,7 @@ mod tests {
             (shifted.pairs, shifted.mended, &shifted.broken[..]),
             (40, 1, &[("k=1".to_owned(), 1, 9)][..])
         );
+
         let change = &shifted.changes[0];
         assert!(shifted.is_significant(change) && (change.better, change.worse) == (0, 40), "{change:?}");
         assert!(change.worse_by(&columns[0]) > 0.01);

@@ -22,6 +22,7 @@ impl Findings<'_> {
                 head.push(format!("{prefix}_{}", column.key()));
             }
         }
+
         head.push("unknown".to_owned());
         let row_cells = |(point, row): (&Point, &Row)| {
             let verdicts = self.survey.verdicts_of(row);
@@ -29,14 +30,17 @@ impl Findings<'_> {
             let mut cells: Vec<String> = point.0.iter().map(|(_, value)| format_unquoted(value)).collect();
             cells.extend([row.runs.to_string(), row.failures.to_string()]);
             cells.extend([rate.estimate.to_string(), rate.low.to_string(), rate.high.to_string()]);
+
             for quantiles in row.quantiles(&self.survey.columns) {
                 cells.push(quantiles.map_or(0, |quantiles| quantiles.runs).to_string());
                 let values = quantiles.map(|stats| stats.for_programs().map(|(_, value)| csv_value(value)));
                 cells.extend(values.unwrap_or_default());
             }
+
             cells.push(verdicts.unknown.to_string());
             cells.into_iter().map(Cell::number).collect()
         };
+
         let rows = self.points.iter().zip(&self.survey.points).map(row_cells).collect();
         Table { head, rows, ..Table::default() }.csv()
     }
@@ -48,15 +52,18 @@ impl Findings<'_> {
             let settings = settings_json(&points[kind.point]);
             json!({ "fingerprint": fingerprint, "count": kind.count, "seed": kind.seed, "set": settings })
         };
+
         let first_seed = manifest.shard_seeds().start;
         let unknown_seeds = |row: &Row| -> Vec<u64> {
             survey.unknown_runs(row).iter().map(|position| first_seed + *position as u64).collect()
         };
+
         let point_json = |(point, row): (&Point, &Row)| {
             let mut figures = Map::new();
             for (column, quantiles) in survey.columns.iter().zip(row.quantiles(&survey.columns)) {
                 figures.insert(column.key(), in_json(quantiles));
             }
+
             json!({
                 "set": settings_json(point),
                 "runs": row.runs,
@@ -68,19 +75,23 @@ impl Findings<'_> {
                 "figures": Value::Object(figures),
             })
         };
+
         let (path, replay) = match save_outcome {
             Some(SaveOutcome::Saved { path, replay }) => (Some(path), Some(replay)),
             Some(SaveOutcome::Unsaved { .. }) | None => (None, None),
         };
+
         let first = survey.first.as_ref().map(|first| {
             json!({
                 "seed": first.seed, "set": settings_json(&points[first.point]), "fingerprint": first.fingerprint,
                 "reason": first.reason, "digest": first.digest, "saved": path, "replay": replay,
             })
         });
+
         let first_unknown = self
             .first_unknown()
             .map(|(point, seed)| json!({ "seed": seed, "set": settings_json(&points[point]) }));
+
         let json = json!({
             "format": FORMAT,
             "version": manifest.version,

@@ -86,18 +86,22 @@ impl Findings<'_> {
     pub fn header_text(&self) -> String {
         let Findings { scenario, survey, .. } = self;
         let verdict = &survey.verdicts().headline(self.total_runs());
+
         // If the protocol or the number of nodes is varied, the table lists its values, and this line omits
         // them.
         let protocol =
             if self.is_varied("protocol") { "several protocols" } else { scenario.protocol_or_program() };
         let [name, protocol, workload] = [&scenario.name, protocol, &scenario.workload.name];
+
         let mut totals = format!("{name}: {protocol} under {workload}");
         if !self.is_varied("nodes") {
             _ = write!(totals, ", {}", format_count(scenario.nodes.into(), "node"));
         }
+
         _ = write!(totals, ": {}", survey.verdicts().describe("runs"));
         let answer = self.answer();
         let line = |verdict: &str, text: &str| paragraph(&format!("{verdict:<4}  {text}"), 6);
+
         // With varied settings some failures are expected, so the conclusion comes first and the verdict
         // second.
         let mut text = if self.manifest.vary.is_empty() {
@@ -105,6 +109,7 @@ impl Findings<'_> {
         } else {
             paragraph(&answer, 0) + "\n" + &line(verdict, &totals) + "\n"
         };
+
         if survey.warned > 0 {
             let warned = survey.warned;
             let runs = survey.runs();
@@ -113,6 +118,7 @@ impl Findings<'_> {
             );
             text += &(paragraph(&warning, 6) + "\n");
         }
+
         self.write_overview_rows(&mut text);
         text
     }
@@ -131,6 +137,7 @@ impl Findings<'_> {
             );
             *text += &row("engine", &warning);
         }
+
         *text += &row("failure rate", &survey.rate().to_string());
         if self.shares_random_graph() {
             *text += &row("", SHARED_GRAPH);
@@ -138,17 +145,20 @@ impl Findings<'_> {
         if let Some(estimates) = describe_estimates(self.scenario) {
             *text += &row("round trips", &estimates);
         }
+
         self.write_failure_kinds(text);
         if let Some(first) = &survey.first {
             let settings = self.settings_suffix(first.point);
             *text += &row("first failure", &format!("seed {}{settings}: {}", first.seed, first.reason));
         }
+
         if let Some((point, seed)) = self.first_unknown() {
             *text += &row("first unknown", &format!("seed {seed}{}", self.settings_suffix(point)));
             if let Some(replay) = self.replay(point, seed).filter(|_| survey.first.is_none()) {
                 *text += &command_row("replay", &replay);
             }
         }
+
         match &self.kept {
             Some(SaveOutcome::Saved { path, replay }) => {
                 *text += &command_row("saved", path);
@@ -176,19 +186,23 @@ impl Findings<'_> {
             }
             _ => self.table().aligned(),
         };
+
         if !table.is_empty() {
             text.push('\n');
             for line in table.lines() {
                 _ = writeln!(text, "{}", printable(line));
             }
         }
+
         if !self.manifest.vary.is_empty() {
             text.push_str("\n50 %: the median over the runs of a table row; worst: the worst run\n");
         }
+
         for (index, cheapest) in self.cheapest().iter().enumerate() {
             text += if index == 0 { "\n" } else { "" };
             text += &row(if index == 0 { "cheapest" } else { "" }, cheapest);
         }
+
         if let Some(fewest) = self.describe_fewest_bytes() {
             text += &row("fewest bytes", &fewest);
         }
@@ -289,6 +303,7 @@ impl Findings<'_> {
         if self.points.len() != 1 {
             _ = write!(text, " at {} points", self.points.len());
         }
+
         if !self.is_complete() {
             let total = self.total_runs();
             _ = write!(text, "; interrupted, {} of {total} runs missing", total - self.survey.runs());
@@ -304,6 +319,7 @@ impl Findings<'_> {
             let line = format!("{} x {fingerprint} (first: seed {}{settings})", kind.count, kind.seed);
             *text += &row(if index == 0 { "kinds" } else { "" }, &line);
         }
+
         if kinds.len() > MAX_PRINTED_KINDS {
             let more = format_count((kinds.len() - MAX_PRINTED_KINDS) as u64, "more kind");
             *text += &row("", &format!("and {more} (--json lists them)"));
@@ -341,11 +357,13 @@ impl Findings<'_> {
         head.extend(["runs", "failed"].map(str::to_owned));
         head.extend(has_unknown.then(|| "unknown".to_owned()));
         head.extend(["rate %", "95 % interval"].map(str::to_owned));
+
         let mut groups = vec![(String::new(), 1); head.len()];
         for column in &self.survey.columns {
             groups.push((column.heading(), 2));
             head.extend(["50 %", "worst"].map(str::to_owned));
         }
+
         let row_cells = |(point, row): (&Point, &Row)| {
             let verdicts = self.survey.verdicts_of(row);
             let rate = verdicts.failure_rate();
@@ -357,14 +375,17 @@ impl Findings<'_> {
                 0 => ["-".to_owned(), "-".to_owned()],
                 _ => [percent(rate.estimate), format!("{} to {}", percent(rate.low), percent(rate.high))],
             });
+
             for (column, quantiles) in self.survey.columns.iter().zip(row.quantiles(&self.survey.columns)) {
                 let to_cell =
                     |value: Option<f64>| value.map_or("-".to_owned(), |value| column.format_value(value));
                 cells.push(to_cell(quantiles.map(|stats| stats.p50)));
                 cells.push(to_cell(quantiles.map(|stats| stats.worst)));
             }
+
             cells.into_iter().map(Cell::number).collect()
         };
+
         let rows = self.points.iter().zip(&self.survey.points).map(row_cells).collect();
         Table { groups, keys: self.manifest.vary.len(), head, rows }
     }

@@ -197,12 +197,14 @@ impl Folder {
             _ => self.path.join(format!("runs.engine-{engine}-{number}.jsonl")),
         };
         let backup = (1..).map(backup_path).find(|path| !path.exists()).expect("an unused file name exists");
+
         // Copy before truncating, so that a crash never loses runs.
         // Renaming is not an option, because the lock is on the original file.
         let result = std::fs::copy(&partial_path, &backup).and_then(|_| File::open(&backup)?.sync_all());
         result.map_err(io_error(format!("{}: cannot be written", backup.display())))?;
         sync_folder(&self.path);
         self.file.set_len(0).map_err(io_error(partial_path.display()))?;
+
         let current = Manifest { engines: vec![ENGINE], ..current.clone() };
         write_manifest(&self.path, &current)?;
         (self.file_len, self.runs, self.unsynced_bytes) = (0, 0, 0);
@@ -245,8 +247,10 @@ impl Folder {
                 run.seed(),
                 self.runs
             );
+
             return Err(io_error(context)(error));
         }
+
         self.file_len += bytes.len() as u64;
         self.runs += 1;
         Ok(())
@@ -282,10 +286,12 @@ fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, 
     if is_complete(path, expected)? {
         return Ok(None);
     }
+
     let name = path.display();
     let partial_path = path.join(PARTIAL_RUNS);
     std::fs::create_dir_all(path).map_err(io_error(format!("{name}: cannot create this folder")))?;
     convert_to_utf8(&partial_path).map_err(io_error(partial_path.display()))?;
+
     let file = OpenOptions::new().append(true).read(true).create(true).open(&partial_path);
     let context = format!("{}: cannot write here; choose another --out DIR", partial_path.display());
     let file = file.map_err(io_error(context))?;
@@ -294,6 +300,7 @@ fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, 
         // Some file systems do not support locks. There, users must not start the same sweep twice.
         Ok(()) | Err(TryLockError::Error(_)) => true,
     };
+
     // Another process may have finished the sweep since the first check.
     // Then the file opened above is new and empty, and is removed.
     let has_finished_meanwhile = is_complete(path, expected);
@@ -304,6 +311,7 @@ fn lock_if_incomplete(path: &Path, expected: &Manifest) -> Result<Option<File>, 
     if has_finished_meanwhile? {
         return Ok(None);
     }
+
     if has_lock { Ok(Some(file)) } else { Err(FolderError::Busy(name.to_string())) }
 }
 
@@ -327,10 +335,12 @@ fn read_or_create_manifest(
     if let Some(stored) = manifest(path)? {
         return Ok(stored);
     }
+
     let partial_path = path.join(PARTIAL_RUNS);
     if runs_file.metadata().map_err(io_error(partial_path.display()))?.len() > 0 {
         return Err(FolderError::Unnamed(path.display().to_string()));
     }
+
     // If the disk is full, do not leave an empty file behind.
     write_manifest(path, expected).inspect_err(|_| _ = std::fs::remove_file(&partial_path))?;
     Ok(expected.clone())
@@ -464,6 +474,7 @@ mod tests {
             protocol: None,
             scenario: Raw("{}".into()),
         };
+
         let folder = tempfile::tempdir().unwrap();
         for round in 0..100 {
             let path = folder.path().join(round.to_string());
@@ -476,6 +487,7 @@ mod tests {
                 Ok(FolderState::Complete) | Err(FolderError::Busy(_)) => 0,
                 Err(error) => panic!("{error}"),
             };
+
             let writers: u32 = std::thread::scope(|scope| {
                 let threads = [(); 4].map(|()| scope.spawn(write));
                 threads.into_iter().map(|thread| thread.join().unwrap()).sum()

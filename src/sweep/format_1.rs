@@ -21,6 +21,7 @@ pub(super) fn upgrade_line(line: &str) -> Option<String> {
         let is_duration = DURATION_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
         renamed.insert(if is_duration { name + "_ns" } else { name }, value);
     }
+
     let figures = to_raw_value(&renamed).ok()?;
     fields.insert("figures".into(), &figures);
     serde_json::to_string(&fields).ok().map(|object| with_checksum(&object))

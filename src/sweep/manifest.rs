@@ -78,11 +78,13 @@ pub fn id(scenario: &Scenario) -> String {
         expect: Expect { bounds: scenario.expect.bounds.clone(), ..Expect::default() },
         ..scenario.clone()
     };
+
     let mut text = serde_json::to_string(&relevant).expect("a scenario can be written as JSON");
     // The program of the nodes is given on the command line, so it is not part of the serialized scenario.
     for program in &scenario.program {
         text += program;
     }
+
     format!("{:016x}", hash_of(text.as_str()))
 }
 
@@ -103,12 +105,14 @@ impl Manifest {
             let text = "this is not the manifest of a sweep; give a folder that `sweep --out` wrote";
             return Err(document.locate_error(ScenarioError::at("", text)));
         };
+
         if !(1..=FORMAT).contains(&format) {
             let text = format!(
                 "this program reads the formats 1 to {FORMAT}, not {format}; use a newer version of rumormill"
             );
             return Err(document.locate_error(ScenarioError::at("format", text)));
         }
+
         if let Some(stored_checksum) = document.get::<String>("sum") {
             document.remove_key("sum");
             if stored_checksum? != checksum(&document.root().json()) {
@@ -117,6 +121,7 @@ impl Manifest {
                 return Err(document.locate_error(ScenarioError::at("", text)));
             }
         }
+
         let mut manifest: Manifest = document.get("").expect("the empty path always exists")?;
         if manifest.engines.is_empty() {
             manifest.engines.push(manifest.format);
@@ -173,14 +178,17 @@ impl Manifest {
             }
         };
         add_if_different("seeds", format_seeds(&self.seeds), format_seeds(&current.seeds));
+
         let is_same_vary = self.vary.len() == current.vary.len()
             && self.vary.iter().zip(&current.vary).all(|(stored, current)| stored.is_same(current));
         if !is_same_vary {
             add_if_different("vary", format_vary(&self.vary), format_vary(&current.vary));
         }
+
         let bounds =
             |manifest: &Manifest| manifest.explore.as_ref().map_or(Value::Null, parse_json).to_string();
         add_if_different("bounds of the exploration", bounds(self), bounds(current));
+
         // Another version may compute another id for the same scenario.
         // So if the ids differ, compare the scenarios themselves.
         if self.id != current.id {
@@ -252,11 +260,13 @@ fn diff_json(path: &str, stored: Option<&Value>, current: Option<&Value>, lines:
     if stored == current || IGNORED_KEYS.contains(&path) {
         return;
     }
+
     let (Some(Value::Object(stored)), Some(Value::Object(current))) = (stored, current) else {
         let format = |value: Option<&Value>| value.map_or("not given".to_owned(), Value::to_string);
         lines.push(format!("{path}: {} there, {} here", format(stored), format(current)));
         return;
     };
+
     let added = current.keys().filter(|key| !stored.contains_key(*key));
     for key in stored.keys().chain(added) {
         let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
@@ -289,17 +299,20 @@ mod tests {
         let text = original.text();
         assert_eq!(Manifest::parse("manifest.json", &text).unwrap(), original, "{text}");
         assert_eq!(original.shard_seeds(), 25..50);
+
         let changed = text.replace("0..100", "0..101");
         let error = Manifest::parse("manifest.json", &changed).unwrap_err().to_string();
         assert!(changed != text && error.contains("changed or damaged"), "{error}");
         let reformatted = text.replace('\n', "\n\n").replace(": ", ":");
         assert_eq!(Manifest::parse("manifest.json", &reformatted).unwrap(), original, "{reformatted}");
+
         let newer = text.replace("\"format\": 2", "\"format\": 3");
         let error = Manifest::parse("x/manifest.json", &newer).unwrap_err().to_string();
         assert!(
             error.starts_with("x/manifest.json:2:") && error.contains("reads the formats 1 to 2, not 3"),
             "{error}"
         );
+
         let error = Manifest::parse("package.json", "{\"name\": \"left-pad\"}").unwrap_err().to_string();
         assert!(error.contains("not the manifest of a sweep"), "{error}");
     }
@@ -320,6 +333,7 @@ mod tests {
                 "shard: 2/4 there, the whole sweep here",
             ]
         );
+
         assert_eq!(stored.differences(&stored.clone()), [""; 0]);
     }
 }

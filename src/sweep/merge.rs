@@ -84,6 +84,7 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
     for path in folders {
         parts.push(read_part(path)?);
     }
+
     parts.sort_by_key(|part| (part.manifest.shard_seeds().start, part.manifest.shard_seeds().end));
     let first = parts.first().expect("at least one folder is given");
     for part in &parts[1..] {
@@ -92,6 +93,7 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
             return Err(MergeError::Foreign { one: first.name(), other: part.name(), differences });
         }
     }
+
     for pair in parts.windows(2) {
         let earlier = pair[0].manifest.shard_seeds();
         let later = pair[1].manifest.shard_seeds();
@@ -100,14 +102,17 @@ pub fn read_parts(folders: &[PathBuf]) -> Result<(Manifest, Vec<Part>), MergeErr
             return Err(MergeError::Overlap { one: pair[0].name(), other: pair[1].name(), seeds });
         }
     }
+
     let missing = describe_missing(&first.manifest.seeds, &parts);
     if !missing.is_empty() {
         return Err(MergeError::Missing { missing, todo: advise_on_missing(&parts) });
     }
+
     let mut engines = Vec::new();
     for part in &parts {
         engines.extend_from_slice(&part.manifest.engines);
     }
+
     engines.sort_unstable();
     engines.dedup();
     Ok((Manifest { shard: None, format: FORMAT, engines, ..first.manifest.clone() }, parts))
@@ -135,6 +140,7 @@ fn describe_missing(seeds: &Range<u64>, parts: &[Part]) -> Vec<String> {
         gaps.push(covered_until..part_seeds.start);
         covered_until = part_seeds.end;
     }
+
     gaps.push(covered_until..seeds.end);
     for gap in gaps.iter().filter(|gap| !gap.is_empty()) {
         lines.push(format!("the seeds {} are in none of the folders", format_seeds(gap)));
@@ -152,6 +158,7 @@ fn advise_on_missing(parts: &[Part]) -> String {
     if parts.iter().any(|part| shard(part).is_none_or(|shard| shard.count() != count)) {
         return "also give the folders that hold these seeds, or run these seeds first".to_owned();
     }
+
     let is_done = |wanted: Shard| parts.iter().any(|part| part.is_complete && shard(part) == Some(wanted));
     let missing = Shard::all(count).filter(|shard| !is_done(*shard)).map(|shard| shard.number().to_string());
     let missing: Vec<String> = missing.collect();
@@ -186,11 +193,13 @@ pub fn merge<L: Line>(
     let FolderState::Open(mut folder) = Folder::open(target, manifest, points, &mut visit)? else {
         return Ok(Merged::Whole);
     };
+
     let already_merged = folder.runs;
     let mut sources = Vec::new();
     for Part { path, manifest, .. } in parts {
         sources.push((manifest.shard_seeds(), RunReader::open(&path.join(folder::RUNS), manifest.format)?));
     }
+
     let mut runs_read = 0;
     for (point_index, point) in points.iter().enumerate() {
         for (seeds, reader) in &mut sources {
@@ -198,6 +207,7 @@ pub fn merge<L: Line>(
                 if stop.load(Ordering::Relaxed) {
                     return Ok(Merged::Stopped(folder.runs));
                 }
+
                 let run: L = reader.expect_run(seed, point)?;
                 runs_read += 1;
                 if runs_read > already_merged {
@@ -207,6 +217,7 @@ pub fn merge<L: Line>(
             }
         }
     }
+
     sources.into_iter().try_for_each(|(_, reader)| reader.expect_end())?;
     folder.finish().map(|()| Merged::Whole)
 }

@@ -74,6 +74,7 @@ impl RunLine {
             let problem = summary.problems.first().filter(|_| summary.verdict != Verdict::Pass);
             problem.map_or_else(|| describe_failure(fingerprint, summary), |problem| problem.text.clone())
         });
+
         let digest = summary.digest.to_string();
         let requested = requested.iter().map(|column| column.name.as_str());
         let figures = summary.by_key(scenario, requested);
@@ -86,6 +87,7 @@ impl RunLine {
             digest: &digest,
             figures: &figures,
         });
+
         let line = with_checksum(&line.expect("a run can be written as JSON"));
         let figures = figures.into_iter().map(|(key, metric)| (key, metric.as_f64())).collect();
         RunLine { seed: scenario.seed, line, fingerprint, reason, digest, figures }
@@ -98,9 +100,11 @@ impl RunLine {
         struct Stored<'a> {
             verdict: &'a str,
         }
+
         if self.fingerprint.is_none() {
             return Verdict::Pass;
         }
+
         match serde_json::from_str(&self.line) {
             Ok(Stored { verdict: "unknown" }) => Verdict::Unknown,
             Ok(_) | Err(_) => Verdict::Fail,
@@ -114,11 +118,13 @@ impl Line for RunLine {
         if parsed.seed != seed || !point.is_stored_as(parsed.set) {
             return None;
         }
+
         let parse_figure = |(key, value): (String, &RawValue)| {
             let is_never = value.get().trim_matches('"') == NEVER;
             let value = if is_never { Some(f64::INFINITY) } else { value.get().parse().ok() };
             (key, value)
         };
+
         Some(RunLine {
             seed,
             line: line.to_owned(),

@@ -48,6 +48,7 @@ pub(super) fn expand_list(text: &str) -> Result<String, String> {
             Some(_) | None => protocols.push(item.to_owned()),
         }
     }
+
     let expanded: Result<Vec<_>, _> = protocols.iter().map(|protocol| expand(protocol)).collect();
     Ok(expanded?.join(","))
 }
@@ -68,5 +69,6 @@ fn split_at_commas(text: &str) -> impl Iterator<Item = &str> {
         }
         c == ',' && depth == 0 && !is_quoted
     };
+
     text.split(is_separator).map(str::trim)
 }

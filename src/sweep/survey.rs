@@ -111,6 +111,7 @@ impl SweepSummary {
     pub fn add(&mut self, point: usize, run: &RunLine) {
         let row = &mut self.points[point];
         row.runs += 1;
+
         // Earlier versions stored the figure `warnings`, but not `all_warnings`.
         let warnings = run.figures.get("all_warnings").or_else(|| run.figures.get("warnings"));
         self.warned += u64::from(warnings.is_some_and(|count| *count > Some(0.0)));
@@ -122,6 +123,7 @@ impl SweepSummary {
                 None => {}
             }
         }
+
         let Some(fingerprint) = &run.fingerprint else { return };
         if run.verdict() == Verdict::Unknown {
             let column_count = self.columns.len() + self.more.len();
@@ -129,6 +131,7 @@ impl SweepSummary {
             row.values[column_count].push((row.runs - 1) as f64);
             return;
         }
+
         row.failures += 1;
         let seed = run.seed;
         row.failed_seeds.push(seed);
@@ -137,6 +140,7 @@ impl SweepSummary {
             let digest = run.digest.clone();
             self.first = Some(First { point, seed, fingerprint: fingerprint.clone(), reason, digest });
         }
+
         let kind = self.kinds.entry(fingerprint.clone()).or_insert(Kind { count: 0, point, seed });
         kind.count += 1;
         if point < kind.point {
@@ -232,6 +236,7 @@ mod tests {
             let kind = (seed % 50 == 7).then_some(if seed == 57 { "rare" } else { "common" });
             survey.add(0, &run(seed, kind));
         }
+
         survey.add(1, &run(5, Some("rare")));
         assert_eq!((survey.runs(), survey.failures()), (201, 5));
         assert_eq!(
@@ -241,11 +246,13 @@ mod tests {
                 ("rare", &Kind { count: 2, point: 0, seed: 57 })
             ]
         );
+
         let first = survey.first.clone().unwrap();
         assert_eq!((first.seed, first.reason.as_str()), (7, "common at 7"));
         let [spread, none, ones] = survey.points[0].quantiles(&survey.columns).collect::<Vec<_>>()[..] else {
             panic!("three")
         };
+
         let spread = spread.unwrap();
         assert_eq!((spread.runs, spread.mean, (10.0 * spread.sd).round()), (200, 99.5, 579.0));
         assert_eq!(spread.with_names().map(|(_, value)| value), [99.0, 189.0, 197.0, 199.0]);

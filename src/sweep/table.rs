@@ -54,6 +54,7 @@ impl Table {
                 *widest = width(&cell.text).max(*widest);
             }
         }
+
         let mut start = 0;
         for (heading, span) in &self.groups {
             let available = widths[start..start + span].iter().sum::<usize>() + GAP * (span - 1);
@@ -80,6 +81,7 @@ impl Table {
             let groups = vec![(String::new(), 1); self.head.len()];
             return Table { groups, ..self.clone() }.aligned_within(width);
         }
+
         // The group indices of each narrower table. The first group with a heading always begins a new table.
         let mut subtables: Vec<Vec<usize>> = Vec::new();
         let first_with_heading = self.groups.iter().take_while(|(heading, _)| heading.is_empty()).count();
@@ -91,6 +93,7 @@ impl Table {
                 _ => subtables.push((0..self.keys).chain([group]).collect()),
             }
         }
+
         subtables.iter().map(|groups| format_groups(groups)).collect::<Vec<_>>().join("\n")
     }
 
@@ -118,6 +121,7 @@ impl Table {
             text.push_str(cells.join(&" ".repeat(GAP)).trim_end());
             text.push('\n');
         };
+
         if self.groups.iter().any(|(group, _)| !group.is_empty()) {
             let mut start = 0;
             let pad_heading = |(heading, span): &(String, usize)| {
@@ -127,15 +131,18 @@ impl Table {
             };
             push_line(self.groups.iter().map(pad_heading).collect());
         }
+
         let pad = |text: &str, alignment, width: usize| match alignment {
             CellAlignment::Left => format!("{text:<width$}"),
             CellAlignment::Right => format!("{text:>width$}"),
         };
+
         // A heading is aligned like the first cell below it.
         let alignment =
             |column: usize| self.rows.first().map_or(CellAlignment::Right, |row| row[column].alignment);
         let pad_head = |column: usize| pad(&self.head[column], alignment(column), widths[column]);
         push_line((0..self.head.len()).map(pad_head).collect());
+
         for row in &self.rows {
             let cells = row.iter().zip(&widths).map(|(cell, width)| pad(&cell.text, cell.alignment, *width));
             push_line(cells.collect());
@@ -155,6 +162,7 @@ impl Table {
         for (heading, span) in &self.groups {
             group_headings.resize(group_headings.len() + span, heading.as_str());
         }
+
         group_headings.resize(self.head.len(), "");
         let head = group_headings.iter().zip(&self.head);
         let mut text =
@@ -189,9 +197,11 @@ fn markdown_cell(text: &str) -> String {
             '_' => !cell.ends_with(char::is_alphanumeric),
             _ => "\\|`*~$".contains(c),
         };
+
         if is_markup {
             cell.push('\\');
         }
+
         cell.push(c);
     }
     cell

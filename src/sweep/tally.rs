@@ -49,6 +49,7 @@ impl SeedOutcome {
             Verdict::Pass => unmet.first().cloned(),
             verdict => Some(problem.unwrap_or_else(|| format!("the verdict is {verdict}"))),
         };
+
         let has_occurred =
             |name: &str| summary.metric(name).and_then(Metric::as_f64).is_some_and(|figure| figure > 0.0);
         SeedOutcome {
@@ -100,20 +101,25 @@ impl SeedStats {
             *count += 1;
             first.get_or_insert_with(|| (outcome.seed, reason.clone()));
         }
+
         if let Some(warning) = &outcome.warning {
             let (count, first_warning) = &mut self.warned;
             *count += 1;
             first_warning.get_or_insert_with(|| warning.clone());
         }
+
         for (count, has_occurred) in self.acted.iter_mut().zip(outcome.acted) {
             *count += u64::from(has_occurred);
         }
+
         if self.reached.is_empty() {
             self.reached = outcome.reached.iter().map(|(name, _)| (*name, 0)).collect();
         }
+
         for ((_, count), (_, has_held)) in self.reached.iter_mut().zip(&outcome.reached) {
             *count += u64::from(*has_held);
         }
+
         self.values.resize(outcome.figures.len(), Vec::new());
         for (values, figure) in self.values.iter_mut().zip(&outcome.figures) {
             values.extend(figure);

@@ -72,11 +72,13 @@ impl FromStr for Vary {
         if key == "seed" {
             return Err(VaryError::Seed);
         }
+
         let values = match key {
             "protocol" => parse_list(&expand_list(text).map_err(VaryError::Protocol)?),
             _ => parse_range(text)?.unwrap_or_else(|| parse_list(text)),
         };
         let vary = Vary { key: key.to_owned(), values };
+
         match vary.repeated() {
             Some(value) => Err(VaryError::Twice(value.0.clone())),
             None => Ok(vary),
@@ -130,9 +132,11 @@ fn parse_range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
     if first.parse::<f64>().is_err() || last.parse::<f64>().is_err() {
         return Ok(None);
     }
+
     let (Ok(first), Ok(last)) = (first.parse::<i64>(), last.parse::<i64>()) else {
         return Err(VaryError::Range(text.to_owned()));
     };
+
     let end = i128::from(last) + i128::from(is_inclusive);
     if end <= first.into() {
         return Err(VaryError::Empty(text.to_owned()));
@@ -140,6 +144,7 @@ fn parse_range(text: &str) -> Result<Option<Vec<Raw>>, VaryError> {
     if end - i128::from(first) > MAX_GRID_POINTS as i128 {
         return Err(VaryError::Many);
     }
+
     Ok(Some((i128::from(first)..end).map(|value| Raw(value.to_string())).collect()))
 }
 
@@ -263,6 +268,7 @@ pub fn grid(vary: &[Vary]) -> Result<Vec<Point>, VaryError> {
         if points.len().saturating_mul(values.len()) > MAX_GRID_POINTS {
             return Err(VaryError::Many);
         }
+
         for prefix in std::mem::take(&mut points) {
             for value in values {
                 let mut point = prefix.clone();

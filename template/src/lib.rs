@@ -91,6 +91,7 @@ impl Node for MyNode {
                 }
             }
         }
+
         if self.seen.len() > known {
             ctx.sync(&self.seen);
         }

@@ -32,6 +32,7 @@ impl Chrome {
             .find(|name| path.split(':').any(|folder| std::path::Path::new(folder).join(name).exists()));
         let name = name.expect("no browser was found: apt-get install chromium");
         let profile = tempfile::tempdir().unwrap();
+
         // Chromium reads commands from file descriptor 3, and responds on 4.
         let mut shell = Command::new("sh");
         shell.args(["-c", "exec \"$0\" \"$@\" 3<&0 4>&1 </dev/null >/dev/null 2>&1", name]);
@@ -42,18 +43,21 @@ impl Chrome {
             "--no-first-run",
             "--hide-scrollbars",
         ]);
+
         shell.args([
             "--disable-background-networking",
             "--disable-component-update",
             "--disable-sync",
             "--disable-quic",
         ]);
+
         shell.arg(format!("--user-data-dir={}", profile.path().display()));
         #[cfg(unix)]
         if rustix::process::geteuid().is_root() {
             // Chromium refuses to start as root with its sandbox.
             shell.arg("--no-sandbox");
         }
+
         let mut process = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let stdin = process.stdin.take().unwrap();
         let stdout = BufReader::new(process.stdout.take().unwrap());
@@ -67,6 +71,7 @@ impl Chrome {
             url: "about:blank".into(),
             _profile: profile,
         };
+
         chrome.new_page();
         chrome
     }
@@ -89,6 +94,7 @@ impl Chrome {
         if let Some(session) = &self.session {
             message["sessionId"] = session.as_str().into();
         }
+
         self.stdin.write_all(format!("{message}\0").as_bytes()).unwrap();
         loop {
             let mut answer = Vec::new();
@@ -99,6 +105,7 @@ impl Chrome {
                 assert!(answer["error"].is_null(), "{method}: {}", answer["error"]);
                 return answer["result"].clone();
             }
+
             self.events.push(answer);
         }
     }
@@ -170,10 +177,12 @@ impl Chrome {
         };
         mouse("mouseMoved", from, 0);
         mouse("mousePressed", from, 1);
+
         if from != to {
             mouse("mouseMoved", ((from.0 + to.0) / 2.0, to.1), 1);
             mouse("mouseMoved", to, 1);
         }
+
         mouse("mouseReleased", to, 0);
     }
 

@@ -56,15 +56,18 @@ fn assert_at_failure(chrome: &mut Chrome, evidence: &Json, name: &str) {
     let node = &node.as_str().unwrap_or_else(|| panic!("{name}: {evidence}"))[1..];
     assert!(text(chrome, "#now").contains("✗ the run fails"), "{name}");
     assert_eq!(chrome.eval(&format!("view.at === Math.floor({nanos} / run.unit)")), true, "{name}");
+
     let ring = format!("[layout.points[{node}][0] - layout.radius - 5, layout.points[{node}][1]]");
     assert!(is_marked(chrome, "map", &ring), "{name}: the cluster");
     let row = format!("Array.from({{ length: 400 }}, (_, y) => y).filter((y) => rows.nodeAt(y) === {node})");
     let ring = format!("[timeAxis().x(view.at) - 8, ({row}[0] + {row}.at(-1)) / 2]");
     assert!(is_marked(chrome, "rows", &ring), "{name}: the timeline");
+
     let note = text(chrome, "#wrong");
     let Some(operation) = offending else {
         return assert_eq!(chrome.eval("String(view.node)"), node, "{name}");
     };
+
     assert!(note.contains(operation["request_text"].as_str().unwrap()), "{name}: {note}");
     assert_eq!(chrome.eval("run.operations.number[view.operation]"), operation["operation"], "{name}");
     let bottom =
@@ -75,11 +78,13 @@ fn assert_at_failure(chrome: &mut Chrome, evidence: &Json, name: &str) {
 pub(crate) fn every_workload(workspace: &Workspace, chrome: &mut Chrome) {
     let list = String::from_utf8(workspace.rumormill("list workloads")).unwrap();
     let listed = list.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+
     // No node serves `command` and `requests`: their clients are programs.
     assert_eq!(
         listed.filter(|name| !["", "command", "requests"].contains(name)).collect::<Vec<_>>(),
         WORKLOADS
     );
+
     for workload in WORKLOADS {
         let evidence = open_failure(workspace, chrome, workload, workload);
         assert_at_failure(chrome, &evidence, workload);
@@ -113,6 +118,7 @@ pub(crate) fn proofs(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill("view lin-kv.jsonl -o trace.html");
     open(workspace, chrome, "trace.html");
     assert_at_failure(chrome, &evidence, "a trace");
+
     let operations = evidence["proof"]["linearizability"]["operations"].as_array().unwrap();
     assert_eq!(chrome.eval("document.querySelectorAll('#proof .bar').length"), operations.len());
     assert!(text(chrome, "#proof").contains("fits nowhere"));
@@ -122,6 +128,7 @@ pub(crate) fn proofs(workspace: &Workspace, chrome: &mut Chrome) {
         let at = (at[0].as_f64().unwrap(), at[1].as_f64().unwrap());
         chrome.drag([at, at], false);
         assert!(!text(chrome, "#now").contains('✗'), "{drawing}");
+
         let shown = format!(
             "[view.at === timeOfRow({row}), run.operations.number[view.operation] == {row}.dataset.operation]"
         );
@@ -129,6 +136,7 @@ pub(crate) fn proofs(workspace: &Workspace, chrome: &mut Chrome) {
         chrome.eval("byId('toFailure').click()");
         assert_at_failure(chrome, &evidence, drawing);
     }
+
     for page in ["lin-kv.html", "txn-rw-register.html"] {
         chrome.resize(360, 800);
         open(workspace, chrome, page);
@@ -145,6 +153,7 @@ pub(crate) fn forwarded(workspace: &Workspace, chrome: &mut Chrome) {
         "test -w echo --bin {} --virtual --node-count 3 --time-limit 1 --html forwarded.html -- forward",
         program.display()
     ));
+
     open(workspace, chrome, "forwarded.html");
     let asked = chrome.eval("run.operations.node[view.operation]").as_u64().unwrap();
     let responder = (asked + 1) % 3;
@@ -164,10 +173,12 @@ pub(crate) fn one_instant(workspace: &Workspace, chrome: &mut Chrome) {
             .eval("run.messages.at[0] === run.messages.sent[1] && run.messages.at[0] === run.messages.at[1]"),
         true
     );
+
     chrome.eval("jump({ message: 0 })");
     let request = text(chrome, "#details");
     assert!(request.contains("In response") && !request.contains("had just received"), "{request}");
     chrome.eval("jump({ message: 1 })");
+
     let answer = text(chrome, "#details");
     assert!(!answer.contains("In response") && answer.contains("had just received"), "{answer}");
 }
@@ -180,6 +191,7 @@ pub(crate) fn causes(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill("view chain.json");
     open(workspace, chrome, "chain.html");
     chrome.eval("jump({ message: 1 }), showCauses()");
+
     let causes = text(chrome, "#causes");
     let places = ["n1 → n2 tell", "n0 → n1 tell", "n0 request broadcast 3"].map(|row| causes.find(row));
     assert!(places[0].is_some() && places.is_sorted() && causes.contains("gains 3"), "{causes}");
@@ -194,6 +206,7 @@ pub(crate) fn system(workspace: &Workspace, chrome: &mut Chrome) {
         "run {0}/kill.json --system {0}/rumormill.toml --html tiers.html",
         folder.display()
     ));
+
     chrome.resize(1_280, 900);
     open(workspace, chrome, "tiers.html");
     let lanes = chrome.eval(
@@ -202,6 +215,7 @@ pub(crate) fn system(workspace: &Workspace, chrome: &mut Chrome) {
     assert_eq!(lanes, json!(["client", "front", "app", "store"]), "in order, and a body is no markup");
     assert_eq!(chrome.eval("run.shape.tree"), json!([[2], [1], [0]]));
     assert_eq!(chrome.eval("byId('failure').clientWidth > 1.5 * byId('player').clientWidth"), true);
+
     let is_beside = "(([, lanes, text]) => lanes.height > 10 && lanes.right <= text.left)\
         ([...document.querySelector('.steps .row').children].map((cell) => cell.getBoundingClientRect()))";
     assert_eq!(chrome.eval(is_beside), true, "no text covers a lane");

@@ -71,6 +71,7 @@ pub(crate) fn sliders(workspace: &Workspace, chrome: &mut Chrome) {
         chrome.eval("dispatchEvent(new KeyboardEvent('keydown', { key: 's' })); byId('before').hidden"),
         true
     );
+
     chrome.eval("byId('compare').click()");
     let mut times = [1, 2, 3, 4, 5, 6, 7].map(|seed| slide(chrome, "seed", &seed.to_string()));
     times.sort_unstable();
@@ -99,12 +100,14 @@ pub(crate) fn faults(workspace: &Workspace, chrome: &mut Chrome) {
         press(chrome, label);
         assert_shows(chrome, "#now", expected);
     }
+
     chrome.eval("jump({ at: 15e6 }); paint()");
     press(chrome, "heal");
     assert_shows(chrome, "#faults", "at 14s for 1s");
     chrome
         .call("Page.setDownloadBehavior", json!({ "behavior": "allow", "downloadPath": workspace.file("") }));
     chrome.eval("save()");
+
     let command = text(chrome, "#saved code");
     let file = command.strip_prefix("rumormill run ").unwrap();
     let is_saved = |_| {
@@ -112,6 +115,7 @@ pub(crate) fn faults(workspace: &Workspace, chrome: &mut Chrome) {
         std::fs::metadata(workspace.file(file)).is_ok_and(|file| file.len() > 0)
     };
     assert!((0..400).any(is_saved), "{file}");
+
     let report: Json = serde_json::from_slice(&workspace.rumormill(&format!("run {file} --json"))).unwrap();
     assert_shows(chrome, "footer", report["digest"].as_str().unwrap());
 }
@@ -124,6 +128,7 @@ pub(crate) fn waiting(workspace: &Workspace, chrome: &mut Chrome) {
          while (!byId('progress').textContent.startsWith('Waiting')) await new Promise((done) => setTimeout(done, 20)); \
          return send(...request); }; }",
     );
+
     slide(chrome, "protocol.gossip.anti_entropy", "200ms");
     assert_shows(chrome, "h1", "PASS");
     assert_eq!(chrome.eval("byId('sequence') === null"), true);

@@ -51,6 +51,7 @@ fn main() {
     if std::env::args().any(|argument| argument == "pictures") {
         return pictures(&workspace, &mut chrome);
     }
+
     let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     workspace.rumormill("view quickstart");
     for (name, test) in [
@@ -97,6 +98,7 @@ fn figures(workspace: &Workspace, chrome: &mut Chrome) {
     let shown = chrome.eval(
         "Object.fromEntries([...document.querySelectorAll('[data-figure]')].map((it) => [it.dataset.figure, JSON.parse(it.dataset.raw)]))",
     );
+
     // JavaScript prints 1.0 as 1.
     let number =
         |figure: &Json| figure.as_f64().map_or_else(|| figure.to_string(), |number| number.to_string());
@@ -106,6 +108,7 @@ fn figures(workspace: &Workspace, chrome: &mut Chrome) {
     for (name, figure) in wanted {
         assert_eq!(number(&shown[name]), number(figure), "{name}");
     }
+
     assert_eq!(chrome.eval("document.querySelector('.verdict').textContent"), "PASS");
 }
 
@@ -140,6 +143,7 @@ fn moment(workspace: &Workspace, chrome: &mut Chrome) {
     let has = brightness(chrome, 0);
     let lacks = brightness(chrome, 24);
     assert!(has + 200 < lacks, "a full node is darker than a hollow one: {has}, {lacks}");
+
     // The page selects the slowest value of the report.
     let title = text(chrome, "h1");
     let details = text(chrome, "#details");
@@ -147,10 +151,12 @@ fn moment(workspace: &Workspace, chrome: &mut Chrome) {
         title.contains("All 96 values reached") && details.contains("Time to all nodes: 5.96 s"),
         "{title} {details}"
     );
+
     assert_eq!(
         open(workspace, chrome, "quickstart.html#at=12&value=27"),
         "12.000 s: 25 of 25 nodes have value 27"
     );
+
     assert!(brightness(chrome, 24) < lacks);
     let now = open(workspace, chrome, "quickstart.html#at=8");
     assert!(now.starts_with("8.000 s: 25 of 25 nodes lack old values"), "{now}");
@@ -162,6 +168,7 @@ fn keys(workspace: &Workspace, chrome: &mut Chrome) {
     let played_from = chrome.eval("togglePlay(); togglePlay(); view.at / 1e6").as_f64().unwrap();
     assert!(played_from < 5.3, "it plays from the start of the value, not from the end of the partition");
     open(workspace, chrome, "quickstart.html#at=10&value=27");
+
     let mut view = |key: &str| {
         chrome.eval(&format!("dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}' }}))"));
         std::thread::sleep(std::time::Duration::from_millis(100));
@@ -171,6 +178,7 @@ fn keys(workspace: &Workspace, chrome: &mut Chrome) {
         let number = |index: usize| view[index].as_f64().unwrap();
         (number(0) / 1e6, number(1) / 1e6, number(2) / 1e6, number(3), number(4))
     };
+
     let (start, from, until, ..) = view("0");
     assert_eq!((start, from, until), (10.0, 0.0, 30.0));
     let next = view("n").0;
@@ -180,6 +188,7 @@ fn keys(workspace: &Workspace, chrome: &mut Chrome) {
     assert!(view("PageDown").0 > view("PageUp").0 + 2.0);
     assert_eq!((view("Home").0, view("End").0), (0.0, 30.0));
     view("p");
+
     let (_, from, until, ..) = view("+");
     assert!((until - from - 15.0).abs() < 0.01, "{from} to {until}");
     let (_, from, until, ..) = view("-");
@@ -188,6 +197,7 @@ fn keys(workspace: &Workspace, chrome: &mut Chrome) {
     view("Home");
     view(" ");
     std::thread::sleep(std::time::Duration::from_millis(300));
+
     let playing = view(" ").0;
     assert!(playing > 0.0, "it plays");
     assert_eq!(view("x").0, playing, "it has stopped, and other keys do nothing");
@@ -210,9 +220,11 @@ fn pointer(workspace: &Workspace, chrome: &mut Chrome) {
     let middle = |axis: u8| format!("({mark}.from[{axis}] + {mark}.to[{axis}]) / 2");
     let at = position(chrome, "rows", [&middle(0), &middle(1)]);
     chrome.drag([at, at], false);
+
     let details = text(chrome, "#details");
     assert!(details.contains("It arrived after") && details.contains("{\"type\": \""), "{details}");
     assert!(text(chrome, "#tip").contains("sent at"));
+
     // A node in the cluster, and a node in the rows.
     let at = position(chrome, "map", ["layout.points[7][0]", "layout.points[7][1]"]);
     chrome.drag([at, at], false);
@@ -220,6 +232,7 @@ fn pointer(workspace: &Workspace, chrome: &mut Chrome) {
     let at = position(chrome, "rows", ["10", "12"]);
     chrome.drag([at, at], false);
     assert!(text(chrome, "#details").contains("Node n0"));
+
     // The cursor follows a drag, and Shift selects a range.
     let ends = ["0.25", "0.75"]
         .map(|share| position(chrome, "rows", [&format!("44 + (box.width - 52) * {share}"), "50"]));
@@ -230,6 +243,7 @@ fn pointer(workspace: &Workspace, chrome: &mut Chrome) {
         chrome.eval("[view.from, view.until].map((at) => Math.round(at / 1e4))"),
         serde_json::json!([610, 630])
     );
+
     // A link in the details: the time at which a node got the value.
     open(workspace, chrome, "quickstart.html");
     chrome.eval("[...document.querySelectorAll('.tree .link')].find((link) => link.textContent === '+51.1 ms').click()");
@@ -242,12 +256,14 @@ fn links(workspace: &Workspace, chrome: &mut Chrome) {
     open(workspace, chrome, &format!("quickstart.html{address}"));
     std::thread::sleep(std::time::Duration::from_millis(400));
     assert_eq!(chrome.eval("location.hash"), address);
+
     let shown = "[view.from / 1e6, view.until / 1e6, run.values.label[view.value], view.node, run.kinds[view.kind], view.at / 1e6, view.order].join(' ')";
     assert_eq!(chrome.eval(shown), "6.25 7.5 40 3 rumor 6.5 name");
     for order in ["topology", "arrival"] {
         open(workspace, chrome, &format!("quickstart.html#value=40&order={order}"));
         assert_eq!(chrome.eval("document.getElementById('order').value"), order);
     }
+
     // A value alone is shown at its worst moment.
     assert!(text(chrome, "#now").starts_with("9.000 s: 12 of 25 nodes have value 40"));
 }
@@ -259,6 +275,7 @@ fn failure(workspace: &Workspace, chrome: &mut Chrome) {
         now.contains("✗ the run fails at the read") && now.ends_with("1 of 3 nodes have value 1"),
         "{now}"
     );
+
     let positions = "['sequence', 'map'].map((id) => document.getElementById(id).getBoundingClientRect()).map((box) => [box.left, box.top])";
     let positions = chrome.eval(positions);
     assert!(positions[0][0].as_f64() < positions[1][0].as_f64(), "the diagram comes first: {positions}");
@@ -274,6 +291,7 @@ fn lost(workspace: &Workspace, chrome: &mut Chrome) {
         story.contains("lack the value at the end") && story.contains("was lost by the network"),
         "{story}"
     );
+
     assert!(story.contains("No message with the value was sent to"), "{story}");
     workspace.rumormill("why two-losses --set deviations=[] --set network.loss=0.3 --seed 2 --html why.html");
     open(workspace, chrome, "why.html");
@@ -299,9 +317,11 @@ fn sizes(workspace: &Workspace, chrome: &mut Chrome) {
         "network": { "latency": { "exponential": { "mean": "5ms" } } },
         "operations": [{ "at": "1ms", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }]"#;
     assert!(gossip(workspace, chrome, "alone", 1, one).ends_with("1 of 1 nodes have value 1"));
+
     let now = gossip(workspace, chrome, "one", 64, one);
     assert!(now.ends_with(" of 64 nodes have value 1"), "{now}");
     assert!(text(chrome, "h1").starts_with("PASS The value reached all 64 nodes."));
+
     // The time in which most nodes get the value fills most of the time axis.
     let share = "(() => { const { at, count } = run.spreads[0], { x, right } = timeAxis(); \
         return (x(at[count.indexOf(57)]) - x(at[0])) / (right - gutter()); })()";
@@ -318,6 +338,7 @@ fn sizes(workspace: &Workspace, chrome: &mut Chrome) {
         "faults": [{ "at": "4s", "for": "5s", "fault": { "partition": [["asia"], ["rest"]] } }]"#;
     let now = gossip(workspace, chrome, "regions", 300, regions);
     assert!(now.starts_with("9.000 s: 220 of 300 nodes have value "), "{now}");
+
     let areas = chrome.eval("layout.areas.map(({ name, nodes }) => `${name} ${nodes.length}`).sort().join()");
     assert_eq!(areas, "asia 80,eu 130,us 90");
 
@@ -340,6 +361,7 @@ fn workloads(workspace: &Workspace, chrome: &mut Chrome) {
         workspace.rumormill(&format!(
             "test -w {workload} --nemesis partition --time-limit 20 --latency 10 --html {workload}.html"
         ));
+
         let now = open(workspace, chrome, &format!("{workload}.html"));
         assert!(now.contains(" without an answer"), "{now}");
         assert!(text(chrome, "#requests").contains("waits for "), "{workload}");
@@ -349,10 +371,12 @@ fn workloads(workspace: &Workspace, chrome: &mut Chrome) {
             "no values"
         );
     }
+
     let members = r#"{ "name": "members", "nodes": 12, "protocol": { "swim": { "suspicion": 1 } }, "workload": { "membership": { "time_limit": "40s" } },
         "faults": [{ "at": "5s", "for": "12s", "fault": { "pause": ["n3"] } }, { "at": "25s", "for": "ever", "fault": { "crash": ["n7"] } }] }"#;
     std::fs::write(workspace.file("members.json"), members).unwrap();
     workspace.rumormill("view members.json -o members.html");
+
     let now = open(workspace, chrome, "members.html#at=16");
     assert!(now.starts_with("16.000 s: 1 live member removed by mistake"), "{now}");
     assert_eq!(
@@ -360,6 +384,7 @@ fn workloads(workspace: &Workspace, chrome: &mut Chrome) {
         "−11",
         "a pause hides no doubts"
     );
+
     let now = open(workspace, chrome, "members.html#at=45&node=n7");
     assert!(now.starts_with("45.000 s: no live member is removed · 1 node down or paused"), "{now}");
     assert!(text(chrome, "#status").starts_with("It is down at 45.000 s; 11 others have removed it"));
@@ -367,6 +392,7 @@ fn workloads(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill(&format!(
         "test -w broadcast --bin {program} --time-limit 2 --settle 1 --html program.html"
     ));
+
     let now = open(workspace, chrome, "program.html");
     assert!(now.contains(" of 5 nodes have value "), "{now}");
 }
@@ -378,10 +404,12 @@ fn hostile(workspace: &Workspace, chrome: &mut Chrome) {
         "<img src=x onerror=\"document.title='taken'\">",
         "\u{2028}\0\u{1b}",
     ];
+
     let operations: Vec<String> = values
         .iter()
         .map(|text| format!(r#"{{ "at": "1s", "client": 0, "node": "n0", "request": {{ "type": "broadcast", "message": {} }} }}"#, value(text)))
         .collect();
+
     let scenario = format!(
         r#"{{ "name": {}, "nodes": 3, "protocol": {{ "gossip": {{}} }}, "workload": {{ "broadcast": {{ "time_limit": "2s" }} }}, "operations": [{}] }}"#,
         value("<script>document.title = 'taken'<script>"),
@@ -390,10 +418,12 @@ fn hostile(workspace: &Workspace, chrome: &mut Chrome) {
     std::fs::write(workspace.file("hostile.json"), scenario).unwrap();
     workspace.rumormill("view hostile.json -o hostile.html");
     chrome.open(&workspace.file("hostile.html"));
+
     for index in 0..values.len() {
         chrome.eval(&format!("selectValue({index})"));
         assert!(text(chrome, "#details").contains("nodes received it"));
     }
+
     assert_eq!(chrome.eval("document.title.startsWith('<script>') && document.images.length"), 0);
     // Three with data, and the scripts of the page.
     assert_eq!(chrome.eval("document.scripts.length"), 19);
@@ -409,6 +439,7 @@ fn other_media(workspace: &Workspace, chrome: &mut Chrome) {
     chrome.resize(360, 800);
     std::thread::sleep(std::time::Duration::from_millis(200));
     assert_eq!(chrome.eval("document.documentElement.scrollWidth"), 360, "nothing sticks out");
+
     // Paper has light colours, and no buttons.
     chrome.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "print" }));
     std::thread::sleep(std::time::Duration::from_millis(200));
@@ -416,9 +447,11 @@ fn other_media(workspace: &Workspace, chrome: &mut Chrome) {
         chrome.eval("getComputedStyle(document.documentElement).backgroundColor"),
         "rgb(255, 255, 255)"
     );
+
     assert!(brightness(chrome, 0) + 200 < brightness(chrome, 24));
     assert_eq!(chrome.eval("document.getElementById('bar').getBoundingClientRect().height"), 0);
     chrome.call("Emulation.setEmulatedMedia", serde_json::json!({ "media": "" }));
+
     // The browser prints what is drawn on a canvas as lines. Without the drawings there is far less on paper.
     let printed = |chrome: &mut Chrome| {
         let pdf = chrome.call("Page.printToPDF", serde_json::json!({ "printBackground": true }));
@@ -426,6 +459,7 @@ fn other_media(workspace: &Workspace, chrome: &mut Chrome) {
     };
     let with_drawings = printed(chrome);
     chrome.eval("paint = paintThumbnails = () => {}; document.querySelectorAll('canvas').forEach((canvas) => { canvas.width = 1; })");
+
     let without = printed(chrome);
     assert!(with_drawings > without + 50_000, "{with_drawings}, {without}");
 }
@@ -439,6 +473,7 @@ fn without_script(workspace: &Workspace, chrome: &mut Chrome) {
         chrome.eval("document.getElementById('run') !== null") == true
     };
     assert!((0..400).any(is_loaded));
+
     let shown = chrome.eval("document.body.innerText");
     let shown = shown.as_str().unwrap();
     assert!(shown.contains("PASS") && shown.contains("time to all") && !shown.contains("play"), "{shown}");
@@ -456,6 +491,7 @@ fn charts(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill("compare one other --html compare.html");
     chrome.open(&workspace.file("sweep.html"));
     assert!(chrome.eval("document.body.scrollHeight").as_u64().unwrap() < 1_600, "most charts are folded");
+
     for (title, class) in [("Cost and latency", "range"), ("overview", "range"), ("overview", "interval")] {
         let chart = format!(
             "[...document.querySelectorAll('.chart')].find((it) => it.querySelector('h2').textContent.includes('{title}'))"
@@ -466,12 +502,14 @@ fn charts(workspace: &Workspace, chrome: &mut Chrome) {
             "{title}: error bars"
         );
     }
+
     for page in ["sweep.html", "compare.html"] {
         chrome.open(&workspace.file(page));
         assert!(
             chrome.eval("document.querySelectorAll('.chart svg').length").as_u64().unwrap() >= 3,
             "{page}"
         );
+
         // Saving makes a file of its own, which the page names.
         chrome.eval("(() => { const make = URL.createObjectURL; URL.createObjectURL = (it) => { window.saved = it; return make(it); }; })()");
         chrome.eval("document.querySelector('button.save').click()");
@@ -479,6 +517,7 @@ fn charts(workspace: &Workspace, chrome: &mut Chrome) {
         let saved = saved.as_str().unwrap();
         let is_whole = saved.starts_with("<svg ") && saved.contains("http://www.w3.org/2000/svg");
         assert!(is_whole && saved.contains("<style>"), "{saved}");
+
         // The page's security policy also applies to a parsed copy, and forbids its style element.
         let errors = "window.saved.text().then((text) => new DOMParser().parseFromString(text.replaceAll('style>', 'desc>'), 'image/svg+xml').querySelectorAll('parsererror').length)";
         assert_eq!(chrome.eval(errors), 0);
@@ -511,6 +550,7 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
         workspace.rumormill(&format!("view {scenario} -o {scenario}.html"));
         workspace.rumormill(&format!("view {scenario} --svg {scenario}.svg"));
     }
+
     let many = "sweep quickstart --seeds 0..2 --set workload.broadcast.time_limit=2s --set faults=[]";
     workspace
         .rumormill(&format!("{many} --vary protocol.gossip.fanout=1..=3 --html three.html --svg three.svg"));
@@ -518,6 +558,7 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
     workspace.rumormill(&format!(
         "{many} --vary protocol.gossip.fanout=1..=15 --vary nodes=5..=14 --html many.html --svg many.svg"
     ));
+
     workspace.rumormill("spread -n 40 -k 3 --rounds 8 --svg spread.svg");
     workspace.rumormill("fanout -n 40 --rounds 5 --target 0.99 --svg fanout.svg");
     let pages: Vec<String> = std::fs::read_dir(workspace.0.path())
@@ -526,6 +567,7 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
         .filter(|name| name.ends_with(".html") || name.ends_with(".svg"))
         .filter(|name| name != "timed.html")
         .collect();
+
     assert!(pages.len() > 20, "{pages:?}");
     for page in pages {
         let is_page = page.ends_with(".html");
@@ -538,6 +580,7 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
             );
             std::thread::sleep(std::time::Duration::from_millis(100));
         }
+
         for width in if is_page { &[380, 800, 1_280][..] } else { &[1_280] } {
             chrome.resize(*width, 900);
             // Labels move at the event `resize`, which comes late on a busy machine.
@@ -549,6 +592,7 @@ fn labels(workspace: &Workspace, chrome: &mut Chrome) {
                     break;
                 }
             }
+
             assert_eq!(misplaced, serde_json::json!([]), "{page} at {width} px");
         }
     }
@@ -576,6 +620,7 @@ fn measure_page(workspace: &Workspace, chrome: &mut Chrome) -> (u64, u64, u64) {
            const now = performance.now(); frames.push(now - before); before = now; } \
          frames.shift(); return frames.sort((one, other) => one - other); })()",
     );
+
     let frame = |index: usize| frames[index].as_f64().unwrap() as u64;
     (painted, frame(20), frame(39))
 }
@@ -588,6 +633,7 @@ fn times(workspace: &Workspace, chrome: &mut Chrome) {
         let events = report["figures"]["events"].as_u64().unwrap();
         let size = std::fs::metadata(workspace.file("timed.html")).unwrap().len();
         assert!(events > min_events, "{events}");
+
         // On a busy machine one of some attempts must be quick enough.
         let mut attempts = Vec::new();
         let mut tried =
@@ -605,11 +651,13 @@ fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/images");
     let server = live::open(workspace, chrome, "quickstart");
     live::slide(chrome, "protocol.gossip.anti_entropy", "250ms");
+
     // The duration of the run would make each picture different.
     chrome.eval("jump({ at: 9.6e6 }); showProgress('')");
     let picture = base64::engine::general_purpose::STANDARD.decode(chrome.picture(1_400, 900)).unwrap();
     std::fs::write(docs.join("seeing-live.png"), picture).unwrap();
     drop(server);
+
     let mut take = |page: &str, name: &str, height: u32| {
         chrome.new_page();
         chrome.open(&workspace.file(page));
@@ -619,6 +667,7 @@ fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
         println!("{}: {} bytes", path.display(), picture.len());
         std::fs::write(path, picture).unwrap();
     };
+
     workspace.rumormill("view quickstart -o quickstart.html");
     take("quickstart.html", "seeing-run.png", 1_000);
     std::fs::copy(Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/raft.py"), workspace.file("raft.py"))
@@ -627,6 +676,7 @@ fn pictures(workspace: &Workspace, chrome: &mut Chrome) {
         "test -w lin-kv --bin ./raft.py --virtual --node-count 3 --time-limit 10 --rate 20 --nemesis partition --nemesis-interval 3 \
          --seed 2 --shrink --html raft.html",
     );
+
     take("raft.html", "seeing-failure.png", 900);
     workspace.rumormill("sweep within-400ms --seeds 0..20 --vary protocol.gossip.fanout=3..=6 --vary protocol.gossip.anti_entropy=50ms,100ms,200ms --within 400ms --html sweep.html --out before");
     take("sweep.html", "seeing-sweep.png", 1_250);

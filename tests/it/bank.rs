@@ -54,11 +54,13 @@ fn a_served_node_has_the_role_of_its_id_and_keeps_its_state() {
                 .map(|(src, body)| format!("{}\n", json!({ "src": src, "dest": replica, "body": body })));
             run(&workspace, &format!("serve chain --data data{options}"), &lines.concat())
         };
+
         assert_says(
             &serve("", 1, json!({ "transfer": { "from": 0, "to": 1, "amount": 3 } })),
             0,
             &["transfer_ok"],
         );
+
         assert_says(&serve("", 2, json!("read")), 0, &["[7, 13, 10]"]);
         assert!(serve(" --set gateways=3", 3, json!("read")).contains("use at least 4 nodes"));
     }
@@ -107,9 +109,11 @@ fn every_command_works_with_roles() {
         ("shrink bad.json", 0, "replica"),
         ("regress bad.json", 1, "replica"),
     ];
+
     for (line, code, words) in lines {
         assert_says(&run(&workspace, line, ""), code, &[words]);
     }
+
     assert!(workspace.read("x.html").contains("replica0"));
 
     // The first two have tests above. The others run no node of a protocol.

@@ -43,6 +43,7 @@ fn spread_rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
         effect: ReadOrWrite::Changes,
         phase: Phase::Storm,
     };
+
     let setup = Setup::<Gossip> {
         network: NetworkConfig {
             latency: Latency::Constant(Span::from_millis(100)),
@@ -53,6 +54,7 @@ fn spread_rumour(seed: u64, fanout: u32, loss: f64) -> Informed {
         end: Time::ZERO + Span::from_secs(60),
         ..Setup::new(seed, NODES, Config { fanout, anti_entropy: None })
     };
+
     let mut sim = Sim::new(setup, Informed::default());
     sim.run();
     *sim.witness()
@@ -69,6 +71,7 @@ fn chi_square_z_score(counts: &[u64], expected: &[f64]) -> f64 {
         chi_square += (count - expected) * (count - expected) / expected;
         cells += 1.0;
     };
+
     for (count, share) in counts.iter().zip(expected) {
         let expected = share * total as f64;
         if expected < 10.0 {
@@ -77,9 +80,11 @@ fn chi_square_z_score(counts: &[u64], expected: &[f64]) -> f64 {
             add(*count as f64, expected)
         }
     }
+
     if rare.1 > 0.5 {
         add(rare.0, rare.1);
     }
+
     let freedom = cells - 1.0;
     (chi_square - freedom) / (2.0_f64 * freedom).sqrt()
 }
@@ -105,12 +110,14 @@ fn simulated_gossip_matches_push_once_without_the_sender() {
                 rounds += informed.last.as_nanos() / Span::from_millis(100).as_nanos();
             }
         }
+
         let truth = answer(&setting(fanout, loss, Sender::LeftOut)).unwrap();
         let off = chi_square_z_score(&counts, truth.informed.as_ref().unwrap());
         assert!(
             off.abs() < 4.5,
             "fanout {fanout}, loss {loss}: {off:.1} standard deviations off: {counts:?}"
         );
+
         // The test can fail: it detects nodes that may push back to the sender.
         let other = answer(&setting(fanout, loss, Sender::Drawn)).unwrap();
         let off = chi_square_z_score(&counts, other.informed.as_ref().unwrap());
@@ -137,6 +144,7 @@ fn trials_match_the_exact_answers() {
         Mode::PushPull,
         Mode::Limited { copies: 5 },
     ];
+
     let sizes = [
         (10, 2, 3, 0.0),
         (25, 3, 4, 0.0),
@@ -145,6 +153,7 @@ fn trials_match_the_exact_answers() {
         (40, 7, 3, 0.5),
         (16, 15, 2, 0.3),
     ];
+
     let mut compared = 0;
     let mut largest = 0.0_f64;
     for mode in modes {
@@ -165,12 +174,15 @@ fn trials_match_the_exact_answers() {
                     .filter(|_| played.trials_reached_all > 100)
                     .and_then(|(played, truth)| played.mean.z(truth.mean)),
             ];
+
             for z in all.into_iter().flatten() {
                 assert!(z.abs() < 4.5, "{setting:?}: {all:?}");
                 largest = largest.max(z.abs());
             }
+
             compared += 1;
         }
     }
+
     assert!(compared >= 30 && largest > 1.0, "{compared} settings, at most {largest} standard errors off");
 }

@@ -103,6 +103,7 @@ fn reconnecting_one_node_leaves_another_isolated() {
     cluster.isolate(2);
     cluster.run_for(ms(250));
     cluster.reconnect(2);
+
     let first_receiver = |cluster: &Cluster<Ticker>| {
         cluster.view().nodes().find_map(|(id, node)| Some((id, *node.received.first()?)))
     };

@@ -74,12 +74,14 @@ impl Node for Stream {
         if self.is_closed || self.sent.len() - self.acknowledged > SEND_BUFFER || flaw == Flaw::RefusesAll {
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "cannot send");
         }
+
         let offset = if flaw == Flaw::ResendsOnlyWithNewData { self.acknowledged } else { self.sent.len() };
         self.sent.extend(message.to_bytes());
         self.send_from(offset, ctx);
         if flaw == Flaw::TrafficResetsTimer {
             ctx.set_timer((), ms(1_000));
         }
+
         ctx.reply(call, Response::SendOk);
     }
 
@@ -99,6 +101,7 @@ impl Node for Stream {
                     Flaw::DeliversNothing => {}
                     _ => self.inbox.receive(new, ctx),
                 }
+
                 ctx.send(peer, Wire::Ack { offset: self.received });
             }
         }

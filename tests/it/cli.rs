@@ -45,6 +45,7 @@ fn without_arguments_it_says_where_to_start() {
         4,
         "what can be pasted: {output:?}"
     );
+
     for hint in ["rumormill run quickstart", "rumormill hunt ", "rumormill new "] {
         assert!(output.stderr.contains(hint), "{hint}: {output:?}");
     }
@@ -77,6 +78,7 @@ fn an_invalid_command_line_exits_with_64() {
         &["serve", "gosip"],
         &["serve", "--set", "fanot=3"],
     ];
+
     for line in lines {
         let output = workspace.run_verbose(*line);
         assert!(
@@ -127,6 +129,7 @@ fn a_missed_bound_exits_with_1() {
         output.code == 1 && output.has_header("FAIL (2 expectations are not met)", "small"),
         "{output:?}"
     );
+
     let unmet = output.items("  ! ");
     assert_eq!(unmet.len(), 2, "{output:?}");
     assert!(unmet[0].starts_with("  ! expected msgs_per_op < 0.5, but it is "), "{output:?}");
@@ -173,6 +176,7 @@ fn a_missing_scenario_exits_with_64_and_a_suggestion() {
         assert!(output.stderr.starts_with(&format!("error: {name}: no such file")), "{output:?}");
         assert!(output.stderr.contains(&format!("did you mean `{near}`?")), "{output:?}");
     }
+
     let output = workspace.run_verbose(["run", "elephant"]);
     assert!(
         output.code == 64
@@ -204,6 +208,7 @@ fn an_unwritable_trace_exits_with_74_and_advice() {
         assert!(output.stderr.starts_with(&format!("error: {path}: ")), "{output:?}");
         assert!(output.stderr.contains("choose another --trace FILE"), "{output:?}");
     }
+
     let output = workspace.run_verbose(["run", "s.json", "--trace", "s.json"]);
     assert!(
         output.code != 0 && workspace.read("s.json") == SMALL,
@@ -228,11 +233,13 @@ fn json_is_one_object_with_the_figures_of_maelstrom() {
     ] {
         assert_eq!(json.pointer(pointer), Some(&value), "{pointer}");
     }
+
     let digest = json["digest"].as_str().unwrap();
     assert!(digest.len() == 16 && digest.chars().all(|c| "0123456789abcdef".contains(c)), "{digest}");
     assert!(json["net"]["servers"]["msgs_per_op"].as_f64().unwrap() > 0.0);
     let servers = &json["net"]["servers"];
     assert!(servers["send_count"].as_u64() > servers["recv_count"].as_u64(), "some are lost: {servers}");
+
     let latencies = json["workload"]["stable_latencies_ns"].as_object().unwrap();
     let quantiles: BTreeSet<&str> = latencies.keys().map(String::as_str).collect();
     assert_eq!(quantiles, ["0", "0.5", "0.95", "0.99", "1"].into());
@@ -276,6 +283,7 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
     let workspace = Workspace::with("s.json", broken);
     assert_eq!(workspace.run(["shrink", "s.json", "--out", "small.json"]).code, 0);
     assert_eq!(workspace.run(["run", "small.json"]).code, 0, "it fails as expected");
+
     let mended = workspace.read("small.json").replace(r#""loss": 0.9"#, r#""loss": 0"#);
     workspace.write("small.json", mended);
     let output = workspace.run_verbose(["run", "small.json"]);
@@ -285,6 +293,7 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
         1,
         "what described the failure is not asked for: {output:?}"
     );
+
     let sweep = workspace.run(["sweep", "small.json", "--seeds", "0..3"]);
     assert!(sweep.code == 0 && sweep.contains("3 of 3 seeds"), "{sweep:?}");
 }
@@ -334,6 +343,7 @@ fn durations_accept_units_where_maelstrom_has_none() {
         digest("test -w broadcast --time-limit 5s --latency 0.1s --settle 2000ms --timeout 1s"),
         plain
     );
+
     let output = run("test -w broadcast --time-limit 5x");
     assert!(output.code == 64 && output.stderr.contains("such as 20s, or 20 for seconds"), "{output:?}");
 }
@@ -351,6 +361,7 @@ fn completions_include_scenarios_protocols_and_workloads() {
     if skip_without(&["bash"]) {
         return;
     }
+
     let workspace = Workspace::new();
     for shell in ["bash", "zsh", "fish"] {
         let script = workspace.run(["completions", shell]).stdout;
@@ -358,6 +369,7 @@ fn completions_include_scenarios_protocols_and_workloads() {
             assert!(script.contains(name), "{shell}: {name}");
         }
     }
+
     let complete = |words: &str| {
         let line = format!(
             "bash -c 'eval \"$(\"$RUMORMILL\" completions bash)\"; COMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); \
@@ -365,6 +377,7 @@ fn completions_include_scenarios_protocols_and_workloads() {
         );
         workspace.shell(&line).stdout
     };
+
     assert_eq!(complete("rumormill test -w broad"), "broadcast\n");
     assert_eq!(complete("rumormill run quick"), "quickstart\n");
     assert_eq!(complete("rumormill run my.js"), "\n", "bash then looks for files itself");
@@ -391,10 +404,12 @@ fn an_expected_digest_is_ignored_if_a_setting_is_overridden() {
     assert!(output.code == 1 && output.stdout.starts_with("FAIL (1 expectation is not met)"), "{output:?}");
     let line = output.stdout.lines().find(|line| line.starts_with("  ! ")).unwrap();
     assert!(line.starts_with("  ! expected the digest 0123456789abcdef, but it is"), "{line}");
+
     let text = output.in_one_line();
     for part in [&digest, "has changed since", "remove `digest` there"] {
         assert!(text.contains(part), "{part}: {text}");
     }
+
     let json = other.run(["run", "s.json", "--json"]).json();
     assert_eq!((&json["as_expected"], json["unmet"].as_array().unwrap().len()), (&false.into(), 1));
     assert_eq!(other.run(["run", "s.json", "--trace", "t"]).code, 1, "a trace overrides nothing");
@@ -424,6 +439,7 @@ fn a_trace_has_a_header_and_one_object_per_event() {
         assert!(time >= now, "time never goes back: {event}");
         now = time;
         let kind = event["kind"].as_str().unwrap().to_owned();
+
         if ["deliver", "drop"].contains(&kind.as_str()) {
             let ends = [&event["src"], &event["dst"]].map(|end| end.as_str().unwrap());
             assert!(ends.iter().all(|end| end.starts_with('n')) && ends[0] != ends[1], "{event}");
@@ -432,18 +448,22 @@ fn a_trace_has_a_header_and_one_object_per_event() {
                 "{event}"
             );
         }
+
         if ["invoke", "ok"].contains(&kind.as_str()) {
             assert!(
                 event["src"].is_string() && event["dst"].is_string() && event["body"]["type"].is_string(),
                 "{event}"
             );
         }
+
         if kind == "drop" {
             dropped += 1;
             whys.insert(event["why"].as_str().unwrap().to_owned());
         }
+
         kinds.insert(kind);
     }
+
     for kind in [
         "start",
         "invoke",
@@ -458,6 +478,7 @@ fn a_trace_has_a_header_and_one_object_per_event() {
     ] {
         assert!(kinds.contains(kind), "{kind} in {kinds:?}");
     }
+
     assert_eq!(whys, ["cut".to_owned(), "loss".to_owned()].into());
     let figures = &output.json()["figures"];
     let of = |name: &str| figures[name].as_u64().unwrap();
@@ -474,12 +495,14 @@ fn the_printed_replay_command_works() {
         r#"faults.0.fault={"crash": ["n3"]}"#,
         "about=two\nlines\tand a tab",
     ];
+
     for count in 0..=sets.len() {
         let args = sets[..count].iter().flat_map(|set| ["--set", set]);
         let output = workspace
             .run_verbose(["run", "a folder's file.json", "--seed", "9"].into_iter().chain(args.clone()));
         let again = workspace.shell_verbose(output.row("replay"));
         assert_eq!((again.code, &again.stdout), (output.code, &output.stdout), "{output:?}");
+
         let json = workspace.run(["run", "a folder's file.json", "--json"].into_iter().chain(args)).json();
         assert_eq!(
             workspace.shell_verbose(json["replay"].as_str().unwrap()).digest(),
@@ -487,6 +510,7 @@ fn the_printed_replay_command_works() {
             "{json}"
         );
     }
+
     let output = workspace.run_verbose(["run", "quickstart"]);
     assert_eq!(
         workspace.shell_verbose(output.row("replay")).digest(),
@@ -514,6 +538,7 @@ fn determinism_is_checked_in_a_new_process() {
         output.stdout.starts_with("PASS") && output.contains("fresh process: every event the same"),
         "{output:?}"
     );
+
     let failing = workspace.run_verbose(["run", "s.json", "--check-determinism", "--set", "expect.ok=0"]);
     assert!(failing.code == 1 && failing.contains("every event the same"), "{failing:?}");
     let json = workspace.run(["run", "s.json", "--check-determinism", "--json"]);
@@ -537,6 +562,7 @@ fn a_closed_pipe_is_not_an_error() {
             "{line}: {output:?}"
         );
     }
+
     for args in [&["run", "s.json"][..], &["check", "--schema"], &["list"], &["--help"], &["new", "x"]] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
@@ -567,6 +593,7 @@ fn devices_and_huge_files_are_refused_as_scenarios() {
     if skip_without(&["bash"]) {
         return;
     }
+
     let workspace = small_workspace();
     std::fs::File::create(workspace.path("large")).unwrap().set_len(10 << 30).unwrap();
     assert_eq!(workspace.shell("mkfifo pipe").code, 0);
@@ -578,11 +605,13 @@ fn devices_and_huge_files_are_refused_as_scenarios() {
         let output = workspace.run(["check", name]);
         assert!(output.code == code && output.stderr.contains(expected), "{output:?}");
     }
+
     for line in
         ["cat s.json | \"$RUMORMILL\" check /dev/stdin", "bash -c '\"$RUMORMILL\" check <(cat s.json)'"]
     {
         assert_eq!(workspace.shell(line).stdout, workspace.run(["check", "s.json"]).stdout, "{line}");
     }
+
     let output = workspace.run(["replay", "s.json", "--against", "/dev/zero"]);
     assert!(output.code == 65 && output.stderr.contains("/dev/zero: this is not a trace"), "{output:?}");
 }
@@ -614,6 +643,7 @@ fn an_output_file_must_differ_from_all_other_files() {
             "{line}: {output:?}"
         );
     }
+
     assert_eq!(workspace.read("s.json"), SMALL);
     assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 2, "nothing has run");
     let line = "sweep s.json --seeds 0..3 --export-json /dev/null --export-csv /dev/null";
@@ -637,10 +667,12 @@ fn results_are_printed_before_a_failed_save_is_reported() {
     if skip_without(&[DEV_FULL]) {
         return;
     }
+
     let workspace = small_workspace();
     let failing = ["--time-limit", "5", "--loss", "0.5", "--set", "protocol.gossip.anti_entropy=null"];
     let test =
         |more: &[&str]| workspace.run_verbose(["test", "-w", "broadcast"].iter().chain(&failing).chain(more));
+
     for more in [&["--seed", "0", "--save", "/dev/full"][..], &["--seeds", "0..9", "--save", "/dev/full"]] {
         let output = test(more);
         assert!(output.code == 74 && output.contains("FAIL  "), "{more:?}: {output:?}");
@@ -649,6 +681,7 @@ fn results_are_printed_before_a_failed_save_is_reported() {
             "{more:?}: {output:?}"
         );
     }
+
     std::fs::remove_dir_all(workspace.path("failures")).unwrap();
     workspace.write("failures", "a file where a folder should be");
     for more in [&["--seed", "0"][..], &["--seeds", "0..9"], &["--seeds", "0..9", "--json"]] {
@@ -674,6 +707,7 @@ fn a_failed_write_keeps_the_old_file() {
         let output = workspace.shell(&format!("trap '' XFSZ; ulimit -f 1; exec \"$RUMORMILL\" -v {line}"));
         assert!(output.code == 74 && output.has_header("PASS", "small"), "{line}: {output:?}");
     }
+
     assert_eq!(workspace.read("before"), "what was there");
     assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 2, "nothing half is left");
 }
@@ -698,6 +732,7 @@ fn new_writes_a_valid_scenario_and_never_overwrites() {
     let output = workspace.run(["new", "my-own"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     assert!(output.contains("rumormill run my-own.json"), "{output:?}");
+
     let text = workspace.read("my-own.json");
     assert!(text.contains(r#""name": "my-own""#), "{text}");
     assert_eq!(workspace.run(["check", "my-own.json"]).code, 0);
@@ -714,6 +749,7 @@ fn new_writes_a_valid_scenario_and_never_overwrites() {
         );
         assert_eq!(workspace.read("my-own.json"), "mine");
     }
+
     for name in ["", ".json", "a/", "../", "a b", "a\x1b[31m", "a\"b"] {
         let output = workspace.run(["new", name]);
         assert!(
@@ -721,6 +757,7 @@ fn new_writes_a_valid_scenario_and_never_overwrites() {
             "{name:?}: {output:?}"
         );
     }
+
     assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 1, "nothing else is written");
 }
 
@@ -733,10 +770,12 @@ fn list_shows_all_scenarios_protocols_and_workloads() {
     let (scenarios, _) = scenarios.split_once("\n\n").unwrap();
     let names: Vec<&str> = scenarios.lines().filter_map(|line| line.split_whitespace().next()).collect();
     assert!(names.contains(&"quickstart") && names.len() > 3, "{names:?}");
+
     let workspace = Workspace::new();
     for name in names {
         assert_eq!(workspace.run(["check", name]).code, 0, "{name}");
     }
+
     assert!(output.stdout.lines().all(|line| line.chars().count() <= 100), "{output:?}");
     let list = |name| workspace.run(["list", name]);
     assert!(list("gossip").contains("fanout = 2") && list("lin-kv").contains("survive partition, crash"));
@@ -767,6 +806,7 @@ fn completions_include_every_command() {
     if skip_without(&["bash"]) {
         return;
     }
+
     for shell in ["bash", "zsh", "fish"] {
         let output = Workspace::new().run(["completions", shell]);
         assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{shell}");
@@ -774,6 +814,7 @@ fn completions_include_every_command() {
             assert!(output.contains(word), "{shell} knows {word}");
         }
     }
+
     let workspace = Workspace::with("rumormill.bash", Workspace::new().run(["completions", "bash"]).stdout);
     assert_eq!(workspace.shell("bash -n rumormill.bash").code, 0, "bash can read it");
 }
@@ -787,12 +828,14 @@ fn colour_is_used_on_terminals_or_on_request() {
         let output = command.arg("run").arg("s.json").args(args).output().unwrap();
         String::from_utf8(output.stdout).unwrap().contains('\x1b')
     };
+
     assert!(!painted(&[], None), "a pipe is no terminal");
     assert!(!painted(&["--color", "auto"], None));
     assert!(!painted(&["--color", "never"], None));
     assert!(painted(&["--color", "always"], None));
     assert!(painted(&["--color", "always"], Some("1")), "what is said now outdoes what is said always");
     assert!(!painted(&["--color", "always", "--json"], None), "programs want no colour");
+
     let output = workspace.run_verbose(["run", "s.json", "--color", "always"]);
     assert!(output.stdout.starts_with("\x1b[1;32mPASS\x1b[0m  All "), "{output:?}");
 }
@@ -802,6 +845,7 @@ fn control_characters_are_escaped() {
     let obeyed = |output: &CommandOutput| {
         output.stdout.chars().chain(output.stderr.chars()).any(|c| c.is_control() && c != '\n')
     };
+
     let workspace = Workspace::new();
     for (what, text) in [
         ("a name", SMALL.replace("small", r"\u001b[31msmall")),
@@ -816,16 +860,19 @@ fn control_characters_are_escaped() {
         let output = workspace.run_verbose(["run", "s.json"]);
         assert!(output.code == 65 && !obeyed(&output), "{what}: {output:?}");
     }
+
     let output = workspace.run_verbose(["run", "no\x1b[31m.json"]);
     assert!(output.code == 64 && !obeyed(&output), "a file: {output:?}");
     workspace.write("s.json", SMALL);
     let output = workspace.run_verbose(["run", "s.json", "--set", "topology=\x1b[31m"]);
     assert!(output.code == 65 && !obeyed(&output), "an argument: {output:?}");
+
     let value = SMALL.replace(
         r#""settle""#,
         r#""operations": [{ "at": "1s", "node": "n1", "request": { "type": "broadcast", "message": "\u001b[31m" } }], "settle""#,
     );
     workspace.write("s.json", value);
+
     let output = workspace.run_verbose(["run", "s.json", "--set", "network.loss=1"]);
     assert!(output.code == 1 && !obeyed(&output), "a value: {output:?}");
     let about = workspace.run_verbose(["run", "s.json", "--set", "about=\x1b[31m"]);
@@ -838,17 +885,20 @@ fn new_crate_writes_all_files_and_never_overwrites() {
     let output = workspace.run(["new", "--crate", "two-faced"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:?}");
     assert!(output.contains("cd two-faced\n  cargo test\n"), "{output:?}");
+
     let manifest = workspace.read("two-faced/Cargo.toml");
     assert!(
         manifest.contains("name = \"two-faced\"") && manifest.contains("rumormill = { path = "),
         "{manifest}"
     );
+
     assert!(!manifest.contains("../rumormill"), "{manifest}");
     assert!(workspace.read("two-faced/clippy.toml").contains("std::time::Instant::now"));
     for file in ["tool/Cargo.toml", "src/lib.rs", "src/main.rs", "tests/node.rs", "storm.json"] {
         let text = workspace.read(&format!("two-faced/{file}"));
         assert!(!text.contains("my-node") && !text.contains("my_node"), "{file}: {text}");
     }
+
     assert!(workspace.read("two-faced/src/main.rs").contains("two_faced::TwoFaced"));
 
     for (name, code, why) in [
@@ -928,10 +978,12 @@ fn a_page_blames_message_loss_only_if_values_are_lost() {
         assert_eq!(workspace.run(["view", "t.jsonl"]).code, 0);
         workspace.read("t.html")
     };
+
     workspace.run_verbose("test -w pn-counter --loss 1 --time-limit 5 --trace t.jsonl".split(' '));
     assert!(view().contains("The final read of") && !view().contains("after the network lost"));
     workspace.run_verbose("run lossy-without-repair --trace t.jsonl".split(' '));
     assert!(view().contains("after the network lost"));
+
     // Without a sentence, as in traces of earlier versions, the page makes one from the first problem.
     workspace.write("t.jsonl", workspace.read("t.jsonl").replace(r#""sentence":"#, r#""other":"#));
     assert!(view().contains("never got it."));

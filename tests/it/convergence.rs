@@ -47,6 +47,7 @@ fn storm() -> impl Strategy<Value = Storm> {
         (1_u32..200).prop_map(|ms| format!(r#"{{ "exponential": {{ "mean": "{ms}ms" }} }}"#)),
         (1_u32..100).prop_map(|ms| format!(r#"{{ "lognormal": {{ "median": "{ms}ms", "sigma": 0.8 }} }}"#)),
     ];
+
     let trouble = (0..LIMIT, 1..LIMIT / 2, 0_u32..9, (0_u32..7, 0_u32..7))
         .prop_map(|(at, lasts, kind, nodes)| Trouble { at, lasts, kind, nodes });
     (2_u32..=7).prop_flat_map(move |nodes| {
@@ -91,9 +92,11 @@ impl Storm {
                 node(*to)
             ));
         }
+
         let mut faults: Vec<String> = Vec::new();
         let bears_wipes =
             |named: &ProtocolEntry| named.survives.contains(&rumormill::workload::FaultClass::Wipe);
+
         let mut wiped = !all().iter().any(|named| named.workload == workload && bears_wipes(named));
         for Trouble { at, lasts, kind, nodes: (a, b) } in &self.faults {
             let a = node(*a);
@@ -118,14 +121,17 @@ impl Storm {
                 }
                 _ => format!(r#"{{ "crash": ["{a}"] }}"#),
             };
+
             faults.push(format!(r#"{{ "at": "{at}ms", "for": "{lasts}ms", "fault": {fault} }}"#));
         }
+
         // Operations are listed if the workload is known here.
         // Otherwise they are drawn, at a rate so high that almost every fault coincides with one.
         let operations = match workload {
             "broadcast" => format!("\n  \"operations\": [{}],", operations.join(",\n    ")),
             _ => String::new(),
         };
+
         let mut file = String::new();
         let Storm { seed, nodes, latency, order, profile, .. } = self;
         let loss = f64::from(self.loss) / 100.0;
@@ -211,6 +217,7 @@ fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
             cases.set(cases.get() + 1);
             acting.set(acting.get() + u32::from(had_effect(&summary)));
         }
+
         let texts: Vec<&str> = summary.problems.iter().map(|problem| problem.text.as_str()).collect();
         prop_assert!(
             matches!(summary.verdict, Verdict::Pass | Verdict::Unknown),
@@ -219,6 +226,7 @@ fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
         );
         Ok(())
     });
+
     if let Err(TestError::Fail(why, storm)) = &result {
         let folder = root().join("failures");
         let path = folder.join(format!("convergence-{case}.json"));
@@ -226,6 +234,7 @@ fn assert_converges(name: &str, knobs: &str, workload: &str, case: &str) {
         std::fs::write(&path, storm.file(&protocol, workload)).unwrap();
         panic!("{case} does not converge: {why}\nreplay: cargo run -- run {}", path.display());
     }
+
     result.unwrap();
     assert!(
         cases.get() * 2 >= storms && acting.get() * 10 >= cases.get() * 9,

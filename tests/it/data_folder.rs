@@ -75,6 +75,7 @@ fn served_caspaxos_survives_power_losses_only_with_a_folder() {
     if skip_without(&[BASIC_TRACING]) {
         return;
     }
+
     let scenario = json!({
         "name": "power", "nodes": 3, "settle": "1s",
         "workload": { "lin-kv": { "rate": 15, "time_limit": "3s" } },
@@ -86,10 +87,12 @@ fn served_caspaxos_survives_power_losses_only_with_a_folder() {
         let command = ["run", "power.json", "--seed", seed, "--virtual", "--disk=strict", "--bin", program];
         workspace.run([&command[..], &["--", "serve", "caspaxos"], options].concat())
     };
+
     for seed in ["1", "2"] {
         let output = run(seed, &["--data", "/simdisk/data/new/folder"]);
         assert_eq!(output.code, 0, "{output:?}");
     }
+
     let output = run("1", &[]);
     assert!(output.code == 1 && output.contains("linearizable"), "{output:?}");
 }

@@ -93,6 +93,7 @@ fn names(list: &Value) -> BTreeSet<String> {
         Value::String(text) => vec![text],
         list => list.as_array().into_iter().flatten().filter_map(Value::as_str).collect(),
     };
+
     let number = |name: &str| name.trim_start_matches('n').parse::<u32>().unwrap();
     let range = |item: &str| match item.split_once("..") {
         Some((first, last)) => number(first)..=number(last),

@@ -95,6 +95,7 @@ fn removing_an_operation_keeps_the_deliveries_of_other_values() {
         let same = others.filter(|(key, at)| less.get(key) == Some(at)).count();
         worst = worst.min(same as f64 / (39.0 * 25.0));
     }
+
     assert!(worst >= 0.99, "only {:.2} % of the other deliveries are identical", worst * 100.0);
 }
 
@@ -104,6 +105,7 @@ fn removing_a_node_keeps_deliveries_that_it_did_not_affect() {
     let mut less = setup();
     less.members = Members::all(25).without(&"n24".parse().unwrap());
     less.operations.retain(|operation| operation.node != NodeId(24));
+
     let less = watch(less).deliveries;
     // The first hops of a value are drawn before the absent node could affect it.
     let first = whole.iter().filter(|((_, node), at)| node.0 != 24 && at.as_nanos() < 130_000_000);
@@ -118,6 +120,7 @@ fn removing_a_fault_keeps_all_earlier_events() {
     let fault = |at, kind| {
         Fault { at: millis(at), lasts: Some(Span::from_millis(800)), fault: kind }.drawn(29, &members, 0)
     };
+
     let faults = vec![
         fault(1_000, FaultKind::Partition(Partition::Drawn(DrawnPartition::Halves))),
         fault(2_000, FaultKind::Crash("n3..n9".parse().unwrap())),
@@ -141,6 +144,7 @@ fn equal_digests_mean_equal_traces() {
     assert_eq!(digest(setup()), digest(setup()));
     assert_eq!(digest(setup()), watch(setup()).digest, "watching changes nothing");
     assert_ne!(digest(setup()), digest(Setup { seed: 30, ..setup() }));
+
     let mut one_less = setup();
     one_less.operations.pop();
     assert_ne!(digest(setup()), digest(one_less));
@@ -154,6 +158,7 @@ fn the_fresh_process_gets_every_option_that_changes_the_run() {
     for key in ["seed", "settle", "bytes"] {
         scenario[key] = "invalid".into();
     }
+
     let workspace = Workspace::with("s.json", scenario.to_string());
     let output =
         workspace.run_verbose("run s.json --check-determinism --seed 7 --set settle=10s --bytes".split(' '));

@@ -23,10 +23,12 @@ fn flood(nodes: u32, retry: &str, fault: &str) -> String {
           "operations": [{{ "at": "1s", "client": 0, "node": "n0", "request": {{ "type": "broadcast", "message": 3 }} }}],
           "faults": [{fault}], "settle": "1s" }}"#
     );
+
     let scenario = read(of::<Flood>(), "tiny", &text).unwrap();
     let values = [Value::from(3)];
     let mut diagram = SequenceDiagram::new(&values);
     of::<Flood>().run(&scenario, None, Some(&mut diagram));
+
     // `expect!` removes the common indentation of all lines. A first line without indentation prevents that.
     format!(".\n{}", diagram.render(&scenario.members()))
 }
@@ -82,6 +84,7 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let scenario = r#"{ "name": "stale", "nodes": 3, "protocol": { "caspaxos": {} }, "workload": { "lin-kv": { "time_limit": "4s" } },
       "operations": [{ "at": "1s", "node": "n1", "request": { "type": "write", "key": 0, "value": 7 } },
                      { "at": "3s", "node": "n2", "request": { "type": "read", "key": 0 } }],
@@ -93,6 +96,7 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
         workspace.run(["view", "s.json", "--svg", "s.svg", "--bin", node.to_str().unwrap(), "--virtual"]);
     let svg = workspace.read("s.svg");
     let all_rows: Vec<&str> = svg.lines().filter(|line| line.contains("data-at")).collect();
+
     // The rows of the proof follow those of the diagram.
     let rows = all_rows.split_inclusive(|row| row.contains("offending")).next().unwrap_or_default();
     let describe = |row: &&str| {
@@ -104,6 +108,7 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
             between("<title>", "<")
         )
     };
+
     assert!(!rows.is_empty(), "{output:?}");
     expect![[r#"
         row 0: n2 is cut off
@@ -117,12 +122,14 @@ fn a_program_has_its_log_and_its_answers_on_the_lane_that_wrote_them() {
         row offending 3000000000: read key 0 → null  ✗
     "#]]
     .assert_eq(&rows.iter().map(describe).collect::<String>());
+
     workspace.run(["run", "s.json", "--trace", "s.jsonl", "--bin", node.to_str().unwrap(), "--virtual"]);
     let replay = workspace.run(["replay", "s.jsonl"]);
     assert!(
         replay.stdout.lines().any(|line| line.contains("n0 -> c0") && line.contains("write_ok")),
         "{replay:?}"
     );
+
     workspace.run(["view", "s.jsonl", "--svg", "trace.svg"]);
     let of_trace = workspace.read("trace.svg");
     assert_eq!(of_trace.lines().filter(|line| line.contains("data-at")).collect::<Vec<_>>(), all_rows);

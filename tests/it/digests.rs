@@ -74,10 +74,12 @@ fn run(protocol: &str, workload: &str, settings: &[(&str, &str)]) -> Run {
     let text = format!(
         r#"{{ "name": "x", "nodes": 4, "protocol": {{ "{protocol}": {{}} }}, "workload": {{ "{workload}": {{ "time_limit": "3s" }} }} }}"#
     );
+
     let mut document = Document::parse("x", &text).unwrap();
     for (key, value) in settings {
         document.set(&format!("{key}={value}")).unwrap();
     }
+
     let protocols = protocol::all();
     let protocol = protocols.find(protocol).unwrap().protocol;
     let scenario = protocol.in_full(&Scenario::read(&document).unwrap(), &document).unwrap();
@@ -93,6 +95,7 @@ fn run(protocol: &str, workload: &str, settings: &[(&str, &str)]) -> Run {
         topology: scenario.topology,
         protocol: "",
     };
+
     let mut trace = Tracer::new(Vec::new(), &header);
     let mut summary = protocol.run(&scenario, None, Some(&mut trace));
     let digest = std::mem::replace(&mut summary.digest, Digest::NONE);
@@ -122,6 +125,7 @@ fn runs_that_differ_have_different_digests() {
         assert_eq!(one.digest == other.digest, is_same, "{pair}");
         *if is_same { &mut equal } else { &mut different } += 1;
     }
+
     assert!(equal > 5 && different > 20, "{equal} pairs are equal, {different} differ");
 }
 
@@ -134,10 +138,12 @@ fn a_cluster_that_runs_in_steps_has_the_same_digest() {
     let [mut whole, mut steps, mut other] = [3, 3, 1].map(start);
     whole.run_for(secs(3));
     other.run_for(secs(3));
+
     for _ in 0..30 {
         steps.run_for(ms(100));
         assert_eq!(steps.digest(), steps.digest(), "reading it changes nothing");
     }
+
     assert_eq!(steps.digest(), whole.digest());
     assert!(other.digest() != whole.digest(), "what is in flight counts");
 }

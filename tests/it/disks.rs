@@ -57,10 +57,12 @@ impl Node for Store {
         let Request::Add { element } = request else {
             return ctx.reply(call, Response::ReadOk { value: self.file("log").into_iter().collect() });
         };
+
         self.append("log", &element);
         if matches!(ctx.config(), Order::TwoSyncs) {
             ctx.sync(&self.to_durable());
         }
+
         self.append("index", &element);
         match ctx.config() {
             Order::SyncFirst | Order::TwoSyncs => {
@@ -177,6 +179,7 @@ fn disks_are_slow_or_fail_and_the_scenario_repeats_it() {
     cluster.begin(slow.clone());
     assert_eq!(millis_for(&mut cluster, add(1)), 200);
     cluster.end(&slow);
+
     let full = FaultKind::Disk(DiskFault { nodes: n0(), sync: None, fails: true });
     cluster.begin(full.clone());
     assert!(cluster.call(0, add(2)).is_err() && !cluster.is_up(0));
@@ -222,6 +225,7 @@ fn storms_fail_only_the_wrong_order() {
         };
         (0..200).filter(fails).count()
     };
+
     assert_eq!(failures(Order::SyncFirst) + failures(Order::TwoSyncs), 0);
     assert!(failures(Order::ReplyFirst) > 20);
 }
@@ -239,6 +243,7 @@ fn a_transcript_names_the_changes_that_a_crash_loses() {
         assert_eq!(summary.digest, run_with_stories(of::<Store>(), &scenario, None).digest);
         (summary.verdict, String::from_utf8(text).unwrap())
     };
+
     let runs: Vec<_> = (0..10).map(transcribe).collect();
     assert!(runs.iter().any(|(verdict, _)| *verdict == Verdict::Fail));
     for (verdict, text) in runs {
@@ -274,6 +279,7 @@ fn each_sync_of_a_request_is_hit_equally_often() {
         syncs: usize,
         counts: [u32; 3],
     }
+
     impl rumormill::sim::Observer for Hits {
         fn see(&mut self, _: rumormill::time::Time, event: &rumormill::sim::TraceEvent<'_>) {
             match event {
@@ -283,6 +289,7 @@ fn each_sync_of_a_request_is_hit_equally_often() {
             }
         }
     }
+
     for kinds in [r#""crash-in-sync""#, r#""kill-in-sync""#] {
         let mut hits = Hits::default();
         for seed in 0..100 {
@@ -302,6 +309,7 @@ fn an_aimed_crash_shrinks_to_one_request() {
     let (reason, _) = Reason::from_run(protocol, &failing).unwrap();
     let mut shrinker = Shrinker::new(failing);
     shrink(&mut shrinker, 1, |candidate| reason.is_reproduced_by(protocol, candidate), |_| true);
+
     let smallest = shrinker.smallest();
     assert_eq!(smallest.operations.as_ref().unwrap().len(), 1);
     assert!(matches!(&smallest.faults[..], [only] if matches!(only.fault, FaultKind::Aimed(_))));
@@ -362,6 +370,7 @@ impl<const MIXES_FILES: bool> Compacting<MIXES_FILES> {
             Compaction::ManyFiles => self.0.extend((0..20).map(|name| (name.to_string(), Vec::new()))),
             _ => {}
         }
+
         for (name, content) in writes {
             self.0.insert(name.to_owned(), content);
             match (ctx.config(), name) {

@@ -51,12 +51,14 @@ fn fanout_compares_three_methods() {
                        rounds as that takes
         "#]],
     );
+
     let found = json("fanout -n 25 --rounds 5 --target 0.99");
     let [formula, push, once] = ["formula", "push", "push_once"].map(|way| &found[way]);
     assert_eq!(formula["min_fanout"], 15);
     assert_eq!((&push["min_fanout_per_node"], &push["min_fanout_atomic"]), (&3.into(), &3.into()));
     assert_eq!((&once["min_fanout_per_node"], &once["min_fanout_atomic"]), (&5.into(), &7.into()));
     assert_eq!(push["method"], "exact");
+
     let near = |value: &Value, truth: f64, digit: f64| {
         let value = value.as_f64().unwrap();
         assert!((value - truth).abs() <= digit / 2.0, "{value} is not {truth}");
@@ -77,11 +79,13 @@ fn an_unreachable_target_is_null_with_a_reason() {
         assert_eq!(lost[way]["min_fanout_per_node"], Value::Null);
         assert_eq!(lost[way]["reason"], "no fanout reaches the target: every message is lost");
     }
+
     let none = json("fanout -n 25 --rounds 0 --target 0.99");
     assert_eq!(
         (&none["formula"]["min_fanout"], &none["push"]["min_fanout_atomic"]),
         (&Value::Null, &Value::Null)
     );
+
     let half = json("fanout -n 25 --rounds 1 --target 0.99 --loss 0.5");
     assert_eq!(half["push"]["min_fanout_per_node"], Value::Null);
     assert!(half["push"]["reason"].as_str().unwrap().contains("contacting all other nodes is not enough"));
@@ -90,6 +94,7 @@ fn an_unreachable_target_is_null_with_a_reason() {
         (&nothing["formula"]["min_fanout"], &nothing["push"]["min_fanout_atomic"]),
         (&0.into(), &0.into())
     );
+
     let huge = json("fanout -n 1000000000000 --rounds 20 --target 0.99");
     assert_eq!(huge["push"]["method"], "approximate");
     assert!(huge["formula"]["min_fanout"].as_u64().unwrap() > 100_000_000_000);
@@ -152,6 +157,7 @@ fn spread_prints_a_row_per_round() {
             method             exact; the error of a probability is below 2e-17
         "#]],
     );
+
     assert_output(
         "spread -n 25 -k 2 --mode push-once --trials 20000 --seed 1",
         &expect![[r#"
@@ -192,6 +198,7 @@ fn spread_prints_a_row_per_round() {
             messages           41.21 +- 3.39e-2, off by -1.8 standard errors
         "#]],
     );
+
     assert_output(
         "spread -n 30 -k 3 --mode limited --rounds 4 --loss 0.1",
         &expect![[r#"
@@ -229,12 +236,14 @@ fn spread_as_json_has_all_documented_keys() {
         "method",
         "simulated",
     ];
+
     assert!(keys.iter().all(|key| !spread[*key].is_null()), "{spread}");
     assert_eq!(format!("{:.3}", spread["rounds_to_all"]["mean"].as_f64().unwrap()), "5.201");
     let simulated = &spread["simulated"];
     for z in ["delivery_rate_z", "atomic_rate_z", "avg_rounds_to_all_z", "messages_z"] {
         assert!(simulated[z].is_null() || simulated[z].as_f64().unwrap().abs() < 4.5, "{z}: {simulated}");
     }
+
     let again =
         |jobs: &str| json(&format!("spread -n 25 -k 2 --rounds 10 --trials 20000 --seed 3 --jobs {jobs}"));
     assert_eq!((again("1"), again("7")), (spread.clone(), spread));
@@ -297,17 +306,20 @@ fn every_served_broadcast_protocol_answers_calc_fanout() {
         assert_eq!((&calc["min_fanout"], &small["min_fanout"]), (&15.into(), &3.into()));
         assert_eq!(format!("{:.7}", calc["miss_prob"].as_f64().unwrap()), "0.0074158");
         assert_eq!(format!("{:.7}", small["miss_prob"].as_f64().unwrap()), "0.0009766");
+
         let exact = &calc["exact"];
         assert_eq!((&exact["min_fanout_per_node"], &exact["min_fanout_atomic"]), (&3.into(), &3.into()));
         let once = &exact["push_once"];
         assert_eq!((&once["min_fanout_per_node"], &once["min_fanout_atomic"]), (&5.into(), &7.into()));
         assert_eq!((&exact["method"], &once["method"]), (&"exact".into(), &"exact".into()));
+
         for played in [ten, more] {
             assert_eq!(played["type"], "simulate_gossip_ok");
             let rate = played["delivery_rate"].as_f64().unwrap();
             assert!((0.9..=1.0).contains(&rate) && played["avg_rounds_to_all"].is_number(), "{played}");
         }
     }
+
     let [elsewhere] = &serve_requests("echo", &SAMPLES[..1])[..] else { panic!("one request, one answer") };
     assert_eq!(elsewhere["code"], 10, "it is a question to broadcast nodes: {elsewhere}");
 }
@@ -325,10 +337,12 @@ fn calc_fanout_respects_the_method_and_the_seed() {
             r#""type":"calc_fanout","nodes":25,"target_prob":0.99,"rounds":5,"method":"exact","loss":1"#,
         ],
     );
+
     assert_eq!(answers[0]["min_fanout"], 3);
     assert_eq!((&answers[5]["min_fanout"], &answers[5]["miss_prob"]), (&Value::Null, &Value::Null));
     assert_eq!(answers[5]["reason"], "no fanout reaches the target: every message is lost");
     assert_eq!(format!("{:.6}", answers[0]["miss_prob"].as_f64().unwrap()), "0.000220");
+
     let rate = |at: usize| answers[at]["delivery_rate"].as_f64().unwrap();
     assert_eq!(rate(1), rate(2));
     assert_ne!(rate(1), rate(3));
@@ -378,6 +392,7 @@ fn an_invalid_calc_fanout_request_gets_an_explanation() {
             "`mode` is 7; it must be one of",
         ),
     ];
+
     let bodies = questions.map(|(body, _)| body);
     for (answer, (body, expected)) in serve_requests("gossip", &bodies).iter().zip(questions) {
         assert!(
@@ -407,6 +422,7 @@ fn extreme_calc_fanout_requests_are_answered_quickly() {
             r#""type":"simulate_gossip","nodes":2,"fanout":1,"rounds":1000000,"trials":10,"loss":1"#,
         ],
     );
+
     let fanouts: Vec<&Value> = answers.iter().map(|answer| &answer["min_fanout"]).take(7).collect();
     let expected: [Value; 7] = [0.into(), 0.into(), 0.into(), 24.into(), Value::Null, 99.into(), 9.into()];
     assert_eq!(fanouts, expected.iter().collect::<Vec<_>>());

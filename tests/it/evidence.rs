@@ -75,6 +75,7 @@ fn the_proof_for_a_long_history_is_short_and_has_the_old_write() {
         summary.problems[0].text,
         "a read of key 7 via n0 returned 1 at 20.00 s, but 2 had been written at 10.00 s"
     );
+
     let evidence = summary.evidence().unwrap();
     assert_eq!(evidence.operations.iter().map(|cited| cited.index).collect::<Vec<_>>(), [0, 1_000, 1_001]);
     assert_eq!(evidence.keys, [Value::from(7)]);
@@ -89,6 +90,7 @@ fn the_first_hundred_problems_of_a_kind_keep_their_evidence_in_any_order() {
     let mut summary = judge(&history);
     summary.problems.reverse();
     summary.problems.insert(0, Problem::new("other", "no judge found this"));
+
     let keys: Vec<_> = summary
         .problems
         .iter()
@@ -184,6 +186,7 @@ for line in sys.stdin:
         if skip_without(&["python3", BASIC_TRACING]) {
             return;
         }
+
         let workspace = Workspace::with("node.py", NODE);
         for time in ["", "--virtual"] {
             let test =
@@ -196,11 +199,13 @@ for line in sys.stdin:
                 .iter()
                 .find(|evidence| evidence["kind"] == "wrong")
                 .unwrap();
+
             let cited = &wrong["operations"][0];
             let trace: Vec<Json> =
                 workspace.read("t.jsonl").lines().map(|line| line.parse().unwrap()).collect();
             let invocation = trace.iter().find(|line| line["operation"] == cited["operation"]).unwrap();
             assert_eq!((&invocation["body"], &cited["node"]), (&cited["request"], &json!("n1")), "{time}");
+
             let stored =
                 &trace.last().unwrap()["result"]["problems"][wrong["problem"].as_u64().unwrap() as usize];
             assert_eq!(stored["evidence"]["operations"], wrong["operations"], "{time}");
@@ -212,6 +217,7 @@ for line in sys.stdin:
                 (&json!("ended"), &json!(["n1"])),
                 "{time}: {report}"
             );
+
             assert!(exit["certain_at_ns"].as_u64() > Some(0), "{time}: {exit}");
         }
     }

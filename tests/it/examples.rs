@@ -14,11 +14,13 @@ fn the_examples_include_every_file_that_the_manual_uses() {
     let workspace = Workspace::new();
     let output = workspace.run(["new", "--examples", "demo"]);
     assert!(output.code == 0 && output.contains("  cd demo\n"), "{output:?}");
+
     let mut count = 0;
     for page in crate::manual::manual_pages() {
         if page.starts_with("docs/measurements/") || page == "docs/changing.md" {
             continue;
         }
+
         let text = std::fs::read_to_string(root().join(&page)).unwrap();
         let is_example = |word: &&str| {
             ["examples/", "scenarios/", "contrib/"].iter().any(|folder| word.starts_with(folder))
@@ -26,6 +28,7 @@ fn the_examples_include_every_file_that_the_manual_uses() {
                 && !word.ends_with(".rs")
                 && !NEED_THE_REPOSITORY.contains(word)
         };
+
         for file in text
             .split([' ', '\n', '`', '\'', '"', '='])
             .map(|word| word.trim_start_matches("./"))
@@ -40,6 +43,7 @@ fn the_examples_include_every_file_that_the_manual_uses() {
             count += 1;
         }
     }
+
     assert!(count > 10, "{count} files");
 }
 

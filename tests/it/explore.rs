@@ -111,6 +111,7 @@ fn runs_between_two_nodes_match_a_list_made_by_hand() {
         "crash n1 at 0.010s, after n0, for 1s",
         "pause n1 at 0.010s, before n0, for 1s",
     ];
+
     assert_eq!(describe_sets(explored_runs::<Flood>(&scenario, &bounds, 1)), once.map(str::to_owned).into());
     // After a deviation of n0 before the request, the request is lost or arrives a second later.
     let message = |first: &str, sent: &str, arrives: &str| {
@@ -124,20 +125,24 @@ fn runs_between_two_nodes_match_a_list_made_by_hand() {
         ];
         second.map(|second| format!("{first}; {second}")).to_vec()
     };
+
     let mut twice = message(once[1], "0.000s", "0.010s");
     twice.extend(message(once[2], "1.000s", "1.010s"));
     twice.extend(
         ["crash n0 at 1.000s, before request, for 1s", "crash n0 at 1.000s, after request, for 1s"]
             .map(|second| format!("{}; {second}", once[2])),
     );
+
     twice.push(format!("{}; pause n0 at 1.000s, before request, for 1s", once[2]));
     // A duplicated message can only be affected the first time. When it arrives again, the storm is over.
     twice.extend(once[6..].iter().map(|second| format!("{}; {second}", once[5])));
+
     // Messages that wait at n1 arrive a second later.
     twice.extend(
         ["crash n1 at 1.010s, before n0", "crash n1 at 1.010s, after n0", "pause n1 at 1.010s, before n0"]
             .map(|second| format!("{}; {second}, for 1s", once[8])),
     );
+
     assert_eq!(describe_sets(explored_runs::<Flood>(&scenario, &bounds, 2)), twice.into_iter().collect());
 }
 
@@ -173,6 +178,7 @@ fn by_brute_force(
         let missed = protocol.run(&scenario, None, Some(&mut messages)).missed;
         missed.is_empty().then_some(messages.sent)
     };
+
     for _ in 0..most {
         let mut next = BTreeMap::new();
         for set in level.values() {
@@ -188,6 +194,7 @@ fn by_brute_force(
                 }
             }
         }
+
         level = next;
     }
     level.into_keys().collect()
@@ -215,6 +222,7 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
             (false, true) => r#"{ "gossip": { "fanout": 1, "anti_entropy": "50ms" } }"#,
             (false, false) => r#"{ "gossip": { "anti_entropy": null } }"#,
         };
+
         let more = format!(r#", "seed": {seed}, "settle": "100ms""#);
         let (scenario, protocol) = if is_flood {
             (small_scenario::<Flood>(nodes, protocol, &more), of::<Flood>())
@@ -223,6 +231,7 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
         };
         let mut scenario = base(protocol, &scenario);
         scenario.network.latency = rumormill::sim::network::Latency::Constant(Span::from_millis(latency));
+
         let until = Time::ZERO + Span::from_millis(120);
         let bounds = Bounds { until: Some(until), ..Bounds::new(2, [Kind::Lose]) };
         for deviations in 0..=2 {
@@ -238,9 +247,11 @@ fn brute_force_finds_the_same_runs_of_small_scenarios() {
                 by_brute_force(protocol, &scenario, until, deviations),
                 "seed {seed}: nothing is left out"
             );
+
             runs += sets.len();
         }
     }
+
     assert!(runs > 40 * seeds as usize, "{runs}");
 }
 
@@ -261,6 +272,7 @@ fn the_number_of_runs_is_known_in_advance() {
         explorer.size(deviations, one_less, &|| true).unwrap()
     };
     assert_eq!([size(0), size(1), size(2)], [0, 1, 2].map(|deviations| Size::Exactly(made[deviations])));
+
     let Size::About(about) = size(3) else { panic!("{:?} is an estimate", size(3)) };
     assert!((made[3] / 10 * 8..made[3] / 10 * 12).contains(&about), "{about} of {made:?}");
 }
@@ -286,8 +298,10 @@ fn each_run_gets_the_verdict_of_the_command_run() {
             (summary.verdict, fingerprint, 0),
             "{set:?}"
         );
+
         failing += u32::from(summary.verdict == Verdict::Fail);
     }
+
     assert!(failing > 20, "{failing}");
 }
 
@@ -317,10 +331,12 @@ fn without_repair_the_fewest_losses_equal_the_minimum_cut() {
         );
         fewest
     };
+
     for (nodes, cut) in [(3, 2), (4, 3), (5, 4)] {
         let blind = small_scenario::<Flood>(nodes, r#"{ "flood": { "retry": null } }"#, "");
         assert_eq!(fewest(of::<Flood>(), &blind), cut, "{nodes} nodes");
     }
+
     let gossip = small_scenario::<Gossip>(3, r#"{ "gossip": { "anti_entropy": null } }"#, "");
     assert_eq!(fewest(of::<Gossip>(), &gossip), 2);
 }

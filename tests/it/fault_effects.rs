@@ -43,6 +43,7 @@ fn a_fault_takes_effect_only_if_it_meets_a_message_or_an_input() {
                 !is_in_time,
                 "{fault}: {output:?}"
             );
+
             assert_eq!(output.contains("had no effect"), !is_in_time, "{fault}: {output:?}");
         }
     }
@@ -54,6 +55,7 @@ fn links_of_a_single_node_are_no_faults() {
     let idle = run(&format!("{test} flaky,slow"));
     assert!(idle.code == 0 && first_line(&idle).starts_with("PASS  no fault took effect"), "{idle:?}");
     assert!(idle.contains("there is only one node"), "{idle:?}");
+
     let figures = &run(&format!("{test} flaky,slow --json")).json()["figures"];
     assert_eq!(
         (&figures["warnings"], &figures["all_warnings"]),

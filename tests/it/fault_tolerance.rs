@@ -121,12 +121,14 @@ impl Case<'_> {
             sent.fetch_add(summary.counters.sent - summary.counters.services, Ordering::Relaxed);
             Ok::<_, Infallible>(SeedOutcome::new(seed, &summary, &[], &[]))
         };
+
         let mut tally = Tally::default();
         let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let each = |outcome: SeedOutcome| {
             tally.add(&outcome);
             Ok(())
         };
+
         let seeds = if self.nodes > 5 { few_or_many(1, 50) } else { few_or_many(3, 100) };
         let Ok(()) = sweep(0..seeds, jobs, &AtomicBool::new(false), one, each);
         SweepResult { tally, acted: effective.into_inner(), sent: sent.into_inner() }
@@ -145,6 +147,7 @@ fn every_protocol_survives_the_faults_that_its_workload_requires() {
                     let Tally { failures, runs, .. } = result.tally;
                     panic!("{failures} of {runs} seeds failed; {reason}\n{}", case.replay(*seed));
                 }
+
                 // Where nodes send no messages, network faults have no effect.
                 let on_links = matches!(class, FaultClass::Partition | FaultClass::Flaky | FaultClass::Slow);
                 let effective = result.acted * 10 >= result.tally.runs * 9 || (on_links && result.sent == 0);

@@ -33,6 +33,7 @@ fn run_without_faults(seed: u64, topology: Topology, config: Config) -> Counters
         effect: ReadOrWrite::Changes,
         phase: Phase::Storm,
     };
+
     let latency = Latency::Uniform { min: Span::from_nanos(1), max: Span::from_millis(200) };
     let mut sim = Sim::new(
         Setup {
@@ -46,6 +47,7 @@ fn run_without_faults(seed: u64, topology: Topology, config: Config) -> Counters
         },
         (),
     );
+
     assert_eq!(sim.run(), RunOutcome::Done);
     for node in (0..NODES).map(NodeId) {
         let disk = serde_json::to_value(rumormill::node::Node::durable(sim.node(node).unwrap())).unwrap();
@@ -90,10 +92,12 @@ fn batching_joins_values_into_one_message() {
         let config = Config { overlay, batch: Span::from_millis(batch), hub_batch, ..without_retries() };
         run_without_faults(5, Topology::Grid, config).sent
     };
+
     for overlay in [Overlay::Given, Overlay::Star, tree(4)] {
         let counts = [0, 200, 1_000].map(|batch| sent(overlay, batch, None));
         assert!(counts[1] * 10 < counts[0] * 9 && counts[2] * 3 < counts[1] * 2, "{overlay:?}: {counts:?}");
     }
+
     // Each value once to the hub (except the values that clients sent to it), and one message per link for
     // each flush.
     let sent = sent(Overlay::Star, 0, Some(10_000));

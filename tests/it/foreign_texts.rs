@@ -44,6 +44,7 @@ fn a_name_cannot_reorder_the_text_on_a_terminal_or_a_page() {
             "{command}: {output:?}"
         );
     }
+
     assert!(workspace.run(["run", "s.json"]).contains("abc\\u{202e}def"));
     for page in ["run.html", "run.svg", "why.html", "sweep.html", "shrink.html"] {
         assert!(!workspace.read(page).contains(OVERRIDE), "{page}");
@@ -75,24 +76,29 @@ fn non_utf8_file_names_are_accepted() {
     if skip_without(&[NON_UTF8_NAMES]) {
         return;
     }
+
     let workspace = Workspace::new();
     let name = |text: &[u8]| OsStr::from_bytes(text).to_owned();
     let [scenario, small] = [name(b"caf\xe9.json"), name(b"100% caf\xe9's.json")];
     std::fs::write(workspace.path("").join(&scenario), failing_scenario("")).unwrap();
+
     let run = |args: &[&OsStr]| workspace.run(args);
     let ran = run(&["run".as_ref(), &scenario]);
     assert!(ran.code == 1 && ran.stdout.contains("FAIL"), "{ran:?}");
     assert_eq!(replay(&workspace, &ran).stdout, ran.stdout);
+
     let shrunk = run(&["shrink".as_ref(), &scenario, "--out".as_ref(), &small]);
     assert!(shrunk.contains("100% caf\\xe9's.json"), "{shrunk:?}");
     let replayed = replay(&workspace, &shrunk);
     assert!(replayed.code == 0 && replayed.contains("as expected"), "{replayed:?}");
+
     let trace = OsString::from_vec(b"tr\xe4ce.jsonl".to_vec());
     assert_eq!(run(&["run".as_ref(), &scenario, "--trace".as_ref(), &trace]).code, 1);
     assert!(run(&["replay".as_ref(), &trace]).stdout.contains("broadcast"));
     let viewed = run(&["view".as_ref(), &trace, "--format".as_ref(), "csv".as_ref()]);
     assert!(viewed.stdout.contains("broadcast"), "{viewed:?}");
     assert_eq!(run(&["run".as_ref(), &scenario, "--check-determinism".as_ref()]).code, 1);
+
     let missing = run(&["run".as_ref(), &name(b"\xe9")]);
     assert!(missing.code == 64 && missing.stderr.contains("\\xe9: no such file"), "{missing:?}");
 }
@@ -120,6 +126,7 @@ fn a_trace_keeps_error_codes_of_the_node() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", REFUSES);
     let command =
         "test -w echo --node-count 1 --time-limit 1 --trace t.jsonl --virtual --bin python3 -- node.py";
@@ -135,12 +142,14 @@ fn a_program_for_another_system_is_named() {
     if skip_without(&[BASIC_TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     let loader = b"/lib64/ld-linux-x86-64.so.2";
     let mut program = std::fs::read("/bin/true").unwrap();
     let place = program.windows(loader.len()).position(|part| part == loader).unwrap();
     program[place + loader.len() - 1] = b'9';
     workspace.write("node", program);
+
     let output = workspace.shell("chmod +x node; $RUMORMILL test -w echo --bin ./node --virtual");
     assert!(output.code == 74 && output.stderr.contains("its loader is not installed"), "{output:?}");
 }
@@ -155,6 +164,7 @@ fn drawings_and_pages_have_only_characters_that_xml_allows() {
     let scenario = failing_scenario(&operations).replace(OVERRIDE, r"\uffff<x>").replace("0.5", "1");
     let workspace = Workspace::with("s.json", scenario);
     let vary = format!(r#"sweep s.json --seeds 0..2 --vary about="{text}","b""#);
+
     for command in [
         "view s.json --svg out",
         "view s.json --out out",
@@ -169,6 +179,7 @@ fn drawings_and_pages_have_only_characters_that_xml_allows() {
         for forbidden in ["\u{ffff}", "\u{fffe}", "\0", "\u{1b}", "<x>"] {
             assert!(!file.contains(forbidden), "{command}: {forbidden:?}");
         }
+
         assert!(!output.stdout.contains(['\0', '\u{1b}']), "{command}: {output:?}");
         std::fs::remove_file(workspace.path("out")).unwrap();
     }
@@ -190,6 +201,7 @@ fn a_value_is_no_markup_in_an_exported_table() {
         "--export-csv",
         "csv",
     ]);
+
     let markdown = workspace.read("md");
     let csv = workspace.read("csv");
     assert!(markdown.contains(r"| =\<b>\*a\*\|[b\](c)\\n\`d\` |"), "{markdown}");

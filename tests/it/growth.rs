@@ -39,6 +39,7 @@ fn assert_linear(count: usize, work: impl Fn(usize)) {
         }
         attempts.push((few, many));
     }
+
     panic!("milliseconds for {count} and for {}: {attempts:.1?}", 8 * count);
 }
 
@@ -77,6 +78,7 @@ fn time_is_linear_in_the_number_of_faults() {
                 let fault = format!(r#""fault": {{ "{kind}": ["n{}"] }}"#, at % 5);
                 format!(r#"{{ "at": "{}us", "for": "50us", {fault} }}"#, 100 * at + 1)
             });
+
             let summary = run_text::<Gossip>(&format!(
                 r#"{{ "name": "faults", "nodes": 5, "protocol": {{ "gossip": {{}} }}, "settle": "1s", "faults": [{}],
                       "workload": {{ "broadcast": {{ "rate": 100, "time_limit": "5s" }} }} }}"#,
@@ -144,6 +146,7 @@ fn run_liar(values: usize, shows: &str) {
             r#"{{ "at": "{at}us", "node": "n0", "request": {{ "type": "broadcast", "message": {at} }} }}"#
         )
     };
+
     let summary = run_text::<Liar>(&format!(
         r#"{{ "name": "lies", "nodes": 1, "protocol": {{ "liar": {shows} }}, "operations": [{}],
               "workload": {{ "broadcast": {{ "time_limit": "1s" }} }}, "settle": "0s" }}"#,

@@ -102,6 +102,7 @@ fn encodings_and_gzip_give_the_same_report() {
     flate2::read::GzEncoder::new(text.as_bytes(), flate2::Compression::fast())
         .read_to_end(&mut packed)
         .unwrap();
+
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     let utf16 = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let expected = judge(&text, "").stdout;
@@ -159,6 +160,7 @@ fn transactions_are_judged_by_their_models() {
         PASS,
         "no forbidden anomaly in 2 transactions",
     );
+
     assert_result(&skew, "--consistency-models serial", 64, "serializable");
     let unwritten = sequential("0 txn [[:w 1 2]] -> ok; 0 txn [[:r 1 nil]] -> ok [[:r 1 7]]");
     assert_result(&unwritten, "-w rw-register", PASS, "does not write, as in line 4");
@@ -214,6 +216,7 @@ fn sets_counters_ids_and_echoes_are_judged() {
     ] {
         assert_result(&sequential(operations), "", code, words);
     }
+
     // The first read ends last, and shows an add that took effect after the last read.
     let overlapping = "0 invoke add 1; 0 ok add 1; 1 invoke read nil; 2 invoke read nil; 2 ok read [1]; 0 invoke add 2; 0 ok add 2; 1 ok read [1 2]";
     assert_result(&edn(overlapping), "", PASS, "");
@@ -226,6 +229,7 @@ fn a_history_with_nothing_to_judge_is_no_plain_pass() {
             assert_result(empty, &format!("-w {workload}"), UNKNOWN, "it has no operations");
         }
     }
+
     assert_result(&sequential("0 write 1 -> fail; 0 read nil -> info"), "", UNKNOWN, "nothing to judge");
     let adds = sequential("0 add 1 -> ok");
     assert_result(&adds, "-w set", UNKNOWN, "no read");
@@ -338,6 +342,7 @@ fn a_violation_at_the_end_of_a_long_history_is_found() {
              2 invoke read nil; 2 ok read {second}"
         ));
     }
+
     assert_result(&history, "-w lin-kv", PASS, "");
     assert_result(&(history + &sequential("2 read nil -> ok 2")), "-w lin-kv", FAIL, "line 42002 ✗");
 }

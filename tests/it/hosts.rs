@@ -39,9 +39,11 @@ impl<const KIND: u8> Mixer<KIND> {
         for byte in seen.bytes() {
             self.hash = (self.hash ^ u32::from(byte)).wrapping_mul(16_777_619);
         }
+
         if self.fuel == 0 {
             return;
         }
+
         self.fuel -= 1;
 
         let [choice, timer, peer, _] = self.hash.to_be_bytes();
@@ -56,6 +58,7 @@ impl<const KIND: u8> Mixer<KIND> {
             }
             _ => ctx.set_timer(timer % 3, Span::ZERO),
         }
+
         ctx.set_timer(peer % 3, Span::from_nanos(u64::from(self.hash % 100_000_000)));
     }
 }
@@ -135,6 +138,7 @@ impl Observer for Lines {
                     peer: Some(envelope.src),
                     body: body.clone(),
                 });
+
                 self.outputs.push(Line {
                     at: envelope.sent,
                     node: envelope.src,
@@ -191,6 +195,7 @@ fn serve<N: Node<Config = ()>>(node: NodeId, names: &[&str], inputs: &[Line]) ->
             break;
         }
     }
+
     outputs.retain(|line| line.body["type"] != "topology_ok");
     outputs
 }
@@ -203,6 +208,7 @@ fn assert_hosts_agree<N: Node<Config = (), Workload = Echo>>(names: &[&str]) {
             "network": { "latency": { "exponential": { "mean": "20ms" } } }, "settle": "10s",
             "workload": { "echo": { "rate": 30.0, "time_limit": "1s" } }
         });
+
         let mut simulated = Lines::default();
         of::<N>().run(&read(of::<N>(), "x", &scenario.to_string()).unwrap(), None, Some(&mut simulated));
         assert!(simulated.outputs.len() > 50, "{:?}", simulated.outputs);
@@ -211,12 +217,15 @@ fn assert_hosts_agree<N: Node<Config = (), Workload = Echo>>(names: &[&str]) {
         for node in (0..names.len() as u32).map(NodeId) {
             served.extend(serve::<N>(node, names, &simulated.inputs));
         }
+
         for lines in [&mut simulated.outputs, &mut served] {
             lines.sort_by_cached_key(|line| (line.at, line.node, line.peer, line.body.to_string()));
         }
+
         for (simulated, served) in simulated.outputs.iter().zip(&served) {
             assert_eq!(simulated, served, "seed {seed}");
         }
+
         assert_eq!(simulated.outputs.len(), served.len(), "seed {seed}");
     }
 }
@@ -252,6 +261,7 @@ fn a_name_never_gets_another_role() {
         ["boss", "worker1", "worker2"],
         ["a", "coworker", "networker"],
     ];
+
     for names in accepted {
         for name in names {
             let (host, answer) = init::<Team>(name, &names);
@@ -265,6 +275,7 @@ fn a_name_never_gets_another_role() {
         ["coordinator0", "coordinator1", "worker0"],
         ["the-first-node", "worker1", "worker2"],
     ];
+
     for names in refused {
         let (host, answer) = init::<Team>(names[2], &names);
         assert!(host.node::<Team>().is_none() && answer.contains("would get the role"), "{answer}");

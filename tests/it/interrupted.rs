@@ -45,6 +45,7 @@ fn wait_for_work(child: &Child) {
         if fields[11].parse::<u64>().unwrap() >= TICKS {
             return;
         }
+
         std::thread::sleep(Duration::from_millis(10));
     }
 }
@@ -56,6 +57,7 @@ fn interrupt(child: Child, signal: Signal) -> (String, String) {
     let out = String::from_utf8(stdout).unwrap();
     let stderr = String::from_utf8(stderr).unwrap();
     assert_eq!(status.code(), Some(130), "{out}{stderr}");
+
     // A hunt that is not optimised begins with a note, and each hunt prints what it finds.
     let is_error = |line: &&str| !line.starts_with("note: ") && !line.starts_with("found in seed ");
     let first = stderr.lines().find(is_error).unwrap_or_default();
@@ -70,6 +72,7 @@ fn completed_seeds_are_counted_and_the_first_failure_is_saved() {
         "test -w broadcast --time-limit 5 --loss 0.5 --set protocol.gossip.anti_entropy=null --shrink";
     let child = start(&workspace, hopeless.split(' ').chain(["--seeds", "0..100000000"]));
     wait_for_work(&child);
+
     let (out, stderr) = interrupt(child, Signal::INT);
     let counts: Vec<u64> = stderr.split(' ').filter_map(|word| word.parse().ok()).collect();
     assert!(stderr.ends_with(" failed\n") && counts.len() == 3 && counts[1] == 100_000_000, "{stderr}");
@@ -82,6 +85,7 @@ fn a_signal_that_arrives_twice_counts_once() {
     let workspace = Workspace::new();
     let child = start(&workspace, ["sweep", "quickstart", "--seeds", "0..100000000", "--out", "kept"]);
     wait_for_work(&child);
+
     // As `timeout` does: to the process and to its group.
     send_signal(&child, Signal::TERM);
     send_signal(&child, Signal::TERM);
@@ -118,15 +122,18 @@ fn an_interrupted_run_is_not_judged_but_keeps_its_trace() {
         let has_events = |file: std::io::Result<std::fs::DirEntry>| {
             file.and_then(|file| file.metadata()).is_ok_and(|file| file.len() > 1 << 16)
         };
+
         while !std::fs::read_dir(workspace.path("")).unwrap().any(has_events) {
             assert!(child.try_wait().unwrap().is_none(), "it ended before it could be interrupted");
             std::thread::sleep(Duration::from_millis(2));
         }
+
         let (out, stderr) = interrupt(child, Signal::TERM);
         assert!(
             out.is_empty() && stderr.contains("nothing can be judged; the events until then are in t.jsonl"),
             "{stderr}"
         );
+
         let trace = workspace.read("t.jsonl");
         assert!(trace.ends_with('\n'));
         assert!(trace.lines().all(|line| serde_json::from_str::<Value>(line).is_ok()), "whole lines");
@@ -163,11 +170,13 @@ fn a_second_signal_stops_it_at_once() {
     let line = "test -w broadcast --node-count 1000 --time-limit 10000 --seeds 0..9 --jobs 1";
     let mut child = start(&Workspace::new(), line.split(' '));
     wait_for_work(&child);
+
     // Signals within half a second count as one.
     while child.try_wait().unwrap().is_none() {
         send_signal(&child, Signal::INT);
         std::thread::sleep(Duration::from_millis(200));
     }
+
     let output = child.wait_with_output().unwrap();
     assert_eq!((output.status.code(), output.stdout.len(), output.stderr.len()), (Some(130), 0, 0));
 }
@@ -179,11 +188,13 @@ fn an_interrupted_hunt_reports_and_saves_its_failures() {
         &workspace,
         "hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --nemesis partition".split(' '),
     );
+
     let is_saved = |file: std::fs::DirEntry| file.path().extension().is_some_and(|it| it == "json");
     while !workspace.path("failures").read_dir().is_ok_and(|files| files.flatten().any(is_saved)) {
         assert!(child.try_wait().unwrap().is_none(), "it ended before it could be interrupted");
         std::thread::sleep(Duration::from_millis(2));
     }
+
     let (out, _) = interrupt(child, Signal::INT);
     assert!(out.starts_with("FAIL  1 failure in") && out.contains("not fully shrunk"), "{out}");
     assert_eq!(std::fs::read_dir(workspace.path("failures")).unwrap().count(), 1);

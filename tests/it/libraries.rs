@@ -82,6 +82,7 @@ fn a_connection_delivers_once_and_in_order_over_a_bad_network() {
         let uniform = rumormill::sim::network::Latency::Uniform { min: ms(1), max: ms(100) };
         let mut cluster = cluster.latency(uniform).load(20.0, secs(5)).start();
         cluster.run_for(secs(12));
+
         for node in cluster.nodes() {
             assert_eq!(node.broken, [], "seed {seed}");
             for peer in [0, 1, 2].map(NodeId) {
@@ -93,8 +94,10 @@ fn a_connection_delivers_once_and_in_order_over_a_bad_network() {
                 );
                 assert!(from_peer.windows(2).all(|pair| pair[0] != pair[1]), "seed {seed}: {from_peer:?}");
             }
+
             assert!(node.heard.len() > 20, "seed {seed}: {}", node.heard.len());
         }
+
         assert_eq!(cluster.judge().verdict, Verdict::Pass, "seed {seed}");
     }
 }
@@ -109,6 +112,7 @@ fn both_ends_learn_that_a_connection_is_broken() {
     cluster.run_for(secs(5));
     assert_eq!([0, 1].map(|node| &*cluster.node(node).broken), [&[NodeId(1)][..], &[NodeId(0)]]);
     cluster.heal();
+
     // A new connection, and then a node that has forgotten it.
     cluster.call(0, broadcast(2)).unwrap();
     cluster.run_for(secs(1));
@@ -161,6 +165,7 @@ fn a_library_that_owns_its_generator_can_be_repeated() {
     assert_eq!([one.clone(), other.clone()], draws(1));
     one.append(&mut other);
     one.extend(draws(2).concat());
+
     let count = one.len();
     one.sort_unstable();
     one.dedup();

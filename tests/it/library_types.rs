@@ -88,6 +88,7 @@ fn a_driver_delivers_a_message_to_itself_without_the_network() {
             }
         }
     }
+
     assert_eq!((driver.node().own_count, receivers), (1, vec![NodeId(1)]));
 }
 

@@ -62,6 +62,7 @@ impl Server {
         let folder = tempfile::tempdir().unwrap();
         let [name, text, command] = ["name", "text", "command"].map(|key| saved[key].as_str().unwrap());
         std::fs::write(folder.path().join(name), text).unwrap();
+
         // The command names a program by its path from the root.
         #[cfg(unix)]
         std::os::unix::fs::symlink(root().join("examples"), folder.path().join("examples")).unwrap();
@@ -94,11 +95,13 @@ fn files_and_updates_have_the_same_documented_data() {
     rumormill("new regions --regions 2").current_dir(&folder).output().unwrap();
     let regions =
         folder.path().join("regions.json").display().to_string() + " --set workload.broadcast.rate=0.5";
+
     for scenario in ["quickstart", "two-losses", "counter-survives", &regions] {
         rumormill(&format!("view {scenario} --set expect={{}} -o page.html"))
             .current_dir(&folder)
             .output()
             .unwrap();
+
         let page = std::fs::read_to_string(folder.path().join("page.html")).unwrap();
         assert!(!page.contains("connect-src") && !page.contains("fetch("));
         let update = Server::start(scenario).call("run", &json!({}));
@@ -108,6 +111,7 @@ fn files_and_updates_have_the_same_documented_data() {
                 "{scenario}: {part}"
             );
         }
+
         let run: Json = serde_json::from_str(update["run"].as_str().unwrap()).unwrap();
         let columns = run["columns"].as_array().unwrap().iter();
         let columns = columns.flat_map(|column| [0, 1].map(|part| column[part].as_str().unwrap()));
@@ -137,6 +141,7 @@ fn requests_need_the_host_the_token_and_a_plain_form() {
     let _idle = TcpStream::connect(&server.host).unwrap();
     let post = "POST /TOKEN/run HTTP/1.1\nHost: HOST";
     let wrong = "0".repeat(32);
+
     for (expected, head) in [
         (403, "GET / HTTP/1.1\nHost: HOST"),
         (403, "GET // HTTP/1.1\nHost: HOST"),
@@ -230,9 +235,11 @@ fn a_program_runs_live_and_survives_a_cancelled_run() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let server = Server::start(
         "quickstart --set nodes=2 --set faults=[] --set workload.broadcast.time_limit=3s --set settle=1s --bin examples/broadcast.py --virtual",
     );
+
     let changes = json!({ "settings": { "seed": "2" } });
     let long = server.post("run", &json!({ "settings": { "nodes": "4", "workload.broadcast.rate": "100" } }));
     std::thread::sleep(std::time::Duration::from_millis(300));

@@ -98,6 +98,7 @@ fn run_slow(answers_after: &str, workers: &str, more: &str) -> (Summary, Waiting
               "profile": "maelstrom", "concurrency": 4,
               "workload": {{ "unique-ids": {{ "rate": 1000, "time_limit": "10s", "workers": "{workers}" }} }}{more} }}"#
     );
+
     let protocol = of::<Slow>();
     let mut waiting = Waiting::default();
     let scenario = read(protocol, "slow", &text).unwrap_or_else(|misfit| panic!("{misfit}"));
@@ -115,11 +116,13 @@ fn clients_have_one_open_request_and_do_not_catch_up() {
             let Some(Metric::Number(reached)) = summary.metric("rate_reached") else {
                 panic!("it is a number")
             };
+
             assert!(rate.contains(&reached), "{workers}, {answers_after}: {reached} requests a second");
             let expected = if answers_after == "5.5s" { Verdict::Unknown } else { Verdict::Pass };
             assert_eq!(summary.verdict, expected, "{workers}, {answers_after}");
         }
     }
+
     // It is paused for 8 s. Three times, four clients wait for it. Then they all continue.
     let pause = r#", "faults": [{ "at": "1s", "for": "8s", "fault": { "pause": ["n0", "n1"] } }]"#;
     let (_, waiting) = run_slow("10ms", "rotating", pause);
@@ -144,6 +147,7 @@ fn a_closed_loop_run_is_the_same_with_explicit_operations() {
                           "workload": {{ "{workload}": {{ "rate": 200, "time_limit": "5s", "workers": "{workers}"{knobs} }} }},
                           "nemesis": {{ "kinds": ["pause", "crash"], "interval": "1s" }}, "timeout": "500ms" }}"#
                 );
+
                 let protocol = protocols.find(name).unwrap().protocol;
                 let drawn = read(protocol, "closed", &text).unwrap_or_else(|misfit| panic!("{misfit}"));
                 let run = |scenario| protocol.run(scenario, None, None);
@@ -216,12 +220,14 @@ fn slow_programs_pass_in_real_time() {
     if skip_without(&["python3"]) {
         return;
     }
+
     let check = |workload, seconds| {
         assert_slow_pass(
             &slow_program(workload, seconds, &["--timeout", "600"]),
             &format!("{workload}, {seconds} s"),
         );
     };
+
     // They mostly wait, so some run in parallel.
     std::thread::scope(|scope| {
         for (workload, seconds) in
@@ -251,16 +257,19 @@ fn clients_of_lin_kv_wait_as_long_as_in_maelstrom() {
             r#"{{ "name": "x", "nodes": 3, "profile": "{profile}", "protocol": {{ "caspaxos": {{}} }}, "workload": {{ "lin-kv": {{}} }},
                   "network": {{ "latency": {latency} }}{more} }}"#
         );
+
         let protocols = protocol::all();
         let protocol = protocols.find("caspaxos").unwrap().protocol;
         let scenario = read(protocol, "x", &text).unwrap();
         assert_eq!(read(protocol, "x", &scenario.concise()).unwrap().timeout, scenario.timeout);
         scenario.timeout.to_string()
     };
+
     assert_eq!(timeout("maelstrom", r#""50ms""#, ""), "1s");
     assert_eq!(timeout("maelstrom", r#"{ "uniform": { "min": "0s", "max": "600ms" } }"#, ""), "3s");
     assert_eq!(timeout("maelstrom", r#""50ms""#, r#", "timeout": "5s""#), "5s");
     assert_eq!(timeout("ideal", r#""50ms""#, ""), "5s");
+
     let workspace = Workspace::new();
     let saved = |words: &str| {
         let words = format!("test --time-limit 1 --latency 200 --save s.json {words}");
@@ -268,5 +277,6 @@ fn clients_of_lin_kv_wait_as_long_as_in_maelstrom() {
         assert!([0, 2].contains(&ran.code), "{ran:?}");
         workspace.read("s.json").contains(r#""timeout": "2s""#)
     };
+
     assert!(saved("-w lin-kv") && !saved("-w lin-kv --timeout 5") && !saved("-w broadcast"));
 }

@@ -42,6 +42,7 @@ fn clients_poll_known_keys_commit_offsets_and_end_with_a_complete_read() {
             { "at": "7ms", "client": 3, "node": "n1", "request": { "type": "poll", "offsets": {} } }
         ]
     }"#;
+
     let mut dialogue = Dialogue::default();
     let summary = protocol.run(&read(protocol, "logs", scenario).unwrap(), None, Some(&mut dialogue));
     assert_eq!((summary.verdict, summary.maelstrom), (Verdict::Pass, Verdict::Pass));

@@ -80,6 +80,7 @@ fn every_code_block_is_tested() {
             }
         }
     }
+
     assert!(gaps.is_empty(), "{gaps}docs/changing.md says how to test a block");
 }
 
@@ -120,6 +121,7 @@ fn words_of(line: &str) -> Option<Vec<String>> {
             (None, _) => word.get_or_insert_default().push(letter),
         }
     }
+
     words.extend(word);
     quote.is_none().then_some(words)
 }
@@ -159,6 +161,7 @@ fn no_quoted_command_is_cut_or_refused() {
             );
         }
     }
+
     assert!(refused.is_empty(), "{refused}");
 }
 

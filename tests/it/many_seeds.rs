@@ -54,6 +54,7 @@ fn keys(out: &str) -> Vec<String> {
 fn the_results_map_has_the_keys_of_maelstrom() {
     let output = Workspace::new().run_verbose(["test", "-w", "broadcast", "--time-limit", "5", "--edn"]);
     let map = &output.stdout[output.stdout.find('{').unwrap()..output.stdout.rfind('}').unwrap() + 1];
+
     // Printed by Maelstrom 0.2.3 and later, from :stats on, when no value is stale.
     let theirs = "
 {:stats {:valid? true, :count 54, :ok-count 54, :fail-count 0, :info-count 0, :by-f
@@ -69,6 +70,7 @@ fn the_results_map_has_the_keys_of_maelstrom() {
             :stable-latencies {0 0, 0.5 0, 0.95 0, 0.99 0, 1 0},
             :attempt-count 20, :never-read (), :duplicated {}},
  :valid? true}";
+
     assert_eq!(keys(map), keys(theirs), "{map}");
     assert!(map.contains("\n :net {:all {:send-count ") && map.ends_with("\n :valid? true}"), "{map}");
     assert_eq!(output.digest().len(), 16, "{output:?}");
@@ -104,6 +106,7 @@ fn the_output_does_not_depend_on_the_number_of_jobs() {
             && one.contains("95 % interval"),
         "{one:?}"
     );
+
     assert_eq!(one.stdout, with("2").stdout);
     assert_eq!(one.stdout, with("5").stdout);
 }
@@ -118,6 +121,7 @@ fn the_first_failure_is_saved_and_can_be_repeated() {
     let seed = many["first_failure"]["seed"].as_u64().unwrap().to_string();
     assert_eq!(many["runs"], 20);
     assert!(many["seeds_in_which"]["dropped_by_loss"].as_u64().unwrap() == 20, "{many}");
+
     let one = workspace.run(args.iter().copied().chain(["--seed", &seed, "--json"]));
     let kept = format!("failures/broadcast-gossip-seed-{seed}.json");
     assert!(workspace.path(&kept).exists(), "a failing scenario is written unasked");
@@ -126,6 +130,7 @@ fn the_first_failure_is_saved_and_can_be_repeated() {
         json(&again.stdout)["digest"],
         json(&one.stdout[..one.stdout.rfind('}').unwrap() + 1])["digest"]
     );
+
     let explicit = std::fs::read_to_string(workspace.path(&kept)).unwrap();
     assert!(
         explicit.contains("\"operations\"") && !explicit.contains("nemesis"),
@@ -143,6 +148,7 @@ fn another_failure_with_the_same_name_gets_its_own_file() {
         assert_eq!(output.row("saved"), format!("failures/broadcast-gossip-seed-0{name}.json"));
         assert!(workspace.read(output.row("saved")).contains(&format!("\"loss\": {loss}")));
     }
+
     assert_eq!(std::fs::read_dir(workspace.path("failures")).unwrap().count(), 3);
     let long = format!("name={}", "x".repeat(300));
     let output = workspace.run_verbose(failing.iter().chain(&["--loss", "0.5", "--set", &long]));
@@ -167,6 +173,7 @@ fn nodes_that_are_killed_again_and_again_still_get_a_verdict() {
     if skip_without(&["python3"]) {
         return;
     }
+
     let test = "$RUMORMILL test --verbose -w unique-ids --nemesis kill --nemesis-interval 2 --time-limit 10 --seeds 0..10";
     let program = root().join("contrib/nodes/python/unique_ids.py");
     let program = format!("--virtual --bin python3 '{}'", program.display());
@@ -202,6 +209,7 @@ fn a_closed_pipe_does_not_change_the_exit_code() {
     if skip_without(&["bash"]) {
         return;
     }
+
     let program = program().to_str().unwrap();
     for (loss, code) in [("1", "1"), ("0", "0")] {
         let line = format!(

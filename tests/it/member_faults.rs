@@ -45,6 +45,7 @@ fn nodes_come_and_go() {
             r#", "nemesis": {{ "kinds": ["churn"], "churn": {{ "session": "{session}", "absence": "5s", "shape": 0.6 }} }}"#
         )
     };
+
     let crashes = |session| match run("", &churn(session)).metric("crashes") {
         Some(Metric::Count(count)) => count,
         other => panic!("{other:?}"),
@@ -67,11 +68,13 @@ fn a_busy_node_handles_its_inputs_one_by_one() {
     for value in 0..4 {
         cluster.call(0, Request::Broadcast { message: value.into() }).unwrap();
     }
+
     let known = |cluster: &Cluster<Gossip>| cluster.node(1).durable().len();
     let mut times = Vec::new();
     for count in 1..=4 {
         times.push(cluster.run_until(secs(10), |cluster| known(cluster) == count).unwrap());
     }
+
     assert_eq!(times, [1_500, 2_000, 2_500, 3_000].map(|millis| Time::ZERO + ms(millis)));
 }
 
@@ -85,6 +88,7 @@ fn invalid_faults_are_explained() {
         workspace.write("x.json", &scenario);
         workspace.run(["check", "x.json"])
     };
+
     for (fault, why) in [
         (r#"{ "at": "1s", "for": "2s", "fault": { "join": ["n1"] } }"#, "joins at one instant"),
         (r#"{ "at": "1s", "fault": { "busy": { "nodes": ["n1"], "every": "0s" } } }"#, "0s has no effect"),
@@ -103,6 +107,7 @@ fn the_python_example_passes() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let node = support::root().join("examples/membership.py");
     let node = node.to_str().unwrap();
     let ran = Workspace::new().run_verbose([
@@ -121,6 +126,7 @@ fn the_python_example_passes() {
         "--seeds",
         "0..2",
     ]);
+
     assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
 }
 

@@ -103,6 +103,7 @@ fn draw_history(rng: &mut Stream, count: u64, one_in: u64) -> History {
             _ => to_entry(request, [invoked, completed], Outcome::Ok(model.apply(&request))),
         });
     }
+
     history.sort_by_key(|entry| entry.invoked);
     history
 }
@@ -159,9 +160,11 @@ fn the_judge_agrees_with_brute_force() {
             for entry in known.iter_mut().filter(|entry| entry.completed.at > certain_at) {
                 entry.outcome = Outcome::Info(Reason::TimedOut);
             }
+
             assert!(!has_order(&Queues::default(), &known), "seed {seed}: {history:#?}");
         }
     }
+
     assert!((count / 4..3 * count / 4).contains(&failure_count), "{failure_count}");
 }
 

@@ -31,6 +31,7 @@ fn every_protocol_survives_the_outage_of_all_nodes() {
             fault_tolerant_settings(entry.name),
             entry.workload
         );
+
         let scenario = read(entry.protocol, "outage.json", &text).unwrap();
         for seed in 0..few_or_many(3, 50) {
             let summary = entry.protocol.run(&Scenario { seed, ..scenario.clone() }, None, None);
@@ -62,6 +63,7 @@ fn a_swarm_draws_from_the_listed_kinds_and_keeps_to_max_faults() {
         assert!(faults.iter().filter(|fault| fault.fault.name() == "crash").count() <= 32, "seed {seed}");
         names.extend(faults.iter().map(|fault| fault.fault.name()));
     }
+
     assert_eq!(
         names.into_iter().collect::<Vec<_>>(),
         ["aimed", "crash", "disk", "kill", "pause_clients", "stall"]
@@ -84,6 +86,7 @@ fn each_seed_draws_its_load_and_the_saved_scenario_has_the_values() {
         clients.extend(saved.concurrency);
         keys.extend(serde_json::from_str::<Value>(&saved.workload.config.0).unwrap()["key_count"].as_u64());
     }
+
     assert_eq!(
         (clients.into_iter().collect::<Vec<_>>(), keys.into_iter().collect::<Vec<_>>()),
         (vec![2, 3, 4], vec![1, 2, 3])
@@ -121,6 +124,7 @@ fn a_program_that_answers_before_its_sync_fails_and_a_right_one_survives_the_swa
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     let node = support::root().join("tests/fixtures/synced_set.py");
     let test = |options: &str, argument: &str| {
@@ -129,6 +133,7 @@ fn a_program_that_answers_before_its_sync_fails_and_a_right_one_survives_the_swa
             node.display()
         ))
     };
+
     let early = test("--nemesis crash-in-sync", "early");
     assert!(early.code == 1 && early.contains("n0 crashes during a sync"), "{early:?}");
 

@@ -249,6 +249,7 @@ impl Case {
         let outcomes = history
             .map(|it| format!("{} {} {}", it.client, outcome_name(&it.outcome), it.completed.at))
             .collect();
+
         drop(sim);
         Finished { stop, digest, counters, outcomes, transcript }
     }
@@ -292,6 +293,7 @@ fn parse_request(text: &str, turn: u32) -> Operation<Ask> {
         }
         _ => panic!("`{text}` asks nothing"),
     };
+
     let at = parse(words[0]);
     let client = ClientId(client);
     let node = parse(node);
@@ -344,6 +346,7 @@ impl Finished {
             let ends = words.next().unwrap_or("");
             kinds.iter().any(|(kind, node)| word == *kind && ends.ends_with(node))
         };
+
         self.lines().filter(wanted).collect()
     }
 
@@ -418,6 +421,7 @@ fn each_message_has_its_own_latency_within_the_bounds() {
         let mean: Span = parse(mean);
         let most: Span = parse(most);
         assert!(all.len() == 1_000 && all.iter().all(|it| (least..=most).contains(it)), "{latency}: {all:?}");
+
         let ratio = all.iter().map(|it| it.as_secs_f64()).sum::<f64>() / 1e3 / mean.as_secs_f64();
         assert!((0.93..1.07).contains(&ratio), "{latency}: the mean is {ratio} times what it should be");
         assert!(all.iter().collect::<BTreeSet<_>>().len() >= distinct, "{latency}: {all:?}");
@@ -435,6 +439,7 @@ fn loss_is_decided_when_a_message_is_sent() {
         assert_eq!(ran.counters.lost + ran.counters.delivered, 1_000);
         ran.lines_of("drop").into_iter().map(str::to_owned).collect::<BTreeSet<String>>()
     };
+
     let few = lost(0.2);
     let more = lost(0.4);
     assert!(
@@ -443,10 +448,12 @@ fn loss_is_decided_when_a_message_is_sent() {
         few.len(),
         more.len()
     );
+
     assert!(
         few.iter().all(|line| line.starts_with("1.000s drop n0>n1 m") && line.ends_with(" lost")),
         "{few:?}"
     );
+
     assert!(few.is_subset(&more), "a higher loss loses the same messages and more");
     assert_eq!((lost(0.0).len(), lost(1.0).len()), (0, 1_000));
 }
@@ -486,6 +493,7 @@ fn a_fifo_link_delays_only_messages_that_would_overtake() {
     };
     let any = of("any");
     let fifo = of("fifo");
+
     for link in ["n0>n1", "n2>n1"] {
         assert!(!notes(&any.arrivals("1s", link)).is_sorted());
         let mut latest = Span::ZERO;
@@ -493,11 +501,13 @@ fn a_fifo_link_delays_only_messages_that_would_overtake() {
             latest = latest.max(it);
             latest
         });
+
         assert!(
             fifo.latencies("1s", link).into_iter().eq(held_back),
             "each comes once all before it have come"
         );
     }
+
     let over_both_instants: Vec<Arrival> =
         fifo.transcript.arrivals.iter().filter(|it| it.way.src == NodeId(0)).copied().collect();
     assert_eq!(notes(&over_both_instants), (1..=60).collect::<Vec<u32>>());
@@ -646,6 +656,7 @@ fn in_a_random_ring_each_node_sees_a_different_majority() {
             |node: u32, seen: &BTreeSet<u32>| seen.iter().all(|other| sees[*other as usize].contains(&node));
         let symmetric = (0..).zip(&sees).all(|(node, seen)| back(node, seen));
         let distinct = sees.iter().collect::<BTreeSet<_>>().len() == sees.len();
+
         // If the number of nodes and the number of peers for a majority are both odd, one node has one peer
         // more.
         let surplus = sees.iter().map(BTreeSet::len).sum::<usize>() - sees.len() * (sees.len() / 2 + 1);
@@ -654,6 +665,7 @@ fn in_a_random_ring_each_node_sees_a_different_majority() {
             unlike.push((nodes, sees));
         }
     }
+
     assert!(unlike.is_empty(), "these see no majority of their own: {unlike:?}");
 }
 
@@ -691,6 +703,7 @@ fn a_random_partition_depends_only_on_the_seed() {
         assert_eq!(drawn(3), drawn(3), "{kind}");
         assert_eq!(drawn(3), it.drawn(3, &fewer, 0).fault, "{kind}: taking nodes out moves nobody else");
         assert_eq!(drawn(3), longer.drawn(3, &whole, 0).fault, "{kind}: its length is no part of the draw");
+
         let kinds: Vec<FaultKind> = (0..20).map(drawn).collect();
         assert!(kinds.iter().any(|other| *other != kinds[0]), "{kind}: other seeds, other groups");
         assert!(
@@ -787,6 +800,7 @@ fn a_crash_keeps_the_disk_and_a_wipe_loses_it() {
              4.000s answer c2<n0 1
              4.000s answer c3<n1 0",
         );
+
     let Counters { crashes, wipes, restarts, .. } = ran.counters;
     assert_eq!((crashes, wipes, restarts), (2, 1, 2), "a wipe takes its host down, too");
 }
@@ -902,6 +916,7 @@ fn a_killed_node_starts_with_its_disk_and_the_first_ten_messages() {
              4.000s start n1 life 1
              4.000s disk n1 1",
         );
+
     assert_eq!(notes(&ran.arrivals("2.5s", "n0>n1")), (1..=10).collect::<Vec<u32>>());
     assert!(ran.arrivals("2.5s", "n0>n1").iter().all(|it| it.at == parse("4s")));
     assert_eq!(
@@ -909,6 +924,7 @@ fn a_killed_node_starts_with_its_disk_and_the_first_ten_messages() {
         [13],
         "what comes after its start is no longer counted"
     );
+
     assert_eq!(ran.counters.down, 2);
 }
 
@@ -959,6 +975,7 @@ fn requests_to_a_killed_or_suspended_node_wait_with_the_messages() {
             "4.000s answer c0<n1 1".to_owned(),
             "4.000s answer c2<n1 1".to_owned(),
         ];
+
         assert_eq!(shown, expected, "{kind}");
         assert_eq!((ran.counters.requests_dropped, ran.counters.delivered), (1, 8), "{kind}");
     }
@@ -1136,10 +1153,12 @@ fn after_a_timeout_a_read_failed_and_a_write_is_indeterminate() {
         .requests("2.5s n0 add; 2.5s n0 count?") // never received
         .requests("3s n0 add")
         .run();
+
     assert_eq!(
         ran.outcomes,
         ["c0 info 6.000s", "c1 fail 6.000s", "c2 info 7.500s", "c3 fail 7.500s", "c4 ok 3.000s"]
     );
+
     assert_eq!(ran.lines_of("expire").len(), 4);
 }
 
@@ -1160,6 +1179,7 @@ fn a_late_answer_is_dropped_and_counted() {
              7.000s late c1<n0
              7.000s answer c2<n0 1",
         );
+
     assert_eq!(ran.outcomes, ["c0 info 6.000s", "c1 fail 7.000s", "c2 ok 7.000s"]);
     assert_eq!((ran.counters.late, ran.counters.answers), (2, 3));
 }
@@ -1171,6 +1191,7 @@ fn a_new_client_replaces_one_that_waits() {
         .requests("c0 1s n0 hold; c0 2s n0 hold; c1 2s n0 count; c1 3s n0 count; c2 3s n0 hold?")
         .requests("c0 9s n0 count; c2 9s n0 count?")
         .run();
+
     let ended = [
         "c0 info 6.000s",
         "c3 info 7.000s", // c0 waits
@@ -1180,6 +1201,7 @@ fn a_new_client_replaces_one_that_waits() {
         "c6 ok 9.000s", // c3 did not commit a read before, and is replaced
         "c2 ok 9.000s", // c2 continues
     ];
+
     assert_eq!(ran.outcomes, ended);
     assert_eq!(ran.counters.stand_ins, 1);
 }
@@ -1193,12 +1215,14 @@ fn client_latency_applies_to_requests_and_answers() {
          3.000s serve c0>n0
          5.000s answer c0<n0 0",
     );
+
     of(json!({ "constant": "3s" })).requests("1s n0 count").run().assert_log(
         "serve expire late",
         "4.000s serve c0>n0
          6.000s expire c0<n0
          7.000s late c0<n0",
     );
+
     let case = of(json!({ "uniform": { "min": "100ms", "max": "200ms" } }));
     let ran = (0..50).fold(case, |case, _| case.requests("1s n0 count")).run();
     let answered: BTreeSet<Time> = ran.lines_of("answer").into_iter().map(instant).collect();
@@ -1258,11 +1282,13 @@ fn many_messages_at_the_same_time_are_no_livelock() {
         (sim.run(), sim.counters().delivered)
     };
     assert_eq!(run(crowd()), (RunOutcome::Done, 40 * 39), "all at one instant");
+
     let (stop, delivered) = run(crowd().requests("1s n0>n1 m0"));
     assert!(
         stop == RunOutcome::Livelock(parse("1s")) && delivered < 3_000,
         "{stop:?} after {delivered} messages"
     );
+
     // Each message causes several others, so the limit of messages is reached after few rounds.
     let (stop, delivered) = run(Case::new(40).requests("1s n0>n1 m4294967295"));
     assert!(
@@ -1321,10 +1347,12 @@ fn a_partition_only_affects_messages_that_it_drops() {
             with_edges.eq(calm.lines().filter(outside)),
             "{kind}: before it and after the heal all is the same"
         );
+
         assert!(
             ran.counters.cut > 50 && ran.lines_of("deliver").iter().all(|line| delivered.contains(line)),
             "{kind}"
         );
+
         assert_eq!(ran.counters.delivered + ran.counters.cut, calm.counters.delivered, "{kind}");
     }
 }
@@ -1340,6 +1368,7 @@ fn a_link_fault_does_not_change_later_messages() {
         arrivals.sort_by_key(|it| (it.at, it.way.sent, it.way.src, it.way.dst));
         arrivals
     };
+
     let outside = |sent| sent < parse("2s") || sent >= parse("4s");
     assert!(sent(&calm, outside).len() > 500 && sent(&calm, outside) == sent(&ran, outside));
     assert!(sent(&calm, |_| true) != sent(&ran, |_| true));
@@ -1354,6 +1383,7 @@ fn removing_a_fault_keeps_all_earlier_events() {
         fault("4s..5s", json!({ "pause": ["n2"] })),
         fault("5s..6s", json!({ "wipe": ["n3"] })),
     ];
+
     let run = |faults: Vec<Fault>| with_random_faults().with(|setup| setup.faults = faults).run();
     let whole = run(faults.to_vec());
     for (left_out, fault) in faults.iter().enumerate() {

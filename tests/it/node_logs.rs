@@ -79,6 +79,7 @@ impl Node for Talker {
             }
             _ => {}
         }
+
         ctx.sync(&());
         ctx.reply(call, Response::EchoOk { echo });
     }
@@ -154,6 +155,7 @@ fn exports_have_the_log_as_text() {
         exporter.finish().unwrap();
         String::from_utf8(text).unwrap()
     };
+
     assert!(export(Format::Csv, &["odd"]).contains("1000000000,log,n1,,,,,\"'=second, line\"\n"));
     let perfetto: serde_json::Value = serde_json::from_str(&export(Format::Perfetto, &["odd"])).unwrap();
     assert!(perfetto["traceEvents"].as_array().unwrap().iter().any(|event| event["name"] == "log: got odd"));
@@ -182,6 +184,7 @@ fn tests_and_served_nodes_have_notes() {
         let line = format!(r#"{{"src": "c1", "dest": "n0", "body": {{{body}, "msg_id": 1}}}}"#);
         host.line(line.as_bytes(), Time::ZERO);
     }
+
     assert_eq!(host.take_output().notes, ["got a"]);
 }
 
@@ -206,6 +209,7 @@ fn rust_nodes_log_what_they_receive_note_and_send_in_this_order() {
     for option in ALL_OPTIONS {
         assert_eq!(run_ring(&workspace, &format!("{run} {option}")).stdout, plain.stdout, "{option}");
     }
+
     let output = run_ring(&workspace, &format!("{run} {}", ALL_OPTIONS.join(" ")));
     let before_reads: String =
         output.stderr.split_inclusive('\n').filter(|line| line.starts_with('1')).collect();
@@ -222,6 +226,7 @@ fn rust_nodes_log_what_they_receive_note_and_send_in_this_order() {
         1.020s send n2: {"src": "n2", "dest": "n0", "body": {"type": "pass", "message": 7, "hops": 3, "mark": 0}}
         1.030s recv n0: {"src": "n2", "dest": "n0", "body": {"type": "pass", "message": 7, "hops": 3, "mark": 0}}
     "#]].assert_eq(&before_reads);
+
     assert_eq!(
         (workspace.read("logs/timeline.txt"), &*workspace.read("logs/n2.log")),
         (output.stderr, "learns 7\n")

@@ -64,6 +64,7 @@ fn verbose_replay_has_whole_differences() {
     scenario["operations"] = (0..10).map(broadcast).collect();
     scenario["concurrency"] = json!(10);
     workspace.write("cut.json", scenario.to_string());
+
     for (options, end) in [("", "7 and 2 more"), (" --verbose", "7, 8, 9")] {
         let output = run(&workspace, &format!("replay cut.json{options}"));
         assert!(output.contains(&format!("has 0, 1, 2, 3, 4, 5, 6, {end}\n")), "{output:?}");

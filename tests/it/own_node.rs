@@ -39,6 +39,7 @@ fn own_nodes_get_every_command() {
         r#"{"src": "n0", "dest": "n1", "body": {"type": "pass", "message": "x", "hops": 1, "mark": 0, "msg_id": 2}}"#,
         "\n",
     );
+
     assert_eq!(text(&served), expected);
 
     let check = |protocol: &str| {
@@ -50,12 +51,14 @@ fn own_nodes_get_every_command() {
             .output()
             .unwrap()
     };
+
     let honest = check("ring");
     assert_eq!(honest.status.code(), Some(0), "{}", text(&honest));
     assert!(contains(
         &honest,
         "determinism three runs, one of them in a fresh process: every event the same"
     ));
+
     let drifter = check("drifter");
     assert_eq!(drifter.status.code(), Some(3), "{}", text(&drifter));
     assert!(text(&drifter).starts_with("NOT DETERMINISTIC: event "), "{}", text(&drifter));
@@ -65,6 +68,7 @@ fn own_nodes_get_every_command() {
     {
         let mut test = fixed_command(&program);
         test.args(["test", "-w", "broadcast", "--node-count", "1", "--time-limit", "1", "--timeout", "0.2"]);
+
         // A process in its own session that keeps stdout open hides the end of the node, unless it is killed,
         // too.
         let script = "setsid sleep 9 & exit 3";
@@ -108,12 +112,14 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
             "--settle",
             "1",
         ]);
+
         let tested = test
             .args(["--verbose", "--bin"])
             .arg(&program)
             .args(["--", "serve", "stranded"])
             .output()
             .unwrap();
+
         assert!(tested.status.code() == Some(1) && contains(&tested, why), "{}", text(&tested));
     }
 }
@@ -131,6 +137,7 @@ fn the_node_in_the_documentation_runs() {
         "--set",
         "expect={}",
     ];
+
     let run = fixed_command(program).args(["run", "quickstart"]).args(set).output().unwrap();
     assert!(run.status.success(), "{}", text(&run));
 }
@@ -143,16 +150,19 @@ fn an_own_workload_is_judged_drawn_and_tabled_like_built_in_ones() {
         let mut command = fixed_command(&program);
         text(&command.current_dir(&folder).args(arguments.split(' ')).output().unwrap())
     };
+
     let load = "-w auction --node-count 3 --rate 10 --time-limit 5";
     let told = run(&format!("test {load} --seeds 0..20 --settle 0.05 --shrink --verbose"));
     for part in ["known_after (ms)", "auction: missed bid", "raised price 997395"] {
         assert!(told.contains(part), "{part}: {told}");
     }
+
     let told = run(&format!("test {load} --settle 0.001 --latency 10000 --json"));
     assert!(
         told.contains(r#""request_text": "highest""#) && told.contains(r#""request_text": "bid "#),
         "{told}"
     );
+
     let told = run(&format!("test {load} --html page.html"));
     assert!(told.contains("PASS") && told.contains("known_after"), "{told}");
     let page = std::fs::read_to_string(folder.path().join("page.html")).unwrap();
@@ -165,11 +175,13 @@ fn an_own_default_needs_no_name() {
         "unnamed.json",
         r#"{ "name": "unnamed", "nodes": 3, "workload": { "broadcast": {} } }"#,
     );
+
     let run = |arguments: &str, input: &str| {
         let mut command = fixed_command(example("odd_nodes"));
         text(&with_input(command.current_dir(workspace.path(".")).args(arguments.split(' ')), input))
     };
     run("new written", "");
+
     for arguments in
         ["run unnamed.json", "run written.json", "test --time-limit 1", "test -w broadcast --time-limit 1"]
     {

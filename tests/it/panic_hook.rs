@@ -20,6 +20,7 @@ fn the_hook_of_the_user_stays() {
     if std::env::args().any(|argument| argument == ALONE) {
         return print_panics_that_reach_the_hook();
     }
+
     let arguments = ["--exact", "panic_hook::the_hook_of_the_user_stays", ALONE, "--nocapture"];
     let output = fixed_command(std::env::current_exe().unwrap()).args(arguments).output().unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
@@ -35,6 +36,7 @@ fn print_panics_that_reach_the_hook() {
             scope.spawn(drop_a_cluster);
         }
     });
+
     _ = catch_unwind(|| panic!("after clusters"));
 
     let first = QuietPanics::begin();

@@ -63,6 +63,7 @@ fn run<const HAS_INVARIANT: bool>(gap: u64, period_secs: u64, settle: &str) -> S
             { "at": "1s", "client": 1, "node": "n1", "request": { "type": "update", "update": "Raise" } },
         ],
     });
+
     let protocol = of::<Climber<HAS_INVARIANT>>();
     protocol.run(&read(protocol, "climb", &scenario.to_string()).unwrap(), None, None)
 }

@@ -47,6 +47,7 @@ fn assert_well_formed(drawing: &str) {
             None => open.push(tag.split([' ', '\n']).next().unwrap()),
         }
     }
+
     assert_eq!(open, [""; 0]);
     for entity in drawing.split('&').skip(1) {
         let name = entity.split(';').next().unwrap();
@@ -60,6 +61,7 @@ fn a_page_contains_the_result_and_is_deterministic() {
     let folder = workspace.path();
     let json = rumormill(folder, &["run", "quickstart", "--json", "--html", "one.html"]);
     rumormill(folder, &["run", "quickstart", "--html", "two.html", "--trace", "trace.jsonl"]);
+
     let page = read(folder, "one.html");
     assert!(page == read(folder, "two.html"), "the same run, the same bytes");
     let json: Json = serde_json::from_slice(&json.stdout).unwrap();
@@ -67,8 +69,10 @@ fn a_page_contains_the_result_and_is_deterministic() {
         let raw = value.to_string().replace('"', "&quot;");
         assert!(page.contains(&format!("data-figure=\"{key}\" data-raw=\"{raw}\"")), "{key}: {raw}");
     }
+
     assert!(page.contains(json["digest"].as_str().unwrap()) && page.contains("Content-Security-Policy"));
     assert!(!page.contains("http://") && !page.contains("https://"), "it has no external address");
+
     // The trace has the same data, except for the file that the page links to, and for the causes, which
     // have no states there. They follow the bodies.
     rumormill(folder, &["view", "trace.jsonl", "-o", "kept.html"]);
@@ -83,6 +87,7 @@ fn a_page_contains_the_result_and_is_deterministic() {
         bodies.truncate(run["bodyColumns"][2][3].as_u64().unwrap() as usize);
         (run, data(page, "columns").to_owned(), bodies)
     };
+
     assert!(without_causes(&kept) == without_causes(&page));
     assert!(kept.contains("PASS</span>") && !kept.contains("id=\"replay\""));
 }
@@ -103,6 +108,7 @@ fn a_page_is_small() {
             "{} bytes for {events} events",
             page.len()
         );
+
         assert!(bodies < 300_000, "{bodies} bytes of bodies");
     }
 }
@@ -146,12 +152,14 @@ fn names_and_values_are_escaped() {
     for index in 0..3 {
         harmless["operations"][index]["request"]["message"] = format!("value {index}").into();
     }
+
     for (name, text) in [("hostile", hostile), ("harmless", harmless.to_string())] {
         std::fs::write(folder.join(format!("{name}.json")), text).unwrap();
         rumormill(folder, &["view", &format!("{name}.json"), "-o", &format!("{name}.html")]);
         rumormill(folder, &["view", &format!("{name}.json"), "--svg", &format!("{name}.svg")]);
         assert_well_formed(&read(folder, &format!("{name}.svg")));
     }
+
     let hostile = read(folder, "hostile.html");
     let harmless = read(folder, "harmless.html");
     let before_script = |page: &'static str| page.split("<script nonce").next().unwrap();
@@ -159,6 +167,7 @@ fn names_and_values_are_escaped() {
     let harmless: &str = harmless.leak();
     assert_eq!(tags(before_script(hostile)), tags(before_script(harmless)));
     assert!(hostile.len() < harmless.len() + 20_000, "long values are truncated");
+
     for format in ["csv", "perfetto", "mermaid"] {
         let output = rumormill(folder, &["view", "hostile.json", "--format", format]);
         let text = String::from_utf8(output.stdout).unwrap();
@@ -181,6 +190,7 @@ fn the_page_of_a_sweep_does_not_depend_on_the_number_of_threads() {
             "--vary",
             "network.loss=0,0.3",
         ];
+
         let rest = [
             "--seeds",
             "0..6",
@@ -195,8 +205,10 @@ fn the_page_of_a_sweep_does_not_depend_on_the_number_of_threads() {
             "--svg",
             "sweep.svg",
         ];
+
         rumormill(folder, &[&["sweep", "quickstart"][..], &set, &rest].concat());
     };
+
     sweep("1", "one.html");
     std::fs::remove_dir_all(folder.join("kept")).unwrap();
     sweep("3", "three.html");
@@ -205,6 +217,7 @@ fn the_page_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     for part in ["Cost and latency", "(time_to_all_p99)</h2>", "All points", "id=\"cheapest\""] {
         assert!(page.contains(part), "{part}");
     }
+
     assert_well_formed(&read(folder, "sweep.svg"));
     rumormill(folder, &["view", "kept", "-o", "kept.html", "--within", "5s"]);
     let charts = |page: &str| page.matches("<section class=\"chart\">").count();
@@ -222,16 +235,19 @@ fn a_comparison_reports_regressions_and_exits_with_1() {
             &["sweep", "quickstart", "--seeds", "0..12", "--set", &set, "--set", "expect={}", "--out", name],
         );
     }
+
     let same = rumormill(folder, &["compare", "before", "same"]);
     assert_eq!(same.status.code(), Some(0), "{same:?}");
     let worse =
         rumormill(folder, &["compare", "before", "after", "--html", "page.html", "--svg", "drawing.svg"]);
     let text = String::from_utf8(worse.stdout).unwrap();
     assert_eq!(worse.status.code(), Some(1), "{text}");
+
     let row = |name: &str| {
         text.lines().find(|line| line.starts_with(name)).unwrap_or_else(|| panic!("{text}")).to_owned()
     };
     assert!(row("time_to_all_p99").ends_with("WORSE") && row("msgs_per_value").ends_with("better"), "{text}");
+
     let allowed = rumormill(folder, &["compare", "before", "after", "--worse-than", "100000"]);
     assert_eq!(allowed.status.code(), Some(0));
     assert!(read(folder, "page.html").contains("MIXED</span>") && text.starts_with("MIXED  "));
@@ -254,11 +270,13 @@ fn a_page_shows_who_is_believed_to_be_alive_and_a_small_failure_its_events() {
         "faults": [{ "at": "5s", "for": "10s", "fault": { "pause": ["n3"] } }] }"#;
     std::fs::write(folder.join("members.json"), members).unwrap();
     rumormill(folder, &["run", "members.json", "--html", "members.html"]);
+
     let page = read(folder, "members.html");
     assert!(
         page.contains("Who is believed to be alive") && page.contains("n3 is alive, but"),
         "a removal of a live member is marked"
     );
+
     rumormill(folder, &["view", "two-losses", "--svg", "failure.svg"]);
     let drawing = read(folder, "failure.svg");
     assert_well_formed(&drawing);
@@ -286,6 +304,7 @@ fn a_page_has_the_end_of_a_long_log_before_its_failure() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let workspace = tempfile::tempdir().unwrap();
     let folder = workspace.path();
     let program = root().join("tests/fixtures/isolated_node.py");
@@ -293,11 +312,13 @@ fn a_page_has_the_end_of_a_long_log_before_its_failure() {
     let arguments: Vec<&str> =
         test.split(' ').chain([program.to_str().unwrap(), "--", "g-counter", "noisy"]).collect();
     rumormill(folder, &arguments);
+
     let page = read(folder, "page.html");
     let run: Json = serde_json::from_str(data(&page, "run")).unwrap();
     let [from, until, failure] =
         [&run["logPeriod"][0], &run["logPeriod"][1], &run["failure"]["at"]].map(Json::as_u64);
     assert!(Some(0) < from && from < failure && failure <= until, "{from:?}, {until:?}, {failure:?}");
+
     let deflated = base64::engine::general_purpose::STANDARD.decode(data(&page, "columns")).unwrap();
     let mut columns = Vec::new();
     flate2::read::DeflateDecoder::new(&deflated[..]).read_to_end(&mut columns).unwrap();

@@ -32,6 +32,7 @@ fn a_stall_finds_a_race_of_threads_and_the_run_repeats() {
     if skip_without(&["cc", TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("counter.c", include_str!("../fixtures/shared_counter.c"));
     assert_says(&workspace.shell("cc -pthread -o counter counter.c"), 0, &[]);
     let program = "--virtual --bin ./counter";
@@ -98,9 +99,11 @@ fn a_server_that_does_not_come_back_fails() {
     else {
         return;
     };
+
     workspace.write(
         "kill.json",
         r#"{"name": "kill", "faults": [{"at": "1s", "for": "100ms", "fault": {"kill": ["db"]}}]}"#,
     );
+
     assert_says(&run(&workspace, "run kill.json"), 1, &["ready"]);
 }

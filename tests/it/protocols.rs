@@ -33,6 +33,7 @@ fn scenario(name: &str, settings: &Value) -> (&'static dyn Protocol, String) {
         "heartbeat" => (of::<heartbeat::Heartbeat>(), "membership"),
         _ => panic!("no protocol {name}"),
     };
+
     let text = json!({
         "name": "x", "nodes": NODES, "protocol": { name: settings }, "network": { "latency": "10ms" }, "settle": "3s",
         "workload": { workload: { "rate": 10, "time_limit": "6s" } },
@@ -79,6 +80,7 @@ fn a_setting_that_is_not_used_as_written_gives_a_warning() {
             "{text}: {:?}",
             summary.warnings
         );
+
         let counts = ["warnings", "all_warnings"].map(|figure| summary.metric(figure).unwrap());
         assert_eq!(counts, [Metric::Count(0), Metric::Count(1)], "{text}");
     }
@@ -127,6 +129,7 @@ fn a_period_that_no_run_could_finish_with_is_refused() {
                 error.contains(&format!("protocol.{name}.{key}")) && error.contains("4.5e10 timers"),
                 "{error}"
             );
+
             let (protocol, text) = scenario(name, &setting(key, "1us".into()));
             assert!(read(protocol, "x", &text).is_ok(), "{name}.{key}");
         }
@@ -178,6 +181,7 @@ fn endless_short_timers_of_any_node_stop_the_run_but_a_burst_does_not() {
                 .to_string(),
         )
     };
+
     assert_eq!(run(50_000).verdict, Verdict::Pass);
     let summary = run(1_000_000_000);
     assert!(summary.counters.events < 3_000_000, "{:?}", summary.counters);

@@ -54,6 +54,7 @@ impl Node for Replicator {
                 }
             }
         }
+
         let messages =
             if ctx.config().whole { vec![writes] } else { writes.into_iter().map(|it| vec![it]).collect() };
         let me = ctx.me();
@@ -62,6 +63,7 @@ impl Node for Replicator {
                 ctx.send(node, Message::Written { writes: writes.clone() });
             }
         }
+
         ctx.reply(call, Response::TxnOk { txn });
     }
 
@@ -110,6 +112,7 @@ fn external_programs_show_the_race_in_virtual_time() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let node = root().join("tests/fixtures/registers.py").display().to_string();
     for (how, code) in [("halves", 1), ("whole", 0)] {
         let test = ["test", "-w", "txn-rw-register", "--bin", &node, "--virtual", "--node-count", "2"];

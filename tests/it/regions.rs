@@ -59,6 +59,7 @@ fn faults_name_regions() {
         (named.digest, count(&named, "dropped_by_cut")),
         (listed.digest, count(&listed, "dropped_by_cut"))
     );
+
     assert!(count(&named, "dropped_by_cut") > 100);
 }
 
@@ -72,6 +73,7 @@ fn a_link_between_two_groups_has_both_directions() {
     let each = link(
         r#"{ "from": ["eu"], "to": ["us"], "loss": 0.5 }, { "from": ["us"], "to": ["eu"], "loss": 0.5 }"#,
     );
+
     let one = link(r#"{ "from": ["eu"], "to": ["us"], "loss": 0.5 }"#);
     assert_eq!(both, each);
     assert!(one * 3 < both * 2, "{one} of {both}");
@@ -89,6 +91,7 @@ impl Observer for Lines {
         let (TraceEvent::Deliver(envelope, message) | TraceEvent::Drop(envelope, _, message)) = event else {
             return;
         };
+
         let mut line = Vec::new();
         let src = envelope.src.to_string();
         let dest = envelope.dst.to_string();
@@ -97,6 +100,7 @@ impl Observer for Lines {
             Envelope { src: &src, dest: &dest, in_reply_to: None, msg_id: 1 },
             &message.body(),
         );
+
         self.bytes += line.len() as u64;
         let is_far = (envelope.src < NodeId(4)) != (envelope.dst < NodeId(4));
         self.between += if is_far { line.len() as u64 } else { 0 };
@@ -118,6 +122,7 @@ fn messages_wait_for_bandwidth() {
     let with = |limits: &str| run(&format!(r#", {REGIONS}, "network": {{ "bandwidth": {limits} }}"#), None);
     let free = with(r#"{ "node": "100Gbit/s" }"#);
     assert_eq!(count(&free, "dropped_by_queue"), 0);
+
     // A line has some 90 bytes, so each takes 9 ms, and the last of seven arrives after 63 ms.
     let slow = with(r#"{ "node": "80kbit/s" }"#);
     let Some(Metric::Span(median)) = slow.metric("time_to_all_p50") else { panic!("{:?}", slow.problems) };
@@ -145,12 +150,14 @@ fn a_new_scenario_has_the_requested_number_of_nodes() {
     let regions =
         serde_json::json!({ "region-1": ["n0..n16"], "region-2": ["n17..n33"], "region-3": ["n34..n49"] });
     assert_eq!(workspace.run(["check", "three.json"]).json()["regions"]["nodes"], regions);
+
     for (name, options) in [("a", "--nodes 2"), ("b", "--nodes 3 --regions 3")] {
         let report = workspace
             .shell(&format!("$RUMORMILL new {name} {options} >&2 && $RUMORMILL run {name}.json --json"))
             .json();
         assert_eq!((&report["verdict"], &report["warnings"]), (&"pass".into(), &serde_json::json!([])));
     }
+
     assert_eq!(workspace.run(["new", "few", "--regions", "3", "--nodes", "2"]).code, 64);
 }
 
@@ -162,19 +169,23 @@ fn neighbours_come_from_a_table() {
                   "network": {{ "latency": {{ "constant": "10ms" }} }}, "workload": {{ "broadcast": {{ "time_limit": "5s" }} }} }}"#
         )
     };
+
     let workspace = Workspace::with("links.csv", "from,to\nn0,n1\nn1,n2\nn2,n3\n");
     workspace.write("file.json", flood(r#""links.csv""#));
     workspace.write("list.json", flood(r#"[["n0", "n1"], ["n1", "n2"], ["n2", "n3"]]"#));
     let [file, list] = ["file.json", "list.json"].map(|name| workspace.run(["run", name, "--json"]));
     assert_eq!(file.code, 0, "{}", file.stderr);
+
     let [report, other] =
         [file, list].map(|ran| serde_json::from_str::<serde_json::Value>(&ran.stdout).unwrap());
     assert_eq!(report["digest"], other["digest"]);
+
     // The value of an end of the line takes three hops.
     assert_eq!(report["figures"]["last_hop"], 3, "{report:#}");
     workspace.write("links.csv", "n0,n1\nn1\n");
     let wrong = workspace.run_verbose(["run", "file.json"]);
     assert!(wrong.code == 65 && wrong.stderr.contains("links.csv:2: `n1` is no pair"), "{}", wrong.stderr);
+
     // As Excel saves it, with a title in Latin-1.
     workspace
         .write("links.csv", b"sep=;\r\nVerkn\xfcpfungen;\r\nfrom;to\r\nn0;n1\r\nn1;n2\r\nn2;n3\r\n;\r\n");
@@ -229,6 +240,7 @@ fn protocols_are_compared_over_the_same_seeds() {
     for says in ["gossip:fanout=4", "plumtree", "bytes_per_value", "cheapest"] {
         assert!(ran.stdout.contains(says), "{says}: {}", ran.stdout);
     }
+
     assert!(workspace.read("page.html").contains("plumtree"));
     for (words, says) in [
         ("gossip gosip", "did you mean `gossip`?"),
@@ -251,6 +263,7 @@ fn a_failing_run_with_regions_shrinks_to_a_valid_scenario() {
              "edges": [["n0", "n1"], ["n6", "n7"]]"#
     ));
     workspace.write("s.json", text.replace("\"1s\"", "null").replace("\"fanout\": 7", "\"fanout\": 1"));
+
     let shrunk = workspace.run_verbose(["shrink", "s.json", "--out", "small.json"]);
     assert!(!shrunk.stderr.contains("panicked"), "{shrunk:?}");
     let again = workspace.run_verbose(["run", "small.json"]);
@@ -264,6 +277,7 @@ fn mistakes_in_regions_and_links_are_named() {
     let run = |set: &str| workspace.run_verbose(["run", "s.json", "--set", set]);
     let three = run(r#"regions.pairs=[{"regions":["eu","us","eu"],"round_trip":"80ms"}]"#);
     assert!(three.code == 65 && three.stderr.contains("write a list of 2, not of 3"), "{three:?}");
+
     let outside = run(r#"regions.nodes.us=["n5..n7"]"#);
     assert!(outside.code == 0 && outside.contains("n4 is in no region"), "{outside:?}");
     workspace.write("links.csv", "n0,n1\nn1,n8\n");
@@ -278,15 +292,18 @@ fn messages_that_wait_too_long_are_neither_sent_nor_lost_by_the_network() {
     );
     let summary = run(&more, None);
     assert!(count(&summary, "dropped_by_queue") > 100 && count(&summary, "dropped_by_loss") == 0);
+
     // Both directions together.
     assert!(number(&summary, "bytes_between_regions_s") <= 2_000.0);
     let workspace = Workspace::new();
     workspace.write("s.json", scenario(&more));
     assert_eq!(workspace.run(["run", "s.json", "--trace", "t.jsonl"]).code, 0);
+
     let trace = workspace.read("t.jsonl");
     let refused = trace.matches(r#""why": "bandwidth""#).count();
     assert!(!trace.contains(r#""why": "loss""#));
     assert_eq!(refused as u64, count(&summary, "dropped_by_queue"));
+
     let replayed = workspace.run(["replay", "t.jsonl"]);
     assert_eq!(replayed.stdout.matches("waited too long for bandwidth").count(), refused);
 }

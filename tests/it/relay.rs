@@ -13,6 +13,7 @@ fn figures(profile: &str, period: u64, faults: &str) -> (f64, u64, u64) {
     let mut median = 0;
     let mut most = 0;
     let seeds = few_or_many(8, 100);
+
     for seed in 0..seeds {
         let summary = run_text::<Relay>(&format!(
             r#"{{ "name": "goal", "seed": {seed}, "nodes": 25, "protocol": {{ "relay": {{ "period": "{period}ms" }} }},
@@ -20,9 +21,11 @@ fn figures(profile: &str, period: u64, faults: &str) -> (f64, u64, u64) {
                   "workload": {{ "broadcast": {{ "rate": 100, "time_limit": "20s", "workers": "rotating" }} }} }}"#
         ));
         assert_eq!(summary.verdict, Verdict::Pass, "{profile}, {period} ms, seed {seed}");
+
         let Some(Metric::Number(number)) = summary.metric("msgs_per_op") else {
             panic!("messages are counted")
         };
+
         messages += number;
         let millis = |name| match summary.metric(name) {
             Some(Metric::Span(span)) => span.as_millis(),
@@ -31,6 +34,7 @@ fn figures(profile: &str, period: u64, faults: &str) -> (f64, u64, u64) {
         median = median.max(millis("stable_latency_p50"));
         most = most.max(millis("stable_latency_max"));
     }
+
     (messages / seeds as f64, median, most)
 }
 

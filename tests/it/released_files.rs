@@ -36,6 +36,7 @@ fn release(folder: &Path) -> Release {
         let digest = Some(line[2]).filter(|digest| *digest != "-").map(str::to_owned);
         (line[0].to_owned(), line[1].parse().unwrap(), digest)
     };
+
     let files = tempfile::tempdir().unwrap();
     copy(&folder.join("files"), files.path());
     let name = folder.file_name().unwrap().to_string_lossy().into_owned();
@@ -84,12 +85,14 @@ fn files_of_every_release_give_the_same_results() {
             if has_program && skip_without(&[TRACING, "python3"]) {
                 continue;
             }
+
             let output = release.run(command);
             let told = || {
                 let [stdout, stderr] =
                     [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
                 format!("{}: {command}: {:?}\n{stdout}\n{stderr}", release.name, output.status)
             };
+
             // With another engine a run may have another verdict, but it must complete. So may that of a
             // program, which also depends on this machine's shell and Python.
             let is_same_run = release.engine == ENGINE && !has_program;
@@ -119,6 +122,7 @@ fn saved_failures_of_programs_still_fail() {
     if skip_without(&[TRACING, "python3"]) {
         return;
     }
+
     let release = release_named("83125b11");
     for (arguments, problem) in [
         ("saved/server.json --server ./server.sh --client ./client.sh", "value lost"),
@@ -138,6 +142,7 @@ fn saved_failures_of_a_system_fail_until_its_bugs_are_fixed() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     let release = release_named("1bba223e");
     for (file, problem) in [("saved/log.json", "stale lock"), ("saved/check.json", "has left a file")] {
         let broken = release.run(&format!("regress {file} --system system"));
@@ -218,6 +223,7 @@ fn a_known_failure_is_still_accepted() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     let report =
         CommandOutput::new(release.run("test --system system/known.toml --nemesis wipe --json")).json();
     assert!(report["verdict"] == "pass" && report["known_runs"] == 1, "{report}");
@@ -232,6 +238,7 @@ fn served_nodes_start_with_the_data_that_a_release_has_stored() {
             if !folder.is_dir() {
                 continue;
             }
+
             let requests = std::fs::File::open(folder.with_extension("read.jsonl")).unwrap();
             let mut serve = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
             serve.arg("serve").arg(folder.file_name().unwrap()).arg("--data").arg(&folder);
@@ -242,6 +249,7 @@ fn served_nodes_start_with_the_data_that_a_release_has_stored() {
             count += 1;
         }
     }
+
     assert!(count >= 9, "{count} folders");
 }
 
@@ -281,12 +289,14 @@ fn a_trace_of_format_1_is_shown_with_a_list_of_missing_data() {
     let events = release.read("cut.jsonl").lines().count() - 1;
     let output = release.run("replay cut.jsonl");
     let told = String::from_utf8(output.stdout).unwrap();
+
     // Two faults begin and end in it, which is not in the transcript.
     assert!(told.contains(&format!("\n{} events of cut: gossip, 5 nodes, seed 3", events - 4)), "{told}");
     assert!(
         told.contains("2 faults not shown: traces of format 1 do not record what the faults were"),
         "{told}"
     );
+
     let table = String::from_utf8(release.run("view cut.jsonl --format csv").stdout).unwrap();
     assert!(table.lines().count() > 200, "{table}");
 }
@@ -300,6 +310,7 @@ fn a_sweep_of_an_earlier_engine_continues_with_its_stored_runs() {
     assert!(stderr.contains("the 2 stored runs are from engine 1"), "{stderr}");
     assert_eq!(release.read("half/runs.engine-1.jsonl"), before);
     assert_eq!(release.read("half/runs.jsonl").lines().count(), 3);
+
     let manifest: BTreeMap<String, serde_json::Value> =
         serde_json::from_str(&release.read("half/manifest.json")).unwrap();
     assert_eq!((&manifest["format"], &manifest["engines"]), (&2.into(), &serde_json::json!([ENGINE])));
@@ -324,11 +335,13 @@ fn shards_of_format_1_can_be_merged() {
     let output = release.run("merge part-1 part-2 --out whole --json");
     let told: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&told["runs"], &told["engines"]), (&6.into(), &serde_json::json!([1])), "{told}");
+
     let figures = told["points"][0]["figures"].as_object().unwrap();
     assert!(
         figures["spread_to_100_ns"]["p50"].is_number() && !figures.contains_key("msgs_per_value"),
         "{told}"
     );
+
     assert!(release.read("whole/runs.jsonl").contains("\"spread_to_95_ns\":"));
 }
 
@@ -346,12 +359,14 @@ fn a_digest_of_another_engine_is_not_compared() {
         assert_eq!(told["engine"], ENGINE, "{told}");
         (output.status.code(), told["as_expected"].as_bool().unwrap(), count("unmet"), count("notes"))
     };
+
     let earlier = ENGINE - 1;
     assert_eq!(of("\"digest\": \"0123456789abcdef\""), (Some(0), true, 0, 1), "it names no engine");
     assert_eq!(
         of(&format!("\"digest\": \"0123456789abcdef\", \"engine\": {earlier}")),
         (Some(0), true, 0, 1)
     );
+
     assert_eq!(
         of(&format!("\"digest\": \"0123456789abcdef\", \"engine\": {ENGINE}")),
         (Some(1), false, 1, 0)

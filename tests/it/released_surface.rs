@@ -42,12 +42,14 @@ fn scripts_written_for_a_release_keep_working() {
     let lists: Vec<PathBuf> =
         releases.iter().map(|release| release.join("surface.txt")).filter(|list| list.exists()).collect();
     assert!(!lists.is_empty());
+
     if let Ok(folder) = std::env::var("RELEASE") {
         let earlier: Vec<String> = lists.iter().map(|list| std::fs::read_to_string(list).unwrap()).collect();
         let earlier: BTreeSet<&str> = earlier.iter().flat_map(|list| list.lines()).collect();
         let entries = entries(&output).into_iter().filter(|entry| !earlier.contains(entry.as_str()));
         write_once(&Path::new(&folder).join("surface.txt"), entries);
     }
+
     // Only a release needs all of today's entries, but they must be found at any time.
     assert!(Scenarios::current().entries().len() > 300);
     let missing = lists.iter().flat_map(|list| {
@@ -70,6 +72,7 @@ fn every_release_is_registered_completely() {
     if std::env::var_os("RELEASE").is_some() {
         return;
     }
+
     let modules = root().join("tests/released/4655519/crate/tests/released.rs");
     let modules = std::fs::read_to_string(modules).unwrap();
     let mut missing = Vec::new();
@@ -82,8 +85,10 @@ fn every_release_is_registered_completely() {
         if name != FIRST && !modules.contains(&format!("mod api_{name};")) {
             missing.push(format!("mod api_{name}; in tests/released/4655519/crate/tests/released.rs"));
         }
+
         count += 1;
     }
+
     assert!(count >= 4, "{count} releases");
     assert!(
         missing.is_empty(),
@@ -112,6 +117,7 @@ fn entries(output: &BTreeSet<String>) -> BTreeSet<String> {
         ("run", runs),
         ("figure", scenarios.figures()),
     ];
+
     let accepted = accepted
         .into_iter()
         .flat_map(|(kind, lines)| lines.into_iter().map(move |it| format!("{kind} {it}")));
@@ -125,10 +131,12 @@ fn missing(list: &str, output: &BTreeSet<String>) -> Vec<String> {
     let mut missing = Vec::new();
     let mut runs = Vec::new();
     let skips_traced = list.contains(TRACED_OUTPUT) && skip_without(&[TRACING]);
+
     for entry in list.lines() {
         if skips_traced && entry.starts_with(TRACED_OUTPUT) {
             continue;
         }
+
         let (kind, text) = entry.split_once(' ').unwrap();
         let reason = match kind {
             "option" => options.refusal(text),
@@ -147,8 +155,10 @@ fn missing(list: &str, output: &BTreeSet<String>) -> Vec<String> {
             }
             _ => output::refusal(entry, output),
         };
+
         missing.extend(reason.map(|reason| format!("{entry}\n    {reason}")));
     }
+
     let refused = runs::refused(&runs).into_iter();
     missing.extend(refused.map(|(line, reason)| format!("run {line}\n    {reason}")));
     missing

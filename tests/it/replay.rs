@@ -42,6 +42,7 @@ fn a_transcript_has_a_line_per_event_and_a_verdict() {
         workspace.read("t").lines().count() - 2,
         "its first line and its last tell of the run: {output:?}"
     );
+
     assert_eq!(output.digest(), events.digest());
     assert_eq!(workspace.run(["replay", "line.json", "--set", "expect.verdict=pass"]).code, 1);
 }
@@ -108,6 +109,7 @@ fn an_expected_digest_is_compared() {
         output.code == 1 && output.in_one_line().contains("expected the digest 0123456789abcdef, but it is"),
         "{output:?}"
     );
+
     assert_eq!(
         workspace.run(["replay", "line.json", "--seed", "5"]).code,
         0,
@@ -121,6 +123,7 @@ fn a_saved_trace_is_compared_event_by_event() {
     workspace.run_verbose(["run", "line.json", "--trace", "kept"]);
     let output = workspace.run(["replay", "line.json", "--against", "kept"]);
     assert!(output.code == 0 && output.stdout.starts_with("kept: every event the same\n"), "{output:?}");
+
     let failing = ["replay", "line.json", "--against", "kept", "--set", "expect.verdict=pass"];
     let output = workspace.run_verbose(failing);
     assert!(
@@ -158,6 +161,7 @@ fn a_trace_of_another_run_is_refused() {
         assert!(kept.contains(from), "{kept}");
         kept.replacen(from, to, 1)
     };
+
     workspace.write("empty", "");
     for (name, text, code, part) in [
         (
@@ -201,10 +205,12 @@ fn a_trace_of_another_run_is_refused() {
         );
         assert!(output.stderr.starts_with(&format!("error: {name}: ")), "{output:?}");
     }
+
     let output = workspace.run(["replay", "line.json", "--against", "nowhere"]);
     assert!(output.code == 74 && output.stderr.starts_with("error: nowhere: "), "{output:?}");
     let newer = altered(&format!(r#""engine":{ENGINE}"#), r#""engine":99"#);
     workspace.write("newer", newer);
+
     let args = ["replay", "line.json", "--against", "newer", "--set", "network.latency.constant=11ms"];
     let output = workspace.run_verbose(args);
     assert!(
@@ -220,6 +226,7 @@ fn an_option_without_effect_is_named() {
     let scenario = "quickstart --set nodes=13 --set workload.broadcast.rate=0.2";
     workspace.run_verbose(format!("run {scenario} --trace t.jsonl").split(' '));
     workspace.run(format!("sweep {scenario} --seeds 0..1 --out swept").split(' '));
+
     for (command, options) in [
         ("replay t.jsonl", "--bytes"),
         ("view t.jsonl", "--bytes --within=1s"),

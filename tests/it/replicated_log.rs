@@ -80,6 +80,7 @@ impl Node for Replica {
             }
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "not the leader");
         }
+
         self.proposals.insert(value, call);
         match flaw {
             Flaw::CommitsNothing => {}

@@ -35,11 +35,13 @@ fn time_to_all_includes_values_that_no_read_missed() {
         "workload.broadcast.time_limit=40s",
         stable,
     ];
+
     let output = run("within-400ms", &set);
     let figure = |name: &str| output.json()["figures"][name].as_f64().unwrap();
     assert_eq!(output.code, 0, "Maelstrom's latency keeps within the bound: {output:?}");
     assert!(figure("stable_latency_max_ns") < 400e6 && figure("spread_to_100_ns") < 100e6);
     assert!(figure("time_to_all_p50_ns") < 100e6 && figure("time_to_all_max_ns") > 400e6, "{output:?}");
+
     let told = Workspace::new().run_verbose(["run", "within-400ms"]).stdout;
     assert!(told.contains(" % within 400ms"), "the share is told: {told}");
 }
@@ -61,6 +63,7 @@ fn a_storm_without_effect_is_a_warning() {
     let all_or_nothing =
         r#", "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": [["n0..n4"], ["rest"]] } }]"#;
     assert_eq!(warnings(all_or_nothing), ["faults[0] (partition) had no effect: it dropped no message"]);
+
     let absent = r#", "absent": ["n4"], "faults": [{ "at": "1s", "for": "2s", "fault": { "crash": "n4" } }]"#;
     assert_eq!(warnings(absent), ["faults[0] (crash) had no effect: its nodes are absent"]);
     let rare = r#", "nemesis": { "kinds": ["partition"], "interval": "1h" }"#;
@@ -70,6 +73,7 @@ fn a_storm_without_effect_is_a_warning() {
             "the nemesis injected no faults: its interval is 3600s on average, but the load lasts only 5s. Shorten the interval (--nemesis-interval), or run longer"
         ]
     );
+
     // Both nodes are on the same side of the only partition.
     let two = r#", "absent": ["n2..n4"], "nemesis": { "kinds": ["partition", "pause"], "interval": "3s" }"#;
     let told = warnings(two);
@@ -79,6 +83,7 @@ fn a_storm_without_effect_is_a_warning() {
         ),
         "{told:?}"
     );
+
     let deaf = r#", "faults": [{ "at": "0s", "for": "5s", "fault": { "crash": ["n1..n4"] } }]"#;
     let told = warnings(deaf);
     assert!(
@@ -87,6 +92,7 @@ fn a_storm_without_effect_is_a_warning() {
             && told[0].contains("writes during the load had a result"),
         "{told:?}"
     );
+
     let real = r#", "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": "halves" } }]"#;
     assert_eq!(warnings(real), none);
 }
@@ -106,11 +112,13 @@ fn bounds_on_the_storm_are_not_failures_of_the_protocol() {
     let file = workspace.read("five.json").replacen(r#""network": { "latency": "10ms" },"#, "", 1);
     workspace.write("five.json", file);
     assert_eq!(workspace.run(["run", "five.json"]).code, 0);
+
     let calm = workspace.run_verbose(["run", "five.json", "--set", "network.loss=0"]);
     assert!(
         calm.code == 1 && calm.contains("in `expect.storm`: expected dropped_by_loss > 0, but it is 0"),
         "{calm:?}"
     );
+
     let sweep =
         workspace.run(["sweep", "five.json", "-v", "--seeds", "0..9", "--vary", "network.loss=0,0.1"]);
     assert!(sweep.code == 0 && sweep.contains(": 0 of 18 runs failed"), "{sweep:?}");
@@ -142,10 +150,12 @@ fn the_transcript_of_a_trace_equals_that_of_its_run() {
         let lines = |text: &str| text.split_once("\n\n").unwrap().0.to_owned();
         assert!(lines(&run) == lines(&trace) && lines(&run).lines().count() > 3, "{trace}");
     }
+
     let output = workspace.run(["replay", "t.jsonl"]);
     assert!(output.code == 0 && output.contains("\nPASS: strict verdict pass"), "{output:?}");
     let trace = workspace.read("t.jsonl");
     workspace.write("cut.jsonl", &trace[..trace.len() / 2]);
+
     let output = workspace.run(["replay", "cut.jsonl"]);
     assert!(output.code == 0 && output.contains("the trace is truncated in line "), "{output:?}");
     workspace.write("damaged.jsonl", trace.replacen("\"kind\"", "\"kin", 9));
@@ -185,6 +195,7 @@ fn an_invalid_option_is_named() {
             "{option} {value}: {output:?}"
         );
     }
+
     let output = test("--set", "anti_entropy=2s");
     assert!(output.stderr.contains("did you mean `protocol.gossip.anti_entropy`?"), "{output:?}");
 }
@@ -197,13 +208,16 @@ fn nemesis_names_have_the_meaning_of_maelstrom() {
         let workspace = Workspace::new();
         let output = workspace.run_verbose(test.into_iter().chain(more.iter().copied()));
         assert_eq!(output.code, 0, "{output:?}");
+
         let text = workspace.read("drawn.json");
         let kinds = ["partition", "kill", "pause", "suspend", "crash"];
         kinds.into_iter().filter(|kind| text.contains(&format!("\"{kind}\": "))).collect::<Vec<_>>()
     };
+
     for words in ["partition,kill,pause", "partition, kill, pause", " partition kill  pause "] {
         assert_eq!(drawn(&["--nemesis", words]), ["partition", "kill", "pause"], "{words}");
     }
+
     let there = ["--profile", "maelstrom", "--nemesis", "pause,crash"];
     assert_eq!(drawn(&there), ["suspend", "crash"], "the pause that Maelstrom has");
 }
@@ -223,6 +237,7 @@ fn numbers_beyond_floating_point_are_judged_and_printed() {
         "--set",
         &set,
     ]);
+
     assert!(output.code == 0 && output.contains(":attempt-count 2"), "{output:?}");
 }
 
@@ -233,16 +248,19 @@ fn tables_show_the_selected_figures() {
         |more: &[&str]| workspace.run(["sweep", "five.json", "-v", "--seeds", "0..9"].iter().chain(more));
     let usual = sweep(&[]).stdout;
     assert!(usual.contains("over 9 runs") && usual.contains("time_to_all_max (ms)"), "{usual}");
+
     let asked = sweep(&["--figures", "rmr,time_to_all_within_20ms"]).stdout;
     assert!(
         asked.contains("rmr") && asked.contains("time_to_all_within_20ms") && !asked.contains("_max"),
         "{asked}"
     );
+
     let wrong = sweep(&["--figures", "rrm"]);
     assert!(wrong.code == 64 && wrong.stderr.contains("did you mean `rmr`?"), "{wrong:?}");
     sweep(&["--out", "kept"]);
     let later = sweep(&["--out", "kept", "--figures", "time_to_all_within_20ms"]);
     assert!(later.code == 64 && later.stderr.contains("were stored without this figure"), "{later:?}");
+
     let vary = sweep(&["--vary", "protocol.gossip.fanout=1..=3"]).stdout;
     assert!(vary.lines().any(|line| line.starts_with("cheapest ") && line.contains("fanout=1")), "{vary}");
 }
@@ -300,6 +318,7 @@ fn messages_in_flight_at_the_end_are_reported_as_such() {
         output.stdout.contains("the run ended before it") && !output.stdout.contains("all arrived"),
         "{output:?}"
     );
+
     assert!(output.stdout.contains("50 % never"), "no value got so far: {output:?}");
     assert_eq!(workspace.read("late.jsonl").matches(r#""why": "under_way""#).count(), 2);
 }
@@ -329,6 +348,7 @@ fn newer_kinds_of_warnings_break_no_old_expectation() {
     let workspace = five_nodes(
         r#", "regions": { "nodes": { "a": "n0..n1", "b": "n2..n3" } }, "expect": { "warnings": 0 }"#,
     );
+
     let run = ["run", "five.json", "--set", "network.latency=0s"];
     let output = workspace.run(run.into_iter().chain(["--json"]));
     let figures = &output.json()["figures"];
@@ -337,6 +357,7 @@ fn newer_kinds_of_warnings_break_no_old_expectation() {
         (0, &0.into(), &1.into()),
         "{output:?}"
     );
+
     let all = workspace.run(run.into_iter().chain(["--set", "expect.all_warnings=0"]));
     assert_eq!(all.code, 1, "{all:?}");
 }

@@ -15,6 +15,7 @@ fn python_node(handlers: &[(&str, &str)]) -> Workspace {
     let workspace = Workspace::new();
     workspace
         .write("gossip_node.py", std::fs::read(root().join("contrib/nodes/python/gossip_node.py")).unwrap());
+
     let mut program = "from gossip_node import run\ndef setup(node):\n values = []\n near = []\n".to_owned();
     for (number, (kind, does)) in handlers.iter().enumerate() {
         let does = does.replace('\n', "\n  ");
@@ -24,6 +25,7 @@ fn python_node(handlers: &[(&str, &str)]) -> Workspace {
             None => format!(" node.on('{kind}', on{number})\n"),
         };
     }
+
     workspace.write("node.py", program + "run(setup)\n");
     workspace
 }
@@ -58,18 +60,21 @@ fn a_discarded_value_is_reported_as_received_but_never_read() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     // n1 also receives a count that equals the value. That proves nothing.
     let workspace = python_node(&[READ, BROADCAST, ("tell", "node.send(src, type='told', count=7)")]);
     let output = run(&workspace, &one_value_scenario(2, "]"), &[]);
     assert!(output.code == 1 && output.contains("ever showed it"), "{output:?}");
     assert!(output.contains("n1 received it at 0.010s, but never returned it in a read"), "{output:?}");
     assert!(!output.contains("had it"), "{output:?}");
+
     let workspace = python_node(&[
         READ,
         BROADCAST,
         ("tell", "values.append(body['value'])"),
         ("every 2000", "values.clear()"),
     ]);
+
     let read = r#", { "at": "1s", "node": "n1", "request": { "type": "read" } }]"#;
     let output = run(&workspace, &one_value_scenario(2, read), &[]);
     assert!(output.contains("n1 had it, but its final read lacks it"), "a read showed it: {output:?}");
@@ -85,21 +90,25 @@ fn time_to_all_is_measured_from_messages_and_reads() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let keeps = ("tell", "values.append(body['value'])");
     let workspace = python_node(&[READ, BROADCAST, keeps]);
     let bounds = r#""time_to_all_within_10ms": 1, "time_to_all_max": "=10ms", "reached_all": 1"#;
     let output = run(&workspace, &with_bound(&one_value_scenario(3, "]"), bounds), &[]);
     assert!(output.code == 0 && output.contains("over 1 value, as messages show it"), "{output:?}");
+
     let output = run(&workspace, &with_bound(&one_value_scenario(3, "]"), r#""last_hop": 1"#), &[]);
     assert!(
         output.code == 65 && output.stderr.contains("expect.last_hop"),
         "it would fail every program: {output:?}"
     );
+
     let sweep =
         ["sweep", "scenario.json", "--seeds", "0..2", "--virtual", "--bin", "python3", "--", "node.py"];
     workspace.write("scenario.json", one_value_scenario(3, "]"));
     let output = workspace.run_verbose(sweep);
     assert!(output.code == 0 && output.contains("time_to_all_max (ms)"), "{output:?}");
+
     // Values that a node receives but does not keep do not count, as a read at 1 s shows.
     let again =
         "[node.send(peer, type='tell', value=v) for v in values for peer in node.ids if peer != node.id]";
@@ -175,11 +184,13 @@ fn counters_equal_the_number_of_events() {
                 ["kill", "crash"][seed as usize % 2],
                 if seed % 2 == 0 { r#", "wipe""# } else { "" }
             );
+
             let protocols = protocol::all();
             let protocol = protocols.find(protocol).unwrap().protocol;
             let scenario = read(protocol, "storm", &text).unwrap_or_else(|misfit| panic!("{misfit}"));
             let mut lines = Lines::default();
             let it = protocol.run(&scenario, None, Some(&mut lines)).counters;
+
             for (counted, kinds) in [
                 (it.pauses, &["pause"][..]),
                 (it.pauses, &["resume"]),
@@ -195,17 +206,21 @@ fn counters_equal_the_number_of_events() {
             ] {
                 assert_eq!(counted, lines.count(kinds), "{kinds:?}, seed {seed}: {it:?} {lines:?}");
             }
+
             if it.wipes == 0 {
                 assert_eq!(it.crashes, lines.count(&["crash"]), "seed {seed}");
             }
+
             if it.services == 0 {
                 let ends = lines.count(&["deliver", "lost", "cut", "down", "under_way"]);
                 assert_eq!(it.sent + it.duplicated, ends, "seed {seed}: {lines:?}");
             }
+
             pauses += it.pauses;
             answers += lines.count(&["drop_answer"]);
         }
     }
+
     assert!(pauses > 20 && answers > 0, "{pauses} pauses, {answers} answers that nobody heard");
 }
 
@@ -220,6 +235,7 @@ fn endless_forwarding_is_a_warning_but_heartbeats_are_not() {
     if skip_without(&["python3"]) {
         return;
     }
+
     let topology =
         ("topology", "near.extend(body['topology'][node.id]); node.reply(msg, type='topology_ok')");
     let told = |learns: &str, every: &str| {
@@ -231,6 +247,7 @@ fn endless_forwarding_is_a_warning_but_heartbeats_are_not() {
             [READ, topology, ("broadcast", &broadcast), ("tell", &tell), ping, ("every 20", every)];
         run(&python_node(&handlers), RING, &["--json"])
     };
+
     let send = "[node.send(peer, type='tell', value=v) for peer in near if peer != src]";
     // It mistakes any value that is not its newest for a new one.
     let forgets =
@@ -239,11 +256,13 @@ fn endless_forwarding_is_a_warning_but_heartbeats_are_not() {
     let report = output.json();
     assert!(output.code == 0 && report["warnings"].to_string().contains("never stop sending"), "{output:?}");
     assert!(report["figures"]["idle_rate"].as_f64().unwrap() > 20.0, "{output:?}");
+
     // Heartbeats arrive just when others are sent. By their times alone, each would seem to cause the next.
     let keeps = format!("if v not in values:\n  {send}\n  values.append(v)");
     let output = told(&keeps, "[node.send(peer, type='ping') for peer in near]");
     assert!(output.code == 0 && output.json()["warnings"].as_array().unwrap().is_empty(), "{output:?}");
     assert!(output.json()["figures"]["idle_messages"].as_u64().unwrap() > 500, "{output:?}");
+
     let output = told(&keeps, "pass");
     assert!(output.json()["figures"]["idle_messages"].as_u64().unwrap() < 10, "{output:?}");
 }
@@ -261,6 +280,7 @@ fn built_in_protocols_stop_sending_values() {
                       "workload": {{ "{}": {{ "rate": 20.0, "time_limit": "3s" }} }} }}"#,
                 named.name, named.workload
             );
+
             let summary = run_for(named.protocol, &text);
             let endless = summary.idle.is_some_and(|idle| idle.is_endless);
             assert!(!endless, "{}, seed {seed}: {:?}", named.name, summary.warnings);
@@ -285,16 +305,19 @@ fn bytes_are_those_of_the_lines_that_a_program_prints() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let workspace = python_node(&[READ, BROADCAST, ("tell", "values.append(body['value'])")]);
     let line = r#"{"src":"n0","dest":"n1","body":{"type":"tell","value":7}}"#;
     let output = run(&workspace, &one_value_scenario(3, "]"), &["--bytes", "--json"]);
     assert_eq!(output.json()["figures"]["bytes_per_value"], 2.0 * line.len() as f64, "{output:?}");
+
     // At 8 bits per millisecond, the second line waits for the first one.
     let slow = one_value_scenario(3, "]")
         .replace(r#""network": {"#, r#""network": { "bandwidth": { "node": "8kbit/s" },"#);
     let output = run(&workspace, &with_bound(&slow, r#""time_to_all_max": "> 0s""#), &["--json"]);
     let millis = 10 + 2 * line.len() as u64;
     assert_eq!(output.json()["figures"]["time_to_all_max_ns"], millis * 1_000_000, "{output:?}");
+
     let real = "test -w broadcast --node-count 2 --rate 5 --time-limit 1 --bytes --bin python3 -- node.py";
     let output = workspace.run_verbose(real.split(' '));
     assert!(output.contains("of them tell 100 %"), "{output:?}");
@@ -305,6 +328,7 @@ fn a_report_explains_a_lost_value_consistently() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let workspace = python_node(&[READ, BROADCAST, ("tell", "values.append(body['value'])")]);
     let read = r#", { "at": "1s", "node": "n1", "request": { "type": "read" } }]"#;
     let with_fault = |read: &str, fault: &str| {
@@ -313,11 +337,13 @@ fn a_report_explains_a_lost_value_consistently() {
         );
         run(&workspace, &one_value_scenario(2, &fault), &[])
     };
+
     let wiped = with_fault(read, "wipe");
     assert!(wiped.contains("had it and then lost it"), "{wiped:?}");
     assert!(wiped.contains("n1 had it, lost its disk at 1.500s, and has not shown it since"), "{wiped:?}");
     let crashed = with_fault(read, "crash");
     assert!(crashed.contains("n1 had it, went down at 1.500s, and has not shown it since"), "{crashed:?}");
+
     let unread = with_fault("]", "crash");
     assert!(unread.contains("ever showed it"), "{unread:?}");
     assert!(unread.contains("n1 received it, went down at 1.500s"), "{unread:?}");
@@ -343,6 +369,7 @@ fn the_error_of_a_handler_is_shown() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", SURVIVES);
     for clock in [&["--virtual"][..], &[]] {
         let command =
@@ -360,26 +387,31 @@ fn the_clocks_of_a_language_are_virtual_with_a_library() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     for file in ["python/gossip_node.py", "javascript/gossip_node.js"] {
         let (_, name) = file.split_once('/').unwrap();
         workspace.write(name, std::fs::read(root().join("contrib/nodes").join(file)).unwrap());
     }
+
     workspace.write(
         "node.py",
         "import random, time\nfrom gossip_node import run\n\ndef setup(node):\n    node.on('echo', lambda msg: node.reply(msg, type='echo_ok', \
          echo=msg['body']['echo']))\n    node.every(300, lambda: node.send('n1', type='hello', time=time.time(), chance=random.random()))\n\n\
          run(setup)\n",
     );
+
     workspace.write(
         "node.js",
         "require('./gossip_node').run(node => {\n  node.on('echo', msg => node.reply(msg, { type: 'echo_ok', echo: msg.body.echo }));\n  \
          node.every(300, () => node.send('n1', { type: 'hello', time: +new Date(), chance: Math.random() }));\n});\n",
     );
+
     for (program, second) in [("python3", 2_114_380_800.3), ("node", 2_114_380_800_300.0)] {
         if skip_without(&[program]) {
             continue;
         }
+
         let file = if program == "node" { "node.js" } else { "node.py" };
         let command = "test -w echo --node-count 2 --time-limit 1 --virtual --log-net-send --bin";
         let one = || workspace.run_verbose(command.split(' ').chain([program, "--", file]));
@@ -395,6 +427,7 @@ fn a_report_says_why_maelstrom_differs() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let write = ("write", "node.reply(msg, type='write_ok')");
     let write_and_cas = r#"[{ "at": "0s", "node": "n0", "request": { "type": "write", "key": 0, "value": 1 } },
                             { "at": "1s", "node": "n0", "request": { "type": "cas", "key": 0, "from": 1, "to": 2 } }]"#;
@@ -409,6 +442,7 @@ fn a_report_says_why_maelstrom_differs() {
     };
     let read = first_is("-7", "type='read_ok', value");
     let generate = first_is("'a'", "type='generate_ok', id");
+
     for (workload, operations, handlers, expected) in [
         (
             "lin-kv",
@@ -434,6 +468,7 @@ fn a_report_says_why_maelstrom_differs() {
                   "operations": {operations} }}"#,
             if workload == "lin-kv" { "caspaxos" } else { workload }
         );
+
         let workspace = python_node(&handlers);
         let output = run(&workspace, &scenario, &[]);
         assert!(output.contains(expected), "{output:?}");

@@ -168,6 +168,7 @@ fn each_role_keeps_its_own_durability() {
         for node in 0..4 {
             cluster.crash(node);
         }
+
         for node in 0..4 {
             cluster.restart(node);
         }
@@ -177,6 +178,7 @@ fn each_role_keeps_its_own_durability() {
         let cache = cluster.node(3).as_role::<Store<false>>().unwrap();
         has_torn_files |= cache.count != cache.values.len();
     }
+
     assert!(has_torn_files);
 }
 
@@ -258,6 +260,7 @@ fn roles_work_with_varied_settings_and_rare_paths() {
     let protocol = of::<Echoers>();
     let settings = json!({ "gateways": 2, "has_bug": { "@vary": [false, true] }, "@rare_paths": "random" });
     let template = read(protocol, "x", &to_echo_scenario(settings)).unwrap();
+
     let mut failure_count = 0;
     for seed in 0..40 {
         let scenario = Scenario { seed, ..template.clone() };
@@ -268,6 +271,7 @@ fn roles_work_with_varied_settings_and_rare_paths() {
         assert_eq!((repeated.verdict, repeated.digest), (summary.verdict, summary.digest));
         failure_count += u32::from(summary.verdict == Verdict::Fail);
     }
+
     assert!((1..20).contains(&failure_count), "{failure_count}");
 }
 

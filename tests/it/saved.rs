@@ -17,6 +17,7 @@ fn encodings(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let utf16 = |text: &str, unit: fn(u16) -> [u8; 2]| -> Vec<u8> {
         "\u{feff}".encode_utf16().chain(text.encode_utf16()).flat_map(unit).collect()
     };
+
     vec![
         ("with a byte-order mark", format!("\u{feff}{text}").into_bytes()),
         ("with Windows' ends of lines", windows.clone().into_bytes()),
@@ -39,6 +40,7 @@ fn a_scenario_does_not_depend_on_its_encoding() {
         .replace("\"settle\": \"1s\"\n", "\"settle\": \"1s\", // long enough\n  /* that is all */\n")
         .replace("{ \"gossip\": {} }", "{ “gossip”:\u{a0}{}, }");
     assert_ne!(edited, SCENARIO);
+
     for (how, bytes) in encodings(SCENARIO).into_iter().chain(encodings(&edited)) {
         let workspace = Workspace::with("s.json", bytes);
         let output = run(&workspace, "run s.json");
@@ -72,6 +74,7 @@ fn a_trace_does_not_depend_on_its_encoding() {
     run(&workspace, "run s.json --trace t.jsonl");
     let told = run(&workspace, "replay t.jsonl");
     let trace = workspace.read("t.jsonl");
+
     for (how, bytes) in encodings(&trace) {
         workspace.write("saved.jsonl", bytes);
         let output = run(&workspace, "replay saved.jsonl");
@@ -80,6 +83,7 @@ fn a_trace_does_not_depend_on_its_encoding() {
         assert!(output.code == 0 && output.contains("every event the same"), "{how}: {output:?}");
         assert_eq!(run(&workspace, "view saved.jsonl --out v.html").code, 0, "{how}");
     }
+
     // After a full disk or a killed process.
     let half = trace.lines().count() / 2;
     let (at, _) = trace.match_indices('\n').nth(half).unwrap();
@@ -104,6 +108,7 @@ fn a_stored_sweep_does_not_depend_on_its_encoding() {
         assert_eq!((output.code, &output.stdout), (whole.code, &whole.stdout), "{}: {output:?}", runs.0);
         assert!(output.stderr.contains("all 4 runs are stored already"), "{output:?}");
     }
+
     // An interrupted sweep continues after its stored runs.
     let half: String = files[1].split_inclusive('\n').take(2).collect();
     for (how, runs) in encodings(&half).into_iter().filter(|(how, _)| !how.starts_with("without an end")) {

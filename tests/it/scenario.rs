@@ -58,11 +58,13 @@ fn rest_means_all_nodes_that_the_other_side_does_not_name() {
         let fault = format!(r#"{{ "{kind}": {{ "from": {from}, "to": {to}{more} }} }}"#);
         format!(r#"faults=[{{ "at": "5s", "for": "4s", "fault": {fault} }}]"#)
     };
+
     for kind in ["cut", "link"] {
         let plain = digest(QUICKSTART, &[&faults(r#"["n2..n4"]"#, r#"["n0..n1", "n5..n24"]"#, kind)]);
         for rest in [r#""rest""#, r#"["rest"]"#] {
             assert_eq!(digest(QUICKSTART, &[&faults(r#"["n2..n4"]"#, rest, kind)]), plain, "{kind} {rest}");
         }
+
         let back = digest(QUICKSTART, &[&faults(r#"["n0..n1", "n5..n24"]"#, r#"["n2..n4"]"#, kind)]);
         assert_eq!(digest(QUICKSTART, &[&faults(r#""rest""#, r#""n2..n4""#, kind)]), back, "{kind}");
         for (from, to) in [(r#""rest""#, r#""rest""#), (r#""n0..n24""#, r#""rest""#)] {
@@ -75,6 +77,7 @@ fn rest_means_all_nodes_that_the_other_side_does_not_name() {
             );
         }
     }
+
     let link = r#"network.links=[{ "from": "n0", "to": "rest", "loss": 0.5 }]"#;
     let (scenario, _) = read(QUICKSTART, &[link]).unwrap();
     assert_eq!(scenario.network.links[0].to.as_ref().unwrap().to_string(), "n1..n24");
@@ -160,12 +163,14 @@ fn check_prints_an_equivalent_scenario() {
         .collect();
     texts.sort();
     assert!(texts.len() > 5, "{folder} has scenarios");
+
     for (name, text) in texts {
         let workspace = Workspace::with("s.json", &text);
         let full = workspace.run(["check", "s.json"]);
         assert_eq!(full.code, 0, "{name}: {full:?}");
         workspace.write("full.json", &full.stdout);
         assert_eq!(workspace.run(["check", "full.json"]).stdout, full.stdout, "{name}");
+
         // The large scenarios take seconds, so only `just thorough` runs them.
         let nodes =
             serde_json::from_str::<serde_json::Value>(&full.stdout).unwrap()["nodes"].as_u64().unwrap();
@@ -200,6 +205,7 @@ fn explicit_operations_replace_only_the_random_ones() {
             )
         })
         .collect();
+
     assert!(storm.len() > 100, "quickstart has a load");
     let set = format!("operations=[{}]", storm.join(", "));
     assert_eq!(setup(QUICKSTART, &[&set]).operations, drawn.operations);
@@ -234,6 +240,7 @@ fn an_absent_node_has_no_events() {
         output.has_header("PASS", "quickstart: gossip under broadcast, 20 nodes, seed 7\n"),
         "{output:?}"
     );
+
     let trace = workspace.read("t");
     let (head, trace) = trace.split_once('\n').unwrap();
     assert!(head.contains(r#""absent":["n7","n9..n12"]"#), "{head}");
@@ -264,6 +271,7 @@ fn the_nemesis_depends_only_on_the_seed() {
     ] {
         assert_eq!(drawn_by_nemesis(&[nemesis, other]), faults, "{other}");
     }
+
     assert_ne!(drawn_by_nemesis(&[nemesis, "seed=8"]), faults);
 
     // A longer storm has the same faults and more. Removing a kind keeps the faults of the others.
@@ -291,6 +299,7 @@ fn the_nemesis_depends_only_on_the_seed() {
         | rumormill_core::internal::program_fault!()
         | FaultKind::Suspend(_) => false,
     };
+
     assert_eq!(fewer, faults.iter().filter(of_kind).cloned().collect::<Vec<_>>());
 }
 

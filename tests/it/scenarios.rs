@@ -40,12 +40,14 @@ fn every_scenario_gives_the_expected_result() {
             std::fs::write(&path, pin_digest(&text, &scenario.expect, &digest)).unwrap();
             continue;
         }
+
         assert_eq!(path.file_stem().unwrap(), scenario.name.as_str());
         assert!(!scenario.about.is_empty(), "{name} says what it shows");
         assert!(
             scenario.expect.digest.is_some() && scenario.expect.engine == Some(ENGINE),
             "{name} pins the digest of this engine: run the tests with UPDATE_EXPECT=1"
         );
+
         assert!(!scenario.expect.storm.is_empty(), "{name} proves that its storm acted");
         let report = Report::new(&scenario, &summary, Overridden::No, "");
         assert_eq!(report.exit_code(), 0, "{}", report.text(Paint::Plain));

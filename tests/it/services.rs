@@ -130,6 +130,7 @@ fn setup(requests: &[ClientRequest]) -> Setup<ServiceClient> {
         effect: ReadOrWrite::Changes,
         phase: Phase::Storm,
     };
+
     let minute = Time::ZERO + Span::from_secs(60);
     let operations = requests.iter().enumerate().map(operation).collect();
     let mut setup = Setup { operations, storm_end: minute, end: minute, ..Setup::new(17, 3, ()) };
@@ -148,6 +149,7 @@ fn run(setup: Setup<ServiceClient>) -> (Vec<String>, Counters, Digest) {
             other => format!("{after} ms: {other:?}"),
         }
     });
+
     (results.collect(), sim.counters(), sim.digest())
 }
 
@@ -164,6 +166,7 @@ fn requests_and_answers_of_services_are_messages_with_latency() {
         (1_300, 1, asks(Service::LinKv, read(2))),
         (1_300, 2, asks(Service::LinTso, Ask::Timestamp)),
     ];
+
     let (results, counters, _) = run(setup(&requests));
     assert_eq!(
         results,
@@ -174,6 +177,7 @@ fn requests_and_answers_of_services_are_messages_with_latency() {
             "200 ms: Timestamp(0)"
         ]
     );
+
     assert_eq!((counters.sent, counters.services, counters.delivered), (8, 8, 8));
 }
 
@@ -185,6 +189,7 @@ fn network_faults_do_not_affect_services() {
     setup.network =
         serde_json::from_value(json!({ "latency": { "constant": "100ms" }, "loss": 0.9, "duplicate": 0.9 }))
             .unwrap();
+
     setup.faults.push(fault("0s", "50s", json!({ "partition": [["n0"], ["n1", "n2"]] })));
     setup.faults.push(fault("0s", "50s", json!({ "link": { "latency": { "constant": "9s" } } })));
     let (results, counters, _) = run(setup);
@@ -198,6 +203,7 @@ fn a_service_handles_the_request_of_a_node_that_crashed() {
         let requests =
             [(1_000, 0, asks(Service::LinKv, write(1, 5))), (2_000, 1, asks(Service::LinKv, read(1)))];
         let mut setup = setup(&requests);
+
         // It has restarted when the answer arrives.
         setup.faults.push(fault("1010ms", "20ms", json!({ kind: ["n0"] })));
         let (results, counters, _) = run(setup);
@@ -213,6 +219,7 @@ fn a_paused_node_gets_the_answer_later() {
     let mut held = setup(&requests);
     held.faults.push(pause.clone());
     assert_eq!(run(held).0, ["1000 ms: Written"]);
+
     let mut crashed = setup(&requests);
     crashed.faults.extend([pause, fault("1500ms", "100ms", json!({ "crash": ["n0"] }))]);
     let (results, counters, _) = run(crashed);
@@ -241,6 +248,7 @@ fn a_service_handles_one_request_at_a_time() {
         });
         served.count()
     };
+
     assert_eq!(first_is_served_first(Profile::Maelstrom), 50);
     assert!((10..40).contains(&first_is_served_first(Profile::Ideal)));
 }
@@ -253,16 +261,19 @@ fn stale_reads_are_random_and_independent_of_other_clients() {
             requests.push((1_000 + 50 * turn, 0, asks(Service::SeqKv, write(1, turn as i64))));
             requests.push((1_000 + 50 * turn, 1, asks(Service::SeqKv, read(1))));
         }
+
         // Requests at the same time do not matter either.
         let more = (0..20).map(|turn| (1_000 + 50 * turn, 2, asks(Service::SeqKv, read(1))));
         requests.extend(more.filter(|_| others));
         let setup = Setup { seed, ..setup(&requests) };
         let (results, _, digest) = run(setup);
+
         // The results are in the order of requests, and every third belongs to the additional requests.
         let mut turn = 0..;
         let kept = results.into_iter().filter(|_| !others || turn.next().unwrap() % 3 != 2);
         (kept.collect::<Vec<_>>(), digest)
     };
+
     let (results, digest) = of(1, true);
     assert_eq!(of(1, true), (results.clone(), digest), "the same seed, the same run");
     assert_eq!(of(1, false).0, results, "who asks nothing new shifts nothing");
@@ -304,6 +315,7 @@ fn transcripts_and_traces_show_requests_to_services() {
         1.090000s  n1 -> c1      ok            read_ok 3
     "#]]
     .assert_eq(&run);
+
     workspace.run_verbose(["run", "sums.json", "--trace", "trace"]);
     assert_eq!(told("trace"), run);
 }
@@ -333,6 +345,7 @@ fn in_solo_a_request_is_an_effect_that_the_test_answers() {
     let (first, draw) = answer(&results);
     assert_eq!(first, "Value(9)");
     node.request(asks(Service::LinKv, read(3)));
+
     let refused = Rejection { code: ErrorCode::KeyDoesNotExist, text: "no".to_owned() };
     let (second, another) = answer(&node.answer(1, Err(refused)));
     assert_eq!(second, "KeyDoesNotExist: no");
@@ -368,6 +381,7 @@ fn a_served_node_sends_requests_to_services_as_messages() {
             r#"{{"src": "c1", "dest": "n1", "body": {{"type": "ask", "msg_id": 5, "service": "seq-kv", "ask": {ask}}}}}"#
         )
     };
+
     let answer = |src: &str, body: &str| format!(r#"{{"src": "{src}", "dest": "n1", "body": {{{body}}}}}"#);
     assert_eq!(
         send_line(
@@ -378,10 +392,12 @@ fn a_served_node_sends_requests_to_services_as_messages() {
         "{\"src\": \"n1\", \"dest\": \"seq-kv\", \"body\": {\"type\": \"cas\", \"key\": 1, \"from\": 2, \"to\": [3], \
          \"create_if_not_exists\": true, \"msg_id\": 1}}\n"
     );
+
     assert_eq!(
         send_line(&mut host, &ask(r#"{"read": {"key": "x"}}"#)).0,
         "{\"src\": \"n1\", \"dest\": \"seq-kv\", \"body\": {\"type\": \"read\", \"key\": \"x\", \"msg_id\": 2}}\n"
     );
+
     // These are skipped: answers from others, answers of the wrong type, and answers without a request.
     for strange in [
         answer("lin-kv", r#""type": "read_ok", "value": 4, "in_reply_to": 2"#),
@@ -392,10 +408,12 @@ fn a_served_node_sends_requests_to_services_as_messages() {
     ] {
         assert_eq!(send_line(&mut host, &strange), (String::new(), 1), "{strange}");
     }
+
     let read = answer("seq-kv", r#""type": "read_ok", "value": {"a": 1}, "in_reply_to": 2"#);
     let (said, _) = send_line(&mut host, &read);
     assert!(said.contains(r#""answer": "Value({\"a\": 1})""#), "{said}");
     assert_eq!(send_line(&mut host, &read), (String::new(), 1), "it is answered once");
+
     for (error, expected) in [
         (r#""code": 22, "text": "current value 1 is not 2""#, "PreconditionFailed: current value 1 is not 2"),
         (r#""code": 1234, "text": "?""#, "Crash: error 1234: ?"),

@@ -72,6 +72,7 @@ fn a_pass_shows_only_what_is_unusual() {
           more         add --verbose, or see it: rumormill view quickstart
     "#]]
     .assert_eq(&text(&run(&Workspace::new(), "run quickstart")));
+
     let seeds = "test -w broadcast --time-limit 5 --nemesis partition --nemesis-interval 1 --seeds 0..10";
     expect![[r#"
         PASS  10 of 10 seeds · gossip · broadcast · 5 nodes
@@ -140,6 +141,7 @@ fn a_pass_names_first_what_it_left_out_and_hides_no_warning() {
           more      add --verbose, or see it: rumormill view s.json
     "#]]
     .assert_eq(&text(&output));
+
     let shown = output.stdout.matches("  warning  ").count();
     let all = run(&workspace, "run s.json --json").json()["warnings"].as_array().unwrap().len();
     assert_eq!(shown, all, "{output:?}");
@@ -154,6 +156,7 @@ fn results_without_evidence_have_no_diagram() {
         "test -w broadcast --rate 0",
         "test -w broadcast --rate 0 --seeds 0..3",
     ];
+
     let outputs = lines.map(|line| run(&workspace, line));
     assert_eq!(outputs.each_ref().map(|output| output.code), [1, 1, 2, 2]);
     expect![[r#"
@@ -199,11 +202,13 @@ fn a_failure_begins_and_ends_with_its_verdict_and_can_be_repeated() {
         let verdicts: Vec<&str> = output.stdout.lines().filter(|line| line.starts_with("FAIL  ")).collect();
         assert!(output.stdout.starts_with("FAIL  ") && verdicts.len() == 2, "{output:?}");
         assert!(verdicts[0].contains("value lost") && verdicts[1].contains("never got it"), "{output:?}");
+
         let is_shrunk = options.contains("--shrink");
         assert!(output.contains("╳") && line_count(&output) <= if is_shrunk { 30 } else { 25 }, "{output:?}");
         assert_eq!(output.contains("add --shrink"), !is_shrunk, "{output:?}");
         assert_eq!(output.row("saved").ends_with(".small.json"), is_shrunk, "{output:?}");
         assert!(!output.contains("digest") && !output.contains("expected the verdict"), "{output:?}");
+
         let again = workspace.shell(output.row("rerun"));
         assert!(again.stdout.contains(verdicts[1]) && again.contains("╳"), "{again:?}");
     }
@@ -237,6 +242,7 @@ fn text_wraps_at_the_width_of_the_terminal_but_commands_do_not() {
             let is_command = |line: &str| line.contains(program().to_str().unwrap());
             let fits = |line: &str| line.chars().count() <= columns || is_command(line);
             assert!(output.stdout.lines().all(fits), "{output:?}");
+
             let commands = |output: &CommandOutput| -> Vec<String> {
                 output.stdout.lines().filter(|line| is_command(line)).map(str::to_owned).collect()
             };
@@ -255,6 +261,7 @@ fn colours_and_real_time_appear_only_where_they_are_wanted() {
     while let Some(start) = coloured.find('\x1b') {
         coloured.replace_range(start..=start + coloured[start..].find('m').unwrap(), "");
     }
+
     assert_eq!(coloured, plain, "colours add nothing that the text does not say");
     if cfg!(target_os = "linux") && !skip_without(&["script"]) {
         let output = workspace.shell("NO_COLOR=1 script -qc '\"$RUMORMILL\" run two-losses' /dev/null");
@@ -268,6 +275,7 @@ fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", NODE);
     let test = "test -w echo --node-count 3 --time-limit 2 --virtual --bin python3 -- node.py";
     expect![[r#"
@@ -293,6 +301,7 @@ fn a_crash_is_quoted_once_and_its_consequences_are_left_out() {
           in CI  rumormill regress failures/echo-python3-seed-0.json --bin python3 --virtual -- node.py crash
           next   add --log-stderr for all that the nodes write, or --shrink for the smallest such run
     "#]].assert_eq(&text(&run(&workspace, &format!("{test} crash"))));
+
     let survived = run(&workspace, &format!("{test} survives"));
     assert_eq!(survived.stdout.matches("KeyError").count(), 1, "{survived:?}");
     let stray = run(&workspace, &format!("{test} prints"));
@@ -304,14 +313,17 @@ fn a_failure_shows_the_log_of_its_node_and_no_later_fault() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let scenario = r#"{ "name": "s", "nodes": 2, "protocol": { "echo": {} }, "workload": { "echo": { "time_limit": "4s" } },
         "faults": [{ "at": "3s", "for": "500ms", "fault": { "pause": ["n1"] } }] }"#;
     let workspace = Workspace::with("node.py", NODE);
     workspace.write("s.json", scenario);
+
     let program = "--virtual --bin python3 -- node.py wrong";
     let output = run(&workspace, &format!("run s.json {program}"));
     assert!(output.contains("using the cache") && !output.contains("pause"), "{output:?}");
     assert_eq!(output.in_one_line().matches("more like this").count(), 1, "{output:?}");
+
     let verbose = run(&workspace, &format!("run s.json --verbose {program}"));
     assert!(!verbose.contains("after a pause") && verbose.contains("pause n1"), "{verbose:?}");
 }
@@ -321,6 +333,7 @@ fn a_failure_in_real_time_is_explained_too() {
     if skip_without(&["python3"]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", NODE);
     for seeds in ["--seed 0", "--seeds 0..2"] {
         let test = format!(
@@ -331,6 +344,7 @@ fn a_failure_in_real_time_is_explained_too() {
             output.stdout.starts_with("FAIL  ") && output.contains("●") && line_count(&output) <= 25,
             "{output:?}"
         );
+
         assert!(
             output.row("rerun").contains("--seed 0") && output.row("next").contains("--virtual"),
             "{output:?}"
@@ -343,6 +357,7 @@ fn a_cycle_of_transactions_is_listed_step_by_step() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", LOCAL_STORE);
     let test = "test -w txn-rw-register --consistency-models strict-serializable --node-count 2 --key-count 2 --time-limit 5 --virtual";
     let output = run(&workspace, &format!("{test} --bin python3 -- node.py"));

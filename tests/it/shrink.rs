@@ -50,8 +50,10 @@ fn the_result_is_minimal_with_any_number_of_threads() {
         assert_eq!(shrink(&mut shrinker, jobs, matters, |_| true), End::FixedPoint);
         shrinker.smallest().clone()
     };
+
     let smallest = with(1);
     assert_eq!((smallest.faults.len(), smallest.operations.as_ref().unwrap().len()), (1, 2));
+
     // Only the node of the wipe and the nodes of the two operations remain.
     assert!((1..=3).contains(&smallest.members().present()), "{:?}", smallest.members());
     assert!(smallest.operations.iter().flatten().all(|operation| operation.at.as_nanos() == 0));
@@ -75,6 +77,7 @@ fn it_can_be_stopped_early() {
             asked < 10
         },
     );
+
     assert_eq!(end, End::Stopped);
     assert_eq!(format!("{:?}", shrinker.smallest()), format!("{failing:?}"), "nothing smaller failed");
 }
@@ -100,6 +103,7 @@ fn scenario_with_node_references(seed: u64) -> String {
         format!(r#"{{ "from": {}, "to": {}, "loss": 0.5 }}"#, some(), some()),
         format!(r#"{{ "to": {}, "latency": {{ "constant": "9ms" }} }}"#, some()),
     ];
+
     let kinds = [
         format!(r#"{{ "partition": [{}, ["rest"]] }}"#, some()),
         format!(r#"{{ "partition": {{ "ring": {} }} }}"#, some()),
@@ -112,6 +116,7 @@ fn scenario_with_node_references(seed: u64) -> String {
         format!(r#"{{ "pause": {} }}"#, some()),
         format!(r#"{{ "skew": {{ "nodes": {}, "offset": "-1s" }} }}"#, some()),
     ];
+
     let fault =
         |(at, kind): (usize, &String)| format!(r#"{{ "at": "{at}00ms", "for": "300ms", "fault": {kind} }}"#);
     let faults: Vec<String> = kinds.iter().enumerate().map(fault).collect();
@@ -140,11 +145,13 @@ fn all_candidates_are_valid_scenarios() {
             let text = candidate.concise();
             let written =
                 read(gossip, "a candidate", &text).unwrap_or_else(|misfit| panic!("{misfit}\n{text}"));
+
             // All are parsed, but only some are run.
             if answers.below(4) == 0 {
                 let digest = |scenario: &Scenario| gossip.run(scenario, None, None).digest;
                 assert_eq!(digest(&written), digest(candidate), "{text}");
             }
+
             if answers.below(3) == 0 { shrinker.accept() } else { shrinker.reject() }
         }
     }
@@ -168,10 +175,12 @@ fn the_fingerprint_keeps_the_reason_of_the_failure() {
             let smallest = shrinker.smallest();
             gossip.run(smallest, None, None).fingerprint(smallest).unwrap()
         };
+
         assert_eq!(end(&|candidate| reason.holds(gossip, candidate)), reason.fingerprint());
         let any = |candidate: &Scenario| gossip.run(candidate, None, None).fingerprint(candidate).is_some();
         slipped += u64::from(end(&any) != reason.fingerprint());
     }
+
     assert!(slipped * 4 >= seeds, "if any failure counts, only {slipped} of {seeds} slip to another");
 }
 
@@ -185,6 +194,7 @@ fn a_failure_that_needs_the_storm_does_not_become_a_split_topology() {
     let (reason, failing) = failing.unwrap();
     let mut shrinker = Shrinker::new(failing);
     shrink(&mut shrinker, 2, |candidate| reason.holds(flood, candidate), |_| true);
+
     let calm = rumormill::shrink::calm(shrinker.smallest());
     assert_eq!(flood.run(&calm, None, None).verdict, Verdict::Pass, "{calm:?}");
 }
@@ -197,6 +207,7 @@ fn the_command_writes_a_smaller_scenario_that_fails_the_same_way() {
     for part in ["operations      50 -> 1", "nodes           25 -> 2", "no smaller one fails the same way"] {
         assert!(output.contains(part), "{part}: {output:?}");
     }
+
     let ran = workspace.run_verbose(["run", "lossy-without-repair.small.json"]);
     assert!(ran.code == 0 && ran.stdout.starts_with("FAIL (as expected)"), "{ran:?}");
     let again = workspace.run_verbose([
@@ -207,6 +218,7 @@ fn the_command_writes_a_smaller_scenario_that_fails_the_same_way() {
         "--out",
         "again.json",
     ]);
+
     assert!(again.contains("operations      1 -> 1"), "{again:?}");
     let read = |name: &str| std::fs::read_to_string(workspace.path(name)).unwrap();
     let but_about = |text: String| text.lines().filter(|line| !line.contains("about")).collect::<String>();
@@ -241,6 +253,7 @@ fn links_do_not_name_removed_nodes() {
         "workload": { "broadcast": { "time_limit": "2s" } }, "settle": "1s",
         "operations": [{ "at": "1s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }]
     }"#;
+
     let workspace = Workspace::with("deaf.json", deaf);
     let output = workspace.run_verbose(["shrink", "deaf.json"]);
     assert!(output.code == 0 && output.contains("nodes           3 -> 2"), "{output:?}");
@@ -253,12 +266,14 @@ fn the_result_is_printed_if_it_cannot_be_written() {
     if skip_without(&[DEV_FULL]) {
         return;
     }
+
     let workspace = Workspace::new();
     let output = workspace.run_verbose(["shrink", "lossy-without-repair", "--out", "/dev/full"]);
     assert!(
         output.code == 74 && output.stderr.starts_with("error: /dev/full: cannot write the scenario: "),
         "{output:?}"
     );
+
     let (_, scenario) =
         output.stdout.split_once("\nthe file could not be written; this is the scenario:\n\n").unwrap();
     workspace.write("small.json", scenario);
@@ -281,6 +296,7 @@ fn scenarios_that_cannot_be_shrunk_are_refused() {
         let output = workspace.run_verbose(std::iter::once("shrink").chain(args.iter().copied()));
         assert!(output.code == code && output.stderr.contains(expected), "{args:?}: {output:?}");
     }
+
     let output = workspace.run_verbose(["shrink", "lossy-without-repair", "--budget", "0s"]);
     assert!(output.code == 0 && output.contains("the budget was used up"), "{output:?}");
 }

@@ -88,6 +88,7 @@ fn messages_arrive_one_at_a_time_in_the_order_of_the_test() {
             cluster.deliver_message(message);
             assert!(cluster.node(1).0.len() == count + 1 && cluster.node(2).0.is_empty());
         }
+
         cluster.crash(2);
         assert_eq!(cluster.in_flight().len(), 1);
         cluster.restart(2);

@@ -65,6 +65,7 @@ fn transcript(host: &mut Stdio, lines: &[String]) -> String {
             Sent::read(line);
             log += &format!("> {line}\n");
         }
+
         for _ in &out.log {
             log += "! skipped
 "
@@ -97,6 +98,7 @@ impl Sent {
         assert_eq!([&keys[0].0, &keys[1].0, &keys[2].0], ["src", "dest", "body"], "{line}");
         let Object(keys) = serde_json::from_str(body.get()).expect(line);
         assert_eq!((&*keys[0].0, &*keys[keys.len() - 1].0), ("type", "msg_id"), "{line}");
+
         let text = |raw: &RawValue| serde_json::from_str::<String>(raw.get()).expect(line);
         let number = |raw: &RawValue| raw.get().parse::<u64>().expect(line);
         Sent {
@@ -136,6 +138,7 @@ impl<'de> Deserialize<'de> for Object<'de> {
                 Ok(Object(pairs))
             }
         }
+
         deserializer.deserialize_map(Pairs)
     }
 }

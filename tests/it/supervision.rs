@@ -100,6 +100,7 @@ fn a_handler_that_waits_for_the_lock_of_a_starved_job_is_not_blamed() {
     if support::skip_without(&["taskset", "nice"]) {
         return;
     }
+
     // One job loops with the lock of stdout, for which the other waits. They get a thirtieth of one core.
     let output = workspace("loop", "message").shell(&format!(
         "core=$(taskset -cp $$ | sed 's/.*[ ,-]//')
@@ -107,6 +108,7 @@ fn a_handler_that_waits_for_the_lock_of_a_starved_job_is_not_blamed() {
          RUMORMILL_HANDLER_LIMIT=50ms taskset -c $core nice -n 15 '{}' sweep s.json --seeds 0..2 --jobs 2",
         example("odd_nodes").display()
     ));
+
     assert_says(&output, 1, &["the message `ping 7` from n0", "did not return within 50ms of CPU time"]);
 }
 

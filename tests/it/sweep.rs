@@ -47,10 +47,12 @@ fn failures_are_counted_by_kind() {
         kinds           47 x broadcast: never arrived (first: seed 1)
     "#]]
     .assert_eq(&output.stdout[..output.stdout.find("first failure").unwrap()]);
+
     for set in ["expect.verdict=fail", "expect.digest=0123456789abcdef"] {
         // In another workspace, because `expect` is stored with the sweep.
         assert_eq!(sweep(&self::workspace(), &format!("--seeds 0..100 --set {set}")).stdout, output.stdout);
     }
+
     let bound = sweep(
         &workspace,
         "--seeds 0..20 --set network.loss=0 --set workload.broadcast.rate=20 --set expect.msgs_per_op=<1",
@@ -60,6 +62,7 @@ fn failures_are_counted_by_kind() {
         bound.row("first failure").contains("the bound on msgs_per_op is missed: the value is "),
         "{bound:?}"
     );
+
     let none = sweep(&workspace, "--seeds 0..20 --set network.loss=0 --set workload.broadcast.rate=20");
     assert!(none.code == 0 && none.stdout.starts_with("PASS  None of 20 runs failed"), "{none:?}");
     assert_eq!(none.row("failure rate"), "0.000 % (95 % interval 0.000 to 16.113 %)");
@@ -74,6 +77,7 @@ fn a_sweep_over_objects_can_be_opened_again() {
             workspace.run(words.into_iter().chain(more.iter().copied()))
         }
     };
+
     let sweep = vary(r#"protocol={"gossip":{"fanout":4,"anti_entropy":"1s"}},{"plumtree":{}}"#);
     let first = sweep(&workspace, &["--out", "kept"]);
     assert_eq!(first.code, 0, "{first:?}");
@@ -81,12 +85,14 @@ fn a_sweep_over_objects_can_be_opened_again() {
         let output = run(&workspace, command);
         assert_eq!(output.code, 0, "{command}: {output:?}");
     }
+
     // The same values with other white space, another order of keys and another notation of a number.
     let again = vary(r#"protocol={ "gossip": { "anti_entropy": "1s", "fanout": 4e0 } }, { "plumtree": {} }"#);
     let again = again(&workspace, &["--out", "kept"]);
     assert!(again.stderr.contains("all 6 runs are stored already"), "{again:?}");
     let other = vary(r#"protocol={"gossip":{"fanout":3}},{"plumtree":{}}"#)(&workspace, &["--out", "kept"]);
     assert!(other.code == 64 && other.stderr.contains("this folder holds another sweep"), "{other:?}");
+
     let twice = vary(r#"protocol={"plumtree":{}},{ "plumtree": {} }"#)(&workspace, &[]);
     assert!(twice.code == 64 && twice.stderr.contains("is given twice"), "{twice:?}");
 }
@@ -101,6 +107,7 @@ fn the_first_failure_is_saved_and_can_be_repeated() {
         (&first["set"]["network.loss"], &first["saved"]),
         (&0.4.into(), &"failures/small-seed-3.json".into())
     );
+
     let replay = first["replay"].as_str().unwrap();
     let words: Vec<&str> = replay.split(' ').skip(1).collect();
     assert_eq!(words, ["run", "failures/small-seed-3.json"]);
@@ -152,6 +159,7 @@ fn the_table_has_a_row_for_each_value_of_a_varied_key() {
                         none with network.loss=0.5: at every point a run failed
     "#]]
     .assert_eq(table);
+
     assert!(output.row("seeds") == "0..50 at 6 points", "{output:?}");
     expect_test::expect![[r#"
         | fanout | loss | runs | failed | rate % | 95 % interval | time_to_all_p99 (ms) 50 % | time_to_all_p99 (ms) worst | time_to_all_max (ms) 50 % | time_to_all_max (ms) worst | msgs_per_value 50 % | msgs_per_value worst |
@@ -163,10 +171,12 @@ fn the_table_has_a_row_for_each_value_of_a_varied_key() {
         | 3 | 0 | 50 | 0 | 0.00 | 0.00 to 7.13 | 20.0 | 20.0 | 20.0 | 20.0 | 15 | 15 |
         | 3 | 0.5 | 50 | 44 | 88.00 | 76.20 to 94.38 | never | never | never | never | 13 | 15 |
     "#]].assert_eq(&workspace.read("t.md"));
+
     let csv = workspace.read("t.csv");
     let rows: Vec<Vec<&str>> = csv.lines().map(|line| line.split(',').collect()).collect();
     assert_eq!(rows[0][..5], ["protocol.gossip.fanout", "network.loss", "runs", "failures", "failure_rate"]);
     assert!(rows.len() == 7 && rows.iter().all(|row| row.len() == 2 + 5 + 3 * 7 + 1), "{csv}");
+
     let json: Json = serde_json::from_str(&workspace.read("t.json")).unwrap();
     assert_eq!((&json["format"], &json["version"]), (&2.into(), &env!("CARGO_PKG_VERSION").into()));
     assert_eq!((&json["runs"], &json["complete"]), (&300.into(), &true.into()));
@@ -188,10 +198,12 @@ fn any_value_can_be_varied() {
         "--out",
         "kept",
     ]);
+
     assert!(
         output.code == 1 && output.contains("gossip:fanout=1       1ms") && output.contains(" flood  "),
         "{output:?}"
     );
+
     let lines: Vec<Json> =
         workspace.read("kept/runs.jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!(lines.len(), 12);
@@ -212,6 +224,7 @@ fn each_stored_run_equals_the_command_run() {
                 line["seed"], line["set"]["network.loss"]
             ),
         );
+
         let one = one.json();
         assert_eq!((&line["verdict"], &line["digest"]), (&one["verdict"], &one["digest"]));
         assert_eq!(line["figures"], one["figures"]);
@@ -234,6 +247,7 @@ fn the_stored_bytes_do_not_depend_on_the_number_of_jobs() {
             workspace.read(&format!("jobs-{jobs}/manifest.json")),
         )
     };
+
     let one = with(1);
     assert!(one == with(2) && one == with(5) && one.1.lines().count() == 300);
 }
@@ -291,6 +305,7 @@ fn unknown_verdicts_are_no_failures_in_any_command() {
         assert!(output.contains("0 of 4 runs failed, 4 unknown"), "{output:?}");
         assert_eq!(output.row("first unknown"), "seed 3");
     }
+
     assert!(run(&workspace, "view idle").stdout.starts_with("UNKNOWN"));
     assert_eq!(sweep(&workspace, &format!("{idle} --fail-exit 0")).code, 0);
     let swept = sweep(&workspace, &format!("{idle} --json")).json();
@@ -320,6 +335,7 @@ fn a_comparison_with_too_few_seeds_is_unknown_and_says_how_many_would_tell() {
         }
         run(&workspace, &format!("compare 500ms-{seeds} 50ms-{seeds} --json"))
     };
+
     let few = compare(4);
     assert_eq!(few.code, 2, "{few:?}");
     assert!(run(&workspace, "compare 500ms-4 50ms-4").stdout.starts_with("UNKNOWN"));

@@ -76,6 +76,7 @@ fn a_scenario_with_its_draws_written_out_has_the_same_run() {
     let protocol = of::<CachedEcho>();
     let template =
         to_scenario(json!({ "cache": { "size": { "@vary": [8, 1, 13] } }, "@rare_paths": "random" }));
+
     let mut failures = 0;
     for seed in 0..40 {
         let drawn = Scenario { seed, ..template.clone() };
@@ -86,6 +87,7 @@ fn a_scenario_with_its_draws_written_out_has_the_same_run() {
         assert_eq!(protocol.run(&read(protocol, "x", &text).unwrap(), None, None).digest, summary.digest);
         failures += u32::from(summary.verdict == Verdict::Fail);
     }
+
     assert!((3..25).contains(&failures), "{failures}");
 }
 
@@ -98,6 +100,7 @@ fn a_drawn_value_gives_the_run_of_the_plain_one() {
         });
         of::<Gossip>().run(&read(of::<Gossip>(), "x", &scenario.to_string()).unwrap(), None, None).digest
     };
+
     let find_drawn = |seed| {
         let varied = digest(json!({ "@vary": [1, 3] }), seed);
         [1, 3].into_iter().find(|fanout| digest(json!(fanout), seed) == varied).unwrap()
@@ -145,6 +148,7 @@ fn a_pass_names_the_rare_paths_that_it_has_not_tried() {
     ] {
         assert_says(&run_in(&workspace, line), 0, &["the rare paths `evict`, `retry`"]);
     }
+
     workspace.write("x.json", to_text(json!({ "@rare_paths": "random" })));
     assert!(!run_in(&workspace, "run x.json").stdout.contains("not tried"));
 }

@@ -115,6 +115,7 @@ fn the_output_does_not_depend_on_the_number_of_threads() {
             |jobs: &str| workspace.run(["why", "s.json", "--seed", &seed, "--jobs", jobs].iter().chain(more));
         assert_eq!(output("1").stdout, output("3").stdout);
     }
+
     let json = workspace.run(["why", "s.json", "--seed", &seed, "--json"]).json();
     assert_eq!(json["decided"], "at", "{json}");
     assert_eq!(json["between_ns"][0], 5_010_000_000_u64, "{json}");
@@ -132,6 +133,7 @@ fn a_passing_run_is_refused() {
         output.stderr.contains("does not fail") && output.stderr.contains("give a --seed that fails"),
         "{output:?}"
     );
+
     for args in [["--samples", "0"], ["--grid", "x"], ["--jobs", "0"]] {
         assert_eq!(workspace.run(["why", "s.json"].iter().chain(&args)).code, 64, "{args:?}");
     }
@@ -163,6 +165,7 @@ fn another_seed_keeps_all_earlier_events() {
     let from = |secs| Time::ZERO + Span::from_secs(secs);
     assert_eq!(transcript(Some(Reseed { from: from(0), seed: 2 })), original, "the seed is the run's own");
     assert_eq!(transcript(Some(Reseed { from: from(6), seed: 9 })), original, "nothing is drawn so late");
+
     let redrawn = transcript(Some(Reseed { from: from(5), seed: 9 }));
     assert_ne!(redrawn, original);
     let past = |lines: &[String]| -> Vec<String> {

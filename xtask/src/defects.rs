@@ -48,6 +48,7 @@ pub fn run(numbers: &[usize], columns: &[Column], program: Option<PathBuf>) -> R
     if let Some(number) = numbers.iter().find(|number| !(1..=last).contains(number)) {
         return Err(format!("there is no row {number}; the rows are 1 to {last}").into());
     }
+
     let servers = root().join("target/servers");
     std::fs::create_dir_all(&servers)?;
     let program = program.map_or_else(build_program, |path| Ok(path.canonicalize()?))?;
@@ -61,6 +62,7 @@ pub fn run(numbers: &[usize], columns: &[Column], program: Option<PathBuf>) -> R
         if rows.is_empty() {
             continue;
         }
+
         succeed(Command::new(root().join("xtask/src/defects/install.sh")).arg(&servers).arg(suite.name))?;
         for &column in columns {
             for &(number, row) in &rows {
@@ -70,6 +72,7 @@ pub fn run(numbers: &[usize], columns: &[Column], program: Option<PathBuf>) -> R
                 }
             }
         }
+
         write_section(&servers, suite)?;
     }
     Ok(())

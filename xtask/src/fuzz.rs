@@ -27,6 +27,7 @@ pub fn run(name: &str, patience: Duration, first: u64) -> ExitCode {
         }
         seed += 1;
     }
+
     println!(
         "{name}: {} cases in {} s, {taken} of them understood; nothing found",
         seed - first,

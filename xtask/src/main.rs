@@ -82,6 +82,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
                     return Err(format!("docs/{name} is outdated: run this command without --check").into());
                 }
             }
+
             Ok(if generated.missed_goals == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
         }
         Task::Defects { rows, columns, program } => {

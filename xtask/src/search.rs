@@ -94,6 +94,7 @@ pub fn run(programs: &[PathBuf], bugs: &[String], limit_seconds: f64) -> Result<
     if let Some(bug) = bugs.iter().find(|bug| !is_known(bug)) {
         return Err(format!("there is no bug `{bug}`; docs/measurements/search.md lists them").into());
     }
+
     let is_chosen = |bug: &str| bugs.is_empty() || bugs.iter().any(|chosen| chosen == bug);
     let benchmark = Benchmark { folder: compile_fixtures()?, limit_seconds };
 
@@ -109,11 +110,13 @@ fn compile_fixtures() -> Result<PathBuf> {
     if folder.exists() {
         std::fs::remove_dir_all(&folder)?;
     }
+
     std::fs::create_dir_all(&folder)?;
     for file in std::fs::read_dir(root().join("tests/fixtures/planted"))? {
         let file = file?;
         std::fs::copy(file.path(), folder.join(file.file_name()))?;
     }
+
     for Fixture { name, .. } in list_fixtures() {
         succeed(Command::new("cc").args(["-o", name, &format!("{name}.c")]).current_dir(&folder))?;
     }
@@ -173,6 +176,7 @@ impl Benchmark {
             .current_dir(&self.folder)
             .stdout(File::create(&report)?)
             .stderr(File::create(&log)?);
+
         let cpu_seconds = run_with_cpu_limit(&mut command, self.limit_seconds)
             .map_err(|error| format!("{}: {error}", program.display()))?;
 

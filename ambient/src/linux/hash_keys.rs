@@ -28,6 +28,7 @@ impl HashKeys {
     pub(super) fn find() -> HashKeys {
         let [first, second] = take_keys();
         let mut search = Search { keys: [first.wrapping_add(1), second], found: None };
+
         // SAFETY: the callback takes its data as a `Search`, which outlives the call.
         unsafe { libc::dl_iterate_phdr(Some(search_object), (&raw mut search).cast()) };
         let place = HashKeys(search.found.expect(UNKNOWN_LAYOUT));
@@ -66,6 +67,7 @@ unsafe extern "C" fn search_object(object: *mut libc::dl_phdr_info, _: usize, se
     if object.dlpi_tls_data.is_null() {
         return 0;
     }
+
     // SAFETY: the description has this many headers.
     let headers = unsafe { std::slice::from_raw_parts(object.dlpi_phdr, object.dlpi_phnum.into()) };
     let Some(storage) = headers.iter().find(|header| header.p_type == libc::PT_TLS) else { return 0 };

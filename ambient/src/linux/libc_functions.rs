@@ -49,6 +49,7 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_i
         unsafe { time.write(virtual_time) };
         return 0;
     }
+
     let arguments = [clock.into(), time.expose_provenance() as c_long, 0, 0, 0, 0];
     // SAFETY: the call is passed on as it is.
     unsafe {
@@ -70,6 +71,7 @@ fn read_virtual_clock(clock: clockid_t) -> Option<timespec> {
         | libc::CLOCK_BOOTTIME => (MONOTONIC_START_SECONDS, values.monotonic_time),
         _ => return None,
     };
+
     let nanos = time.as_nanos();
     Some(timespec {
         tv_sec: start + (nanos / NANOS_PER_SECOND) as i64,
@@ -88,6 +90,7 @@ unsafe extern "C" fn getrandom(buffer: *mut u8, length: usize, flags: c_uint) ->
         });
         return length as isize;
     }
+
     let arguments = [buffer.expose_provenance() as c_long, length as c_long, flags.into(), 0, 0, 0];
     // SAFETY: the call is passed on as it is.
     unsafe { call_kernel(libc::SYS_getrandom, arguments) as isize }
@@ -134,9 +137,11 @@ unsafe fn call_kernel(number: c_long, [a, b, c, d, e, f]: [c_long; 6]) -> c_long
             options(nostack),
         );
     }
+
     if !ERRORS.contains(&result) {
         return result;
     }
+
     // SAFETY: the C library returns the place of this thread's `errno`.
     unsafe { *libc::__errno_location() = -result as c_int };
     -1

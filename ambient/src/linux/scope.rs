@@ -44,6 +44,7 @@ pub(crate) fn enter(values: AmbientValues) {
     if DEPTH.replace(DEPTH.get() + 1) > 0 {
         return;
     }
+
     let mut prepared = PREPARED.get().unwrap_or_else(prepare);
     let mut seed = values.seed;
     prepared.real_keys = prepared.hash_keys.replace([next_word(&mut seed), next_word(&mut seed)]);

@@ -75,6 +75,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
             stamp_count: 0,
             rng: Key::new(seed, "bag").stream(),
         };
+
         for node in setup.members.iter() {
             let driver = cluster.boot(node);
             cluster.nodes.push(driver);
@@ -91,6 +92,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
             request: self.rng.pick_one(&[10, 25, 55, 130, 300]),
             crashes_per_mille: self.rng.pick_one(&[0, 10, 30, 100]),
         };
+
         let Setup { operations, members, .. } = self.setup;
         let mut requests = operations.iter().filter(|request| request.phase == Phase::Storm);
         let mut invariants = N::invariants();
@@ -102,6 +104,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
                 self.perform(node, done);
                 self.nodes[node.index()] = self.boot(node);
             }
+
             self.perform(node, u64::MAX);
             if invariants.check(&self).is_some() {
                 return true;
@@ -111,15 +114,18 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         if N::Workload::final_request().is_some() {
             self.settle();
         }
+
         for read in operations.iter().filter(|request| request.phase == Phase::Final) {
             self.send_request(read);
             self.perform(read.node, u64::MAX);
         }
+
         for call in 0..self.history.len() {
             if matches!(self.history[call].outcome, Outcome::Open) {
                 self.complete(call, Outcome::Info(Reason::TimedOut));
             }
         }
+
         N::Workload::verdict(load, &self.history, &self.witness, &RunContext::new(members)) == Verdict::Fail
     }
 
@@ -144,6 +150,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
             self.send_request(request);
             return Some(request.node);
         }
+
         if draw >= of_messages {
             let node = NodeId(self.rng.below(self.nodes.len() as u64) as u32);
             return self.fire_timers(node, Time::MAX).then_some(node);
@@ -188,6 +195,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
                 let node = self.deliver(sent);
                 self.perform(node, u64::MAX);
             }
+
             has_fired = false;
             for node in self.setup.members.iter() {
                 has_fired |= self.fire_timers(node, limits[node.index()]);

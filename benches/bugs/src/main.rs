@@ -54,10 +54,12 @@ fn main() -> Result<ExitCode> {
     if std::env::args_os().nth(1).is_none_or(|command| command != "measure") {
         return Ok(rumormill::cli::main(list_protocols()));
     }
+
     let args = Args::parse_from(std::env::args_os().skip(1));
     let _quiet = QuietPanics::begin();
     println!("| scenario | bug | {} |", args.columns.join(" | "));
     println!("|---|---|{}", "---|".repeat(args.columns.len()));
+
     for subject in list_subjects() {
         let is_named = |name: &str| args.bugs.iter().any(|named| named == name);
         let has_all = args.bugs.is_empty() || is_named(subject.name);
@@ -88,6 +90,7 @@ fn measure_row(args: &Args, subject: &Subject, bug: &str) -> Result<Vec<String>>
             });
         }
     }
+
     Ok(columns.iter().map(|times| format_median(times, args.seeds)).collect())
 }
 
@@ -127,6 +130,7 @@ impl Search<'_> {
                     code => Err(format!("a hunt of {} has ended with {code:?}", self.subject.name).into()),
                 };
             }
+
             if seconds > self.limit_seconds {
                 kill_process(pid, Signal::KILL)?;
                 hunt.wait()?;

@@ -115,10 +115,12 @@ impl Node for Raft {
         if !self.is_leader() {
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "not the leader");
         }
+
         let has_committed = self.term_before(self.commit) == self.disk.term;
         if self.has(Bug::ReadsLocally) && has_committed && matches!(request, Request::Read { .. }) {
             return answer(call, self.apply(request), ctx);
         }
+
         self.calls.insert(self.disk.log.len(), call);
         self.disk.log.push(Entry { term: self.disk.term, request });
         ctx.sync(&self.disk);
@@ -132,9 +134,11 @@ impl Node for Raft {
         | Append { term, .. }
         | Appended { term, .. }
         | Refused { term, .. }) = message;
+
         if term > self.disk.term {
             self.enter_term(term, ctx);
         }
+
         let is_current = term == self.disk.term;
         match message {
             RequestVote { last_term, length, .. } if is_current => self.vote(from, last_term, length, ctx),
@@ -148,6 +152,7 @@ impl Node for Raft {
                     let retry_from = self.disk.log.len().min(start.saturating_sub(MAX_BATCH));
                     return ctx.send(from, Refused { term: self.disk.term, retry_from });
                 }
+
                 let commit = commit.min(start + entries.len());
                 self.append(from, start, entries, ctx);
                 self.commit_to(commit, ctx);
@@ -166,6 +171,7 @@ impl Node for Raft {
         if self.is_leader() {
             return self.replicate(ctx);
         }
+
         let term = self.disk.term + 1;
         let length = self.disk.log.len();
         (self.disk.term, self.disk.vote) = (term, Some(ctx.me()));
@@ -174,6 +180,7 @@ impl Node for Raft {
         for peer in ctx.peers() {
             ctx.send(peer, Message::RequestVote { term, last_term: self.term_before(length), length });
         }
+
         reset_election_timeout(ctx);
     }
 
@@ -216,6 +223,7 @@ impl Raft {
         if self.is_leader() {
             reset_election_timeout(ctx);
         }
+
         (self.disk.term, self.disk.vote, self.role) = (term, None, Role::Follower);
         ctx.sync(&self.disk);
         if !self.has(Bug::KeepsCalls) {
@@ -232,6 +240,7 @@ impl Raft {
         } else {
             (last_term, length) >= (self.term_before(own_length), own_length)
         };
+
         if is_up_to_date && self.disk.vote.is_none_or(|vote| vote == candidate) {
             self.disk.vote = Some(candidate);
             ctx.sync(&self.disk);
@@ -276,6 +285,7 @@ impl Raft {
         if known == entries.len() {
             return ctx.send(leader, ack);
         }
+
         self.disk.log.truncate(start + known);
         self.disk.log.extend(entries.into_iter().skip(known));
         if self.has(Bug::AcksBeforeSync) {

@@ -104,9 +104,11 @@ mod tests {
             let rate: BitRate = text.parse().unwrap();
             assert_eq!((rate.0, rate.to_string().as_str()), (bits, canonical));
         }
+
         for text in ["", "100", "Mbit/s", "0Mbit/s", "1e9bit/s", "100mbit/s"] {
             assert!(text.parse::<BitRate>().is_err(), "{text}");
         }
+
         assert_eq!(BitRate(8_000).time_for(1_000), Span::from_secs(1));
     }
 }

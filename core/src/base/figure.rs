@@ -296,6 +296,7 @@ mod tests {
         assert_eq!(times.within(Span::from_secs(1_000)), Metric::Number(0.998));
         assert_eq!(times.metric_by_name("x_within_400ms"), Some(Metric::Number(0.4)));
         assert_eq!((times.metric_by_name("x_within_"), times.metric_by_name("y_within_1s")), (None, None));
+
         let empty = Times::new("x", []);
         assert_eq!((empty.quantile(500), empty.within(Span::ZERO)), (Metric::None, Metric::None));
         let single = Times::new("x", [Some(Span::from_millis(7))]);

@@ -148,6 +148,7 @@ fn subtract<'a>(list: &'a [Json], other: &[Json]) -> Vec<&'a Json> {
     for element in other {
         *counts.entry(element).or_default() += 1;
     }
+
     let mut left = Vec::new();
     for element in list {
         match counts.get_mut(element) {

@@ -70,6 +70,7 @@ fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'
     while !words.is_empty() {
         let width = widths[lines.len().min(1)].max(WIDTH / 4);
         let fitting = wrap_first_fit(&words[..words.len().min(WIDTH)], &[width as f64])[0].len();
+
         // Spaces at the start are an empty word, which gets no line of its own.
         let fitting = if words[0].is_empty() { fitting.max(2).min(words.len()) } else { fitting };
         let start =
@@ -134,6 +135,7 @@ fn printf_word(text: &str) -> String {
         }
         (None, c) => c.to_string(),
     };
+
     format!("\"$(printf '{}')\"", text.char_indices().map(escape).collect::<String>())
 }
 
@@ -165,6 +167,7 @@ mod tests {
             "deliveries      2304 to new nodes, 526 of them by repair;\n                3325 redundant (1.44 for each new one); \
              most hops 10"
         );
+
         let words = "word ".repeat(60);
         assert!(wrapped(&words, 4).lines().all(|line| line.chars().count() <= 80));
         assert_eq!(wrapped(&words, 4).split_whitespace().count(), 60);
@@ -186,6 +189,7 @@ mod tests {
         let text = from_os(name);
         assert_eq!(to_os(&text), name);
         assert_eq!(printable(&text), "caf\\xe9 100% 'a'\\n.json");
+
         let echoed =
             Command::new("sh").arg("-c").arg(format!("printf %s {}", shell_word(&text))).output().unwrap();
         assert_eq!(OsStr::from_bytes(&echoed.stdout), name, "{}", shell_word(&text));

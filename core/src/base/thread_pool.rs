@@ -48,6 +48,7 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
         lock(&results)[slot] = Some(Box::new(result));
         Some(slot)
     };
+
     let mut slots = (0..MAX_TASKS_AHEAD as Slot).cycle();
     let mut next_task = || {
         let task = tasks.next()?;
@@ -80,6 +81,7 @@ fn run_tasks(next_task: NextTask<'_, '_>, thread_count: usize, deliver: Deliver<
     if thread_count > 1 && run_on_threads(&queue, thread_count, deliver).is_some() {
         return;
     }
+
     let mut progress = lock(&queue.progress);
     while let Some(task) = (progress.next_task)()
         && let Some(result) = task(0)
@@ -105,17 +107,21 @@ fn run_on_threads(
                     && sender.send((index, result)).is_ok()
                 {}
             };
+
             let Ok(thread) =
                 Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, with_shown_labels(work))
             else {
                 break;
             };
+
             threads.push(thread);
         }
+
         drop(sender);
         if threads.is_empty() {
             return None;
         }
+
         let flow = deliver_in_order(queue, results, deliver);
         for thread in threads {
             thread.join().unwrap_or_else(|panic| resume_unwind(panic));
@@ -168,6 +174,7 @@ impl<'a> TaskQueue<'_, 'a> {
         while !progress.is_closed && progress.taken - progress.delivered >= MAX_TASKS_AHEAD {
             progress = self.changed.wait(progress).unwrap_or_else(PoisonError::into_inner);
         }
+
         if progress.is_closed {
             return None;
         }
@@ -175,6 +182,7 @@ impl<'a> TaskQueue<'_, 'a> {
             progress.is_closed = true;
             return None;
         };
+
         progress.taken += 1;
         Some((progress.taken - 1, task))
     }

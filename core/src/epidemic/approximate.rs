@@ -58,6 +58,7 @@ pub(super) fn answer_with_budget(
     if setting.mode != Mode::Push || setting.nodes < MIN_APPROXIMATE_NODES {
         return Err(NoAnswer::TooLarge);
     }
+
     let rounds = setting.rounds.ok_or(NoAnswer::Endless)?;
     let mut epidemic = EpidemicState::new(setting)?;
     let mut states = vec![epidemic.summarize()];
@@ -65,10 +66,12 @@ pub(super) fn answer_with_budget(
         epidemic.step(budget)?;
         states.push(epidemic.summarize());
     }
+
     let final_state = epidemic.summarize();
     let Round { per_node_miss, p_not_all, .. } = final_state.to_round(setting.nodes);
     let var_informed = epidemic.second_moment(final_state.informed);
     let computed_rounds = states.len().min(rounds as usize);
+
     // Every informed node sends in every round. Rounds that were not computed repeat the final state.
     let total_senders = states[..computed_rounds].iter().map(|state| state.informed).sum::<f64>()
         + f64::from(rounds - computed_rounds as u32) * final_state.informed;
@@ -103,8 +106,10 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     if setting.nodes <= 1 {
         return Some(0.0);
     }
+
     let model = PushModel::new(setting);
     let nodes = setting.nodes as f64;
+
     // Track both counts, because `nodes - uninformed` would lose precision: an `f64` cannot distinguish 2^60
     // from 2^60 - 1.
     let mut informed = 1.0;
@@ -114,6 +119,7 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
         let moments = model.after_round(informed, uninformed);
         (informed, uninformed) = (informed + moments.newly_informed, moments.uninformed);
     }
+
     if rounds > computed_rounds {
         uninformed *= model.p_missed_by(nodes * f64::from(rounds - computed_rounds));
     }
@@ -138,16 +144,19 @@ mod tests {
         let Method::Approximate { error_bound } = approximate.method else { panic!("{approximate:?}") };
         assert!((approximate.p_not_all - exact.p_not_all).abs() <= error_bound, "{setting:?}");
         assert!((approximate.per_node_miss - exact.per_node_miss).abs() <= error_bound, "{setting:?}");
+
         let assert_close = |a: f64, b: f64, tolerance: f64| {
             assert!((a / b - 1.0).abs() < tolerance, "{setting:?}: {a} {b}");
         };
         assert_close(approximate.expected_messages, exact.expected_messages, 1e-6);
         assert_close(approximate.var_informed, exact.var_informed, 1e-3);
+
         let a = approximate.rounds_to_all.unwrap();
         let b = exact.rounds_to_all.unwrap();
         assert_close(a.mean, b.mean, 1e-4);
         assert_close(a.variance, b.variance, 1e-3);
         assert_eq!((a.p50, a.p90, a.p99), (b.p50, b.p90, b.p99), "{setting:?}");
+
         let rounds = setting.rounds.unwrap() as usize;
         assert_eq!(approximate.rounds.len() > rounds, exact.rounds.len() > rounds);
         let relative = |a: f64, b: f64| (a / b - 1.0).abs();
@@ -202,11 +211,13 @@ mod tests {
         };
         assert_too_large(&push(1_999, 3, 10, 0.0));
         assert_too_large(&push(1_000_000, 100_000, 3, 0.999));
+
         let slow = answer_within(&push(1_000_000, 1, u32::MAX, 1.0 - 1e-9), Work::new(50_000_000));
         assert_eq!(slow.err(), Some(NoAnswer::TooLarge));
         for mode in [Mode::PushOnce(Sender::Drawn), Mode::Limited { copies: 9 }, Mode::Pull, Mode::PushPull] {
             assert_too_large(&Setting { mode, ..push(1_000_000, 3, 10, 0.0) });
         }
+
         let endless = Setting { rounds: None, ..push(1_000_000, 3, 10, 0.0) };
         assert_eq!(answer(&endless).err(), Some(NoAnswer::Endless));
     }

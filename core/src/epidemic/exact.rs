@@ -72,6 +72,7 @@ pub(super) fn answer_with_budget(
     if setting.nodes > MAX_EXACT_NODES {
         return Err(NoAnswer::TooLarge);
     }
+
     let setting = &simplify(setting);
     let trajectory = match (setting.mode, rounds) {
         (Mode::Push | Mode::Pull | Mode::PushPull, _) => {
@@ -81,6 +82,7 @@ pub(super) fn answer_with_budget(
         (Mode::PushOnce(_), rounds) => once::run(setting, rounds, budget)?,
         (Mode::Limited { .. }, rounds) => ages::run(setting, rounds, budget)?,
     };
+
     Ok(trajectory.into_answer(setting))
 }
 
@@ -117,6 +119,7 @@ fn run_to_quiescence(
             once::run(setting, None, budget)
         }
     });
+
     let states = per_round.map_or(Vec::new(), |trajectory| trajectory.states);
     // `final_mass` is the distribution of the number of uninformed nodes.
     // Every informed node except the source has forwarded the rumour.
@@ -156,5 +159,6 @@ fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRo
         Mode::Limited { .. } => 0,
         Mode::PushOnce(_) | Mode::Push | Mode::Pull | Mode::PushPull => contacts,
     };
+
     if rounds_left == Some(0) { 0.0 } else { message_count as f64 }
 }

@@ -55,11 +55,13 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
     if rounds == 0 {
         return Err(NoAnswer::NoRounds);
     }
+
     // Only a fanout of `nodes - 1` is certain to reach all nodes.
     // The search below could stop earlier, where `miss` underflows to 0.
     if target == Chance::ALWAYS {
         return Ok(with_fanout(peer_count));
     }
+
     let max_miss = max_failure(target);
     let mut low = 0;
     let mut high = peer_count;
@@ -67,6 +69,7 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
         let middle = low + (high - low) / 2;
         if miss(nodes, middle, rounds) <= max_miss { high = middle } else { low = middle }
     }
+
     Ok(with_fanout(if miss(nodes, 0, rounds) <= max_miss { 0 } else { high }))
 }
 
@@ -109,11 +112,13 @@ mod tests {
         for nodes in [0, 1] {
             assert_eq!((miss(nodes, 0, 0), smallest(nodes, 0, 1.0)), (0.0, Ok(0)));
         }
+
         assert_eq!((miss(2, 0, 7), miss(2, 1, 7), miss(2, 1, 0)), (1.0, 0.0, 1.0));
         assert_eq!(miss(25, u64::MAX, 1), 0.0);
         assert_eq!(smallest(25, 0, 0.5), Err(NoAnswer::NoRounds));
         assert_eq!(smallest(25, 0, 0.0), Ok(0));
         assert_eq!((smallest(25, 5, 0.0), smallest(25, 5, 1.0)), (Ok(0), Ok(24)));
+
         // (1/24)^1000 underflows to 0, but the true probability is positive.
         assert_eq!((miss(25, 23, 1_000), smallest(25, 1_000, 1.0)), (0.0, Ok(24)));
         let tiny = min_fanout(25, 5, Chance::new(1e-300).unwrap()).unwrap();

@@ -76,6 +76,7 @@ pub fn min_fanout_within(
     if let Some(reason) = search.why_unreachable(max_fanout) {
         return Err(reason);
     }
+
     // Exponential search, then binary search. Invariant: `low` misses the target, and `high` reaches it.
     let mut low = 0;
     let mut step = 1;
@@ -87,8 +88,10 @@ pub fn min_fanout_within(
         if next == max_fanout {
             return Err(NoAnswer::AllNotEnough);
         }
+
         (low, step) = (next, 2 * step);
     };
+
     while high - low > 1 {
         let middle = low + (high - low) / 2;
         if search.reaches_target(middle)? { high = middle } else { low = middle }
@@ -158,6 +161,7 @@ impl FanoutSearch {
         if fanout >= peer_count {
             return true;
         }
+
         match mode {
             // The source misses at most one node.
             // In round 2, each node that it informed contacts all nodes except the source.
@@ -262,9 +266,11 @@ mod tests {
             for nodes in [0, 1] {
                 assert_eq!(fanouts(mode, nodes, 0, 1.0, 1.0), [Ok(0); 2]);
             }
+
             assert_eq!(fanouts(mode, 25, 0, 1.0, 0.0), [Ok(0); 2]);
             assert_eq!(fanouts(mode, 25, 0, 0.0, 0.5), [Err(NoAnswer::NoRounds); 2]);
             assert_eq!(fanouts(mode, 25, 5, 1.0, 0.5), [Err(NoAnswer::AllLost); 2]);
+
             // Even push and pull together miss a node too often.
             assert_eq!(fanouts(mode, 25, 1, 0.5, 0.99), [Err(NoAnswer::AllNotEnough); 2]);
             assert_eq!(fanouts(mode, 25, 5, 0.1, 1.0), [Err(NoAnswer::AllNotEnough); 2]);
@@ -285,6 +291,7 @@ mod tests {
                             Setting { nodes, fanout, rounds: Some(rounds), loss: Chance::NEVER, mode };
                         super::super::answer(&setting).unwrap().p_not_all
                     };
+
                     // With so few nodes, every possible outcome has a probability above 10^-12.
                     let expected = (0..nodes).find(|&fanout| p_not_all(fanout) < 1e-12);
                     assert_eq!(per_node.ok(), expected, "{mode:?} {nodes} {rounds}");
@@ -299,6 +306,7 @@ mod tests {
         assert_eq!((result.fanout, matches!(result.at.method, Method::Approximate { .. })), (30, true));
         let huge = search(Mode::Push, 1_000_000_000_000, 20, 0.1, 0.99, Criterion::PerNode).unwrap();
         assert_eq!(huge.fanout, 4);
+
         let target = Chance::new(0.99).unwrap();
         let push =
             Setting { nodes: 1_000_000, fanout: 0, rounds: Some(20), loss: Chance::NEVER, mode: Mode::Push };

@@ -136,18 +136,22 @@ pub(crate) fn run_trials(
     if count == 0 {
         return Err(TrialsError::NoTrials);
     }
+
     let messages_per_trial = max_messages(setting, count)?;
     let is_small = messages_per_trial.saturating_mul(count) < MIN_PARALLEL_MESSAGES;
     let thread_count = if is_small { 1 } else { count.min(jobs.max(1) as u64) };
+
     let mut runners = Vec::new();
     for _ in 0..thread_count {
         runners.push(TrialRunner::new(setting)?);
     }
+
     if let Some(links) = links().map(Arc::new) {
         for runner in &mut runners {
             runner.links = Some(Arc::clone(&links));
         }
     }
+
     let batch_size = thread_count * (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
     let key = Key::new(seed, "epidemic");
     let mut total = TrialSums::default();
@@ -159,11 +163,14 @@ pub(crate) fn run_trials(
         if runners.iter().any(TrialRunner::is_interrupted) {
             break;
         }
+
         for runner in &mut runners {
             total.merge(runner.take_sums());
         }
+
         progress(finished_count);
     }
+
     total.into_trials(setting.nodes).ok_or(TrialsError::Stopped)
 }
 
@@ -181,6 +188,7 @@ fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &At
         }
         (!runner.is_interrupted()).then_some(())
     };
+
     run_in_order(chunk_starts, runners, run_chunk, ControlFlow::<()>::Continue);
 }
 
@@ -191,6 +199,7 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
     if nodes > u64::from(u32::MAX) {
         return Err(TrialsError::Nodes { nodes });
     }
+
     let per_node = match (mode, rounds) {
         (Mode::Push | Mode::Pull | Mode::PushPull, None) => return Err(TrialsError::Endless),
         (Mode::Push | Mode::Pull | Mode::PushPull, Some(rounds)) => {
@@ -199,6 +208,7 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
         (Mode::PushOnce(_), _) => setting.contacts(),
         (Mode::Limited { copies }, _) => u64::from(copies),
     };
+
     let messages = nodes.checked_mul(per_node).ok_or(TrialsError::TooMuch)?;
     // For variances, the squared counts of messages, informed nodes and rounds are summed over all trials.
     // The sums must fit into 128 bits.
@@ -295,12 +305,14 @@ mod tests {
         let pull = run(Mode::Pull, 1, 0.0);
         assert_near(pull.atomic_rate, 0.25, 0.0);
         assert_near(pull.delivery_rate, 0.5, 0.0);
+
         // Request and response must both arrive: 1/2 * 1/2 * 1/2.
         assert_near(run(Mode::Pull, 1, 0.5).delivery_rate, 0.125, 0.0);
         // The push of the source reaches one node. The other one pulls from the source with probability 1/2.
         let push_pull = run(Mode::PushPull, 1, 0.0);
         assert_near(push_pull.atomic_rate, 0.5, 0.0);
         assert_near(push_pull.delivery_rate, 0.75, 0.0);
+
         // A node is reached by a push with probability 1/4 and by a pull with 1/2 * 1/4, so it is missed with
         // 3/4 * 7/8.
         assert_near(run(Mode::PushPull, 1, 0.5).delivery_rate, 1.0 - 0.75 * 0.875, 0.0);
@@ -308,6 +320,7 @@ mod tests {
         // node. With the source left out it always reaches the third node.
         assert_near(run(Mode::PushOnce(Sender::Drawn), 2, 0.0).atomic_rate, 0.5, 0.0);
         assert_eq!(run(Mode::PushOnce(Sender::LeftOut), 2, 0.0).atomic_rate.mean, 1.0);
+
         // Each node sends three copies. The source sends all of them to the same node with probability 1/4,
         // and that node sends all of them back with 1/8.
         let limited = trials(&setting(Mode::Limited { copies: 3 }, 3, 1, None, 0.0), 40_000, 4).unwrap();
@@ -336,6 +349,7 @@ mod tests {
             last = done;
             stop.store(true, std::sync::atomic::Ordering::Relaxed);
         });
+
         assert!(last > 0 && last < 1_000_000);
         assert_eq!(result, trials(&setting, last, 6));
         assert_eq!(trials_with_progress(&setting, 10, 6, 2, &stop, |_| ()), Err(TrialsError::Stopped));
@@ -351,17 +365,20 @@ mod tests {
                 assert_eq!(result.rounds_to_all.map(|rounds| rounds.max), Some(0));
                 assert_eq!(result.share_after(3), 1.0);
             }
+
             for (fanout, rounds, loss) in [(0, 9, 0.0), (3, 0, 0.0), (3, 9, 1.0)] {
                 let result = trials(&setting(mode, 25, fanout, Some(rounds), loss), 10, 7).unwrap();
                 assert_eq!((result.delivery_rate.mean, result.trials_reached_all), (0.0, 0));
                 assert_eq!((result.rounds_to_all, result.share_after(9)), (None, 1.0 / 25.0));
             }
+
             for fanout in [24, 25, u64::MAX] {
                 let result = trials(&setting(mode, 25, fanout, Some(1), 0.0), 10, 7).unwrap();
                 let reaches_four = mode == Mode::Limited { copies: 4 };
                 let expected = Estimate::certain(if reaches_four { 5.0 } else { 25.0 });
                 assert_eq!(result.informed, expected, "{mode:?}");
             }
+
             let two = trials(&setting(mode, 2, 1, Some(1), 0.0), 10, 7).unwrap();
             assert_eq!((two.delivery_rate.mean, two.rounds_to_all.map(|rounds| rounds.p50)), (1.0, Some(1)));
         }
@@ -376,6 +393,7 @@ mod tests {
         assert_eq!(lost(Mode::Limited { copies: u32::MAX }, None), f64::from(u32::MAX));
         assert_eq!(lost(Mode::Limited { copies: 5 }, Some(2)), 4.0);
         assert_eq!(lost(Mode::Pull, Some(10)), 80.0);
+
         // In the end every node has pushed to two others, or has sent all copies.
         assert_eq!(sent(Mode::PushOnce(Sender::LeftOut), None, 0.0).mean, 8.0);
         assert_eq!(sent(Mode::Limited { copies: 9 }, None, 0.0).mean, 36.0);
@@ -387,6 +405,7 @@ mod tests {
             |nodes, mode, rounds| trials(&setting(mode, nodes, 3, rounds, 0.0), 1_000, 1).unwrap_err();
         assert_eq!(trials(&push(25, 3, 5, 0.0), 0, 1), Err(TrialsError::NoTrials));
         assert_eq!(error(1 << 32, Mode::Push, Some(1)), TrialsError::Nodes { nodes: 1 << 32 });
+
         let push_once = Mode::PushOnce(Sender::Drawn);
         assert_eq!(error(u64::MAX, push_once, None), TrialsError::Nodes { nodes: u64::MAX });
         for mode in [Mode::Push, Mode::Pull, Mode::PushPull] {
@@ -408,6 +427,7 @@ mod tests {
                 golden += &format!("{mode:?} {nodes}: {informed} {messages} {digest:016x}\n");
             }
         }
+
         expect![[r#"
             Push 25: 24.88 120.72 e1c983346bab915d
             Push 130: 46.34 62.08 128a991807e7b57c

@@ -92,11 +92,13 @@ impl Mongering {
             }
             Some(sums)
         };
+
         let mut sums = MongeringSums::default();
         run_in_order((0..count).take(CHUNK_COUNT), &mut vec![(); thread_count.max(1)], run_chunk, |chunk| {
             sums = sums.merge(chunk);
             ControlFlow::<()>::Continue(())
         });
+
         let sites = f64::from(self.sites.max(1));
         let residue = sums.unreached_sites.estimate()?.shift_and_divide(0.0, sites);
         let traffic = sums.messages.estimate()?.shift_and_divide(0.0, sites);
@@ -158,10 +160,12 @@ impl Sites {
         self.sites.clear();
         self.sites.resize(site_count as usize, Site::Susceptible);
         self.infective.clear();
+
         if site_count > 1 {
             self.newly_informed.push(0);
             self.end_cycle();
         }
+
         let mut cycle = 0_u64;
         let mut last_cycle = 0;
         let mut messages = 0;
@@ -171,12 +175,15 @@ impl Sites {
                 Direction::Push => self.push(stream),
                 Direction::Pull => self.pull(stream),
             };
+
             self.lose_interest(mongering, stream);
             if !self.newly_informed.is_empty() {
                 last_cycle = cycle;
             }
+
             self.end_cycle();
         }
+
         let susceptible = self.sites.iter().skip(1).filter(|site| **site == Site::Susceptible).count();
         sums.unreached_sites.add(susceptible as u64);
         sums.messages.add(messages);
@@ -274,6 +281,7 @@ fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
             count.saturating_add(1)
         }
     };
+
     Site::Infective { count, contact: ContactResult::NoContact }
 }
 
@@ -326,6 +334,7 @@ mod tests {
             (Pull, Feedback, Counter, 2, (5.8e-4, 5e-6), (4.5, 0.05), (15.4, 0.05)),
             (Pull, Feedback, Counter, 3, (4e-6, 5e-7), (6.1, 0.05), (14.0, 0.05)),
         ];
+
         for (direction, interest, removal, k, s, m, t_last) in rows {
             let ours = mongering(1_000, direction, interest, removal, k).trials(TRIALS, 1).unwrap();
             let holds = agrees(s.0, s.1, ours.residue, TRIALS, s.0 / 1_000.0)
@@ -355,6 +364,7 @@ mod tests {
                         let zero = Estimate::certain(0.0);
                         assert_eq!([alone.residue, alone.traffic, alone.last], [zero; 3]);
                     }
+
                     let two = variant(2, 1).trials(100, 3).unwrap();
                     assert_eq!((two.residue.mean, two.last.mean), (0.0, 1.0));
                     let long = variant(30, 40).trials(20, 3).unwrap();

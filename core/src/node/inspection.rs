@@ -76,6 +76,7 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
         if size_of::<N::Durable>() == 0 {
             return None;
         }
+
         let _ambient = (self.begin_ambient)();
         let take = || {
             let durable = self.node.to_durable();
@@ -83,6 +84,7 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
             (Some(hash) != known_hash).then(|| (hash, to_json(&durable)))
         };
         let (hash, mut json) = catch_unwind(AssertUnwindSafe(take)).ok()??;
+
         if N::LIST_ROLES.is_some() {
             // The state of each role is stored in a list of one element.
             for state in json.as_object_mut().into_iter().flat_map(|roles| roles.values_mut()) {
@@ -156,6 +158,7 @@ impl Snapshot {
             durable: previous.and_then(|previous| previous.durable.clone()),
             outputs: node.list_outputs(),
         };
+
         if *room == 0 && previous.is_some() {
             return snapshot;
         }
@@ -165,6 +168,7 @@ impl Snapshot {
             *room = room.saturating_sub(count_values(&offered));
             snapshot.offered = Arc::new(offered);
         }
+
         if let Some(durable) = node.to_changed_durable(snapshot.durable.as_ref().map(|durable| durable.0)) {
             *room = room.saturating_sub(count_values(&durable.1));
             snapshot.durable = Some(Arc::new(durable));

@@ -60,6 +60,7 @@ impl Services {
             self.next_timestamp += 1;
             return Some(Ok(Answer::Timestamp(self.next_timestamp - 1)));
         };
+
         match service {
             Service::LinKv => Some(self.lin_kv.handle(key, request)),
             Service::SeqKv => Some(self.seq_kv.handle(caller, key, request, rng)),

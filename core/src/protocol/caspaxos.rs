@@ -322,6 +322,7 @@ impl CasPaxos {
         if let Ok((accepted, register)) = self.acceptor.promise(key, ballot) {
             proposal.record_promise(ctx.me(), accepted, register);
         }
+
         self.send_proposal(key_index, ctx);
         self.advance_phase(key_index, ctx);
     }
@@ -335,6 +336,7 @@ impl CasPaxos {
         if vote.is_ok() {
             proposal.record_acceptance(ctx.me());
         }
+
         self.send_proposal(key_index, ctx);
         match vote {
             Ok(()) => self.advance_phase(key_index, ctx),
@@ -373,6 +375,7 @@ impl CasPaxos {
         let key = key.clone();
         ctx.cancel_timer(Timer::Propose(key_index as u32));
         ctx.cancel_timer(Timer::Leave(key_index as u32));
+
         let mut own_answers = None;
         for batch in batches {
             let Some(answers) = register.answers(batch.node, batch.id()).map(<[_]>::to_vec) else { continue };
@@ -384,6 +387,7 @@ impl CasPaxos {
                 ctx.send(batch.node, reply);
             }
         }
+
         state.last_decided = Some((ballot, register));
         self.propose(key_index, ctx);
         if let Some((batch_id, answers)) = own_answers {

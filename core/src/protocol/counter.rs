@@ -57,6 +57,7 @@ impl Tallies {
         if merged == ours {
             return None;
         }
+
         match self.0.binary_search_by_key(&theirs.slot, |tally| tally.slot) {
             Ok(index) => self.0[index] = merged,
             Err(index) => self.0.insert(index, merged),
@@ -203,14 +204,17 @@ impl<D: Deltas> Counter<D> {
             ctx.reject(call, ErrorCode::Abort, format!("{delta} is more than this node can still count"));
             return;
         };
+
         if delta < 0 {
             tally.down += magnitude;
         } else {
             tally.up += magnitude;
         }
+
         if self.disk.tallies.merge(tally).is_some() {
             Self::gossip(tally, None, ctx);
         }
+
         ctx.emit(Event::Added { slot: self.own_slot, delta, extent: version });
         ctx.reply(call, Response::AddOk);
     }
@@ -283,6 +287,7 @@ mod tests {
             Emit(Added { slot: Slot { node: n1, nonce: 8291029656185729 }, delta: 4, extent: 4 })
         "#]]
         .assert_eq(&render(&node.request(add(4))));
+
         expect![[r#"
             Reply(Call(1), AddOk)
             Send(n0, News(Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 4, down: 5 }))
@@ -290,11 +295,13 @@ mod tests {
             Emit(Added { slot: Slot { node: n1, nonce: 8291029656185729 }, delta: -5, extent: 9 })
         "#]]
         .assert_eq(&render(&node.request(add(-5))));
+
         expect![[r#"
             Reply(Call(2), AddOk)
             Emit(Added { slot: Slot { node: n1, nonce: 8291029656185729 }, delta: 0, extent: 9 })
         "#]]
         .assert_eq(&render(&node.request(add(0))));
+
         expect![[r#"
             Reply(Call(3), ReadOk { value: -1 })
         "#]]
@@ -307,6 +314,7 @@ mod tests {
         expect![[r#"
             Reject(Call(0), Rejection { code: MalformedRequest, text: "a g-counter cannot add -1, because it only grows; add 0 or more" })
         "#]].assert_eq(&render(&node.request(add(-1))));
+
         expect![[r#"
             Reply(Call(1), AddOk)
             Send(n0, News(Tally { slot: Slot { node: n1, nonce: 8291029656185729 }, up: 1, down: 0 }))
@@ -323,14 +331,17 @@ mod tests {
             let slot = Slot { node: NodeId(0), nonce: 9 };
             Message::News(Box::new(Tally { slot, up, down }))
         };
+
         expect![[r#"
             Emit(Learned { slot: Slot { node: n0, nonce: 9 }, extent: 5 })
             Send(n2, News(Tally { slot: Slot { node: n0, nonce: 9 }, up: 4, down: 1 }))
         "#]]
         .assert_eq(&render(&node.message(NodeId(0), news(4, 1))));
+
         for known in [news(4, 1), news(3, 1), news(4, 0)] {
             assert_eq!(node.message(NodeId(2), known), [], "known totals have no effect");
         }
+
         node.message(NodeId(2), news(2, 6));
         assert_eq!(value(&mut node), -2, "the maximum of each total counts, in any order of arrival");
     }
@@ -350,6 +361,7 @@ mod tests {
         assert_eq!(value(&mut node), 0);
         node.request(add(2));
         assert_ne!(nonce(&node), first);
+
         let before = Tally { slot: Slot { node: NodeId(1), nonce: first }, up: 4, down: 1 };
         node.message(NodeId(0), Message::Repair { tallies: vec![before] });
         assert_eq!(value(&mut node), 5, "the slot of the lost disk counts in addition to the new slot");
@@ -375,6 +387,7 @@ mod tests {
         let mut nodes = [0, 1].map(|me| Solo::<PnCounter>::new(config.clone(), NodeId(me), 2, 7));
         nodes[0].request(add(4));
         nodes[1].request(add(-3));
+
         let effects = nodes[0].elapse(Span::from_secs(1)).remove(0).1;
         expect![[r#"
             Digest { hash: 3488683188751840 }
@@ -382,6 +395,7 @@ mod tests {
             Repair { tallies: [Tally { slot: Slot { node: n0, nonce: 7591801269723121 }, up: 4, down: 0 }] }
         "#]]
         .assert_eq(&run_exchange(&mut nodes, effects));
+
         assert_eq!(nodes.each_mut().map(value), [1, 1]);
         let effects = nodes[0].elapse(Span::from_secs(1)).remove(0).1;
         assert_eq!(run_exchange(&mut nodes, effects).lines().count(), 1, "the digest gets no reply");
@@ -393,12 +407,14 @@ mod tests {
         for _ in 0..2 {
             node.request(add(i64::MAX));
         }
+
         assert_eq!(value(&mut node), i64::MAX);
         node.request(add(1));
         expect![[r#"
             Reject(Call(4), Rejection { code: Abort, text: "1 is more than this node can still count" })
         "#]]
         .assert_eq(&render(&node.request(add(1))));
+
         let slot = Slot { node: NodeId(1), nonce: node.node().own_slot.nonce };
         let oversized = Tally { slot, up: u64::MAX, down: u64::MAX };
         node.message(NodeId(0), Message::Differ { tallies: vec![oversized, oversized] });

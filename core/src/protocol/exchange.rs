@@ -84,11 +84,13 @@ pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> 
     if sums.is_empty() {
         return None;
     }
+
     let bucket_count = sums.len() as u64;
     let mut buckets = seen.with_sums(bucket_count, |ours| differing_indices(ours, sums));
     if buckets.is_empty() {
         return None;
     }
+
     let mut fingerprints = seen.fingerprints_in(bucket_count, &buckets);
     // If there are too many fingerprints, drop whole buckets, because the peer would take an omitted
     // fingerprint for a missing value. The bits of the sums serve as coin flips for which half to drop, so
@@ -103,6 +105,7 @@ pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> 
         random_bits /= 2;
         fingerprints = seen.fingerprints_in(bucket_count, &buckets);
     }
+
     fingerprints.truncate(MAX_FINGERPRINTS);
     Some(Differ { of: bucket_count, buckets, have: fingerprints })
 }
@@ -115,6 +118,7 @@ fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
         // mispredicted.
         let bits =
             ours.iter().zip(theirs).fold(0, |bits, (ours, theirs)| bits << 1 | u64::from(ours != theirs));
+
         // Align the mask so that its highest bit stands for the first element of the chunk.
         let mut mask = bits << (64 - ours.len());
         while mask != 0 {
@@ -192,10 +196,12 @@ mod tests {
             let ours: Vec<u64> = (0..length).collect();
             assert!(differing_indices(&ours, &ours).is_empty());
             let indices: Vec<u64> = (0..length).filter(|index| index % 3 == 0 || *index > 60).collect();
+
             let mut theirs = ours.clone();
             for index in &indices {
                 theirs[*index as usize] += 1_000;
             }
+
             assert_eq!(differing_indices(&ours, &theirs), indices);
         }
     }

@@ -145,6 +145,7 @@ impl Node for Flood {
             broadcasts_received: 0,
             tells_sent: 0,
         };
+
         if config.retry.is_some() {
             node.start_recovery(ctx);
         }
@@ -181,9 +182,11 @@ impl Node for Flood {
                         ctx.emit(Event::Redundant { value });
                     }
                 }
+
                 if let Some(Receipt { numbers, .. }) = receipt {
                     ctx.send(from, Message::Ack { numbers });
                 }
+
                 self.flush_unless_batching(ctx);
             }
             Message::Ack { numbers: seqs } => self.handle_ack(from, &seqs, ctx),
@@ -206,10 +209,12 @@ impl Node for Flood {
         if self.retry.is_none() || self.overlay != Overlay::Given {
             return;
         }
+
         let neighbours = ctx.neighbours();
         for peer in self.unacked.peers().filter(|peer| !neighbours.contains(*peer)) {
             ctx.cancel_timer(Timer::Retry(peer));
         }
+
         self.unacked.retain(|peer| neighbours.contains(peer));
         self.queue_all_for_neighbours(ctx);
         if self.awaiting_welcome.take().is_some() {
@@ -248,6 +253,7 @@ impl Flood {
         if !is_new {
             return false;
         }
+
         if self.neighbours(ctx).iter().any(|peer| Some(peer) != except) {
             if self.is_batch_empty() && self.batch > Span::ZERO {
                 ctx.set_timer(Timer::Flush, self.batch);
@@ -255,6 +261,7 @@ impl Flood {
             let outgoing = Told { message: value.clone(), hops: hops.map(|hops| hops.saturating_add(1)) };
             self.pending.push((outgoing, except));
         }
+
         ctx.emit(match hops {
             Some(hops) => Event::Delivered { value, hops },
             None => Event::Repaired { value },
@@ -280,6 +287,7 @@ impl Flood {
         if self.is_batch_empty() {
             return;
         }
+
         let mut outbox = std::mem::take(&mut self.outbox);
         for peer in self.neighbours(ctx).iter() {
             let pending = self.pending.iter().filter(|(_, except)| *except != Some(peer));
@@ -288,10 +296,12 @@ impl Flood {
             } else {
                 pending.map(|(value, _)| value.clone()).collect()
             };
+
             if !values.is_empty() {
                 outbox.push((peer, values));
             }
         }
+
         self.pending.clear();
         self.needs_all_values.clear();
         for (peer, values) in outbox.drain(..) {
@@ -303,6 +313,7 @@ impl Flood {
                 }
             }
         }
+
         self.outbox = outbox;
     }
 
@@ -321,9 +332,11 @@ impl Flood {
             if in_flight.is_empty() {
                 ctx.set_timer(Timer::Retry(peer), retry);
             }
+
             in_flight.push_back(UnackedMessage { seq, sent_at: ctx.now(), values: values.clone() });
             Receipt { disk: self.durable.disk.nonce(), numbers: InlineList::one(seq) }
         });
+
         ctx.send(peer, Message::Tell { messages: values, receipt });
     }
 }
@@ -350,6 +363,7 @@ impl Flood {
         let min_age = Span::from_nanos(retry.as_nanos() / 2);
         let mut merged: Vec<(Vec<u64>, Vec<Told>)> = Vec::new();
         let mut bytes_left = 0;
+
         // A message with a timestamp in the future was sent before this node's clock was set back.
         // Repeat it, too.
         let is_due = |sent_at: Time| sent_at > now || sent_at + min_age <= now;
@@ -360,15 +374,18 @@ impl Flood {
                 merged.push((Vec::new(), Vec::new()));
                 bytes_left = MAX_TELL_BYTES;
             }
+
             bytes_left = bytes_left.saturating_sub(size);
             if let Some((seqs, values)) = merged.last_mut() {
                 seqs.push(unacked.seq);
                 values.extend_from_slice(&unacked.values);
             }
         }
+
         if let Some(earliest) = in_flight.iter().map(|unacked| unacked.sent_at).min() {
             ctx.set_timer(Timer::Retry(peer), (earliest + retry).since(now));
         }
+
         for (seqs, values) in merged {
             self.tells_sent += 1;
             let receipt = Some(Receipt { disk, numbers: seqs.into() });
@@ -392,10 +409,12 @@ impl Flood {
             Disk::Blank => Disk::Recovering(nonce),
             disk => disk,
         };
+
         if let Disk::Recovering(_) = self.durable.disk {
             // Send Hello from a timer, because a host may announce the neighbours only after the start.
             ctx.set_timer(Timer::Hello, Span::ZERO);
         }
+
         if self.without != Some(Safeguard::TellAgain) {
             self.queue_all_for_neighbours(ctx);
         }
@@ -433,9 +452,11 @@ impl Flood {
             self.durable.disk = Disk::Complete(disk);
             return;
         }
+
         for peer in &silent_peers {
             ctx.send(*peer, Message::Hello { disk });
         }
+
         ctx.set_timer(Timer::Hello, retry);
         self.awaiting_welcome = Some(silent_peers);
     }

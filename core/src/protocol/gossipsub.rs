@@ -226,15 +226,18 @@ impl GossipSub {
         if self.has_received(id) {
             return ctx.emit(Event::Redundant { value });
         }
+
         if config.idontwant.is_some_and(|min_size| ctx.size_of(&value) >= min_size) {
             for peer in self.mesh.peers().filter(|peer| *peer != from) {
                 ctx.send(peer, Message::IDontWant { id });
             }
         }
+
         let arrival = Arrival { value, hops, route };
         if config.validation == Span::ZERO {
             return self.deliver(arrival, ctx);
         }
+
         self.cache.entry(id).set_state(State::Validating(arrival));
         ctx.set_timer(Timer::Validated(id), config.validation);
     }
@@ -245,6 +248,7 @@ impl GossipSub {
         if !std::mem::replace(&mut self.has_joined, true) {
             self.mesh.maintain(ctx);
         }
+
         let id = fingerprint(&value);
         let entry = self.cache.entry(id);
         entry.set_state(State::Delivered { value: value.clone(), hops });
@@ -254,11 +258,13 @@ impl GossipSub {
             self.mesh.peers().collect()
         };
         receivers.retain(|peer| !entry.is_held_by(*peer) && value.author() != Some(*peer));
+
         // With limited bandwidth, a fixed order would make the same nodes wait longest for every value.
         ctx.rng().shuffle(&mut receivers);
         for peer in receivers {
             ctx.send(peer, Message::Publish { message: value.clone(), hops: hops.saturating_add(1) });
         }
+
         self.seen_ids.insert(id);
         // Anti-entropy may have brought the value while it was being validated.
         let is_new = self.seen.insert(value.clone());
@@ -285,6 +291,7 @@ impl GossipSub {
         if ids.is_empty() {
             return;
         }
+
         let peers: Vec<NodeId> = ctx.neighbours().iter().filter(|peer| !self.mesh.contains(*peer)).collect();
         let count_by_factor = (config.gossip_factor.as_f64() * peers.len() as f64) as usize;
         for peer in ctx.rng().pick_many(peers, count_by_factor.max(config.d_lazy as usize)) {

@@ -146,11 +146,13 @@ impl Node for Heartbeat {
             arrivals: ArrivalWindow::new(ctx.now()),
         };
         let peers = (0..ctx.nodes().id_count()).map(new_peer).collect();
+
         if !disk.has_left {
             ctx.emit(Event::Began { everybody: true });
             let delay = ctx.rng().span(Span::ZERO, config.period);
             ctx.set_timer((), delay);
         }
+
         Heartbeat { counter, peers, departed: BTreeSet::new(), disk }
     }
 
@@ -181,6 +183,7 @@ impl Node for Heartbeat {
         if self.disk.has_left {
             return;
         }
+
         let me = ctx.me();
         let now = ctx.now();
         for (node, counter) in (0..).map(NodeId).zip(counters).take(self.peers.len()) {
@@ -190,6 +193,7 @@ impl Node for Heartbeat {
                 self.counter = self.counter.max(counter);
                 continue;
             }
+
             let peer = &mut self.peers[node.index()];
             let has_left = reported_left.contains(&node.0) || self.departed.contains(&node.0);
             if counter > peer.counter && !has_left {
@@ -202,6 +206,7 @@ impl Node for Heartbeat {
                 }
             }
         }
+
         for node in reported_left {
             let Some(peer) = self.peers.get_mut(node as usize) else { continue };
             if self.departed.insert(node) && peer.is_member {
@@ -216,17 +221,20 @@ impl Node for Heartbeat {
         let now = ctx.now();
         let config = ctx.config();
         self.counter = self.counter.saturating_add(1);
+
         // Reserve more counters on disk before they run out, so that no counter is used again after a
         // restart.
         if self.counter.saturating_add(1) >= self.disk.reserved {
             self.disk.reserved = self.counter.saturating_add(COUNTERS_PER_WRITE);
         }
+
         for (node, peer) in (0..).map(NodeId).zip(&mut self.peers).filter(|(node, _)| *node != me) {
             if peer.is_member && peer.arrivals.is_too_late(now, config) {
                 peer.is_member = false;
                 ctx.emit(Event::Removed { peer: node });
             }
         }
+
         ctx.send_to_peers(config.fanout as usize, None, self.heartbeat_message(me));
         ctx.set_timer((), config.period);
     }

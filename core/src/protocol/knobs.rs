@@ -142,9 +142,11 @@ mod tests {
         ] {
             assert_eq!(never, Value::Null);
         }
+
         for key in ["helpers", "suspicion", "news", "slowdown", "confirmations"] {
             assert_eq!(with_null::<swim::Config>(key), json!(0), "{key}");
         }
+
         for zero in [
             with_null::<flood::Config>("batch"),
             with_null::<relay::Config>("margin"),
@@ -152,6 +154,7 @@ mod tests {
         ] {
             assert_eq!(zero, json!("0s"));
         }
+
         let error = serde_json::from_value::<swim::Config>(json!({ "reconnect": "0s" })).unwrap_err();
         assert!(error.to_string().contains("null for never"), "{error}");
     }

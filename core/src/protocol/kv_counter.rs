@@ -329,9 +329,11 @@ mod tests {
                 assert_eq!(cluster.request(0, add(delta)), [Response::AddOk]);
                 assert_eq!(cluster.request(1, add(-1)), [Response::AddOk]);
             }
+
             for node in [2, 0, 1] {
                 assert_eq!(cluster.request(node, Request::Read), [Response::ReadOk { value: 820 - 40 }]);
             }
+
             let requests = cluster.kv_requests;
             assert_eq!(requests, 80 + 9, "an add needs one request to seq-kv, a read one for each node");
         }
@@ -360,10 +362,12 @@ mod tests {
             if comes_first {
                 assert_eq!(cluster.answer(0, late_update), Ok(Answer::Swapped));
             }
+
             assert_eq!(cluster.request(0, add(100)), [Response::AddOk]);
             if !comes_first {
                 assert!(cluster.answer(0, late_update).is_err());
             }
+
             let value = if comes_first { 115 } else { 110 };
             assert_eq!(cluster.request(1, Request::Read), [Response::ReadOk { value }]);
         }
@@ -379,10 +383,12 @@ mod tests {
         let rejected = rejection(node.request(add(-1)));
         assert_eq!(rejected.text, "a g-counter cannot add -1, because it only grows; add 0 or more");
         node.request(add(1));
+
         let busy = Rejection { code: ErrorCode::TemporarilyUnavailable, text: "later".to_owned() };
         assert_eq!(rejection(node.answer(UPDATE, Err(busy.clone()))), busy);
         node.request(Request::Read);
         node.answer(UPDATE, Ok(Answer::Swapped));
+
         let text = rejection(node.answer(FIRST_FETCH, Ok(Answer::Value(Value::from(3))))).text;
         assert!(text.starts_with("seq-kv answers 3, which is no share"), "{text}");
     }

@@ -104,12 +104,14 @@ impl Node for Log {
             Ok(ops) => ops,
             Err(error) => return ctx.reject(call, ErrorCode::MalformedRequest, format!("a key is {error}")),
         };
+
         let id = self.next_id;
         self.next_id += 1;
         self.requests.insert(id, LogRequest { request, call, ops_left: ops.len() });
         if ops.is_empty() {
             return self.reply(id, 0, ctx);
         }
+
         for (key, op) in ops {
             let topic_entry = self.topics.entry(key);
             let index = topic_entry.index();
@@ -128,6 +130,7 @@ impl Node for Log {
                 }
             }
         }
+
         self.send_next_kv_request(index, ctx);
     }
 
@@ -174,10 +177,12 @@ impl Log {
         if topic.waiting.is_empty() || !matches!(topic.in_flight, LogKvRequest::None) {
             return;
         }
+
         let mut log = topic.log.clone();
         for (_, op) in &topic.waiting {
             _ = log.apply(op);
         }
+
         let has_writes = log != topic.log;
         let kv_request = if topic.is_stale || !has_writes {
             topic.in_flight = LogKvRequest::Read;
@@ -192,6 +197,7 @@ impl Log {
             // The log is too long for a value, or a message in it is nested too deeply.
             return self.reject_writes(index, ctx);
         };
+
         ctx.ask(Service::LinKv, index as u64, kv_request);
     }
 
@@ -234,6 +240,7 @@ impl Log {
                 Response::ListCommittedOffsetsOk { offsets }
             }
         };
+
         ctx.reply(call, response);
     }
 }
@@ -263,6 +270,7 @@ impl Topic {
                 return Vec::new();
             }
         }
+
         self.is_stale = false;
         // Operations that would not change the fresh log are complete.
         // They append nothing, so their offset is unused.
@@ -410,11 +418,13 @@ mod tests {
             Reject(Call(0), Rejection { code: TemporarilyUnavailable, text: "the log of this key is full" })
         "#]]
         .assert_eq(&render(&node.request(request)));
+
         let key = "x".repeat(crate::base::value::MAX_TEXT_BYTES);
         expect![[r#"
             Reject(Call(1), Rejection { code: MalformedRequest, text: "a key is longer than 1048576 bytes" })
         "#]]
         .assert_eq(&render(&node.request(Request::Send { key, msg: Value::from(1) })));
+
         assert_eq!(node.request(send(1)).len(), 1, "the node still accepts messages");
     }
 }

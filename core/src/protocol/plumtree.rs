@@ -169,10 +169,12 @@ impl Node for Plumtree {
                 if !self.seen.values_with_fingerprints(&[hash]).is_empty() {
                     return;
                 }
+
                 let announcers = self.missing.entry(hash).or_default();
                 if announcers.is_empty() {
                     ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
                 }
+
                 announcers.push_back((from, hops));
             }
             Message::Graft { print: hash, hops } => {
@@ -266,6 +268,7 @@ impl Plumtree {
             }
             ctx.emit(repair_event(value, is_new));
         }
+
         if let Some(step) = reply {
             ctx.send(from, Message::Compare { step });
         }
@@ -340,6 +343,7 @@ mod tests {
             cluster.call(0, Request::Broadcast { message: value.into() }).unwrap();
             cluster.run_for(secs(1));
         }
+
         let summary = cluster.judge();
         assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
         match summary.metric("rmr") {

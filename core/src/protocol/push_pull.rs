@@ -141,6 +141,7 @@ impl Node for PushPull {
             Message::News { news: rumours, missed: new_to_peer } => {
                 let hot_at_peer: Vec<u64> = rumours.iter().map(|rumour| fingerprint(&rumour.value)).collect();
                 self.merge_rumours(rumours, ctx);
+
                 // A peer that lacked a value votes against raising its level.
                 // A peer that has stopped sending the value votes in favour.
                 for (hash, rumour) in &mut self.hot_rumours {
@@ -173,6 +174,7 @@ impl Node for PushPull {
                     rumour.votes = 0;
                     rumour.level <= max_level.saturating_mul(2)
                 });
+
                 ctx.send_to_peers(1, None, Message::Exchange { news: self.rumours_to_send() });
                 ctx.set_timer(Timer::Call, ctx.config().period);
             }
@@ -226,6 +228,7 @@ impl PushPull {
                 new_fingerprints.push(hash);
                 continue;
             }
+
             ctx.emit(Event::Redundant { value });
             if let Some(rumour) = self.hot_rumours.get_mut(&hash) {
                 rumour.votes += if level >= rumour.level { 1 } else { -1 };
@@ -256,6 +259,7 @@ mod tests {
             cluster.call(value, Request::Broadcast { message: i64::from(value).into() }).unwrap();
             cluster.run_for(secs(5));
         }
+
         let summary = cluster.judge();
         match summary.metric("rmr") {
             Some(Metric::Number(rmr)) => (rmr, summary.verdict),

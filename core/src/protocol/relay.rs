@@ -233,6 +233,7 @@ impl Node for Relay {
             broadcasts_received: 0,
             messages_sent: 0,
         };
+
         let own_stream = node.durable.intern(Stream { node: ctx.me(), disk });
         node.hops.insert(own_stream, next_hop_count(0));
         node.forwarded.insert(own_stream, ());
@@ -252,6 +253,7 @@ impl Node for Relay {
                     self.needs_flush = true;
                     self.reconcile(ctx);
                 }
+
                 ctx.reply(call, Response::BroadcastOk);
             }
             Request::Read => ctx.reply(call, Response::ReadOk { messages: self.durable.values().list() }),
@@ -296,6 +298,7 @@ impl Node for Relay {
                 "the hub keeps it, but the other nodes expect no shorter period",
             );
         }
+
         let period = period.max(MIN_PERIOD);
         if margin >= period {
             let used = Span::from_nanos(margin.as_nanos() % period.as_nanos());

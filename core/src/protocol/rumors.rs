@@ -184,6 +184,7 @@ mod tests {
                 }
             }
         }
+
         let digest =
             Message::Digest { sums: exchange::bucket_sums(&mut nodes[0].node().durable().clone()).into() };
         let mut in_flight = vec![(1, digest)];
@@ -198,6 +199,7 @@ mod tests {
                 }
             }
         }
+
         assert_eq!(repaired, 40, "each node lacked 20 values");
         assert!(nodes.iter().all(|node| node.node().durable().len() == 200));
         let digest = Message::Digest { sums: nodes[0].node().durable().clone().bucket_sums(16).into() };
@@ -222,6 +224,7 @@ mod tests {
         ] {
             node.message(NodeId(1), message);
         }
+
         assert_eq!(node.node().durable().len(), 1);
     }
 }

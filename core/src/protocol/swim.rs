@@ -111,6 +111,7 @@ impl Node for Swim {
         for absent in (0..ctx.nodes().id_count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node)) {
             table.set(absent, MemberEntry { status: Status::Left, incarnation: ABSENT_INCARNATION });
         }
+
         let mut node = Swim {
             table,
             gossip: PiggybackQueue::default(),
@@ -124,11 +125,13 @@ impl Node for Swim {
             probes_unanswered: 0,
             disk,
         };
+
         if !node.disk.has_left {
             ctx.emit(Event::Began { everybody: knows_all_members });
             if node.disk.incarnation > FIRST_INCARNATION || !knows_all_members {
                 node.gossip.add(node.own_update(ctx.me(), Status::Alive));
             }
+
             // Add jitter, so that nodes that start together do not all probe at the same time.
             let delay = ctx.rng().span(Span::ZERO, config.period);
             ctx.set_timer(Timer::Period, delay);
@@ -182,6 +185,7 @@ impl Node for Swim {
                 self.last_probe_seq += 1;
                 self.forwarded.insert(self.last_probe_seq, from, seq);
                 self.ping(member, self.last_probe_seq, ctx);
+
                 if ctx.config().slowdown > 0 {
                     // Lifeguard: if the member is silent for 80 % of the timeout, tell the requester with a
                     // `Nack`.
@@ -323,6 +327,7 @@ impl Swim {
         if node.0 >= self.table.node_count || incarnation == ABSENT_INCARNATION {
             return;
         }
+
         if node == ctx.me() {
             if status != Status::Alive && incarnation >= self.disk.incarnation {
                 self.disk.incarnation = incarnation + 1;
@@ -331,6 +336,7 @@ impl Swim {
             }
             return;
         }
+
         let old_entry = self.table.get(node);
         // At the same incarnation, the worse status wins: alive < suspect < dead < left.
         let is_stale = old_entry.is_some_and(|old| (incarnation, status) <= (old.incarnation, old.status));
@@ -340,6 +346,7 @@ impl Swim {
             }
             return;
         }
+
         self.table.set(node, MemberEntry { status, incarnation });
         Self::emit_status_change(node, old_entry.map(|entry| entry.status), status, ctx);
         if status == Status::Suspect {
@@ -349,6 +356,7 @@ impl Swim {
         } else if self.suspicions.swap_remove(&node).is_some() {
             ctx.cancel_timer(Timer::Suspected(node));
         }
+
         self.disseminate(update, ctx);
     }
 
@@ -374,10 +382,12 @@ impl Swim {
         if ctx.config().news > 0 {
             return self.gossip.add(update);
         }
+
         let me = ctx.me();
         if update.by != me {
             return;
         }
+
         for peer in self.table.members().filter(|node| *node != me) {
             ctx.send(peer, self.ack_message(NO_PROBE, vec![update]));
         }
@@ -387,11 +397,13 @@ impl Swim {
     fn confirm_suspicion(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         let News { node, by: accuser, .. } = update;
         let Some(Suspicion { since, accusers }) = self.suspicions.get_mut(&node) else { return };
+
         // The first accuser raised the suspicion; all others confirm it.
         let has_enough_confirmations = accusers.len() as u32 > ctx.config().confirmations;
         if has_enough_confirmations || accusers.contains(&accuser) {
             return;
         }
+
         accusers.push(accuser);
         let timeout = ctx.config().suspicion_timeout(self.table.member_count(), accusers.len() as u32 - 1);
         let remaining = (*since + timeout).since(ctx.now());

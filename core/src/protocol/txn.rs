@@ -188,18 +188,21 @@ impl<S: Store> Node for Logger<S> {
     fn on_request(&mut self, request: Request<S>, call: Call, ctx: &mut Context<'_, Self>) {
         let Request::Txn { txn } = request;
         let job = Job { node: ctx.me(), life: self.incarnation, number: self.next_seq, txn };
+
         // The transaction must fit into an entry of any leader, also of the one with the longest name.
         if let Err(error) = (TxnLogEntry { leader: NodeId(u32::MAX), jobs: vec![job.clone()] }).to_value() {
             let text =
                 format!("the transaction does not fit into an entry of the log, which would be {error}");
             return ctx.reject(call, ErrorCode::MalformedRequest, text);
         }
+
         self.calls.insert(self.next_seq, (call, job.clone()));
         self.next_seq += 1;
         match self.remote_leader(ctx) {
             Some(leader) => self.forward_to_leader(leader, vec![job], ctx),
             None => self.waiting.push(job),
         }
+
         self.append_waiting(ctx);
     }
 
@@ -307,6 +310,7 @@ impl<S: Store> Logger<S> {
             Some(doublings) => 1 << doublings.min(MAX_GAP_DOUBLINGS),
             None => 0,
         };
+
         // Appending at the end makes this node the leader. An entry beyond the end keeps the current leader.
         let leader = self.leader.filter(|_| gap > 0).unwrap_or(ctx.me());
         let jobs = self.waiting.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect();
@@ -315,13 +319,16 @@ impl<S: Store> Logger<S> {
             if let Ok(value) = entry.to_value() {
                 break value;
             }
+
             // Only a faulty peer forwards a transaction that does not fit alone.
             // It is dropped, and the entry stays empty.
             if entry.jobs.len() == 1 {
                 self.waiting.remove(0);
             }
+
             entry.jobs.truncate(entry.jobs.len() / 2);
         };
+
         let index = self.next_index + gap;
         let key = Value::from(index as i64);
         let from = Value::parse("null").expect("null is a value");
@@ -353,6 +360,7 @@ impl<S: Store> Logger<S> {
                 None => self.next_index += 1,
             }
         }
+
         if self.next_index == end {
             self.fetch_entries((2 * batch_size).min(MAX_READ_SIZE), ctx);
         }
@@ -382,6 +390,7 @@ impl<S: Store> Logger<S> {
                 if job.node == ctx.me() { self.reply(job, ctx) } else { remote_jobs.push(job) }
             }
         }
+
         self.waiting.retain(|job| !self.executed.contains(&job.id()));
         remote_jobs
     }

@@ -125,6 +125,7 @@ mod tests {
                 let ids = ids(&mut node, 20);
                 requests += ids.len();
                 seen.extend(ids);
+
                 // Half of the restarts happen at the same instant, half of them later.
                 node.elapse(Span::from_millis(restart % 2));
                 let effects =
@@ -132,6 +133,7 @@ mod tests {
                 assert_eq!(effects, []);
             }
         }
+
         assert_eq!((seen.len(), requests), (600, 600));
     }
 
@@ -145,6 +147,7 @@ mod tests {
             let split = |id: &Value| id.text().trim_matches('"').split('-').map(str::to_owned).collect();
             ids.iter().map(split).collect()
         };
+
         for (before, after) in parts(&before).iter().zip(parts(&after)) {
             assert_eq!((before.len(), after.len()), (3, 3));
             assert_eq!((&before[0], &before[2]), (&after[0], &after[2]));

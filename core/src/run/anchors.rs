@@ -75,10 +75,12 @@ pub fn run_anchored(
             let mut script = saved.to_script(&plain.faults.remove(index), anchor.clone(), end);
             let line = &mut script.rounds[0].lines[0];
             line.label = Some(label);
+
             // Only a system file says which nodes can take each other's place.
             if scenario.system.is_none() {
                 line.target = Target::Node(saved.node);
             }
+
             scripts.push(script);
         }
     }
@@ -92,5 +94,6 @@ pub fn run_anchored(
         plain.faults.push(fired.fault.clone());
         positions[fired.label.expect("each line has a label")] = fired.step.map(|step| step.position);
     }
+
     AnchoredRun { scenario: plain, summary, positions, driver }
 }

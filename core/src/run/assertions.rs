@@ -73,6 +73,7 @@ fn check_seeds(
     if seeds.is_empty() {
         return Err(format!("there are no seeds in {seeds:?}; write a range such as 0..100"));
     }
+
     let _quiet = QuietThread::begin();
     scenario.seed = seeds.start;
     check_scenario(protocol, &scenario)?;
@@ -90,10 +91,12 @@ fn check_seeds(
             warned.add(seed, || warning.clone());
         }
     }
+
     let total = seeds.end - seeds.start;
     if unknown.count > total / 2 {
         return Err(format!("{} of {total} seeds have no verdict. {}", unknown.count, unknown.first));
     }
+
     for (SeedCount { count, first }, what) in [(unknown, "no verdict"), (warned, "a warning")] {
         if count > 0 {
             eprintln!("{count} of {total} seeds have {what}. {first}");

@@ -266,6 +266,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             self.run_failed.set(true);
             panic!("{}", violation.text);
         }
+
         if let Some(index) = self.triggers.iter().position(|trigger| (trigger.condition)(self)) {
             let Trigger { action, .. } = self.triggers.remove(index);
             action(self);
@@ -444,6 +445,7 @@ mod tests {
     fn the_recorded_scenario_replays_a_manual_run() {
         let cluster = cluster_after_faults();
         let scenario = read(of::<Gossip>(), "written", &cluster.scenario().to_concise_json()).unwrap();
+
         // Run the same schedule from its scenario, in which all events are known from the start.
         let mut replay = Cluster::<Gossip>::from_scenario(&scenario.to_concise_json()).start();
         replay.run_for(cluster.now().since(Time::ZERO));
@@ -460,10 +462,12 @@ mod tests {
         let timers = cluster.timers(0);
         assert!(timers.len() == 1 && timers[0].0 > cluster.now(), "{timers:?}");
         cluster.call(0, broadcast()).unwrap();
+
         let in_flight: Vec<_> = cluster.in_flight().iter().map(|sent| (sent.from, sent.to)).collect();
         assert_eq!(in_flight, [(0, 1), (0, 2)]);
         cluster.lose(0, 1);
         assert!(!has_value(cluster.node(1)) && has_value(cluster.node(2)));
+
         // n2 passes the value on.
         cluster.deliver(2, 1);
         assert!(has_value(cluster.node(1)));

@@ -121,6 +121,7 @@ impl ExplicitRecorder {
         } else {
             self.schedule.operations.into_iter().enumerate().unzip()
         };
+
         let scenario = self.resolved.as_ref().unwrap_or(scenario);
         let mut scenario = Scenario {
             operations: Some(operations),
@@ -134,9 +135,11 @@ impl ExplicitRecorder {
             groups: groups::with_explicit_nodes(scenario),
             ..scenario.clone()
         };
+
         scenario
             .protocol
             .fix_variation(scenario.seed, summary.filter(|_| self.draws_rare_paths).map(rare_path_uses));
+
         ExplicitScenario { scenario, run_indices, record: self.run.record }
     }
 }

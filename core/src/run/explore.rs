@@ -177,14 +177,17 @@ pub fn explore_while(
             let _quiet = QuietThread::begin();
             Some(explorer.part(deviations, index, keep_going))
         };
+
         run_in_order(0..PARTS, &mut workers, explore_part, |part| {
             results.add(deviations, part);
             ControlFlow::<()>::Continue(())
         });
+
         if results.is_finished() || !results.0[&deviations].is_complete() {
             break;
         }
     }
+
     for failure in results.0.values_mut().flat_map(|level| &mut level.failures) {
         let deviations = failure.first.clone();
         failure.scenario = Some(Scenario { deviations, ..scenario.clone() }.to_concise_json());
@@ -263,12 +266,14 @@ impl<'a> Explorer<'a> {
             chosen: Vec::new(),
             results: Part::default(),
         };
+
         if deviations == 0 {
             if part == 0 {
                 self.run_and_judge(&mut search);
             }
             return search.results;
         }
+
         let roots = self.roots.iter().enumerate().filter(|(index, _)| *index as u64 % half == part % half);
         for (_, root) in roots {
             self.run_extensions(&mut search, *root, deviations - 1, true);
@@ -293,6 +298,7 @@ impl<'a> Explorer<'a> {
         if was_stopped || belongs_to_other_half {
             return;
         }
+
         search.chosen.push(next.deviation);
         if remaining == 0 {
             self.run_and_judge(search);
@@ -302,6 +308,7 @@ impl<'a> Explorer<'a> {
                 self.run_extensions(search, next, remaining - 1, all_change_state);
             }
         }
+
         search.chosen.pop();
     }
 
@@ -316,6 +323,7 @@ impl<'a> Explorer<'a> {
         if !(search.keep_going)() {
             return search.results.mark_incomplete();
         }
+
         let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
         let judgement = reruns.judge(&search.chosen);
         let to_failure =
@@ -333,6 +341,7 @@ impl<'a> Explorer<'a> {
                 Some(to_failure(self.classify(&judgement, &search.chosen), fingerprint.clone()))
             }
         };
+
         search.results.add(failure);
     }
 

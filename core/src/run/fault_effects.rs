@@ -153,6 +153,7 @@ impl Run<'_> {
         let if_absent = |nodes: &NodeSet| {
             (!nodes.iter().any(|node| self.members.contains(node))).then_some(NoEffectCause::NodesAbsent)
         };
+
         match &fault.fault {
             FaultKind::Partition(_) | FaultKind::Cut { .. } => (self.summary.cut_by.get(index) == Some(&0))
                 .then(|| self.why_no_traffic().unwrap_or(NoEffectCause::DropsNothing)),
@@ -196,6 +197,7 @@ impl Run<'_> {
         if begin >= end || begin > self.summary.ended {
             return Some(NoEffectCause::NotBegun);
         }
+
         self.summary.untouched.binary_search(&index).ok()?;
         match fault.fault {
             FaultKind::Link(_) | FaultKind::Hold { .. } => {

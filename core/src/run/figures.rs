@@ -205,11 +205,13 @@ impl Summary {
             busiest_node: bytes.busiest as f64 / seconds,
             between_regions: (!regions.is_empty()).then(|| bytes.between_regions as f64 / seconds),
         };
+
         for (figure, metric) in &mut self.metrics {
             if let Some((_, select)) = BYTE_FIGURES.iter().find(|(known, _)| known.name == figure.name) {
                 *metric = select(&rates).map_or(Metric::None, Metric::Number);
             }
         }
+
         self.rows.push((Remark::Bytes.id(), describe_traffic(&rates, &bytes, regions, seconds)));
         self
     }
@@ -224,10 +226,12 @@ fn describe_traffic(rates: &ByteRates, bytes: &ByteTotals, regions: &[&str], sec
     if let Some(rate) = rates.between_regions {
         row += &format!("; {}/s between regions", format_bytes(rate));
     }
+
     if let Some(((from, to), total)) = bytes.busiest_regions.filter(|_| regions.len() > 2) {
         let rate = format_bytes(total as f64 / seconds);
         row += &format!(", most of it from {} to {}: {rate}/s", regions[from], regions[to]);
     }
+
     for (index, (kind, count, total)) in bytes.kinds.iter().take(4).enumerate() {
         let percent = 100.0 * *total as f64 / bytes.sent as f64;
         row += if index == 0 { "; of them " } else { ", " };

@@ -80,6 +80,7 @@ impl<'env, I: Clone + PartialEq + Send + 'env, T: Send + 'env> Lookahead<'_, 'en
             }
             _ = self.sender.send((input.clone(), Ok(Some(run(input)))));
         }
+
         self.running.push((input.clone(), is_unwanted));
     }
 

@@ -25,6 +25,7 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
         until: Time,
         count: u64,
     }
+
     impl Observer for EventCounter {
         fn see(&mut self, now: Time, _: &TraceEvent<'_>) {
             self.count += u64::from(now <= self.until);
@@ -36,6 +37,7 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
         protocol.run(scenario, None, Some(&mut counter));
         timeline.expect_events(counter.count);
     }
+
     protocol.run(scenario, None, Some(timeline))
 }
 
@@ -53,6 +55,7 @@ pub fn add_neighbours(
     if summary.verdict != Verdict::Fail || !timeline.needs_neighbours() {
         return;
     }
+
     let _quiet = QuietThread::begin();
     let empty_reader = timeline.packets.as_ref().map(|packets| packets.to_empty());
     let run_if_passing = |neighbour: Scenario| {
@@ -62,6 +65,7 @@ pub fn add_neighbours(
         let Summary { verdict, storm_end, .. } = run_with_timeline(protocol, &neighbour, &mut events);
         (verdict == Verdict::Pass).then_some((neighbour, storm_end, events))
     };
+
     // A system file draws its requests from the whole scenario, so they are written out first.
     let failing = with_fired_faults(scenario, summary);
     let failing = protocol.resolve(&failing).unwrap_or_else(|| failing.into_owned());

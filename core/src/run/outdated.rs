@@ -42,12 +42,14 @@ pub fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Opt
             return error.is_unknown_key().then(|| path.to_owned());
         }
     };
+
     // A key that is not written back may be an alias. It is ignored only if its value makes no difference.
     let is_ignored = |pointer: &String| {
         let mut changed = settings.clone();
         *changed.pointer_mut(pointer).expect("the settings have this key") = json!("another value");
         fill_defaults(&changed).is_ok_and(|other| other == filled)
     };
+
     let mut pointers = list_pointers(&settings);
     pointers.retain(|pointer| filled.pointer(pointer).is_none());
     pointers.into_iter().find(is_ignored).map(|pointer| pointer[1..].replace('/', "."))

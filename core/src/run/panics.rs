@@ -68,6 +68,7 @@ impl RunEnd<'_> {
                     Some((node, input)) => format!("{node} panicked{at}, handling {input} at {time}"),
                     None => format!("there was a panic{at}, outside the handlers, at {time}"),
                 };
+
                 let kind = ProblemKind::Panic.with_detail(&without_numbers(&detail));
                 Some(Problem::new(kind, format!("{event}: {}", lines.join(", "))))
             }
@@ -82,6 +83,7 @@ fn describe_latest_messages(messages: &[(Envelope, &dyn Payload)]) -> String {
     for (_, message) in &messages[messages.len().saturating_sub(LATEST_COUNT)..] {
         *counts.entry(payload_type(*message)).or_default() += 1;
     }
+
     counts.iter().max_by_key(|(_, count)| **count).map_or_else(String::new, |(name, _)| {
         format!(
             "The nodes were mostly sending `{name}`. Look for a message that they repeat or pass around without end; a latency makes that cheaper. "
@@ -130,6 +132,7 @@ fn install_hook() {
     if std::thread::panicking() {
         return;
     }
+
     INSTALLED.call_once(|| {
         let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {

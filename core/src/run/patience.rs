@@ -37,6 +37,7 @@ fn is_eventual(problem: &Problem) -> bool {
         Disagree, GhostListed, LiveNodeMissing, MissingCommit, NeverArrived, NeverShown, Unacceptable,
         Undelivered,
     };
+
     let kinds = [
         Disagree,
         GhostListed,
@@ -47,6 +48,7 @@ fn is_eventual(problem: &Problem) -> bool {
         Unacceptable,
         Undelivered,
     ];
+
     ProblemKind::of(problem).is_some_and(|kind| kinds.contains(&kind))
 }
 

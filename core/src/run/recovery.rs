@@ -234,10 +234,12 @@ impl Recovery {
                 summary.problems.push(problem.clone());
                 summary.set_evidence(problem.clone(), Evidence::at(summary.ended, Vec::new()));
             }
+
             let row = (Remark::Recovered.id(), "the cluster served again after the faults".to_owned());
             summary.rows.extend(self.has_succeeded.then_some(row));
             return;
         }
+
         summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
         summary.problems.splice(..0, self.list_problems());
         for (problem, evidence) in &self.problems {
@@ -313,10 +315,12 @@ fn check_cluster(
 
     let mut rounds = Rounds::new(scenario, &roles.all, past, cluster);
     let setback = follow_plan(shape, past, scenario, &mut rounds).err();
+
     // Warnings are alike if the check has ended in the same way.
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
     let mut recovery = Recovery::default();
     let mut warning = rounds.describe_silence();
+
     // The judges of workloads with a final request expect no write after it.
     let judged = if shape.read_count == 0 { Ok(Vec::new()) } else { cluster.judge_again(past) };
     recovery.undecided = judged.as_ref().err().cloned();
@@ -341,6 +345,7 @@ fn check_cluster(
             recovery.awaits_events = shape.is_judged_by_events;
         }
     }
+
     recovery.warning = warning.map(|text| (text, kind));
     if !problems.is_empty() {
         let numbers = cluster.operation_indices();

@@ -96,6 +96,7 @@ pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Valu
     let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();
     let mut observers = MultiObserver(vec![&mut copies]);
     observers.0.extend(stores.iter_mut().map(|store| store as &mut dyn Observer));
+
     let summary = protocol.run(scenario, None, Some(&mut observers));
 
     let certain_at = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);

@@ -141,6 +141,7 @@ impl Shrinker {
             failing.operations.is_some() && failing.nemesis.is_none(),
             "a scenario can only be shrunk with its operations and faults written out"
         );
+
         let mut shrinker = Shrinker {
             smallest: failing,
             clues,
@@ -153,6 +154,7 @@ impl Shrinker {
             rejections: Rejections::default(),
             decided_count: 0,
         };
+
         shrinker.pass = shrinker.pass_from(0);
         shrinker.propose();
         shrinker
@@ -191,6 +193,7 @@ impl Shrinker {
         self.clues = clues;
         self.decided_count += 1;
         self.has_progressed = true;
+
         match &mut self.pass {
             // Stay in place: the cut may apply again, and the entries after a removed range have moved here.
             ShrinkPass::Cut(..) | ShrinkPass::List { .. } => {}
@@ -199,6 +202,7 @@ impl Shrinker {
             }
             ShrinkPass::Done => unreachable!("there is no candidate after the end of the search"),
         }
+
         self.propose_after_change();
     }
 
@@ -340,6 +344,7 @@ pub fn shrink(
         if !keep_going(shrinker.smallest()) {
             return End::Stopped;
         }
+
         // Speculate that all candidates are rejected, to get a batch that can be tested in parallel.
         let mut lookahead = shrinker.clone();
         let mut candidates = Vec::with_capacity(jobs.max(1));
@@ -349,6 +354,7 @@ pub fn shrink(
             candidates.push(candidate);
             lookahead.reject();
         }
+
         match first_failing(&candidates, &fails) {
             Some(first) => {
                 for _ in 0..first {

@@ -38,6 +38,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
         if time >= self.failed_at {
             return Err(SnapshotUnsupported);
         }
+
         for snapshot in [&self.latest, &self.earlier] {
             if let Some((taken_at, sim)) = snapshot
                 && *taken_at == time
@@ -45,10 +46,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
                 return sim.snapshot().ok_or(SnapshotUnsupported);
             }
         }
+
         // Make `earlier` the newest snapshot before `time`, and evict all others.
         if let Some(latest) = self.latest.take_if(|(taken_at, _)| *taken_at < time) {
             self.earlier = Some(latest);
         }
+
         self.latest = None;
         self.earlier.take_if(|(taken_at, _)| *taken_at > time);
         let base = match &self.earlier {
@@ -62,6 +65,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
             self.latest = Some((time, Box::new(sim)));
             return Ok(copy);
         }
+
         self.failed_at = time;
         Err(SnapshotUnsupported)
     }
@@ -87,6 +91,7 @@ mod tests {
                  "nemesis": {{ "interval": "700ms", "kinds": ["partition", "wipe", "crash", "pause"] }},
                  "workload": {{ "{workload}": {{ "time_limit": "5s" }} }} }}"#
         );
+
         let scenario = read(of::<N>(), "x", &text).unwrap();
         let setup = scenario.setup::<N>();
         let mut starts = SnapshotCache::default();
@@ -102,8 +107,10 @@ mod tests {
                 full_run.final_digest(),
                 "{protocol}, {profile}, changed at {millis} ms"
             );
+
             digests.push(full_run.final_digest());
         }
+
         assert!(digests[1] != digests[2], "another seed leads to another run");
         assert_same_reasons(&scenario, of::<N>());
     }

@@ -89,6 +89,7 @@ impl Stats {
             stats.failed += u64::from(matches!(outcome, Outcome::Fail(_)));
             stats.changes += u64::from(!is_read);
             stats.by_f.entry(W::function(request)).or_default().add::<W>(outcome);
+
             if *phase == Phase::Storm {
                 let counts = if is_read { &mut load_reads } else { &mut load_writes };
                 counts.add(match outcome {
@@ -98,6 +99,7 @@ impl Stats {
                 });
             }
         }
+
         stats.load_responses = if load_writes.invoked > 0 {
             load_writes
         } else {
@@ -144,6 +146,7 @@ impl Stats {
         if self.is_empty() {
             return "none".to_owned();
         }
+
         let kinds = self.by_f.iter().map(|(name, counts)| {
             let suffix =
                 |count: u64, word: &str| if count > 0 { format!(", {count} {word}") } else { String::new() };
@@ -151,6 +154,7 @@ impl Stats {
             let info = suffix(counts.info_count, "info");
             format!("{name} {} ok{fail}{info}", counts.ok_count)
         });
+
         format!("{} (availability {:.3})", kinds.collect::<Vec<_>>().join("; "), self.availability().as_f64())
     }
 }

@@ -177,16 +177,19 @@ impl fmt::Debug for Storm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Storm { protocol, node_type, .. } = self;
         let scenario = self.scenario();
+
         // proptest uses the plain form for every case if it caches results, and for a comment in its file of
         // failures.
         if !f.alternate() {
             return write!(f, "a scenario:\n{}", scenario.to_concise_json());
         }
+
         let summary = self.run();
         if is_failure(scenario, &summary) {
             let failure = describe_failure(*protocol, &node_type(), scenario, &summary);
             return write!(f, "a run that fails. {failure}");
         }
+
         let file = ScenarioText::new(scenario.to_concise_json());
         let test = file.property_test(&node_type());
         let explanation = explain(*protocol, scenario, &summary);
@@ -211,6 +214,7 @@ impl Strategy for Storms {
         if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
             or_panic(check_scenario(original.protocol, &original.scenario));
         }
+
         Ok(StormTree {
             original,
             failing_walk,
@@ -290,6 +294,7 @@ impl StormTree {
         if self.checks_determinism {
             or_panic(check_scenario(protocol, scenario));
         }
+
         let shorter = self.failing_walk.as_ref().and_then(|walk| walk.shorten(protocol, &|| true));
         let failing = shorter.map_or_else(|| scenario.clone(), |shorter| explicit(protocol, &shorter));
         match shrink_in_test(protocol, failing, u64::MAX) {
@@ -381,6 +386,7 @@ mod tests {
             prop_assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
             Ok(())
         });
+
         match result {
             Err(TestError::Fail(reason, storm)) => Some((reason.to_string(), storm)),
             Ok(()) => None,
@@ -414,6 +420,7 @@ mod tests {
             prop_assert!(requests < 2, "n3 is asked {requests} times");
             Ok(())
         });
+
         let Err(TestError::Fail(_, storm)) = result else { panic!("n3 is asked again and again") };
         assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 2, "{storm:?}");
         assert_eq!((storm.scenario().faults.len(), storm.scenario().members().present_count()), (0, 1));
@@ -485,6 +492,7 @@ mod tests {
             scenarios.borrow_mut().push(storm.scenario().to_concise_json());
             Ok(())
         });
+
         let scenarios = scenarios.into_inner();
         assert!(result.is_ok() && scenarios.len() == 2, "the saved one, and one more: {scenarios:?}");
         assert!(saved.contains(&scenarios[0].trim_end().replace('\n', " ")), "{}", scenarios[0]);

@@ -142,6 +142,7 @@ impl Summary {
         let excused = require_final_answers(self, scenario);
         add_warnings(self, excused);
         let omissions = self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id());
+
         // A judge may leave out different things in different seeds, so only equal omissions are of one kind.
         let to_warning =
             |(_, text)| (format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text));
@@ -190,6 +191,7 @@ impl Summary {
             }
             Verdict::Fail => Fingerprint::Fail { workload, kind: kind_or(ProblemKind::Unspecified) },
         };
+
         let words = self.problems.first().and_then(|problem| self.programs.identity_of(&problem.kind));
         Some(match words {
             Some(words) => format!("{fingerprint}: {words}"),
@@ -221,6 +223,7 @@ impl Summary {
         for (figure, metric) in &self.metrics {
             metrics.insert(key(figure.name, figure.unit), *metric);
         }
+
         for name in requested.chain(valid_bounds(&scenario.expect.bounds).map(|(name, _)| name)) {
             if let Some(metric) = self.metric_with_limit(name) {
                 metrics.insert(name.to_owned(), metric);
@@ -301,6 +304,7 @@ pub fn summarize_excusing<W: Workload>(
             masked_history.to_mut()[index].outcome = Outcome::Info(Reason::NoAnswer);
         }
     }
+
     let citations = CitationLog::default();
     let fault_log =
         &WithCitations { faults: run_context.fault_log, citations: &citations, excused: &excused };
@@ -309,10 +313,12 @@ pub fn summarize_excusing<W: Workload>(
         None => W::judge_by(config, &masked_history, collector, run_context),
         Some(requested) => W::judge_for(config, &masked_history, collector, run_context, requested),
     };
+
     let figures = match requested {
         None => serde_json::to_string(&figures).expect("figures can be written as JSON"),
         Some(_) => String::new(),
     };
+
     let result = WorkloadResult {
         name: W::NAME,
         declared_figures: W::METRICS,
@@ -324,11 +330,13 @@ pub fn summarize_excusing<W: Workload>(
         stats: Stats::from_history::<W>(&masked_history),
         last_update: collector.last_news(),
     };
+
     let mut summary = result.into_summary(run_context.members.present_count(), counters);
     let ended = run_context.ended;
     if !excused.is_empty() && !history.is_empty() {
         summary.stats.final_answers.excuse_unused(run_context);
     }
+
     let citations = citations.into_citations();
     if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
         let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
@@ -363,17 +371,20 @@ impl WorkloadResult {
         if rows.is_empty() {
             rows = measured.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect();
         }
+
         let workload = self.name;
         let undeclared =
             measured.iter().find(|(name, _)| Figure::find(self.declared_figures, name).is_none());
         let warnings: Vec<_> = undeclared.map(|(name, _)| {
         format!("the judge of {workload} returns the figure `{name}`, but METRICS does not have it, so no table shows it")
         }).into_iter().collect();
+
         let mut metrics = Vec::new();
         for figure in self.declared_figures.iter().filter(|figure| figure.unit != Unit::Within) {
             let measurement = measured.iter().find(|(name, _)| *name == figure.name);
             metrics.push((*figure, measurement.map_or(Metric::None, |(_, metric)| *metric)));
         }
+
         push_common_metrics(&mut metrics, &counters, &self.stats);
         let peer_messages = counters.sent.saturating_sub(counters.services);
         let idle = self.last_update.map(|(since, sent_before)| Idle {
@@ -381,6 +392,7 @@ impl WorkloadResult {
             messages: peer_messages.saturating_sub(sent_before),
             is_endless: false,
         });
+
         let verdict = if self.wrong_answers.is_empty() { strict } else { Verdict::Fail };
         let problems = self.wrong_answers.into_iter().chain(problems).collect();
         Summary {

@@ -92,6 +92,7 @@ impl Supervision {
             recipe: Mutex::new(recipe),
             delay: Mutex::default(),
         });
+
         lock(&RUNS).push(Arc::clone(&run));
         Supervision(run)
     }

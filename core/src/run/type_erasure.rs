@@ -91,6 +91,7 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         // Deviations and snapshots need faults that stay where they are.
         let scenario =
             if scenario.reacts() { Cow::Owned(explicit(self, scenario)) } else { Cow::Borrowed(scenario) };
+
         // The supervision copies the names.
         let _names = scenario.show_roles::<N>();
         Box::new(TypedRuns::<N> {
@@ -123,6 +124,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
         Some(observer) if shows_recovery => HeldEvents::for_observer(&setup.members, &**observer),
         Some(_) | None => HeldEvents::default(),
     };
+
     let of_run = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
     let (mut summary, recovery) = if scenario.measures_bytes() {
         let regions = setup.network.regions.clone();
@@ -137,6 +139,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
         let sim = with_driver(build_sim(scenario, setup, &supervision, detail.has_digest()), driver);
         summarize_run::<N>(scenario, plan, run_to_end(sim, scenario, of_run), detail, &mut held)
     };
+
     recovery.extend_run(&mut summary, held, observer);
     summary
 }
@@ -230,21 +233,25 @@ impl RunPlan {
             sim.counters(),
             detail.figures(),
         );
+
         summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
         if N::Workload::final_request().is_none() {
             // Nodes may refuse the requests of a load that goes on.
             summary.stats.final_answers = Default::default();
         }
+
         let has_no_load = || history.iter().all(|entry| entry.phase == Phase::Final);
         if summary.verdict == Verdict::Unknown && has_no_load() && N::invariants().can_fail() {
             summary.pass_by_invariants();
         }
+
         summary.evidence_table.roles_with_quorum = scenario.members_by_role::<N>().with_quorum;
         summary.set_disk_counters(sim.disk_counters());
         record_rare_paths(&mut summary, sim.rare_paths());
         if let Some(problem) = &problem {
             summary.set_evidence(problem.clone(), stop_evidence(sim, problem, settled));
         }
+
         let ended_normally = problem.is_none();
         // For Maelstrom, a node that panics is a process that has exited.
         let aborts = problem.as_ref().and_then(ProblemKind::of) == Some(ProblemKind::Panic);
@@ -292,9 +299,11 @@ fn summarize_run<N: Node<Workload: Workload>>(
             None => recovery = wait.extend_settling(&mut summary, &mut invariants, unmet),
         }
     }
+
     if summary.verdict != Verdict::Fail {
         recovery = recover(scenario, &load, &plan, &mut sim);
     }
+
     recovery.judge(&mut summary);
     super::warnings::add_warnings(&mut summary, recovery.warning.take());
 
@@ -323,6 +332,7 @@ fn recover<N: Node<Workload: Workload>>(
         has_client_programs: false,
         limit: None,
     };
+
     let roles = scenario.members_by_role::<N>();
     let recovery = check_simulation(sim, None, &|cluster| {
         check_recovery_of_roles::<N::Workload>(scenario, &roles, load, &past, cluster)
@@ -330,6 +340,7 @@ fn recover<N: Node<Workload: Workload>>(
     if !recovery.awaits_events || recovery.has_failed() {
         return recovery;
     }
+
     Wait { scenario, load, plan, detail: Detail::NoDigest, sim }.await_events(recovery, &past)
 }
 
@@ -400,15 +411,18 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         if !self.scenario.expect.bounds.is_empty() && self.scenario.measures_bytes() {
             return self.judge_in_full(deviations);
         }
+
         let JudgedRun { run: FinishedRun { mut sim, problem, .. }, unmet, .. } =
             run_to_end(self.sim(deviations), &self.scenario, None);
         let plan = RunPlan { has_deviations: !deviations.is_empty(), ..RunPlan::from_setup(&self.setup) };
         self.serialization_check = sim.serialization_check();
+
         let Setup { members, .. } = &self.setup;
         let log = sim.fault_history();
         let run_context = context(&sim, members, &log);
         let missed = sim.missed_deviations().len();
         let passes = || passes::<N::Workload>(&self.load, sim.history(), sim.collector(), &run_context);
+
         // Most runs pass. Then no further details are needed.
         if problem.is_none() && self.scenario.expect.bounds.is_empty() && passes() {
             if recover(&self.scenario, &self.load, &plan, &mut sim).prevents_pass() {
@@ -416,6 +430,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             }
             return Judgement { missed, ..Judgement::PASSES };
         }
+
         let mut summary =
             plan.summary::<N>(&self.scenario, &self.load, &sim, None, problem, Detail::NoDigest);
         if unmet.is_some() || summary.has_only_eventual_problems() {
@@ -424,6 +439,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         if summary.verdict != Verdict::Fail {
             recover(&self.scenario, &self.load, &plan, &mut sim).judge(&mut summary);
         }
+
         let summary = summary
             .with_setting_warnings(&self.scenario, &self.scenario.review_settings::<N>())
             .with_run_warnings(&self.scenario);
@@ -451,12 +467,14 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn fails_with(&mut self, reseed: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
         /// Maximum number of nodes of a cluster that is copied. Each thread holds up to three copies.
         const MAX_SNAPSHOT_NODES: u32 = 100_000;
+
         // Invariants and the count of bytes must see a run from its start, so such a run cannot resume from a
         // snapshot.
         let is_observed = self.scenario.measures_bytes() || !N::invariants().is_empty();
         if is_observed || N::Workload::LOAD_EXTENSION.is_some() || self.scenario.nodes > MAX_SNAPSHOT_NODES {
             return Err(SnapshotUnsupported);
         }
+
         let _names = self.scenario.show_roles::<N>();
         let TypedRuns { scenario, setup, load, snapshots, supervision, .. } = self;
         supervision.vary(&setup.deviations, Some(reseed));
@@ -464,11 +482,13 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             .snapshot_before(reseed.from, || build_sim(scenario, setup.clone(), supervision, false))?;
         sim.report_handlers_to(supervision.status());
         sim.reseed(reseed);
+
         let plan = RunPlan::from_setup(setup);
         let mut judged = run_to_end(sim, scenario, None);
         let run = &mut judged.run;
         let log = run.sim.fault_history();
         let run_context = context(&run.sim, &setup.members, &log);
+
         // Most runs pass. Then no further details are needed.
         if run.problem.is_none()
             && scenario.expect.bounds.is_empty()
@@ -480,6 +500,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             let setup = Setup { reseed: Some(reseed), ..setup.clone() };
             return Ok(run_and_judge(scenario, setup, Detail::NoDigest, None, None).fingerprint(scenario));
         }
+
         let (summary, _) =
             summarize_run::<N>(scenario, plan, judged, Detail::NoDigest, &mut HeldEvents::default());
         Ok(summary.fingerprint(scenario))
@@ -577,8 +598,10 @@ fn run_in_stages<'a, N: Node, W: EventCollector<EventOf<N>>>(
         Some(observer) => sim.with_observer(observer),
         None => sim,
     };
+
     let mut broken = None;
     let mut aborted = None;
+
     // After a panic the simulator is in an inconsistent state, and is only read.
     let outcome = catch_node_panic(|| {
         loop {
@@ -596,6 +619,7 @@ fn run_in_stages<'a, N: Node, W: EventCollector<EventOf<N>>>(
             }
         }
     });
+
     // The notes of a handler that panicked are still to be reported.
     sim.report_logs();
     let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
@@ -605,6 +629,7 @@ fn run_in_stages<'a, N: Node, W: EventCollector<EventOf<N>>>(
     if problem.is_none() {
         sim.report_in_flight();
     }
+
     (FinishedRun { sim, problem, reached: invariants.reached() }, unmet)
 }
 
@@ -723,10 +748,12 @@ mod tests {
         assert_eq!(summary.verdict, Verdict::Fail);
         assert_eq!(summary.problems[0].kind, "invariant: no node has more than 5 values");
         assert!(summary.ended < summary.storm_end && summary.reached == [("a node has 2 values", true)]);
+
         // The invariant breaks with six values. The shrinker removes all further requests.
         let reason = shrink::Reason::from_run(of::<Shout>(), &crate::run::explicit(of::<Shout>(), &scenario))
             .unwrap()
             .0;
+
         let mut shrinker = shrink::Shrinker::new(crate::run::explicit(of::<Shout>(), &scenario));
         shrink::shrink(
             &mut shrinker,
@@ -734,6 +761,7 @@ mod tests {
             |candidate| reason.is_reproduced_by(of::<Shout>(), candidate),
             |_| true,
         );
+
         assert_eq!(shrinker.smallest().operations.as_ref().unwrap().len(), 6);
     }
 
@@ -779,6 +807,7 @@ mod tests {
                      "workload": {{ "broadcast": {{ "rate": 50.0, "time_limit": "4s" }} }}, "network": {{ "latency": "10ms", "loss": 0.1 }},
                      "nemesis": {{ "interval": "700ms", "kinds": ["partition", "wipe"] }} }}"#
             );
+
             let protocol = of::<crate::protocol::gossip::Gossip>();
             let scenario = read(protocol, "x", &text).unwrap();
             let full = protocol.run(&scenario, None, None);
@@ -791,6 +820,7 @@ mod tests {
                 };
                 assert_eq!(describe(&full), describe(&partial));
             }
+
             assert_eq!(full.problems.is_empty(), anti_entropy == "\"100ms\"");
         }
     }
@@ -805,6 +835,7 @@ mod tests {
             (plain.run(), checked.run_with_checks(|_| true)),
             (RunOutcome::Done, Some(RunOutcome::Done))
         );
+
         assert_eq!(plain.final_digest(), checked.final_digest());
         assert_eq!(plain.sends_forever(1_000), checked.sends_forever(1_000));
     }
@@ -837,6 +868,7 @@ mod tests {
                 r#"{{ "name": "x", "nodes": 3, "protocol": {{ "gossip": {{}} }}, "workload": {{ "broadcast": {{ "time_limit": "4s" }} }},
                      "faults": [{{ "at": "1s", "for": "ever", "fault": {{ "crash": ["n0"] }} }}], "expect": {{ {bound} }} }}"#
             );
+
             let protocol = of::<crate::protocol::gossip::Gossip>();
             let scenario = read(protocol, "x", &text).unwrap();
             assert_eq!(protocol.run(&scenario, None, None).fingerprint(&scenario), None);

@@ -60,11 +60,13 @@ pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'stat
         ("settings", settings.into_iter().collect::<Vec<_>>().join(" · ")),
         ("rare paths", paths.into_iter().collect::<Vec<_>>().join(" · ")),
     ];
+
     if summary.fingerprint(scenario).is_none() {
         facts.extend(
             describe_untried_paths(list_untried_paths(scenario, summary)).map(|text| ("not tried", text)),
         );
     }
+
     facts.retain(|(_, text)| !text.is_empty() && scenario.program.is_none());
     facts
 }
@@ -79,6 +81,7 @@ pub(super) fn list_simpler(scenario: &Scenario) -> Vec<Scenario> {
         let earlier = setting.values.iter().take_while(|value| **value != setting.drawn);
         candidates.extend(earlier.map(|value| with_value(scenario, index, value)));
     }
+
     let uncertain = paths.iter().filter(|(_, chance)| **chance != Chance::ALWAYS);
     candidates.extend(uncertain.map(|(name, _)| with_chance(scenario, name, Chance::ALWAYS)));
     candidates
@@ -100,6 +103,7 @@ pub fn list_alternatives(scenario: &Scenario) -> Vec<Alternatives> {
         let scenarios = others.map(|value| with_value(scenario, index, value)).collect();
         all.push(Alternatives { words: setting.describe(), scenarios });
     }
+
     for name in scenario.protocol.list_rare_paths().keys() {
         let scenarios = vec![with_chance(scenario, name, Chance::NEVER)];
         all.push(Alternatives { words: format!("the rare path `{name}`"), scenarios });
@@ -127,6 +131,7 @@ pub(super) fn list_needed_variation(
     if needs.is_empty() || !fails_with_other_draws(scenario) {
         return Vec::new();
     }
+
     let is_cured = |other: &Scenario| !fails(other, None) && !fails_with_other_draws(other);
     needs.retain(|alternatives| alternatives.scenarios.iter().any(is_cured));
     needs.into_iter().map(|alternatives| alternatives.words).collect()

@@ -142,6 +142,7 @@ impl Walks {
                 }
             }
         }
+
         let scenario = passing?.to_scenario(protocol, &self.scenario);
         Some(ChosenWalk { scenario, walk_count, failing: None })
     }

@@ -249,6 +249,7 @@ impl Summary {
         self.list_varied_settings(scenario);
         let members = scenario.members();
         self.measure_idle(members.present_count());
+
         let (mut warnings, newer_fault_warnings) = self.fault_warnings(scenario);
         newer_warnings += newer_fault_warnings;
         for &index in &self.missed {
@@ -256,6 +257,7 @@ impl Summary {
                 warnings.push(Warning::MissedDeviation { index, deviation });
             }
         }
+
         let ResponseCounts { invoked, answered, are_reads } = self.stats.load_responses;
         if 2 * answered < invoked {
             // Other rows of a report count all operations, so a part of them has another name.
@@ -271,6 +273,7 @@ impl Summary {
                 dropped: self.counters.requests_dropped,
             });
         }
+
         let endless_messages = self.idle.filter(|idle| idle.is_endless).map(Warning::EndlessMessages);
         for warning in
             [self.find_shortened_fault(scenario), no_region_warning(scenario, &members), endless_messages]
@@ -280,6 +283,7 @@ impl Summary {
             newer_warnings += 1;
             warnings.push(warning);
         }
+
         add_warnings(&mut self, warnings.iter().map(|warning| (warning.to_string(), warning.kind())));
         let total = self.warnings.len() as u64;
         self.metrics.push((WARNINGS, Metric::Count(total - newer_warnings)));
@@ -308,6 +312,7 @@ impl Summary {
                 warnings.push(Warning::IneffectiveFault { index, name: fault.fault.name(), cause });
             }
         }
+
         if let Some(nemesis) = &scenario.nemesis {
             let available = self.storm_end.min(self.ended).since(Time::ZERO + scenario.warmup);
             let timing = NemesisTiming { interval: nemesis.interval, delay: nemesis.delay, available };
@@ -318,6 +323,7 @@ impl Summary {
                 }
                 Some(_) => warn_by_kind(nemesis, &nemesis_faults, timing),
             };
+
             // The first release warned once, and only if no fault of the nemesis had an effect.
             // Any further warnings are newer ones.
             let is_counted =
@@ -336,6 +342,7 @@ impl Summary {
         if scenario.operations.is_some() {
             return None;
         }
+
         let storm_end = self.storm_end;
         scenario.faults.iter().enumerate().find_map(|(index, fault)| {
             let written_end = fault.at + fault.lasts.filter(|span| *span != Span::FOREVER)?;
@@ -370,6 +377,7 @@ impl Summary {
         let node_seconds = f64::from(node_count) * self.ended.since(since).as_secs_f64();
         let rate =
             if node_seconds > 0.0 { Metric::Number(messages as f64 / node_seconds) } else { Metric::None };
+
         for (figure, metric) in &mut self.metrics {
             match figure.name {
                 IDLE_MESSAGES => *metric = Metric::Count(messages),

@@ -190,6 +190,7 @@ fn search(
         on_point(&point);
         Some((index, point))
     };
+
     let instant_count = instants.0.len();
     let last_point = (instant_count, Point { from: Time::MAX, same: samples, other: 0, samples });
     let end_nanos = instants.0.last().map_or(0, |last| last.as_nanos());
@@ -200,6 +201,7 @@ fn search(
     let mut indices: Vec<usize> = std::iter::once(0).chain(grid_indices).collect();
     indices.retain(|index| *index < instant_count);
     indices.dedup();
+
     // If few runs pass although every random decision is replaced, any step of the curve would be noise.
     let fails_anyway = |start: Point| 4 * u64::from(start.same) > 3 * u64::from(samples) || samples == 0;
     let mut points = Vec::new();
@@ -209,6 +211,7 @@ fn search(
             break;
         }
     }
+
     points.push(last_point);
     let total_rise = samples - points[0].1.same;
     let decided = if fails_anyway(points[0].1) {
@@ -216,6 +219,7 @@ fn search(
     } else {
         bisect_steepest_step(&mut points, total_rise, measure_at)?
     };
+
     points.sort_by_key(|(index, _)| *index);
     Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
 }
@@ -238,11 +242,13 @@ fn bisect_steepest_step(
     if 2 * rise(low, high) < total_rise {
         return Some(gradual_range(points, total_rise));
     }
+
     while high_index - low_index > 1 {
         let (middle_index, middle) = measure(low_index.midpoint(high_index))?;
         points.push((middle_index, middle));
         let rise_before = rise(low, middle);
         let rise_after = rise(middle, high);
+
         if 2 * rise_before.max(rise_after) < total_rise {
             break;
         } else if rise_after >= rise_before {
@@ -251,6 +257,7 @@ fn bisect_steepest_step(
             (high_index, high) = (middle_index, middle);
         }
     }
+
     let are_adjacent = high_index - low_index == 1;
     Some(if are_adjacent { PointOfNoReturn::At(low, high) } else { PointOfNoReturn::Between(low, high) })
 }

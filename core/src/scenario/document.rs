@@ -111,6 +111,7 @@ impl Document {
     pub fn parse(name: &str, text: &str) -> Result<Document, ScenarioError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let document = |root| Document { name: name.to_owned(), text: text.to_owned(), root };
+
         // `lenient::to_strict_json` keeps the length, so offsets are valid in both texts.
         let json = match serde_json::from_str::<&RawValue>(text) {
             Ok(_) => Cow::Borrowed(text),
@@ -120,6 +121,7 @@ impl Document {
         let raw: &RawValue =
             serde_json::from_str(json).map_err(|error| syntax_error(name, text, json, &error))?;
         let root = ItemParser { text: json }.parse_item(raw, 0);
+
         // Locating an error needs only the text, so a null root will do.
         let null = Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null };
         root.map(document).map_err(|error| document(null).locate_error(error))
@@ -150,12 +152,14 @@ impl Document {
         let Some((path, value)) = assignment.split_once('=') else {
             return Err(error_at("", "write --set KEY=VALUE"));
         };
+
         let mut value = match serde_json::from_str::<&RawValue>(value) {
             Ok(raw) => {
                 ItemParser { text: value }.parse_item(raw, 0).map_err(|error| error_at(path, &error.text))?
             }
             Err(_) => Item { origin: origin.clone(), kind: ItemKind::Text(value.to_owned()) },
         };
+
         let keys: Vec<&str> = path.split('.').collect();
         if keys.iter().any(|key| key.is_empty()) {
             return Err(error_at(path, "a key is empty; write --set KEY=VALUE"));
@@ -163,6 +167,7 @@ impl Document {
         if keys.len() > MAX_NESTING {
             return Err(error_at("", &format!("nested deeper than {MAX_NESTING} levels")));
         }
+
         value.set_origin(&origin);
         self.root.set_path(&keys, value).map_err(|error| error.with_position(&position))
     }
@@ -226,6 +231,7 @@ impl Document {
             let Some(child) = deepest.child(key) else { break };
             deepest = child;
         }
+
         let origin = error.at.as_deref().unwrap_or(&deepest.origin).clone();
         if error.place.is_empty() {
             error.place = match origin {
@@ -304,9 +310,11 @@ impl Item {
             *self = value;
             return Ok(());
         };
+
         if self.is_null() {
             self.kind = ItemKind::Object(Vec::new());
         }
+
         let child = match &mut self.kind {
             ItemKind::Object(fields) => {
                 let index = fields.iter().position(|(name, _)| name == key).unwrap_or(fields.len());
@@ -327,6 +335,7 @@ impl Item {
                 return Err(ScenarioError::at(*key, text));
             }
         };
+
         child.set_path(deeper_keys, value).map_err(|error| error.under_key(key))
     }
 
@@ -385,10 +394,12 @@ impl Item {
             ItemKind::List(items) => ('[', ']', items.iter().map(|item| (String::new(), item)).collect()),
             _ => return text.push_str(&line),
         };
+
         let fits_on_line = depth > 0 && 2 * depth + key_width + line.len() <= MAX_LINE_WIDTH;
         if children.is_empty() || fits_on_line {
             return text.push_str(&line);
         }
+
         text.push(open);
         for (index, (key, item)) in children.iter().enumerate() {
             text.push_str(if index == 0 { "\n" } else { ",\n" });
@@ -396,6 +407,7 @@ impl Item {
             text.push_str(key);
             item.write_pretty(depth + 1, key.len(), text);
         }
+
         text.push('\n');
         text.push_str(&"  ".repeat(depth));
         text.push(close);

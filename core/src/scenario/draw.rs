@@ -50,6 +50,7 @@ impl Scenario {
             faults.push(fault.resolve(self.seed, &members, *count));
             *count += 1;
         }
+
         if let Some(nemesis) = &self.nemesis {
             for fault in nemesis.draw(self.seed, time_limit, &members, self.profile) {
                 faults.push(Fault { at: fault.at + self.warmup, ..fault });
@@ -107,6 +108,7 @@ impl Scenario {
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
         let mut operations = Vec::new();
+
         // Stays `None` if the file or the group weights choose each request's node, because no other node's
         // client may then send it.
         let mut assignment = None;
@@ -119,6 +121,7 @@ impl Scenario {
                 W::draw(&load, &Members::all(self.nodes), self.client_count(), Key::new(self.seed, "ops"));
             self.gather_batches(operations.iter_mut().map(|operation| &mut operation.at));
             let weights = groups::ClientWeights::for_scenario(self, inner);
+
             for (index, operation) in operations.iter_mut().enumerate() {
                 operation.at = operation.at + self.warmup;
                 if let Some(weights) = &weights
@@ -127,9 +130,11 @@ impl Scenario {
                     (operation.client, operation.node) = weights.draw_target(index, operation.client);
                 }
             }
+
             operations.retain(|operation| !inner.contains(operation.node));
             assignment = weights.is_none().then_some(load.as_ref().workers);
         }
+
         operations.retain(|operation| members.contains(operation.node));
         if let Some(request) = W::final_request() {
             let effect = read_or_write::<W>(&request);
@@ -140,6 +145,7 @@ impl Scenario {
                 operations.push(Operation { at, client, node, request: request.clone(), effect, phase });
             }
         }
+
         ClientSchedule { operations, when_busy: self.when_busy(assignment), storm_end }
     }
 
@@ -204,6 +210,7 @@ impl Scenario {
         let mut order: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
         Key::new(self.seed, "final").stream().shuffle(&mut order);
         let down = self.permanently_down();
+
         let mut reads = Vec::new();
         for (index, &node) in order.iter().enumerate() {
             if members.contains(node) && !down.contains(node) {

@@ -215,6 +215,7 @@ impl Serialize for Expect {
         for (name, bound) in valid_bounds(&self.bounds) {
             map.serialize_entry(name, bound)?;
         }
+
         if !self.storm.is_empty() {
             map.serialize_entry("storm", &valid_bounds(&self.storm).collect::<IndexMap<_, _>>())?;
         }
@@ -254,6 +255,7 @@ impl<'de> Deserialize<'de> for Expect {
                 Ok(expect)
             }
         }
+
         deserializer.deserialize_map(ExpectVisitor)
     }
 }
@@ -310,9 +312,11 @@ mod tests {
         assert!(
             holds("0", Metric::Count(0)) && holds("= 3", Metric::Count(3)) && !holds("=3", Metric::Count(4))
         );
+
         assert!(
             !holds("<600ms", Metric::Never) && holds(">600ms", Metric::Never) && !holds("=1s", Metric::Never)
         );
+
         assert!(!holds("<600ms", Metric::None) && !holds("<600", Metric::Span(Span::from_millis(1))));
         for text in ["", "<", "~3", "<3 apples", "nan", "<<3"] {
             assert!(text.parse::<Bound>().is_err(), "{text}");
@@ -324,11 +328,13 @@ mod tests {
         let problem = |bound: &str, unit| {
             bound.parse::<Bound>().unwrap().validation_error("it", unit).unwrap_or_default()
         };
+
         for (bound, unit) in
             [("<4ms", Unit::Span), ("<4", Unit::Count), ("4", Unit::Number), (">=0.9", Unit::Share)]
         {
             assert_eq!(problem(bound, unit), "");
         }
+
         assert!(problem("<400", Unit::Span).contains("write \"<400ms\""));
         assert!(problem("<400ms", Unit::Count).contains("without a unit"));
         assert!(problem(">=99", Unit::Within).contains("99 % is 0.99"));

@@ -60,17 +60,20 @@ impl ScenarioFile {
             anchors = written?;
             document.to_mut().remove_key(ANCHORS_KEY);
         }
+
         let mut found = None;
         if let Some(written) = document.get(FOUND_KEY) {
             found = written?;
             document.to_mut().remove_key(FOUND_KEY);
         }
+
         let root = document.get("").expect("the root of a document always exists");
         let mut scenario: Scenario = root.map_err(offer_own_keys)?;
 
         if document.root().child("timeout").is_none_or(Item::is_null) {
             scenario.timeout = scenario.default_timeout();
         }
+
         match scenario.find_error() {
             Some(error) => Err(document.locate_error(error)),
             None => Ok(ScenarioFile { scenario, anchors, found: found.unwrap_or_default() }),
@@ -99,6 +102,7 @@ impl ScenarioFile {
         let Some(anchors) = self.anchors.as_ref().filter(|anchors| is_system || !anchors.is_empty()) else {
             return document;
         };
+
         let json = serde_json::to_string(anchors).expect("anchors can be written as JSON");
         document.with_values(&[(ANCHORS_KEY.to_owned(), json)])
     }

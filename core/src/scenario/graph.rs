@@ -74,6 +74,7 @@ impl<'de> Deserialize<'de> for TopologySeed {
                 if word == "run" { Ok(TopologySeed::Run) } else { Err(E::unknown_variant(word, &["run"])) }
             }
         }
+
         deserializer.deserialize_any(SeedVisitor)
     }
 }

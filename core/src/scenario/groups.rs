@@ -46,6 +46,7 @@ pub(super) fn find_problem(groups: &[NodeGroup], seed: u64, members: &Members) -
     if groups.is_empty() {
         return None;
     }
+
     let mut group_by_node: Vec<Option<usize>> = vec![None; members.id_count() as usize];
     let mut total_share = 0.0;
     let mut has_rest = false;
@@ -73,11 +74,13 @@ pub(super) fn find_problem(groups: &[NodeGroup], seed: u64, members: &Members) -
                 }
             }
         }
+
         // The tolerance allows for rounding, as in 0.1 + 0.2 + 0.7.
         if total_share > 1.0 + 1e-9 {
             return error(".share", "the shares add up to more than 1; make them smaller");
         }
     }
+
     let assignment = assign_groups(groups, seed, members.id_count());
     let has_no_clients = members.iter().all(|node| client_weight(groups, assignment[node.index()]) == 0);
     has_no_clients
@@ -95,6 +98,7 @@ fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option
             }
         }
     }
+
     let mut unnamed: Vec<usize> = (0..assignment.len()).collect();
     Key::new(seed, "groups").stream().shuffle(&mut unnamed);
     unnamed.retain(|node| assignment[*node].is_none());
@@ -108,8 +112,10 @@ fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option
         for node in &unnamed[start..end] {
             assignment[*node] = Some(index);
         }
+
         start = end;
     }
+
     let rest_group = groups.iter().position(|group| group.nodes == Some(Group::Rest));
     for node in &unnamed[start..] {
         assignment[*node] = rest_group;
@@ -137,6 +143,7 @@ pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
     if scenario.groups.iter().all(|group| group.share.is_none()) {
         return scenario.groups.clone();
     }
+
     let assignment = assign_groups(&scenario.groups, scenario.seed, scenario.nodes);
     let mut nodes_by_group = vec![Vec::new(); scenario.groups.len()];
     for (node, group) in (0..).map(NodeId).zip(assignment) {
@@ -144,6 +151,7 @@ pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
             nodes_by_group[index].push(node);
         }
     }
+
     let with_names = |(group, nodes): (&NodeGroup, Vec<NodeId>)| {
         let nodes = Some(NodeSet::from_nodes(nodes)).filter(|nodes| !nodes.is_empty())?;
         Some(NodeGroup { nodes: Some(Group::Nodes(nodes)), share: None, ..group.clone() })
@@ -175,12 +183,14 @@ impl ClientWeights {
         if inner.is_empty() && groups.iter().all(|group| group.clients.unwrap_or(1) == 1) {
             return None;
         }
+
         let mut running_totals = Vec::new();
         let mut total = 0;
         for (node, group) in (0..).map(NodeId).zip(assign_groups(groups, scenario.seed, scenario.nodes)) {
             total += if inner.contains(node) { 0 } else { client_weight(groups, group) };
             running_totals.push(total);
         }
+
         let key = Key::new(scenario.seed, "weights");
         (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.client_count(), key })
     }
@@ -191,6 +201,7 @@ impl ClientWeights {
         let mut stream = self.key.with(index as u64).stream();
         let point = stream.below(self.running_totals.last().copied().unwrap_or(1));
         let node = self.running_totals.partition_point(|total| *total <= point) as u32;
+
         // Client i belongs to node i mod the number of nodes.
         let node_count = self.running_totals.len() as u32;
         let client = match self.client_count.saturating_sub(node).div_ceil(node_count) {

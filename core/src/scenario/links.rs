@@ -92,6 +92,7 @@ impl<'de> Deserialize<'de> for Link {
         let parse = |name: &str| {
             parse_node(name).ok_or_else(|| de::Error::custom(format!("`{name}` is no node; {ADVICE}")))
         };
+
         match Vec::<String>::deserialize(deserializer)?.as_slice() {
             [a, b, latency @ ..] if latency.len() <= 1 => {
                 let latency =
@@ -126,6 +127,7 @@ mod tests {
         assert_eq!(links(r#"[["n0", "n1"]]"#).unwrap().find_problem(&members), None);
         let (path, text) = links(r#"[["n0", "n1"], ["n0", "n3"]]"#).unwrap().find_problem(&members).unwrap();
         assert_eq!((path.as_str(), text.as_str()), ("1.1", "there is no n3; the nodes are n0 to n2"));
+
         let (_, text) = links(r#"[["n1", "n1"]]"#).unwrap().find_problem(&members).unwrap();
         assert!(text.contains("its own neighbour"));
         for text in [r#"[["n0", "x"]]"#, r#"[["n0"]]"#, r#"[["n0", "n1", "n2"]]"#] {

@@ -153,12 +153,14 @@ impl Scenario {
             if parse_settings(&self.workload).root().child(key).is_none() {
                 return Some(format!("the workload {} has no such setting; remove this key", W::NAME));
             }
+
             let config: W::Config = parse_config(&with_settings(&self.workload, [(key, value)]));
             let too_many =
                 || format!("this load has more than {MAX_DRAWN_OPERATIONS} operations; make it smaller");
             let size_error = (W::expected(&config) > MAX_DRAWN_OPERATIONS as f64).then(too_many);
             W::problem_in(&config, &self.members()).map(|(_, text)| text).or(size_error)
         };
+
         settings.find_map(|(key, bounds)| {
             let text = bounds.into_iter().find_map(|value| check(key, value))?;
             Some(ScenarioError::at(format!("load_ranges.{key}"), text))

@@ -41,18 +41,22 @@ pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
     for (id, name) in (0..).zip(names.clone()).filter(|(_, name)| is_usable_name(name)) {
         meanings.insert(name, json!(format!("{:?}", NodeId(id))));
     }
+
     let mut document = Cow::Borrowed(document);
     if !meanings.is_empty() {
         let paths = [vec!["regions.nodes".to_owned(), "edges".to_owned()], list_single_nodes(&document)];
         replace_names(&mut document, &paths.concat(), &|name| meanings.get(name).cloned());
     }
+
     for (role, nodes) in parse_roles(&names).into_iter().filter(|(role, _)| is_usable_name(role)) {
         meanings.insert(role.to_owned(), json!(nodes));
     }
+
     for path in ["system.roles", "regions.nodes"] {
         let sets: BTreeMap<String, NodeSet> = document.get(path).and_then(Result::ok).unwrap_or_default();
         meanings.extend(sets.into_iter().map(|(name, nodes)| (name, json!(nodes))));
     }
+
     if !meanings.is_empty() {
         let paths = ["faults", "network.links", "groups", "absent"].map(str::to_owned);
         replace_names(&mut document, &paths, &|name| meanings.get(name).cloned());
@@ -73,6 +77,7 @@ pub fn with_node_names(document: &Document) -> Document {
         let names: Vec<&String> = nodes.iter().map(|node| names.get(node.index())).collect::<Option<_>>()?;
         Some(if let [name] = names[..] { json!(name) } else { json!(names) })
     };
+
     let paths =
         [["faults", "network.links", "absent"].map(str::to_owned).into(), list_single_nodes(document)];
     let mut document = Cow::Borrowed(document);
@@ -89,6 +94,7 @@ fn replace_names(document: &mut Cow<'_, Document>, paths: &[String], meanings: M
             collect_replacements(&value, path, meanings, &mut changes);
         }
     }
+
     if !changes.is_empty() {
         *document = Cow::Owned(document.with_values(&changes));
     }
@@ -123,6 +129,7 @@ fn collect_replacements(
                     node => expanded.push(node.unwrap_or_else(|| item.clone())),
                 }
             }
+
             changes.push((path.to_owned(), Value::Array(expanded).to_string()));
         }
         Value::Array(items) => {

@@ -22,6 +22,7 @@ pub fn check_fault_needs(
     for (index, fault) in scenario.faults.iter().enumerate() {
         check(format!("faults.{index}"), fault.fault.name(), FaultNeed::of(&fault.fault))?;
     }
+
     for kind in scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds) {
         check("nemesis.kinds".to_owned(), kind.name(), KindRow::of(*kind).need)?;
     }

@@ -106,6 +106,7 @@ impl Regions {
             if nodes.is_empty() {
                 return Some((path, "the region has no nodes".into()));
             }
+
             for node in nodes.iter() {
                 let Some(region) = region_of.get_mut(node.index()) else {
                     let last = members.id_count() - 1;
@@ -116,6 +117,7 @@ impl Regions {
                 }
             }
         }
+
         let known = self.names();
         let unknown_name_error = |name: &str| {
             let hint = || match nearest(name, &known) {
@@ -124,6 +126,7 @@ impl Regions {
             };
             (!self.nodes.contains_key(name)).then(|| format!("there is no region `{name}`; {}", hint()))
         };
+
         for (index, pair) in self.pairs.iter().enumerate() {
             for (position, name) in pair.regions.iter().enumerate() {
                 if let Some(text) = unknown_name_error(name) {
@@ -135,6 +138,7 @@ impl Regions {
                 return Some((format!("pairs.{index}.kilometres"), text.into()));
             }
         }
+
         for (from, row) in &self.round_trips {
             if let Some(text) =
                 unknown_name_error(from).or_else(|| row.keys().find_map(|to| unknown_name_error(to)))
@@ -142,6 +146,7 @@ impl Regions {
                 return Some((format!("round_trips.{from}"), text));
             }
         }
+
         for (name, place) in &self.places {
             if let Some(text) = unknown_name_error(name) {
                 return Some((format!("places.{name}"), text));
@@ -186,10 +191,12 @@ impl Regions {
                 pruned.nodes.insert(name, nodes);
             }
         }
+
         pruned.round_trips.retain(|from, row| {
             row.retain(|to, _| pruned.nodes.contains_key(to));
             pruned.nodes.contains_key(from)
         });
+
         pruned.pairs.retain(|pair| pair.regions.iter().all(|name| pruned.nodes.contains_key(name)));
         (!pruned.nodes.is_empty()).then_some(pruned)
     }
@@ -227,6 +234,7 @@ impl Regions {
         if self.places.is_empty() && self.pairs.is_empty() {
             return Vec::new();
         }
+
         let names = self.names();
         let pairs = self.pairs_by_names();
         let mut estimates = Vec::new();
@@ -281,6 +289,7 @@ impl Regions {
                 let is_partial_match = text[end..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
                     || text[end..].starts_with(", n")
                     || text[..start].ends_with(|c: char| c.is_alphanumeric() || c == '.');
+
                 if is_partial_match {
                     cursor = end;
                 } else {

@@ -17,6 +17,7 @@ pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
     for fault in (0..).map(|index| format!("faults.{index}")).take_while(exists) {
         link_paths.extend(["cut", "hold", "link"].map(|kind| format!("{fault}.fault.{kind}")));
     }
+
     link_paths.extend((0..).map(|index| format!("network.links.{index}")).take_while(exists));
     let mut edits = Vec::new();
     for link in &link_paths {
@@ -30,6 +31,7 @@ pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
             }
         }
     }
+
     if edits.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.with_values(&edits)) }
 }
 
@@ -41,6 +43,7 @@ fn complement(document: &Document, path: &str) -> Option<Vec<String>> {
     let mut named: Vec<(NodeId, NodeId)> = named.ranges().filter(|(first, _)| first.0 < count).collect();
     named.sort_unstable();
     named.push((NodeId(count), NodeId(count)));
+
     let mut rest = Vec::new();
     let mut next = 0;
     for (first, last) in named {
@@ -49,5 +52,6 @@ fn complement(document: &Document, path: &str) -> Option<Vec<String>> {
         }
         next = next.max(last.0 + 1);
     }
+
     (!rest.is_empty()).then_some(rest)
 }

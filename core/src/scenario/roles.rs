@@ -33,9 +33,11 @@ pub(crate) fn parse_roles(names: &[String]) -> Vec<(&str, NodeSet)> {
             _ => return Vec::new(),
         }
     }
+
     if roles.len() < 2 {
         return Vec::new();
     }
+
     roles.into_iter().map(|(role, nodes)| (role, NodeSet::from_nodes(nodes))).collect()
 }
 

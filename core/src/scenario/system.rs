@@ -131,6 +131,7 @@ pub fn with_drawn_system(scenario: &Scenario) -> Scenario {
         settings: system.draw_settings(scenario.seed),
         ..system.clone()
     };
+
     Scenario {
         absent: NodeSet::from_nodes((0..scenario.nodes).map(NodeId).filter(|node| !members.contains(*node))),
         system: scenario.system.as_ref().map(to_fixed),

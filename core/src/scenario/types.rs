@@ -52,14 +52,17 @@ impl Scenario {
             require_same_roles(&roles, RoleLayout::of::<N>(&config))?;
             Ok(Raw::of_config(&config))
         };
+
         let mut scenario = self.with_protocol_defaults(document, &read)?;
         if let Some(layout) = roles.into_inner() {
             scenario.assign_roles(&layout).map_err(|error| document.locate_error(error))?;
         }
+
         scenario.workload.config = self.read_workload::<N::Workload>(document)?;
         if let Some(error) = scenario.load_ranges_error::<N::Workload>() {
             return Err(document.locate_error(error));
         }
+
         self.check_requests(document, round_trip::<RequestOf<N>>)?;
         let time_limit = N::Workload::time_limit(&scenario.workload_config::<N::Workload>());
         match scenario.period_error(&scenario.review_settings::<N>(), time_limit) {
@@ -83,17 +86,20 @@ impl Scenario {
         let duration = self.warmup + time_limit + self.settle;
         let timers =
             |period: Span| u128::from(nodes) * u128::from(duration.as_nanos() / period.as_nanos().max(1));
+
         // A scenario that expects to fail may record just this failure.
         let (key, period) = review.periods.iter().find(|(_, period)| {
             has_too_many_timers(timers(*period), self.max_events)
                 && self.expect.verdict != Some(Verdict::Fail)
         })?;
+
         let text = format!(
             "with a period of {period}, {} would have {:.1e} timers in {duration}, and max_events is {}; write a longer period, or increase max_events",
             format_count(nodes.into(), "node"),
             timers(*period) as f64,
             self.max_events
         );
+
         Some(ScenarioError::at(format!("protocol.{}.{key}", self.protocol.name), text))
     }
 
@@ -140,6 +146,7 @@ impl Scenario {
                 };
                 Some(error.under_key(name))
             };
+
             // A null is no bound, but its key can be misspelt.
             let unknown_key_error = || {
                 let is_unknown = |key: &&str| !keywords.contains(key) && Figure::find(figures, key).is_none();
@@ -148,6 +155,7 @@ impl Scenario {
             };
             bounds.iter().find_map(bound_error).or_else(unknown_key_error)
         };
+
         let error = first_error("expect", &self.expect.bounds, &["verdict", "storm", "digest", "engine"])
             .or_else(|| {
                 first_error("expect.storm", &self.expect.storm, &[]).map(|error| error.under_key("storm"))
@@ -164,10 +172,12 @@ impl Scenario {
             Err(error) if has_unused_size::<W>() => return Err(without_size_key(error)),
             Err(error) => return Err(error),
         };
+
         if let Some(count) = W::NODE_COUNT.filter(|count| *count != self.members().present_count()) {
             let text = format!("the workload `{}` needs exactly {count} nodes", W::NAME);
             return Err(document.locate_error(ScenarioError::at("nodes", text)));
         }
+
         let invalid_setting =
             size_key_error(W::NAME, config.as_ref()).or_else(|| W::problem_in(&config, &self.members()));
         let operation_count = W::expected(&config);
@@ -178,6 +188,7 @@ impl Scenario {
                 self.size_error(&path, operation_count, time_limit).or_else(|| self.time_error(time_limit))
             }
         };
+
         error.map_or_else(|| Ok(Raw::of_config(&config)), |error| Err(document.locate_error(error)))
     }
 
@@ -187,6 +198,7 @@ impl Scenario {
         if name == served {
             return Ok(());
         }
+
         let protocol = &self.protocol.name;
         let text = match nearest(name, &[served]) {
             None => format!("protocol `{protocol}` serves the workload `{served}`, not `{name}`"),
@@ -205,6 +217,7 @@ impl Scenario {
             );
             return Some(ScenarioError::at(path, text));
         }
+
         let faults =
             self.nemesis.as_ref().map_or(0.0, |nemesis| nemesis.expected_for(time_limit, self.nodes));
         let text = format!(
@@ -221,17 +234,20 @@ impl Scenario {
             Span::ZERO => format!("the workload's time limit of {time_limit}"),
             warmup => format!("the end of the load at {end}, {warmup} warm-up and {time_limit} time limit"),
         };
+
         let delay = self.nemesis.as_ref().map_or(Span::ZERO, |nemesis| nemesis.delay);
         if !delay.is_zero() && delay >= time_limit {
             let text =
                 format!("{delay} leaves no time for faults; write less than the time limit of {time_limit}");
             return Some(ScenarioError::at("nemesis.delay", text));
         }
+
         let mut operations = self.operations.iter().flatten().enumerate();
         if let Some((index, operation)) = operations.find(|(_, op)| op.at > end) {
             let text = format!("{} is after {end_text}", operation.at);
             return Some(ScenarioError::at(format!("operations.{index}.at"), text));
         }
+
         let too_late = |time: Time, path: String| {
             let text = format!("{time} is not before {end_text}, when all faults end");
             Some(ScenarioError::at(path, text))
@@ -239,6 +255,7 @@ impl Scenario {
         if let Some((index, fault)) = self.faults.iter().enumerate().find(|(_, fault)| fault.at >= end) {
             return too_late(fault.at, format!("faults.{index}.at"));
         }
+
         let mut deviations = self.deviations.iter().enumerate();
         let (index, deviation) = deviations.find(|(_, deviation)| deviation.injection_point().at >= end)?;
         too_late(deviation.injection_point().at, format!("deviations.{index}.{}.at", deviation.kind()))
@@ -272,6 +289,7 @@ fn check_request(path: &str, document: &Document, round_trip: RequestRoundTrip) 
         }
         DecodeError::Malformed(text) => ScenarioError::at(path, text),
     })?;
+
     // The known keys are those that remain when the request is serialized again.
     let serialized = Document::parse(path, &body)?;
     let known = serialized.root().keys();

@@ -26,12 +26,14 @@ impl Scenario {
         if self.system.as_ref().is_some_and(|system| system.exceeds(self.nodes)) {
             return error("system", format!("it names more nodes than the {} of `nodes`", self.nodes));
         }
+
         let is_action = |fault: &FaultKind| matches!(fault, FaultKind::Action(_));
         if let (None, Some(path)) =
             (&self.system, self.find_fault(is_action, |kind| kind == NemesisKind::Action))
         {
             return error(&path, "only a system file has actions; add --system FILE, or remove this".into());
         }
+
         let members = self.members();
         if members.present_count() == 0 {
             return error("absent", "all nodes are absent; leave at least one in the cluster".into());
@@ -48,6 +50,7 @@ impl Scenario {
         if let Some((key, text)) = self.edges.as_ref().and_then(|links| links.find_problem(&members)) {
             return error(&format!("edges.{key}"), text);
         }
+
         let region_limit = self.network.bandwidth.as_ref().and_then(|limits| limits.between_regions.as_ref());
         if self.regions.is_none() && region_limit.is_some() {
             let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
@@ -62,35 +65,42 @@ impl Scenario {
         if self.timeout == Span::ZERO {
             return error("timeout", "no response can arrive within 0s; write a longer duration".into());
         }
+
         let latencies = [
             ("network.latency", self.network.latency),
             ("network.pair_latency", self.network.pair_latency),
             ("network.client_latency", self.network.client_latency),
             ("disk.sync", self.disk.sync),
         ];
+
         for (path, latency) in latencies {
             if let Some(text) = latency.validation_error() {
                 return error(path, text);
             }
         }
+
         for (index, change) in self.network.links.iter().enumerate() {
             if let Some((key, text)) = validate_link(change, &members) {
                 return error(&format!("network.links.{index}{key}"), text);
             }
         }
+
         for (index, fault) in self.faults.iter().enumerate() {
             if let Some((key, text)) = fault.validation_error(&members) {
                 return error(&format!("faults.{index}.{key}"), text);
             }
         }
+
         if let Some((key, text)) = self.nemesis.as_ref().and_then(Nemesis::validation_error) {
             return error(&format!("nemesis.{key}"), text);
         }
+
         for (index, deviation) in self.deviations.iter().enumerate() {
             if let Some((key, text)) = deviation.validation_error(&members) {
                 return error(&format!("deviations.{index}.{key}"), text);
             }
         }
+
         for (index, operation) in self.operations.iter().flatten().enumerate() {
             if !members.contains(operation.node) {
                 let node = operation.node;

@@ -52,6 +52,7 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
     if let Some(item) = &rare_paths {
         read_chances(item).map_err(|error| error.under_key(RARE_PATHS))?;
     }
+
     let mut lists = Vec::new();
     for (path, object) in settings.find_objects_with(VARY) {
         lists.push(
@@ -75,10 +76,12 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
         );
         return Err(ScenarioError::at("", text));
     }
+
     // Otherwise each combination would copy the whole lists.
     for (_, object) in settings.find_objects_with(VARY) {
         object.put_field(VARY, "[]");
     }
+
     for mut number in 0..count {
         let mut combination = settings.clone();
         for ((_, object), values) in combination.find_objects_with(VARY).into_iter().zip(&lists) {
@@ -107,6 +110,7 @@ fn read_values(object: &Item) -> Result<Vec<Item>, ScenarioError> {
         );
         return Err(ScenarioError::at(key, text));
     }
+
     let values = list_values(object);
     if values.is_empty() {
         let text = format!(
@@ -114,6 +118,7 @@ fn read_values(object: &Item) -> Result<Vec<Item>, ScenarioError> {
         );
         return Err(ScenarioError::at(VARY, text));
     }
+
     if object.child(DRAWN).is_some_and(|drawn| values.iter().all(|value| value.json() != drawn.json())) {
         return Err(ScenarioError::at(DRAWN, format!("this is not in the list of `{VARY}`; add it there")));
     }

@@ -86,9 +86,11 @@ impl super::faults::FaultSchedule {
                 (waiting.count, waiting.since) = (waiting.count + 1, now);
             }
         }
+
         let Some((WaitingFault { index, since, .. }, aimed)) = found.filter(|_| now < self.storm_end) else {
             return;
         };
+
         let first_from = Time::from_nanos(since.as_nanos().midpoint(now.as_nanos() + 1)).min(now);
         self.hits.push(AimedHit { index, first_from });
         self.waiting.retain(|other| other.index != index);
@@ -102,6 +104,7 @@ impl super::faults::FaultSchedule {
         self.untouched.touch(|other| other == index);
         insert_transition(&mut self.transitions, FaultTransition { at, kind: Begin, fault });
         insert_transition(&mut self.transitions, FaultTransition { at: end, kind: End, fault });
+
         if let Some(position) = self.transitions.iter().rposition(|transition| transition.fault == index) {
             let transition = self.transitions.remove(position);
             insert_transition(&mut self.transitions, FaultTransition { at, ..transition });

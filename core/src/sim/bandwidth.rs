@@ -215,6 +215,7 @@ impl SendQueues {
         if self.max_message_size.is_some_and(|limit| bytes > limit.as_bytes()) {
             return Err(SendFailure::TooLong);
         }
+
         let rates = |node: NodeId| self.rates.get(node.index()).copied().unwrap_or_default();
         let region = |node| self.regions.as_ref().and_then(|regions| regions.region(node));
         let route = region(src).zip(region(dst)).filter(|(from, to)| from != to);
@@ -235,6 +236,7 @@ impl SendQueues {
             downlink_delay: Span::ZERO,
             next_step: Step::LeaveBatch,
         };
+
         let delay = match rates(src).up.or(self.limits.node) {
             Some(rate) => self.enter_uplink(&mut transit, rate.time_for(bytes)),
             None => self.enter_region_link(&mut transit, now),
@@ -261,10 +263,12 @@ impl SendQueues {
             // The batch is complete once this instant is over.
             return Some((now + Span::from_nanos(1), Step::LeaveBatch));
         }
+
         let uplink_step = transit.on_uplink.map(|transmission| (transmission.end, Step::LeaveUplink));
         if transit.region_link.is_some() {
             return uplink_step.or(Some((transit.leaves_at, Step::EnterRegionLink)));
         }
+
         let due = transit.due()?;
         let downlink_step = if transit.downlink_time.is_some() {
             Some((self.first_bit_arrival(transit, due, now), Step::EnterDownlink))
@@ -291,6 +295,7 @@ impl SendQueues {
             Step::EnterDownlink => self.enter_downlink(&mut transit, now),
             Step::LeaveDownlink => Some(self.leave_downlink(&mut transit)),
         };
+
         let mut delivery =
             transit.message.zip(delay).map(|((_, delivery), delay)| delivery.delayed_by(delay));
         if !had_left_senders_side && transit.has_left_senders_side() {
@@ -321,6 +326,7 @@ impl SendQueues {
                 .insert((src, now), Batch { start: earlier_by(last.end, duration), last, remaining: 1 });
             last.end
         };
+
         Some(transit.leaves_at.since(now))
     }
 
@@ -334,6 +340,7 @@ impl SendQueues {
         if remaining == 0 {
             self.batches.swap_remove(&key);
         }
+
         let delay = last.end.since(transit.leaves_at);
         (transit.is_in_batch, transit.leaves_at, transit.duration) = (false, last.end, last.end.since(start));
         transit.on_uplink = self.allows_overtaking().then_some(last);
@@ -389,6 +396,7 @@ impl SendQueues {
             transit.on_downlink = self.allows_overtaking().then_some(transmission);
             transmission.end
         };
+
         Some(transit.end_on_downlink_at(end))
     }
 
@@ -488,12 +496,14 @@ mod tests {
             Some(Bandwidth { node: Some(rate), between_regions: Some(rate), queue, share: false });
         setup.network.regions = Some(Arc::new(regions));
         (setup.storm_end, setup.end) = (Time::ZERO + Span::from_secs(60), Time::ZERO + Span::from_secs(60));
+
         let text = |length: usize, to: u32| {
             // The rest of the line is as long for all messages.
             let empty = Message::Text { text: String::new() };
             let overhead = line_length(&mut Vec::new(), NodeId(0), NodeId(1), &empty);
             (length > 0).then(|| (to, "x".repeat(length - overhead as usize)))
         };
+
         let operation = |(client, (node, millis, near, far)): (u32, &(u32, u64, usize, usize))| Operation {
             at: Time::ZERO + Span::from_millis(*millis),
             client: ClientId(client),
@@ -502,6 +512,7 @@ mod tests {
             effect: ReadOrWrite::Changes,
             phase: Phase::Storm,
         };
+
         setup.operations = (0..).zip(texts).map(operation).collect();
         let mut log = DeliveryLog::default();
         Sim::new(setup, ()).with_observer(&mut log).run();
@@ -517,6 +528,7 @@ mod tests {
             deliveries(&texts, 5_000),
             [(1, 851, true), (0, 900, true), (1, 1_051, true), (0, 1_151, true)]
         );
+
         // The second message waits for 50 ms.
         let texts = [(0, 0, 0, 100), (1, 50, 0, 100)];
         assert_eq!(deliveries(&texts, 50), [(0, 200, true), (1, 300, true)]);

@@ -56,14 +56,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(storm) = self.timer_storm() {
             panic!("{storm}");
         }
+
         assert!(
             self.livelock.instant_events <= self.livelock.threshold || !self.is_livelocked(),
             "livelock: at {}, events cause each other without end, so the virtual time does not advance",
             self.now
         );
+
         if let Some(error) = self.serialization_check.error() {
             panic!("{error}");
         }
+
         // Queued events run only up to the deadline, and only before the next start or end of a fault.
         self.bounds.next_check = self.next_transition().min(deadline + Span::from_nanos(1));
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
@@ -73,9 +76,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 Ok((slot, dst)) => self.deliver_slow_path(slot, dst),
                 Err(event) => self.process_event(event),
             }
+
             self.report_logs();
             return Some(processed);
         }
+
         let transition_at = self.next_transition();
         let is_due = transition_at <= deadline;
         if is_due {
@@ -83,6 +88,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.apply_fault_transitions(transition_at);
             self.report_logs();
         }
+
         is_due.then_some(ProcessedEvent::Faults)
     }
 
@@ -116,6 +122,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let is_step_limit =
                 matches!(outcome, RunOutcome::MaxEvents(_)) && self.counters.events < max_events;
             self.bounds.max_events = max_events;
+
             let passes = check(self);
             if !passes || !is_step_limit {
                 self.report_logs();
@@ -181,6 +188,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let (envelope, message) = self.in_flight.get(slot);
             Some((due, *envelope, message))
         };
+
         let mut messages: Vec<_> = self.queue.iter().filter_map(as_message).collect();
         messages.sort_by_key(|(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
         messages

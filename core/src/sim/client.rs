@@ -183,6 +183,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     fn reserve_idle_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let worker = scheduled as usize % self.workers.len();
+
         // In the final phase, clients with state are replaced by new ones, which are idle.
         let is_idle =
             self.workers[worker].open_operation.is_none() || (phase == Phase::Final && self.has_sessions());
@@ -193,6 +194,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             self.pacing.wait_for(worker, now);
             return false;
         }
+
         let idle_worker = self.pick_idle_worker(operation, worker as u32, members);
         match idle_worker {
             Some(worker) => self.assign_to_worker(operation, worker, members),
@@ -249,6 +251,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             .iter()
             .map(|worker| worker.client)
             .chain(self.entries.last().map(|entry| entry.client));
+
         // A multiple of the number of workers, so that each node gets its usual worker.
         let first_id =
             (used.max().map_or(0, |client| client.0) + 1).next_multiple_of(self.workers.len() as u32);
@@ -267,16 +270,19 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         {
             self.assign_to_worker(operation, worker, members);
         }
+
         let client = self.select_client(operation);
         let Operation { node, ref request, phase, .. } = self.schedule[operation];
         let mut request = request.clone();
         if phase == Phase::Storm {
             self.pacing.count_request();
         }
+
         if let Some(sessions) = &mut self.sessions {
             request = sessions.session.complete(client, request, phase);
             self.schedule[operation].request = request.clone();
         }
+
         let invoked = self.next_history_index(now);
         self.entry_indices[operation] = Some(self.entries.len());
         let outcome = Outcome::Open;
@@ -293,10 +299,12 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             let max_client = self.workers.iter().map(|worker| worker.client).max();
             return sessions.final_reader(node, max_client.unwrap_or(scheduled));
         }
+
         let worker_count = self.workers.len() as u32;
         let worker = &mut self.workers[(scheduled.0 % worker_count) as usize];
         let previous = worker.client;
         let is_busy = worker.open_operation.is_some();
+
         // The schedule numbers clients from 0. An id above the worker's current one is itself a fresh client.
         let scheduled = ClientId(scheduled.0 + self.first_client);
         if scheduled > previous {
@@ -305,9 +313,11 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             worker.client.0 += worker_count;
             self.stand_ins += 1;
         }
+
         if let Some(sessions) = self.sessions.as_mut().filter(|_| is_busy) {
             sessions.session.stand_in(previous, worker.client);
         }
+
         worker.open_operation = Some(operation);
         worker.client
     }
@@ -360,6 +370,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             }
             Err(rejection) => Outcome::Info(Reason::Rejected(rejection)),
         };
+
         let in_time = self.complete(operation, outcome, now);
         self.late += u64::from(!in_time);
         in_time
@@ -405,6 +416,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         if !matches!(self.entries[index].outcome, Outcome::Open) {
             return false;
         }
+
         let completed = self.next_history_index(now);
         // An unknown outcome retires the client.
         // In a closed loop, so does any timeout, or the client could have two open requests.
@@ -413,17 +425,20 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             Outcome::Fail(Reason::TimedOut) => self.pacing.is_closed(),
             Outcome::Open | Outcome::Ok(_) | Outcome::Fail(_) => false,
         };
+
         self.entries[index].outcome = outcome;
         self.entries[index].completed = completed;
         let worker_count = self.workers.len() as u32;
         let worker_index = self.schedule[operation].client.0 % worker_count;
         let worker = &mut self.workers[worker_index as usize];
+
         if worker.open_operation == Some(operation) {
             worker.open_operation = None;
             // As in Jepsen, a retired client is replaced by a fresh one with the id `client + worker_count`.
             worker.client.0 += if retires_client { worker_count } else { 0 };
             self.pacing.mark_idle(worker_index as usize, now);
         }
+
         self.pacing.end_operation(self.schedule[operation].phase, now);
         self.schedule_next_read(operation, now);
         true
@@ -438,6 +453,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         if matches!(outcome, Outcome::Info(_)) {
             sessions.retire(*node);
         }
+
         if let Some(at) = next_read {
             sessions.set_next(SessionAction::Invoke(self.schedule.len(), at));
             let Operation { client, node, effect, phase, .. } = self.schedule[operation];

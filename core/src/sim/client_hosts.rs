@@ -67,6 +67,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if !self.clients.is_open(operation) {
             return;
         }
+
         self.record_operation(TraceEvent::Request, operation);
         let (client, node) = self.endpoints_of(operation);
         let Operation { client: worker, request, phase, .. } = self.clients.schedule()[operation].clone();
@@ -77,6 +78,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             worker,
             is_final: phase == Phase::Final,
         };
+
         self.notify_client_hosts(node, ClientHostEvent::Request(request));
     }
 
@@ -94,6 +96,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.fault_injector.is_some() {
             self.inject_input_fault(id, InputSource::Request);
         }
+
         let host = &self.hosts[id.index()];
         if host.queues_inputs() {
             self.queue_input(id, QueuedInput::FromClientHost(input));
@@ -102,6 +105,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 HostedInput::Message(message) => Input::Message(id, message),
                 HostedInput::Timer(timer) => Input::Timer(timer),
             };
+
             let start_count = self.count_server_starts(id);
             self.dispatch_input(id, input, Source::Peer(id));
             if self.count_server_starts(id) > start_count

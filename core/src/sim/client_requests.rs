@@ -51,12 +51,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.serialization_check.requests.is_first(&request) {
             self.check_payload(&request);
         }
+
         self.record_rare(TraceEvent::Invoke(operation, client, node, &request, effect), &request);
         let due = self.network.client_due(client.0, node, RpcDirection::Request, self.now);
         match self.deliverers {
             None => self.queue.push(due, ScheduledEvent::Request(operation as u32).into()),
             Some(_) => self.enqueue_delivery(node, due, DeliveryItem::Request(operation as u32)),
         }
+
         self.queue.push(last_attempt + self.timeout, ScheduledEvent::Expire(operation as u32).into());
     }
 
@@ -79,10 +81,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { N::IS_EXTERNAL } && self.has_client_hosts() {
             return self.pass_request_to_client_host(operation);
         }
+
         let (_, node) = self.endpoints_of(operation);
         if self.fault_injector.is_some() {
             self.inject_input_fault(node, InputSource::Request);
         }
+
         let host = &self.hosts[node.index()];
         if host.queues_inputs() {
             if !self.backlogs.try_admit(node) {
@@ -91,6 +95,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             return self.queue_input(node, QueuedInput::Request { operation });
         }
+
         match host.state {
             NodeState::Up(_) => self.pass_request_to_node(operation),
             NodeState::Down(_) => match self.backlogs.queue(node, CAPACITY) {
@@ -129,11 +134,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         {
             self.check_payload(response);
         }
+
         let operation = call.number() as usize;
         let (client, node) = self.endpoints_of(operation);
         if let Some(observer) = &mut self.observer {
             observer.report_response(self.now, sender, client, answer.as_ref().map(|body| body as _));
         }
+
         let due = self.network.client_due(client.0, node, RpcDirection::Response, self.now);
         let due = due + self.pipes.delay(node, self.now);
         let slot = self.responses.insert((operation, sender, answer));
@@ -154,8 +161,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.clients.answer(operation, answer, self.now);
             return;
         }
+
         let payload = answer.as_ref().map(|response| response as &dyn Payload);
         let event = TraceEvent::Response(operation, client, node, payload);
+
         // For speed, a successful response is hashed below, in one pass with its history entry. Two cases are
         // hashed here instead: errors, and responses to stateful clients, whose entries may have several
         // responses.
@@ -164,6 +173,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if answer.is_err() || has_sessions {
             self.digest.add_rare(&event, &answer.as_ref().map_err(rejection_parts));
         }
+
         // The digest has the node that was asked, as the history does.
         self.notify_observer(TraceEvent::Response(operation, client, sender, payload));
         self.clients.answer(operation, answer, self.now);

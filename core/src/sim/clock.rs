@@ -105,6 +105,7 @@ impl Clocks {
             }
             None => now,
         };
+
         let steps = self.steps.values().filter(|(nodes, _)| nodes.contains(node));
         let local =
             skewed + Offset::from_nanos(steps.map(|(_, by)| by.as_nanos()).fold(0, i64::saturating_add));

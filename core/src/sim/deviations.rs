@@ -230,6 +230,7 @@ impl FromStr for When {
             "after" => Side::After,
             _ => return Err(error()),
         };
+
         let input = match input {
             "request" => InputSource::Request,
             "timer" => InputSource::Timer,
@@ -280,6 +281,7 @@ impl fmt::Display for Deviation {
             InjectionTarget::Message { from, to } => write!(f, "{from} -> {to} at {at}")?,
             InjectionTarget::Input { node, .. } => write!(f, "{node} at {at}")?,
         }
+
         match self {
             Deviation::Lose(_) => {}
             Deviation::Delay(late) | Deviation::Duplicate(late) => write!(f, " until {}", late.until)?,
@@ -287,6 +289,7 @@ impl fmt::Display for Deviation {
                 write!(f, ", {}, for {}", outage.when, outage.lasts)?;
             }
         }
+
         if nth > 1 { write!(f, " (number {nth} at that time)") } else { Ok(()) }
     }
 }
@@ -405,17 +408,20 @@ impl Deviation {
         if self.injection_point().nth == 0 {
             return error("nth", "0 is not valid; write 1 for the first message or input".to_owned());
         }
+
         let key_of = |node: NodeId| match self.injection_point().what {
             InjectionTarget::Message { from, .. } if from == node => "from",
             InjectionTarget::Message { .. } => "to",
             InjectionTarget::Input { node: target, .. } if target == node => "node",
             InjectionTarget::Input { .. } => "when",
         };
+
         if let Some(node) = self.nodes().find(|node| !members.contains(*node)) {
             let max_id = members.id_count() - 1;
             let text = format!("there is no {node}; the nodes are n0 to n{max_id}, without the absent ones");
             return error(key_of(node), text);
         }
+
         match self {
             Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage)
                 if outage.lasts == Span::ZERO =>

@@ -135,6 +135,7 @@ impl TraceEvent<'_> {
                 unreachable!("annotations are no part of the digest")
             }
         };
+
         let mut hasher = time_hash.clone();
         hasher.write_u64(kind);
         hasher.write_u64(u64::from(first_id) << 32 | u64::from(second_id));
@@ -154,6 +155,7 @@ pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
     event_hash.write_u64(RESPONSE_KIND);
     event_hash.write_u64(u64::from(entry.client.0) << 32 | u64::from(entry.node.0));
     event_hash.write_u64(RESULT_OK);
+
     let mut entry_hash = hash_entry_prefix(entry);
     entry_hash.write_u64(OUTCOME_OK);
     let mut hasher = DualHasher::new(&event_hash, &entry_hash);
@@ -191,6 +193,7 @@ fn hash_entry_prefix<Q: Serialize, A>(entry: &Entry<Q, A>) -> WordHasher {
         Phase::Storm => 0,
         Phase::Final => 1,
     });
+
     for position in [invoked, completed] {
         hasher.write_u64(position.index);
         hasher.write_u64(position.at.as_nanos());
@@ -237,6 +240,7 @@ mod tests {
             let phase = Phase::Final;
             Entry { client, node, request, phase, invoked, completed, outcome }
         };
+
         for messages in [vec![], vec![1], vec![3, -5, 70_000]] {
             let response = Response::ReadOk {
                 messages: messages.into_iter().map(crate::base::value::Value::from).collect(),
@@ -245,10 +249,12 @@ mod tests {
             let mut hasher =
                 TraceEvent::Response(6, client, node, Ok(&response)).hash_header(&hash_time(now));
             absorb(&answer.as_ref().map_err(rejection_parts), &mut hasher);
+
             let event_hash = hasher.finish();
             let entry = entry(Outcome::Ok(response));
             assert_eq!(response_hashes(now, &entry), Some((event_hash, hash_of_entry(&entry))));
         }
+
         assert_eq!(response_hashes(now, &entry(Outcome::<Response>::Info(Reason::TimedOut))), None);
     }
 }

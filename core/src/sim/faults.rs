@@ -144,6 +144,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 insert_transition(&mut self.faults.transitions, next);
             }
         }
+
         for &fault in &ended_faults {
             self.for_each_affected_host(fault, &|sim, id, _| sim.start_or_resume(id));
             if const { N::DURABILITY.needs_sync() } {
@@ -152,6 +153,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 }
             }
         }
+
         for slot in self.faults.take_held(&ended_faults) {
             self.release_held(slot);
         }
@@ -164,6 +166,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let hash = if self.digest.is_skipped { 0 } else { stable_hash(&fault.fault) };
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &hash);
         }
+
         self.surroundings().begin(index, &fault);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) => {
@@ -192,6 +195,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if !matches!(fault.fault, FaultKind::Join(_)) {
             self.record_rare(TraceEvent::FaultEnds(index, &fault), &());
         }
+
         self.surroundings().end(index, &fault);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_)
@@ -227,15 +231,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
         let host = &mut self.hosts[id.index()];
         host.down_faults += 1;
+
         // Count a crash only if the node was running, or at time 0, when faults begin before the nodes start.
         let goes_down =
             host.down_faults == 1 && (matches!(host.state, NodeState::Up(_)) || self.now == Time::ZERO);
         let time = host.timestamp_after_inputs(self.now);
         let (surviving, lost_writes) = surviving_disk.unzip();
+
         let mut inbox = host.crash(surviving);
         if loss == DataLoss::WholeDisk {
             host.wipe();
         }
+
         drop(ambient);
 
         self.counters.crashes += u64::from(goes_down);
@@ -247,12 +254,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.faults.crashes.push((id, time));
             self.record_rare(TraceEvent::Crash(id), &());
         }
+
         if let Some(lost_writes) = lost_writes.flatten() {
             self.record_lost_writes(id, &lost_writes);
         }
         if const { N::DURABILITY.needs_sync() } {
             self.lose_files(id, loss);
         }
+
         while let Some(input) = inbox.pop_front() {
             match input {
                 QueuedInput::Message { src, sent, message } => {
@@ -308,6 +317,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { N::DURABILITY.needs_sync() } && host.waits_for_sync() {
             return self.unblock(id);
         }
+
         let is_down = matches!(host.state, NodeState::Down(_));
         let index = if is_down {
             host.find_queued(QueuedInput::is_start)
@@ -315,6 +325,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             host.find_queued(QueuedInput::is_timer).or(Some(0))
         };
         let Some(input) = index.and_then(|index| host.cold_state_mut().inbox.remove(index)) else { return };
+
         // Lift the pause for this one input.
         host.pause_faults = 0;
         self.handle_queued(id, input);
@@ -338,12 +349,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             return;
         }
+
         if matches!(host.state, NodeState::Down(_)) && host.find_queued(QueuedInput::is_start).is_none() {
             self.start_or_defer(id);
             for input in self.backlogs.close_queue(id) {
                 self.handle_queued(id, input);
             }
         }
+
         if resume_pending {
             self.resume_host(id);
         }

@@ -153,6 +153,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let ctx = &mut Context::new(&self.config, env, &mut outbox);
             node.on_message(from, self.in_flight.remove(slot).1, ctx);
         }
+
         drop(ambient);
         running.end();
         self.apply_effects(id, outbox);
@@ -162,20 +163,24 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { N::IS_EXTERNAL } {
             self.report_hosted_packets();
         }
+
         let incarnation = self.hosts[id.index()].incarnation;
         self.record_rare(TraceEvent::Start(id, incarnation), &());
         if self.now > Time::ZERO {
             self.collector.rise(self.now, id);
         }
+
         self.begin_input(id, Source::Start);
         let host = &mut self.hosts[id.index()];
         let NodeState::Down(disk) = &mut host.state else {
             unreachable!("only a node that is down is started")
         };
+
         let disk = std::mem::take(disk);
         if const { N::DURABILITY.needs_sync() } {
             host.cold_state_mut().disk = Some(Disk::new(disk.clone()));
         }
+
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let (env, ambient) = self.env.begin_handler(id, incarnation, Source::Start, self.now, &mut outbox);
         let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
@@ -198,12 +203,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let Some(kernel) = N::kernel(&self.config) else { return false };
         self.begin_input(id, Source::Start);
+
         let host = &mut self.hosts[id.index()];
         let env = self.env.for_handler(id, host.incarnation, Source::Start, self.now);
         let event = match (event, &mut host.state) {
             (KernelEvent::Kill(_), NodeState::Up(node)) => KernelEvent::Kill(Some(node)),
             (event, _) => event,
         };
+
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let is_consumed = kernel(event, &mut Context::new(&self.config, env, &mut outbox));
         self.apply_effects_rare(id, outbox);
@@ -222,10 +229,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(attached) = &mut self.observer {
             attached.report_logs();
         }
+
         let env = self.env.for_handler(id, self.hosts[id.index()].incarnation, Source::Start, self.now);
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
         self.report_hosted_packets();
+
         // The effects are responses, which do not wait for the node's disk.
         if const { N::DURABILITY.needs_sync() } {
             self.drain_outbox(id, outbox);
@@ -259,10 +268,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             for sync in syncs.drain(..) {
                 self.begin_sync(id, sync);
             }
+
             if let Some(outbox) = &mut self.outbox {
                 // The next sync reuses the memory.
                 outbox.syncs = syncs;
             }
+
             if self.fault_injector.is_some() {
                 self.inject_write_fault(id);
             }
@@ -301,6 +312,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 }
             }
         }
+
         outbox.clear();
         self.outbox = Some(outbox);
     }

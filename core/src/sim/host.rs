@@ -120,10 +120,12 @@ impl<N: Node> Host<N> {
             NodeState::Up(node) => NodeState::Up(node.snapshot()?),
             NodeState::Down(disk) => NodeState::Down(disk.clone()),
         };
+
         let disk = match self.disk() {
             Some(disk) if const { N::DURABILITY.needs_sync() } => Some(disk.snapshot()?),
             _ => None,
         };
+
         let mut cold_state = None;
         if let Some(HostColdState { timers, inbox: inputs, .. }) = self.cold_state() {
             // `VecDeque::clone` would be several times as much code for each node type.
@@ -133,6 +135,7 @@ impl<N: Node> Host<N> {
             }
             cold_state = Some(Box::new(HostColdState { timers: timers.clone(), inbox, disk }));
         }
+
         let Host { incarnation, last_input, down_faults, pause_faults, resume_pending, .. } = *self;
         Some(Host { state, incarnation, last_input, down_faults, pause_faults, resume_pending, cold_state })
     }

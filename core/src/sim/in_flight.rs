@@ -19,12 +19,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         for (envelope, message) in self.in_flight.iter() {
             visit(*envelope, message);
         }
+
         let mut visit_queued = |dst: NodeId, input: &'s QueuedInput<N>| {
             if let QueuedInput::Message { src, sent, message } = input {
                 visit(Envelope { src: *src, dst, sent: *sent }, message);
             }
         };
         self.backlogs.for_each(&mut visit_queued);
+
         // Inputs wait in an inbox only while a node is paused or syncs its disk.
         // Most runs have neither, and skip this loop.
         if self.counters.held > 0 || N::DURABILITY.needs_sync() {
@@ -69,10 +71,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             hasher.write_u64(sent.as_nanos());
             absorb(message, &mut hasher);
         });
+
         for (operation, _, answer) in self.responses.iter() {
             let answer = answer.as_ref().map_err(rejection_parts);
             absorb(&(self.clients.ordinal(*operation), answer), &mut hasher);
         }
+
         hasher.write_u64(self.service_queue.hash_of_in_flight());
         hasher.finish()
     }

@@ -100,6 +100,7 @@ impl FaultInjector {
         if !is_recording && !has_deviation_now {
             return InjectionResult::NotInjected;
         }
+
         let id = InjectionPointId { at: now, what: target, nth: self.count_occurrence(now, target) };
         let is_here = |deviation: &Deviation| deviation.injection_point() == id;
         if has_deviation_now && let Some(index) = self.deviations.iter().position(is_here) {
@@ -107,6 +108,7 @@ impl FaultInjector {
             self.was_injected[index] = true;
             return InjectionResult::Injected(index, self.deviations[index]);
         }
+
         match due {
             Some(due) if is_recording && self.remaining == 0 => {
                 self.recorded.push(InjectionPoint { decided: id, due, bears: false });
@@ -134,10 +136,12 @@ impl FaultInjector {
             self.now = now;
             self.counts.clear();
         }
+
         if let Some((_, count)) = self.counts.iter_mut().find(|(other, _)| *other == target) {
             *count += 1;
             return *count;
         }
+
         self.counts.push((target, 1));
         1
     }
@@ -232,10 +236,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.detect_state_change();
         let Some(injector) = &mut self.fault_injector else { return delivery };
         let target = InjectionTarget::Message { from, to };
+
         let mut next = match injector.inject_or_record(self.now, target, delivery.first_due()) {
             InjectionResult::NotInjected | InjectionResult::Recorded(_) => None,
             InjectionResult::Injected(index, deviation) => Some((index, deviation)),
         };
+
         while let Some((index, deviation)) = next {
             self.record_rare(TraceEvent::Deviates(index, &deviation), &deviation);
             delivery = self.network.enforce_fifo(from, to, deviation.apply_to(delivery));
@@ -245,6 +251,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(sends) = self.fault_injector.as_mut().and_then(|injector| injector.sends.as_mut()) {
             sends.entry((self.now, from, to)).or_default().push(delivery);
         }
+
         self.drop_finished_injector();
         delivery
     }
@@ -259,6 +266,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if matches!(host.state, NodeState::Down(_)) || host.queues_inputs() {
             return;
         }
+
         match injector.inject_or_record(self.now, InjectionTarget::Input { node, input }, Some(self.now)) {
             InjectionResult::NotInjected => {}
             InjectionResult::Recorded(index) => {
@@ -294,10 +302,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             Deviation::Lose(_) | Deviation::Delay(_) | Deviation::Duplicate(_) | Deviation::Pause(_) => false,
         };
+
         let is_needed = injector.recorded_range.contains(&self.now) || injector.has_deviation_at(self.now);
         if !is_needed || injector.deviations.iter().zip(&injector.was_injected).any(is_going_down) {
             return;
         }
+
         for state in 1..=self.last_crash_state(node) {
             if self.inject_disk_fault(node, DiskEvent::Write { state }) {
                 return;
@@ -348,6 +358,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.now >= end {
             return;
         }
+
         let fault = self.faults.push(fault);
         let (side, loss) = match deviation.disk_event() {
             // The number of a state holds only until the next input, so the fault begins at once.
@@ -355,6 +366,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             Some(DiskEvent::Sync) | None => (side, DataLoss::AllUnsynced),
         };
         self.faults.from_deviations.push((fault, loss));
+
         let transition = |at, kind| FaultTransition { at, kind, fault };
         insert_transition(&mut self.faults.transitions, transition(end, End));
         match side {
@@ -362,6 +374,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             // The fault begins after this input and before all other events of this instant.
             Side::After => insert_transition(&mut self.faults.transitions, transition(self.now, Begin)),
         }
+
         self.update_next_check();
     }
 

@@ -75,11 +75,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if waves.time != self.now {
             *waves = Waves { time: self.now, ..Waves::default() };
         }
+
         // Begin a new wave only if an event has happened since the last wave ended.
         if !waves.is_end_queued && instant_events > waves.events_at_boundary {
             (waves.is_end_queued, waves.events_at_boundary) = (true, instant_events);
             self.queue.push(self.now, ScheduledEvent::WaveEnd.into());
         }
+
         let nodes = u64::from(self.env.members.present_count());
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
         let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * threshold;

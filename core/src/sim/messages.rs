@@ -64,11 +64,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.serialization_check.is_due(message, self.counters.sent) {
             self.check_message(message);
         }
+
         let envelope = Envelope { src, dst, sent: self.now };
         let delivery = self.network.route_next(src, dst, self.now, may_repeat);
         if self.adjusts_deliveries {
             return self.send_adjusted(envelope, delivery, into_owned(source));
         }
+
         match delivery {
             Delivery::Once(due) => {
                 let slot = self.in_flight.insert_with(|| (envelope, into_owned(source)));
@@ -88,6 +90,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(observer) = &mut self.observer {
             observer.report_send(self.now, src, &dst, &message);
         }
+
         let queued = self.send_queues.as_mut().map(|queues| queues.send(envelope, &message));
         let mut delivery = match queued {
             None => planned,
@@ -100,10 +103,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             Some(Ok((_, delay))) => planned.delayed_by(delay),
         };
+
         if self.fault_injector.is_some() {
             // A deviation may deliver a message that would have been dropped.
             delivery = self.inject_message_fault(src, dst, delivery);
         }
+
         let stored = match (delivery, queued) {
             (Delivery::Lost, Some(Err(failure))) => return self.drop_unsent(envelope, &message, failure),
             (Delivery::Lost, None | Some(Ok(_))) => {
@@ -114,6 +119,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 Some((self.in_flight.insert((envelope, message)), delivery))
             }
         };
+
         match (queued, stored) {
             (Some(Ok((transit, _))), _) => self.forward(transit.with_message(stored)),
             (_, Some((slot, delivery))) => self.schedule_slot(slot, delivery),
@@ -131,9 +137,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let (envelope, message) = self.in_flight.remove(slot);
             return self.drop_unsent(envelope, &message, SendFailure::QueueFull);
         };
+
         if let Some(injector) = &mut self.fault_injector {
             injector.postpone(transit.envelope, old_delivery, delivery);
         }
+
         self.forward(transit.with_message(Some((slot, delivery))));
     }
 
@@ -208,6 +216,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     continue;
                 }
             }
+
             self.deliverers().hold(node, item);
             let due = self.now + hold_time(deadline, self.now);
             return self.queue.push(due, ScheduledEvent::FinishDelivery(node).into());
@@ -243,11 +252,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 }
                 attached.report(self.now, event);
             }
+
             self.counters.delivered += 1;
             self.counters.events += 1;
             self.digest.add(&event, message);
             return self.dispatch_message(dst, envelope.src, slot);
         }
+
         self.deliver_slow_path(slot, dst);
     }
 
@@ -285,6 +296,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.fault_injector.is_some() {
             self.inject_input_fault(dst, InputSource::Peer(src));
         }
+
         let host = &self.hosts[dst.index()];
         if host.queues_inputs() {
             if !self.backlogs.try_admit(dst) {
@@ -292,9 +304,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             return self.queue_input(dst, QueuedInput::Message { src, sent, message });
         }
+
         if matches!(host.state, NodeState::Up(_)) {
             return self.deliver(envelope, message);
         }
+
         let is_consumed = self.notify_kernel(dst, KernelEvent::Message(&message));
         match self.backlogs.queue(dst, CAPACITY).filter(|_| !is_consumed) {
             Some(queue) => queue.push(QueuedInput::Message { src, sent, message }),
@@ -341,6 +355,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         };
         *counter += 1;
         self.counters.lost += 1;
+
         let unsent = Unsent(message, failure);
         self.record_rare(TraceEvent::Drop(envelope, Cause::Loss, &unsent), &(code, message));
     }

@@ -123,11 +123,13 @@ impl LinkModel {
     fn draw(&self, profile: Profile, now: Time, mut stream: Stream) -> Delivery {
         let is_lost = self.loss.happens(stream.next_word());
         let word = stream.next_word();
+
         // If the link never duplicates, `word` is unused, and the compiler can skip computing it.
         let is_duplicated = self.duplicate != ChanceThreshold::NONE && self.duplicate.happens(word);
         if is_lost {
             return Delivery::Lost;
         }
+
         let due = now + profile.quantize(self.latency.draw(&mut stream));
         if is_duplicated {
             Delivery::Twice(due, now + profile.quantize(self.latency.draw(&mut stream)))
@@ -221,17 +223,20 @@ impl Network {
         if let Some(span) = self.edges.as_ref().and_then(|edges| edges.get(src, dst)) {
             latency = Latency::Constant(span);
         }
+
         let of_scenario = self.static_overrides.iter().filter(|change| change.covers(src, dst));
         let of_faults = self.overrides.iter().filter(|(_, change)| change.covers(src, dst));
         let of_faults = of_faults.map(|(fault, change)| {
             self.used_overrides.insert(*fault);
             change
         });
+
         for change in of_scenario.chain(of_faults) {
             latency = change.latency.unwrap_or(latency);
             loss = change.loss.map_or(loss, Chance::threshold);
             duplicate = change.duplicate.map_or(duplicate, Chance::threshold);
         }
+
         LinkModel::new(latency, loss, duplicate)
     }
 
@@ -280,6 +285,7 @@ impl Network {
             effective = self.effective_link(src, dst);
             (&effective, now + self.latency_of_pair(src, dst))
         };
+
         let delivery = match link.fixed_latency {
             // Nothing is drawn, so `sends` need not count the message.
             // No later one needs the count: a link is fixed for a whole instant.
@@ -295,6 +301,7 @@ impl Network {
                 link.draw(self.profile, start, key.stream())
             }
         };
+
         if self.fifo.is_none() { delivery } else { self.enforce_fifo_on_send(src, dst, delivery) }
     }
 
@@ -353,6 +360,7 @@ impl Network {
             RpcDirection::Request => (node, service),
             RpcDirection::Response => (service, node),
         };
+
         let latency = match self.base.latency {
             Latency::Constant(span) => span,
             latency => {
@@ -362,6 +370,7 @@ impl Network {
                 latency.draw(&mut key.stream())
             }
         };
+
         self.fifo_arrival(src, dst, now + self.profile.quantize(latency))
     }
 }

@@ -106,6 +106,7 @@ impl Pacing {
                 Phase::Final => final_ops.push((time, operation)),
             }
         }
+
         let load = sort_latest_first(load);
         let final_ops = sort_latest_first(final_ops);
         let closed_loop = ClosedLoop {
@@ -118,6 +119,7 @@ impl Pacing {
             final_ops,
             pace: Pace { clients: workers as u32, lasts: load_end.since(start), ..Pace::default() },
         };
+
         let unfinished = load.len() + closed_loop.final_ops.len();
         let mut pacing =
             Pacing { unfinished, upcoming: load, due: Time::MAX, closed_loop: Some(closed_loop) };
@@ -164,6 +166,7 @@ impl Pacing {
                 closed_loop.pace.late = closed_loop.lag;
             }
         }
+
         self.update_due(now);
     }
 
@@ -236,6 +239,7 @@ impl Pacing {
             self.due = now;
             return;
         }
+
         let due_time = |scheduled: Time, lag: Span| (scheduled + lag).max(now);
         if let Some(&(scheduled, _)) = self.upcoming.last()
             && closed_loop.load_remaining > 0
@@ -250,10 +254,12 @@ impl Pacing {
             closed_loop.load_remaining -= unsent;
             self.unfinished -= unsent;
         }
+
         if closed_loop.load_remaining == 0 && !closed_loop.final_ops.is_empty() {
             self.upcoming = std::mem::take(&mut closed_loop.final_ops);
             closed_loop.lag = now.since(closed_loop.load_end);
         }
+
         let next = self.upcoming.last().filter(|_| closed_loop.blocked_since.is_none());
         self.due = next.map_or(Time::MAX, |(time, _)| due_time(*time, closed_loop.lag));
     }
@@ -294,6 +300,7 @@ mod tests {
         assert_eq!(begin_next(&mut pacing), (1, millis(45)), "the request is 25 ms late");
         assert_eq!(begin_next(&mut pacing), (2, millis(55)));
         assert_eq!(begin_next(&mut pacing), (3, millis(95)), "the load does not catch up");
+
         let pace = pacing.pace().unwrap();
         assert_eq!((pace.late, pace.all_waited), (Span::from_millis(25), Span::from_millis(25)));
     }
@@ -312,6 +319,7 @@ mod tests {
             Span::from_millis(10),
             "the load ends 10 ms after the third request's time"
         );
+
         pacing.mark_idle(0, millis(105));
         pacing.end_operation(Phase::Storm, millis(105));
         assert_eq!(begin_next(&mut pacing), (3, millis(115)), "10 ms after the last response");

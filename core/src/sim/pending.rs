@@ -211,9 +211,11 @@ mod tests {
             ScheduledEvent::ReachLink(4),
             ScheduledEvent::WaveEnd,
         ];
+
         for event in events {
             assert_eq!(PackedEvent::from(event).unpack(), Err(event));
         }
+
         assert_eq!(PackedEvent::message(9, NodeId(u32::MAX)).unpack(), Ok((9, NodeId(u32::MAX))));
         assert_eq!(std::mem::size_of::<PackedEvent>(), 8);
     }

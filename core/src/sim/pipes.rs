@@ -64,9 +64,11 @@ impl Pipes {
         if pipe.printed_at != now {
             (pipe.printed_at, pipe.lines) = (now, 0);
         }
+
         pipe.lines += 1;
         let key = self.keys.key_at(now).with(u64::from(node.0)).with(now.as_nanos()).with(pipe.lines);
         let mut rng = key.stream();
+
         // A random word has n trailing zeros with probability 2^-(n+1).
         let doublings = rng.next_word().trailing_zeros().min(MAX_DOUBLINGS);
         let min_delay = MIN_PIPE_DELAY.as_nanos() << doublings;

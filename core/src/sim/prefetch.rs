@@ -19,10 +19,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.hosts.len() < MIN_PREFETCH_HOSTS {
             return;
         }
+
         let messages = events.filter_map(|event| event.unpack().ok());
         let checksum = messages.fold(0, |checksum, (slot, dst)| {
             checksum ^ self.hosts[dst.index()].prefetch() ^ self.in_flight.get(slot).0.sent.as_nanos()
         });
+
         // The checksum only keeps the compiler from removing the reads.
         std::hint::black_box(checksum);
     }

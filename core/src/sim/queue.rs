@@ -183,6 +183,7 @@ impl<T: Copy> Queue<T> {
             if start >= limit {
                 return false;
             }
+
             self.base = start;
             // A slot at level 0 is a single instant. Later pushes for that instant must be popped after the
             // slot's events, so `near_end` sends them to the levels. For a slot at a higher level,
@@ -198,6 +199,7 @@ impl<T: Copy> Queue<T> {
                 self.drain_slot(events, Queue::push_to_levels);
                 continue;
             }
+
             self.refilled = true;
             return true;
         }
@@ -237,6 +239,7 @@ impl<T: Copy> Queue<T> {
         let shift = level as u32 * DIGIT_BITS;
         self.batch.clear();
         self.sort_keys.clear();
+
         loop {
             self.near_end = self.slot_start(level, slot).saturating_add(1 << shift);
             let mut rest = events;
@@ -249,17 +252,21 @@ impl<T: Copy> Queue<T> {
                 }
                 self.batch.extend_from_slice(chunk);
             }
+
             self.chunks.free_chain(events);
             let count = self.batch.len();
             if count >= MIN_BATCH || self.occupied[level] == 0 {
                 break;
             }
+
             slot = self.occupied[level].trailing_zeros();
             if count + self.slots[level][slot as usize].len() > MAX_BATCH {
                 break;
             }
+
             events = self.take_slot(level, slot);
         }
+
         if shift + DIGIT_BITS > u64::BITS - 8 {
             // At the highest levels, the time offset and the index do not fit into one key, so sort the
             // events themselves.
@@ -267,11 +274,13 @@ impl<T: Copy> Queue<T> {
             self.near.sort_by_key(|event| std::cmp::Reverse(event.time));
             return;
         }
+
         let is_sorted = self.sort_backoff == 0 && insertion_sort(&mut self.sort_keys);
         if !is_sorted {
             self.sort_keys.sort_unstable();
             self.sort_backoff = self.sort_backoff.checked_sub(1).unwrap_or(SORT_BACKOFF);
         }
+
         self.near.extend(self.sort_keys.iter().rev().map(|key| self.batch[(key & 0xFF) as usize]));
     }
 
@@ -300,6 +309,7 @@ fn insertion_sort(keys: &mut [u64]) -> bool {
             keys[index] = keys[index - 1];
             index -= 1;
         }
+
         keys[index] = key;
         let Some(remaining_moves) = move_budget.checked_sub(start - index) else { return false };
         move_budget = remaining_moves;
@@ -378,6 +388,7 @@ mod tests {
                 assert_eq!((time.as_nanos(), item), expected.remove(0));
             }
         }
+
         assert_eq!(queue.len(), expected.len());
     }
 
@@ -395,10 +406,12 @@ mod tests {
         for item in 0..64 {
             queue.push(Time::from_nanos(1_000_000 + item), item);
         }
+
         assert_eq!(queue.pop_before(Time::MAX).map(|(_, item)| item), Some(0));
         for item in 64..5_000 {
             queue.push(Time::from_nanos(1_000_063), item);
         }
+
         for expected in 1..5_000 {
             assert_eq!(queue.pop_before(Time::MAX).map(|(_, item)| item), Some(expected));
             if expected == 4_000 {
@@ -407,6 +420,7 @@ mod tests {
                 }
             }
         }
+
         assert_eq!(queue.len(), 10);
     }
 
@@ -418,9 +432,11 @@ mod tests {
         for (time, item) in far.into_iter().zip(2_000_000..) {
             queue.push(time, item);
         }
+
         for item in 0..1_000_000 {
             queue.push(Time::from_nanos(7), item);
         }
+
         for expected in 0..2_000_000 {
             if expected % 2 == 0 && expected < 1_000_000 {
                 queue.push(Time::from_nanos(7), 1_000_000 + expected / 2);
@@ -430,6 +446,7 @@ mod tests {
             }
             assert_eq!(queue.pop_before(Time::from_nanos(8)), Some((Time::from_nanos(7), expected)));
         }
+
         assert_eq!(queue.pop_before(Time::from_nanos(8)), None);
         let rest: Vec<u64> =
             std::iter::from_fn(|| queue.pop_before(Time::MAX)).map(|(_, item)| item).collect();

@@ -24,6 +24,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 if remaining == 0 {
                     break;
                 }
+
                 for _ in 0..remaining {
                     if event_budget == 0 || !self.step_without_timers() {
                         return false;
@@ -44,10 +45,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         const SPARE_SLOTS: usize = 16;
         let count = self.in_flight.len();
         let cached = slots.iter().filter_map(|slot| self.in_flight.try_get(*slot)).count();
+
         if cached < count || slots.len() > 4 * (count + SPARE_SLOTS) {
             *slots = self.in_flight.occupied_slots().collect();
             slots.extend(self.in_flight.next_free_slots(count + SPARE_SLOTS));
         }
+
         let messages = slots.iter().filter_map(|slot| self.in_flight.try_get(*slot));
         messages.filter(|(envelope, _)| envelope.sent <= cutoff).count()
     }

@@ -48,6 +48,7 @@ fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: us
         let is_untouched = |(_, index): &(usize, usize)| untouched.binary_search(index).is_ok();
         untouched = indices().enumerate().filter(is_untouched).map(|(position, _)| position).collect();
     }
+
     ListedFaults {
         faults: indices().map(|index| schedule.all[index].clone()).collect(),
         cut_by: indices().map(|index| schedule.drops_by_fault[index]).collect(),

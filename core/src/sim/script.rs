@@ -199,6 +199,7 @@ impl AnchoredFault {
             lasts: fault.lasts,
             label: None,
         };
+
         Script {
             rounds: vec![Round { rest: Rest::For(Span::ZERO), lines: vec![line] }],
             period: Time::ZERO..end,

@@ -66,9 +66,11 @@ impl ServiceQueue {
         for (origin, request) in self.requests.iter() {
             requests.push((key(origin), request));
         }
+
         for (origin, answer) in self.responses.iter() {
             responses.push((key(origin), Reply::from(&**answer)));
         }
+
         stable_hash(&(requests, responses))
     }
 
@@ -99,6 +101,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some(observer) = &mut self.observer {
             observer.report_send(self.now, node, &service, &*request);
         }
+
         let origin = RequestOrigin { node, incarnation, service, request_id };
         let slot = self.service_queue.requests.insert((origin, request));
         let due = match self.deliverers {
@@ -128,11 +131,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let RequestOrigin { node, service, .. } = origin;
         self.counters.delivered += 1;
         self.record_rare(TraceEvent::Asks(node, service, &*request), &stable_hash(&*request));
+
         let Some(answer) = self.service_queue.answer(origin, &request, self.now) else { return };
         self.counters.sent += 1;
         self.counters.services += 1;
         let slot = self.service_queue.responses.insert((origin, Box::new(answer)));
         let due = self.network.service_due(service, node, RpcDirection::Response, self.now);
+
         match self.deliverers {
             None => self.queue.push(due, ScheduledEvent::ServiceResponse(slot).into()),
             Some(_) => self.enqueue_delivery(node, due, DeliveryItem::ServiceResponse(slot)),
@@ -148,6 +153,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.fault_injector.is_some() && self.hosts[node.index()].incarnation == incarnation {
             self.inject_input_fault(node, InputSource::Answer);
         }
+
         let host = &self.hosts[node.index()];
         // The incarnation changes at the crash, not at the restart.
         // So this test covers nodes that are still down, too.
@@ -157,6 +163,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if host.queues_inputs() {
             return self.queue_input(node, QueuedInput::ServiceResponse(slot));
         }
+
         let (_, answer) = self.service_queue.responses.remove(slot);
         let reply = Reply::from(&*answer);
         self.counters.delivered += 1;

@@ -120,10 +120,12 @@ impl<N: Node> Setup<N> {
         assert_eq!(given, expected, "the number of node names must equal the number of nodes in the run");
         let rename = |node: NodeId| nodes[node.index()];
         let (count, absent) = size_and_absent(nodes);
+
         let mut operations = self.operations;
         for operation in &mut operations {
             operation.node = rename(operation.node);
         }
+
         Setup {
             members: Members::all(count).without(&absent),
             neighbours: self.neighbours.map(|neighbours| Arc::new(neighbours.renamed(nodes, count))),

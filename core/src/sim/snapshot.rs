@@ -21,6 +21,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         for host in &self.hosts {
             hosts.push(host.snapshot()?);
         }
+
         let clients = self.clients.snapshot()?;
         let collector = self.collector.snapshot()?;
         let rare_paths = self.rare_paths.as_ref().map(RarePathSwitch::snapshot);
@@ -65,10 +66,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if time == Time::ZERO {
             return RunOutcome::Done;
         }
+
         self.bounds.pauses_at = time;
         if self.has_started {
             self.update_next_check();
         }
+
         let outcome = self.run();
         self.bounds.pauses_at = Time::MAX;
         self.update_next_check();

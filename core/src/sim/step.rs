@@ -346,6 +346,7 @@ impl StepFinder {
             // Syncs have events of their own, and reads and locks change nothing.
             _ => return None,
         };
+
         // A path may contain the data of a request, so it is no part of the name.
         let repetition = self.find_cause(now, node)?;
         self.add(now, node, repetition, StepEvent::Change(operation.call), format_args!("{verb} a file"))
@@ -368,6 +369,7 @@ impl StepFinder {
             Some("tcp_accept" | "tcp_close" | "tcp_reset" | "udp_refused") => None,
             Some(_) | None => Some(Transport::Message),
         };
+
         let cause = match (src, dst) {
             (PacketHost::Client(client), _) | (_, PacketHost::Client(client)) => {
                 self.latest_of_client.get(&client).copied()
@@ -378,6 +380,7 @@ impl StepFinder {
             (PacketHost::Node(sender), PacketHost::Node(_)) => self.nodes.get(&sender)?.causes.find(sent)?,
             _ => None,
         };
+
         let node = match (src, dst) {
             (_, PacketHost::Node(receiver)) => {
                 self.note_input(now, receiver, cause);
@@ -392,6 +395,7 @@ impl StepFinder {
         if transport == Transport::Message {
             return self.add(now, node, cause?, event, format_args!("receives {name}"));
         }
+
         let sender = self.roles.name_of_host(src).to_owned();
         let verb = if transport == Transport::Handshake { "accepts" } else { "receives" };
         self.add(now, node, cause?, event, format_args!("{verb} from {sender}"))
@@ -440,6 +444,7 @@ impl StepFinder {
             let role = self.roles.name_of(node).to_owned();
             self.begin(at, TaskClass::Timer, format_args!("timers of {role}"))
         };
+
         self.nodes[&node].causes.set(at, cause);
         cause
     }
@@ -468,6 +473,7 @@ impl StepFinder {
             self.repetitions.pop_front();
             self.forgotten_count += 1;
         }
+
         self.repetitions.push_back(Repetition {
             task,
             class,
@@ -478,6 +484,7 @@ impl StepFinder {
             position: 0,
             latest: None,
         });
+
         Some(self.forgotten_count + self.repetitions.len() - 1)
     }
 
@@ -494,6 +501,7 @@ impl StepFinder {
             if let StepEvent::Arrival(arrival) = event { arrival.dst } else { PacketHost::Node(node) };
         self.name.clear();
         _ = write!(self.name, "{} {words}", self.roles.name_of_host(actor));
+
         let kind = match self.kinds.get_index_of(&self.name) {
             Some(kind) => kind,
             None if self.kinds.len() == MAX_NAMES => return None,
@@ -504,6 +512,7 @@ impl StepFinder {
         if found.latest.replace((at, actor)) != Some((at, actor)) {
             found.position += 1;
         }
+
         let number = found.count(kind);
         let Repetition { task, class, number: repetition, position, request, .. } = *found;
 

@@ -66,6 +66,7 @@ impl Stepper {
             answers: sim.counters.answers,
             syncs: sim.disks.counters.syncs,
         };
+
         let before = std::mem::replace(&mut self.activity, activity);
 
         let has_input = activity.events_at_call != before.events_at_call;
@@ -74,6 +75,7 @@ impl Stepper {
             ProcessedEvent::Sync(node) if activity.events > before.events => Some(node),
             _ => None,
         };
+
         if has_input {
             self.inputs[call.node.index()] = match event {
                 ProcessedEvent::Message { src, type_hash } => (src, type_hash),
@@ -81,12 +83,14 @@ impl Stepper {
                 _ => (call.node, call.input as u64),
             };
         }
+
         self.step = node.map(|node| {
             let (sender, input_type) = self.inputs[node.index()];
             let effects = (activity.sent - before.sent).min(2) << 3
                 | u64::from(activity.answers > before.answers) << 2
                 | u64::from(activity.syncs > before.syncs) << 1
                 | u64::from(has_input);
+
             let is_timer = has_input && call.input == InputKind::Timer;
             HandledStep {
                 node,
@@ -96,6 +100,7 @@ impl Stepper {
                 is_multicast: activity.sent - before.sent > 1,
             }
         });
+
         self.has_changed_nodes = node.is_some() || matches!(event, ProcessedEvent::Faults);
         true
     }

@@ -88,6 +88,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if pace.count == 0 {
             (pace.since, pace.sent_before) = (self.now, self.counters.sent);
         }
+
         pace.count += 1;
         let work = pace.count + self.counters.sent - pace.sent_before;
         if work < WINDOW_FACTOR.saturating_mul(self.livelock.threshold)
@@ -95,13 +96,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         {
             return;
         }
+
         let elapsed = self.now.since(pace.since);
         let remaining = self.bounds.end.since(self.now).min(HORIZON);
         let count = std::mem::take(&mut pace.count);
+
         // If no time has passed, the check for a livelock decides.
         let projected = (u128::from(count) * u128::from(remaining.as_nanos()))
             .checked_div(elapsed.as_nanos().into())
             .unwrap_or(0);
+
         let max_events = self.bounds.event_limit;
         if has_too_many_timers(projected, max_events) {
             pace.storm = Some(TimerStorm { at: self.now, node, delay, projected, max_events });

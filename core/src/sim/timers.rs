@@ -34,6 +34,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         {
             self.inject_input_fault(id, InputSource::Timer);
         }
+
         let host = &mut self.hosts[id.index()];
         if host.queues_inputs() {
             if host.cold_state_mut().timers.is_pending(timer, generation) {
@@ -45,10 +46,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 self.notify_kernel(id, KernelEvent::Wake);
                 return;
             }
+
             if !N::is_tick(&timer) {
                 self.counters.timers += 1;
                 self.record(TraceEvent::Timer(id, &timer), &hash_of(&timer));
             }
+
             self.livelock.timers.last_short_delay = None;
             self.dispatch_input(id, Input::Timer(timer), Source::timer(&timer));
             if let Some(delay) = self.livelock.timers.last_short_delay {

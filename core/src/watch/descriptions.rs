@@ -28,12 +28,14 @@ pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> Strin
     {
         return truncate_chars(format!("{head} {}", fields.join(", ")).trim(), max_chars).into_owned();
     }
+
     let (tag, mut fields) = tag_and_fields(&body);
     if is_packet(&body) {
         // For a socket packet, show only the data: the decoded content, or else the raw text.
         fields.retain(|(key, _)| key == "content" || key == "text");
         fields.truncate(1);
     }
+
     let text = match (tag.as_str(), fields.as_slice()) {
         ("", []) => compact_json(&body),
         ("", fields) => join_fields(fields),
@@ -41,6 +43,7 @@ pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> Strin
         (tag, [(_, value)]) => format!("{tag} {value}"),
         (tag, fields) => format!("{tag} {}", join_fields(fields)),
     };
+
     truncate_chars(&printable(&text), max_chars).into_owned()
 }
 
@@ -83,6 +86,7 @@ fn compact_json(json: &str) -> String {
     if let Ok(fields) = serde_json::from_str::<Fields<'_>>(json) {
         return format!("{{{}}}", join_fields(&data_fields(fields)));
     }
+
     let unquoted = json.trim_matches('"');
     match serde_json::from_str::<Vec<&RawValue>>(json) {
         Ok(items) => {
@@ -108,6 +112,7 @@ pub(crate) fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> Str
         let others = format_thousands((losses.len() + 1 - MAX_NAMED) as u64);
         return format!("{} and {others} other changes", losses[..MAX_NAMED - 1].join(", "));
     }
+
     match losses.split_last() {
         Some((last, first)) if !first.is_empty() => format!("{} and {last}", first.join(", ")),
         Some(_) | None => losses.concat(),
@@ -148,6 +153,7 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
             let to_label = |word: &str| {
                 word.parse::<NodeSet>().map_or_else(|_| word.to_owned(), |nodes| nodes.to_string())
             };
+
             let text = compact_json(&json).replace('"', "");
             let is_delimiter = |c: char| !c.is_ascii_alphanumeric() && c != '.';
             let label_first = |piece: &str| {
@@ -187,6 +193,7 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
             format!("{nodes}, offset {offset}, rate {rate}")
         }
     };
+
     format!("{} {}", fault.fault.name(), truncate_chars(&targets, MAX_TARGET_CHARS))
 }
 
@@ -226,6 +233,7 @@ mod tests {
             describe_payload(&tell(vec![entry(Some(1))], Some(receipt)), 80),
             "tell messages [{message 3, hops 1}], receipt {disk 12, numbers [1, 2]}"
         );
+
         let delivered = Event::Delivered { value: Value::from(3), hops: 1 };
         assert_eq!(describe_payload(&delivered, 80), "delivered value 3, hops 1");
         assert_eq!(describe_payload(&vec![1, 2, 3], 80), "[1, 2, 3]");

@@ -36,6 +36,7 @@ impl<'a> EventFields<'a> {
         let client_op = |kind, op, src, dst| Self { operation: Some(op), ..between(kind, src, dst) };
         let request = |kind, op, client, node| client_op(kind, op, Client(client), Node(node));
         let response = |kind, op, client, node| client_op(kind, op, Node(node), Client(client));
+
         match *event {
             TraceEvent::Deviates(..) => global("deviation"),
             TraceEvent::FaultBegins(..) => global("fault_begins"),

@@ -83,6 +83,7 @@ impl<W: Write> Exporter<W> {
             FormatState::Perfetto(encoder) => encoder.finish(),
         };
         self.write(&trailer);
+
         match self.error {
             Some(error) => Err(error.into()),
             None => self.out.flush().map_err(ExportError::from),
@@ -118,6 +119,7 @@ impl Part {
             (_, Some(body)) => body.mentions(value),
             (_, None) => fields.operation.is_none(),
         };
+
         (from..=until).contains(&now)
             && node.is_none_or(|node| fields.involves(node))
             && self.value.as_ref().is_none_or(matches_value)

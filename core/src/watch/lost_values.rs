@@ -88,6 +88,7 @@ impl<'a> LostValueTraces<'a> {
             nodes: nodes.clone(),
             may_be_hidden: false,
         };
+
         let histories = values.iter().map(history).collect();
         LostValueTraces {
             histories,
@@ -111,6 +112,7 @@ impl<'a> LostValueTraces<'a> {
             group.push(history.explain(faults));
             seen_reasons.push(reason);
         }
+
         distinct.append(&mut repeats);
         distinct
     }
@@ -128,10 +130,12 @@ impl ValueHistory<'_> {
         self.may_be_hidden |= evidence == Evidence::Shown && state.reached_at.is_none();
         state.reached_at.get_or_insert(time);
         state.has_value = true;
+
         if evidence == Evidence::Shown {
             // The node certainly has the value, so an earlier crash does not explain why it is missing later.
             (state.evidence, state.last_crash) = (Some(Evidence::Shown), None);
         }
+
         state.evidence.get_or_insert(evidence);
     }
 
@@ -175,21 +179,25 @@ impl ValueHistory<'_> {
             n if 2 * n <= total => format!("it reached {n} of {total} nodes: {}", abbreviate_nodes(&reached)),
             n => format!("it reached {n} of {total} nodes, all but {}", abbreviate_nodes(&unreached)),
         };
+
         let origin = self.origin.map_or("no client sent it".to_owned(), |(client, node, time)| {
             format!("{client} sent it to {node} at {}", format_seconds(time))
         });
         let mut lines = vec![format!("value {}: {origin}; {reach}", self.value.to_short_text())];
         let drops = self.last_drops();
+
         for dropped in drops.iter().rev().take(MAX_LISTED_LOSSES) {
             let Envelope { src, dst, sent } = dropped.envelope;
             let sent = format_seconds(sent);
             let reason = dropped.explain(faults);
             lines.push(format!("  last message dropped: {src} to {dst}, sent at {sent}: {reason}"));
         }
+
         if drops.len() > MAX_LISTED_LOSSES {
             let more = format_count((drops.len() - MAX_LISTED_LOSSES) as u64, "more node");
             lines.push(format!("  the last messages to {more} were dropped, too"));
         }
+
         let never_sent_to: Vec<NodeId> =
             self.unreached_nodes().filter(|node| self.state(*node).last_drop.is_none()).collect();
         if self.may_be_hidden {
@@ -198,6 +206,7 @@ impl ValueHistory<'_> {
         } else if !never_sent_to.is_empty() {
             lines.push(format!("  no message with it was ever sent to {}", abbreviate_nodes(&never_sent_to)));
         }
+
         let lost_at_nodes = reached.into_iter().filter(|node| self.state(*node).failed_read_at.is_some());
         for node in lost_at_nodes.take(MAX_LISTED_LOSSES) {
             lines.push(format!("  {node} {}", self.state(node).explain_loss()));
@@ -247,11 +256,13 @@ impl Observer for LostValueTraces<'_> {
                     if is_returned {
                         history.record_arrival(node, time, Evidence::Shown);
                     }
+
                     let state = &mut history.nodes[node.index()];
                     if !is_returned && state.reached_at.is_some_and(|reached_at| reached_at < invoked_at) {
                         // The node has already lost the value, so a later crash must not be blamed.
                         state.has_value = false;
                     }
+
                     if invoked_at >= self.final_reads_from {
                         state.failed_read_at = (!is_returned).then_some(invoked_at);
                     }
@@ -348,6 +359,7 @@ mod tests {
         history.record_arrival(NodeId(0), at_secs(1), Evidence::Shown);
         history.record_crash(NodeId(0), at_secs(2), DiskAfterCrash::Lost);
         history.record_crash(NodeId(0), at_secs(3), DiskAfterCrash::Kept);
+
         let text = history.explain(&[]);
         assert!(text.ends_with("n0 had it, lost its disk at 2.000s, and has not shown it since"), "{text}");
         history.record_arrival(NodeId(0), at_secs(4), Evidence::Shown);

@@ -320,6 +320,7 @@ impl Tally {
             (self.messages.saturating_sub(shown.messages), "message"),
             (self.log_lines.saturating_sub(shown.log_lines), "log line"),
         ];
+
         let describe = |(count, noun): (usize, &str)| {
             format!("{} {noun}{}", format_thousands(count as u64), if count == 1 { "" } else { "s" })
         };

@@ -55,6 +55,7 @@ impl LastStates {
             None if state.is_null() => return Vec::new(),
             None => vec![show(&state, self.extent)],
         };
+
         self.states.insert(node, state);
         lines
     }

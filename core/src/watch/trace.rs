@@ -110,6 +110,7 @@ impl<W: Write> Tracer<W> {
             value_sizes: header.value_sizes,
             error: None,
         };
+
         tracer.end_line();
         tracer
     }
@@ -162,6 +163,7 @@ impl<W: Write> Tracer<W> {
             prefix.push_str(itoa::Buffer::new().format(now.as_nanos()));
             prefix.push_str(", \"kind\": \"");
         }
+
         self.line.clear();
         self.line.extend_from_slice(self.prefix_cache.1.as_bytes());
         self.push_str(kind);
@@ -244,9 +246,11 @@ impl<W: Write> Tracer<W> {
                 self.push_str("\"");
             }
         }
+
         if let Some(operation) = operation {
             self.push_u64_field("operation", operation as u64);
         }
+
         match *event {
             TraceEvent::Deviates(index, deviation) => {
                 self.push_u64_field("deviation", index as u64);
@@ -293,9 +297,11 @@ impl<W: Write> Tracer<W> {
             }
             _ => {}
         }
+
         if let Some(cause) = dropped {
             self.push_json_field("why", cause_name(cause));
         }
+
         if let Some(body) = body {
             self.push_key("body");
             body.write(&mut self.line);
@@ -331,6 +337,7 @@ impl PayloadCache {
         if *cached_hash == hash && !json.is_empty() {
             return text.extend_from_slice(json);
         }
+
         let start = text.len();
         payload.write(text);
         json.clear();
@@ -379,6 +386,7 @@ impl<W: Write> Observer for Tracer<W> {
             }
             _ => self.push_rare_event(now, event),
         }
+
         self.line.push(b'}');
         self.end_line();
     }

@@ -100,6 +100,7 @@ pub fn header(line: &str) -> Result<Header, Unreadable> {
     if !(1..=u64::from(FORMAT)).contains(&trace) {
         return Err(Unreadable::Format(trace));
     }
+
     let header: Header = serde_json::from_str(line).map_err(|_| Unreadable::NoTrace)?;
     let max_absent = header.absent.max_node().map_or(0, |node| node.0);
     if !(1..=MAX_NODES).contains(&header.nodes) || max_absent >= header.nodes {
@@ -135,9 +136,11 @@ impl TraceReader {
             missing
                 .push(format!("{faults} not shown: traces of format 1 do not record what the faults were"));
         }
+
         if let Some(line) = self.cut_off {
             missing.push(format!("the trace is truncated in line {line}: later events are missing"));
         }
+
         (!missing.is_empty()).then(|| missing.join("\n"))
     }
 }
@@ -162,6 +165,7 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
         if text.trim().is_empty() {
             continue;
         }
+
         let mut line: TraceLine<'_> = match serde_json::from_str(&text) {
             Ok(line) => line,
             // Only the last line can lack a line break: the trace is truncated.
@@ -171,6 +175,7 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
             }
             Err(error) => return Err(Unreadable::Line(line_number, json_error_message(&error))),
         };
+
         if header.trace == 1 {
             line.migrate_from_1();
             if line.fault.is_none() && ["fault_begins", "fault_ends"].contains(&&*line.kind) {
@@ -178,15 +183,18 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
                 continue;
             }
         }
+
         if line.kind == RESULT {
             result = line.result.map(|result| result.get().to_owned());
             continue;
         }
+
         let invalid_line = |reason| Unreadable::Line(line_number, reason);
         line.validate(&members).map_err(invalid_line)?;
         line.replay(observer)
             .ok_or_else(|| invalid_line("an unknown kind, or a missing or invalid field".into()))?;
     }
+
     Ok(TraceReader { header, result, cut_off, unnamed_faults })
 }
 
@@ -229,6 +237,7 @@ mod tests {
             topology: Topology::Grid,
             protocol: "gossip",
         };
+
         let mut original = Tracer::new(Vec::new(), &header);
         of::<Gossip>().run(&scenario, None, Some(&mut original));
         let original = original.finish().unwrap();
@@ -236,6 +245,7 @@ mod tests {
         let reader = replay_trace(&original[..], &mut copy).unwrap();
         assert_eq!((reader.header.seed, reader.header.protocol.as_str(), reader.result), (0, "gossip", None));
         assert!(copy.finish().unwrap() == original);
+
         let text = String::from_utf8(original).unwrap();
         for kind in [
             "fault_begins",
@@ -268,6 +278,7 @@ mod tests {
         };
         assert!(error("{}").contains("this is not a trace"));
         assert!(error("{\"trace\": 3}").contains("format 3, but this program reads only formats 1 to 2"));
+
         let header =
             r#"{"trace": 2, "version": "1", "scenario": "s", "seed": 0, "nodes": 1, "protocol": "p"}"#;
         let good = r#"{"at_ns": 5, "kind": "crash", "node": "n0"}"#;

@@ -76,6 +76,7 @@ impl<'a> Traffic<'a> {
         let bytes = line_length(&mut self.body, src, dst, message) + value_bytes(message, &self.value_sizes);
         self.nodes[src.index()].sent += bytes;
         self.nodes[dst.index()].received += if is_delivered { bytes } else { 0 };
+
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");
         let kind = body_type(body);
         let (kind_count, kind_bytes) = match self.kinds.get_mut(&*kind) {
@@ -84,6 +85,7 @@ impl<'a> Traffic<'a> {
         };
         *kind_count += 1;
         *kind_bytes += bytes;
+
         let region = |node: NodeId| self.regions.as_ref().and_then(|regions| regions.region(node));
         if let Some(link) = region(src).zip(region(dst)).filter(|(from, to)| from != to) {
             *self.between_regions.entry(link).or_default() += bytes;

@@ -115,6 +115,7 @@ impl<W: Write> Observer for Transcript<W> {
             TraceEvent::Deviates(..) => self.is_in_kill = false,
             _ => {}
         }
+
         let count = u64::from(!event.is_annotation());
         self.events_seen += count;
         let Window { from, until, node } = self.window;
@@ -122,17 +123,20 @@ impl<W: Write> Observer for Transcript<W> {
         if time < from || time > until || !matches_node {
             return;
         }
+
         self.lines_written += count;
         let mut fields = EventFields::from_event(event);
         if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
             fields.kind = "kill";
         }
+
         if let TraceEvent::FilesLost(_, losses) = event {
             for loss in split_losses(losses) {
                 self.write_line(&format_line(time, &fields, &self.names, loss));
             }
             return;
         }
+
         let body = match (fields.body, packet.messages) {
             (Some(body), Some(text)) => {
                 format!(
@@ -144,6 +148,7 @@ impl<W: Write> Observer for Transcript<W> {
             (Some(body), None) => describe_payload(body, self.states.extent.limit(MAX_BODY_CHARS)),
             (None, _) => String::new(),
         };
+
         self.write_line(&format_line(time, &fields, &self.names, &describe_details(event, &fields, body)));
     }
 
@@ -157,6 +162,7 @@ impl<W: Write> Observer for Transcript<W> {
         if now < from || now > until || selected.is_some_and(|selected| selected != node) {
             return;
         }
+
         for change in changes {
             self.write_line(&format_columns(
                 now,

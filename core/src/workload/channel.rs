@@ -123,11 +123,13 @@ impl Workload for Channel {
         if problems.is_empty() {
             problems.extend(flows.iter().filter_map(|flow| flow.describe_undelivered()));
         }
+
         let mut judged = Judged::new(problems);
         if context.grace.is_some() {
             let reason = "programs emit no events, so nothing shows what they have received";
             judged.problems = vec![Problem::new(ProblemKind::Undecided, reason)];
         }
+
         if context.grace.is_some() || (received == 0 && judged.problems.is_empty()) {
             judged.strict = Verdict::Unknown;
             judged.maelstrom = Verdict::Unknown;

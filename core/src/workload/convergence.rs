@@ -46,6 +46,7 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<U>>> {
         let requests_per_read =
             (load.expected_operation_count() as u64 / READS_PER_RUN).max(MIN_REQUESTS_PER_READ);
+
         // The first request reads the initial state, so that the judge can tell whether updates change
         // anything.
         let mut is_first = true;
@@ -77,6 +78,7 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
         findings.silent_nodes.retain(|node| !context.fault_log.excuses_silence(*node));
         let mut problems: Vec<_> = findings.divergence(context).into_iter().collect();
         problems.extend(findings.silent_nodes.iter().map(|node| context.silence(*node, "read")));
+
         let mut judged = match findings.why_nothing_is_proved().filter(|_| problems.is_empty()) {
             Some(reason) => {
                 let judged = Judged::new(vec![Problem::new(ProblemKind::Undecided, reason)]);
@@ -84,6 +86,7 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
             }
             None => Judged::new(problems).with_omission(findings.omission()),
         };
+
         judged.rows.push(("checked", "that the final states are equal, not that they are right".to_owned()));
         judged
             .with("acknowledged", Metric::Count(findings.acknowledged.len() as u64))
@@ -117,6 +120,7 @@ impl<'a, S: Data + Eq> Findings<'a, S> {
             first_read: None,
             has_changed: false,
         };
+
         for Entry { node, request, phase, invoked, outcome, .. } in history {
             match (request, outcome) {
                 (Request::Update { .. }, Outcome::Ok(_)) => findings.acknowledged.push((*node, *invoked)),
@@ -136,6 +140,7 @@ impl<'a, S: Data + Eq> Findings<'a, S> {
                 (Request::Read, _) => {}
             }
         }
+
         // With more clients than nodes, a node gets several final reads.
         for reads in findings.final_states.values_mut() {
             reads.sort_unstable();
@@ -152,8 +157,10 @@ impl<'a, S: Data + Eq> Findings<'a, S> {
         if self.final_states.len() < 2 {
             return None;
         }
+
         let to_json = |(state, reads)| (serde_json::to_value(state).unwrap_or_default(), reads);
         let mut groups: Vec<(serde_json::Value, &Vec<_>)> = self.final_states.iter().map(to_json).collect();
+
         // Of equally common states, the shorter one more likely lacks an update.
         groups.sort_by_cached_key(|(state, reads)| (reads.len(), state.to_string().len()));
         let (odd_state, odd_reads) = groups.first()?;
@@ -163,14 +170,17 @@ impl<'a, S: Data + Eq> Findings<'a, S> {
             let nodes: Vec<NodeId> = reads.iter().map(|(node, _)| *node).collect();
             format!("{} {} {state}", abbreviate_nodes(&nodes), if nodes.len() == 1 { "has" } else { "have" })
         };
+
         let mut text = format!(
             "the replicas do not converge: in the end {}, but {}",
             describe(odd_reads, &odd),
             describe(usual_reads, &usual)
         );
+
         if groups.len() > 2 {
             text += &format!("; there are {} different states", groups.len());
         }
+
         let is_small = self.acknowledged.len() <= MAX_CITED_UPDATES;
         let updates = self.acknowledged.iter().filter(|_| is_small).map(|(_, update)| *update);
         Some(context.cite(Problem::new(ProblemKind::Disagree, text), || {

@@ -111,11 +111,13 @@ impl Workload for Echo {
                 Outcome::Open | Outcome::Info(_) => {}
             }
         }
+
         let maelstrom = if wrong.is_empty() && rejected.is_empty() { Verdict::Pass } else { Verdict::Fail };
         let mut summary = format!("{attempts} sent, {acknowledged} answered, {} wrong", wrong.len());
         if !rejected.is_empty() {
             summary += &format!(", {} rejected (which Maelstrom counts as wrong)", rejected.len());
         }
+
         let maelstrom_reason = (maelstrom == Verdict::Fail && wrong.is_empty())
             .then(|| "it counts a rejected request as a wrong echo".to_owned());
         Judged {
@@ -160,6 +162,7 @@ mod tests {
             let [invoked, node, sent, outcome, completed, received @ ..] = &words[..] else {
                 panic!("{words:?}")
             };
+
             let stamp = |at: &str, index| HistoryIndex { index, at: at.parse().unwrap() };
             Entry {
                 client: ClientId(0),
@@ -176,6 +179,7 @@ mod tests {
                 },
             }
         };
+
         (0..).zip(lines).map(entry).collect()
     }
 
@@ -242,6 +246,7 @@ mod tests {
         let judged = judge(story);
         let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
         assert_eq!(names, Echo::METRICS.iter().map(|figure| figure.name).collect::<Vec<_>>());
+
         let metrics = judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}"));
         let rows = judged.rows.iter().map(|(label, text)| format!("{label}: {text}"));
         let problems = judged.problems.iter().map(|problem| problem.text.clone());
@@ -270,6 +275,7 @@ mod tests {
         let load = Load { rate: 100.0, time_limit: Span::from_secs(20), ..Load::default() };
         let operations = Echo::draw(&load, &Members::all(5), 5, Key::new(1, "load"));
         assert!((1_900..2_100).contains(&operations.len()), "{}", operations.len());
+
         let mut seen = [false; 128];
         for operation in &operations {
             let Request::Echo { echo } = &operation.request;
@@ -280,6 +286,7 @@ mod tests {
             assert!(!Echo::is_read(&operation.request));
             assert_eq!(Echo::function(&operation.request), "echo");
         }
+
         assert_eq!(seen, [true; 128], "0 to 127");
         assert_eq!(Echo::final_request(), None);
     }

@@ -120,10 +120,12 @@ mod tests {
             (|element| Request::Add { element }, Response::AddOk),
             (Request::Read, |value| Response::ReadOk { value }),
         );
+
         let mut log = GSet::witness(&members);
         for (time, node, value) in &story.holders {
             log.see(*time, *node, &Event::Delivered { value: value.clone(), hops: 0 });
         }
+
         let run_context = RunContext { crashes, ..story.run_context(&members) };
         GSet::judge(&history, &log, &run_context)
     }
@@ -144,6 +146,7 @@ mod tests {
                  30s read n1 ok 30s {values} final"
             )
         };
+
         assert_eq!(verdicts(2, &story("[1]")), (Verdict::Pass, Verdict::Pass, vec![]));
         assert_eq!(verdicts(2, &story("[1 2]")), (Verdict::Pass, Verdict::Pass, vec![]));
         for (values, reason) in [
@@ -154,6 +157,7 @@ mod tests {
             let (_, strict, problems) = verdicts(2, &story(values));
             assert_eq!((strict, problems[0].as_str()), (Verdict::Fail, reason));
         }
+
         let silent = verdicts(3, &story("[1]"));
         assert_eq!(silent.2, ["n2 did not answer its final read"]);
         let nothing_read = verdicts(0, "10ms add 1 n0 ok 12ms");
@@ -173,9 +177,11 @@ mod tests {
                 finals[0], finals[1]
             )
         };
+
         for finals in [["[1]", "[1]"], ["[1 2]", "[1 2]"]] {
             assert_eq!(verdicts(2, &story("[1]", finals)).1, Verdict::Pass, "{finals:?}");
         }
+
         assert_eq!(verdicts(2, &story("[1 2]", ["[1 2]", "[1 2]"])), (Verdict::Pass, Verdict::Pass, vec![]));
         let reason = "a value that was shown must not vanish, even if it was never acknowledged";
         for (values, finals, lacking, reader, verdict) in [
@@ -206,6 +212,7 @@ mod tests {
             );
             verdicts(2, &story).1
         };
+
         assert_eq!(verdict_after("7s wipe n0"), Verdict::Pass);
         assert_eq!(verdict_after("7s wipe n1"), Verdict::Fail);
         assert_eq!(verdict_after("6.5s has 2 n1\n7s wipe n0"), Verdict::Fail);
@@ -238,9 +245,11 @@ mod tests {
                     _ => values.push(stream.below(adds + 1)),
                 }
             }
+
             let values: Vec<String> = values.iter().map(u64::to_string).collect();
             format!("{prefix} [{}]", values.join(" "))
         };
+
         for value in 0..adds {
             let time = 1 + 10 * value;
             let node = stream.below(2);
@@ -249,9 +258,11 @@ mod tests {
             if outcome == "ok" || (outcome == "info" && stream.below(2) == 0) {
                 added.push(value);
             }
+
             let line = format!("{}s read n{} ok {}s", time + 3, stream.below(2), time + 4);
             story += &(read(&added, &line, stream) + "\n");
         }
+
         for node in 0..2 {
             let line = format!("{}s read n{node} ok {}s", 100 + node, 100 + node);
             story += &(read(&added, &line, stream) + " final\n");
@@ -272,18 +283,21 @@ mod tests {
                 adds.iter().any(is_source) && values.iter().filter(|other| *other == value).count() == 1
             })
         };
+
         let is_consistent = |add: &Entry| {
             let SetRequest::Add(value) = &add.request else { return false };
             let shows_value =
                 |read: &Entry| matches!(&read.outcome, Outcome::Ok(values) if values.contains(value));
             let is_shown = reads.iter().any(shows_value);
             let is_in_all_finals = reads.iter().filter(|read| read.phase == Phase::Final).all(shows_value);
+
             match &add.outcome {
                 Outcome::Fail(_) => !is_shown,
                 Outcome::Ok(_) => is_in_all_finals,
                 _ => !is_shown || is_in_all_finals,
             }
         };
+
         adds.iter().all(is_consistent) && reads.iter().all(is_valid_read)
     }
 
@@ -351,10 +365,12 @@ mod tests {
             let metrics = judge_story(1, text, &[]).metrics;
             metrics.into_iter().find(|(name, _)| *name == "stable_latency_max").unwrap().1
         };
+
         let fresh = "60ms read n0 ok 90ms [1]";
         let stale = "20ms read n0 ok 50ms []";
         let acknowledged = format!("10ms add 1 n0 ok 14ms\n {stale}\n {fresh}");
         assert_eq!(latency(&acknowledged), Metric::Span(Span::from_millis(6)), "20 ms less 14 ms");
+
         let read = "10ms add 1 n0 info 5.01s\n 60ms read n0 ok 70ms [1]\n 80ms read n0 ok 81ms []";
         let read = format!("{read}\n 90ms read n0 ok 91ms [1]");
         assert_eq!(latency(&read), Metric::Span(Span::from_millis(10)), "80 ms less 70 ms");
@@ -369,11 +385,13 @@ mod tests {
                      20ms has 1 n1
                      30s read n0 ok 30s [1] final
                      30s read n1 ok 30s [1] final";
+
         let report = |crashes: &[(NodeId, Time)]| {
             let judged = judge_story(2, story, crashes);
             let kept = judged.metrics.into_iter().find(|(name, _)| *name == "kept").unwrap().1;
             (kept, judged.rows.iter().find(|(label, _)| *label == "values").unwrap().1.clone())
         };
+
         let at = |text: &str| text.parse().unwrap();
         let kept = "1 sent, 1 acknowledged, 0 lost, 1 survived a crash only on a disk";
         assert_eq!(report(&[(NodeId(0), at("15ms"))]), (Metric::Count(1), kept.to_owned()));
@@ -395,6 +413,7 @@ mod tests {
                 next += 1;
             }
         }
+
         assert_eq!(GSet::final_request(), Some(Request::Read));
         let share = next as f64 / operations.len() as f64;
         assert!((0.45..0.55).contains(&share), "{share}");

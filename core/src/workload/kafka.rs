@@ -61,6 +61,7 @@ impl Workload for Kafka {
                 None
             }
         });
+
         let key = sends.clone().next_back()?.0.clone();
         Some(RecoveryPlan::writing(sends.map(|(_, msg)| msg), move |msg| Request::Send {
             key: key.clone(),

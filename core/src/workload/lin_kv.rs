@@ -62,6 +62,7 @@ impl Workload for LinKv {
             Request::Write { value, .. } | Request::Cas { to: value, .. } => Some(value),
             Request::Read { .. } => None,
         });
+
         let key = history.last()?.request.key().clone();
         Some(RecoveryPlan {
             reads: keys.into_iter().map(read).collect(),

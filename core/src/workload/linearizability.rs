@@ -129,6 +129,7 @@ fn search_with_log<O: Object>(
         Ok(ends) => ends,
         Err(TooConcurrent { op }) => return Linearization::GaveUp(op),
     };
+
     let unended = unended_ops::<O>(ops);
     let mut successors = vec![SearchNode::initial(slot_count, unended.len())];
     let mut agenda = O::Agenda::default();
@@ -159,6 +160,7 @@ fn search_with_log<O: Object>(
                 }
             }
         }
+
         if let Some(log) = &mut log {
             log.keep_if_best(&node);
         }
@@ -170,9 +172,11 @@ fn search_with_log<O: Object>(
             steps += insertion.comparisons;
             is_new = insertion.is_new;
         }
+
         let Some(rest) = budget.checked_sub(steps) else {
             return Linearization::GaveUp(ends[furthest_end].op);
         };
+
         budget = rest;
         if !is_new {
             continue;
@@ -182,13 +186,16 @@ fn search_with_log<O: Object>(
         let logged = log.as_mut().map(|log| (log, node.clone()));
         end.push_successors(object, &unended, node, &mut successors);
         successors.retain(|next| !object.is_dead_end(previous, next, end));
+
         if let Some((log, node)) = logged {
             for next in &mut successors {
                 log.add_update(&node, next, end, &unended);
             }
         }
+
         agenda.add(&mut successors);
     }
+
     let op = ends[furthest_end].op;
     if is_exhaustive { Linearization::Invalid(op) } else { Linearization::GaveUp(op) }
 }
@@ -293,6 +300,7 @@ fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<
             events.extend([(op.invoked, index, false), (ended, index, true)]);
         }
     }
+
     events.sort_unstable();
     let mut pending: Vec<Option<usize>> = Vec::new();
     let mut ends: Vec<_> = Vec::new();
@@ -306,6 +314,7 @@ fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<
             }
             continue;
         }
+
         let slot = pending.iter().position(|pending| *pending == Some(op));
         let slot = slot.expect("every operation that ends has begun");
         ends.push(OpEnd::new(object, ops, time, slot, &pending));
@@ -356,6 +365,7 @@ impl<A: Copy + Ord> OpEnd<A> {
                 });
             }
         }
+
         updates.sort_unstable();
         let op = pending[slot].expect("the slot contains the operation that ends");
         let Op { action, certainty, .. } = ops[op];
@@ -379,6 +389,7 @@ impl<A: Copy + Ord> OpEnd<A> {
             stack.reverse();
             stack.sort_by_key(|node| Some(node.state.value) == self.required_value);
         }
+
         // Move on to the next end and free the slot. An indeterminate operation may end without having taken
         // effect.
         if !node.is_deferred && (is_placed || self.certainty == Certainty::Indeterminate) {
@@ -406,6 +417,7 @@ impl<A: Copy + Ord> OpEnd<A> {
         let useful = O::useful_values(&Choices { end: self, node, unplaced: &unplaced, unended: &available });
         let is_useful =
             |value: u32| value != current && useful.as_ref().is_none_or(|useful| useful.contains(&value));
+
         let mut has_detours = !available.is_empty();
         for (index, update) in unplaced.iter().enumerate() {
             let is_detour = update.slot != self.slot
@@ -414,14 +426,17 @@ impl<A: Copy + Ord> OpEnd<A> {
             if O::Agenda::DEFERS_DETOURS && is_detour != node.is_deferred {
                 continue;
             }
+
             let PendingUpdate { action, certainty, slot, .. } = **update;
             let Some(value) = object.apply(action, current) else { continue };
+
             // Of equal updates, try only the one that ends first: the others can still be placed later.
             let is_equal =
                 |earlier: &&PendingUpdate<A>| (earlier.action, earlier.certainty) == (action, certainty);
             if (!O::Agenda::DEFERS_DETOURS || is_detour) && unplaced[..index].iter().any(is_equal) {
                 continue;
             }
+
             if self.is_always_tried(update) || is_useful(value) {
                 let mut next = node.with_value(value);
                 match certainty {
@@ -431,10 +446,12 @@ impl<A: Copy + Ord> OpEnd<A> {
                 stack.push(next);
             }
         }
+
         if O::Agenda::DEFERS_DETOURS && !node.is_deferred && has_detours {
             stack.push(SearchNode { is_deferred: true, detour_count: node.detour_count + 1, ..node.clone() });
             return;
         }
+
         for (group, action) in available {
             let Some(value) = object.apply(action, current) else { continue };
             // A pending update with the same action takes precedence over an operation that never completed.
@@ -493,11 +510,13 @@ fn unended_ops<O: Object>(ops: &[Op<O::Action>]) -> Vec<UnendedOps<O::Action>> {
     if updates.is_empty() {
         return Vec::new();
     }
+
     let mut groups = Vec::new();
     for group in updates.chunk_by(|a, b| a.action == b.action) {
         let action = group[0].action;
         groups.push(UnendedOps { action, invoked: group.iter().map(|op| op.invoked).collect() });
     }
+
     O::prune_unended(ops, &mut groups);
     groups
 }

@@ -120,11 +120,13 @@ impl Load {
         if self.rate == 0.0 {
             return operations;
         }
+
         loop {
             time = time + Span::from_nanos(stream.below(max_interval_ns));
             if time >= end {
                 return operations;
             }
+
             let client = self.workers.pick_client(turn, clients, &mut client_stream);
             let (request, effect) = draw_request(&mut stream);
             let node = NodeId(client.0 % members.id_count());

@@ -95,10 +95,12 @@ impl Workload for Membership {
         let liveness = NodeLiveness::new(&faults, history, log, context.members);
         let Agreement { answer_count, missing_count, ghost_count, problems } =
             agreement::check(history, &liveness, &faults, context);
+
         let mut judged = Judged::new(problems);
         if judged.strict == Verdict::Pass && answer_count == 0 {
             (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
         }
+
         judged.figures = Figures { missing_count, ghost_count };
         let uncertain = liveness.uncertain_nodes();
         let omission = (!uncertain.is_empty()).then(|| {
@@ -108,6 +110,7 @@ impl Workload for Membership {
                 abbreviate_nodes(&uncertain)
             )
         });
+
         Detection::new(log, &liveness, &faults).add_figures(judged, context).with_omission(omission)
     }
 }

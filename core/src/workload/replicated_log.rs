@@ -75,6 +75,7 @@ impl Workload for ReplicatedLog {
     fn judge(history: &[Proposal], events: &Self::Witness, context: &RunContext<'_>) -> Judged<()> {
         let mut log = Log::new(history, context);
         let commits = list_commits(history, events);
+
         // Later violations are usually consequences of the first one.
         let mut problems: Vec<_> =
             commits.into_iter().find_map(|commit| log.add(commit).err()).into_iter().collect();
@@ -89,6 +90,7 @@ impl Workload for ReplicatedLog {
             judged.strict = Verdict::Unknown;
             judged.maelstrom = Verdict::Unknown;
         }
+
         judged
             .with("acknowledged", Metric::Count(acknowledged as u64))
             .with("committed", Metric::Count(log.entries.len() as u64))
@@ -188,6 +190,7 @@ impl<'a> Log<'a> {
         else {
             return Vec::new();
         };
+
         let mut reported = BTreeSet::new();
         let mut snapshots = BTreeMap::new();
         for &(_, node, event) in events {
@@ -206,6 +209,7 @@ impl<'a> Log<'a> {
                     && !reported.contains(&(node, commit.index))
                     && snapshots.get(&node).is_none_or(|snapshot| *snapshot < commit.index)
             };
+
             let mut commits = self.entries.range(..=last.index).map(|(_, commit)| *commit);
             let Some(missing) = commits.find(is_missing) else { continue };
             let text = format!(
@@ -214,6 +218,7 @@ impl<'a> Log<'a> {
                 missing.describe_entry(),
                 format_time(missing.at)
             );
+
             let proposal = self.find_proposal(missing).map(|entry| entry.invoked);
             let citation = || Citation::at(self.context.ended, node).with_all(proposal);
             problems.push(self.context.cite(Problem::new(ProblemKind::MissingCommit, text), citation));

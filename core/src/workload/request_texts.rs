@@ -24,6 +24,7 @@ pub(crate) fn find_wording(cited: &[CitedOperation]) -> Option<DescribeRequest> 
             .and_then(|body| wording(&body.text()))
             .is_some_and(|text| text == cited.request_text)
     };
+
     wordings.into_iter().find(|wording| cited.iter().any(|cited| reproduces(wording, cited)))
 }
 

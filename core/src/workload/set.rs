@@ -68,6 +68,7 @@ fn adds_and_reads<W: SetWorkload>(history: &[EntryOf<W>]) -> (Vec<Add<'_>>, Vec<
             Outcome::Ok(response) if W::answers(&operation.request, response) => Some(response),
             Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
         };
+
         if let Some(value) = W::added_value(&operation.request) {
             adds.push(Add { value, node, invoked, acknowledged: response.map(|_| completed) });
         } else if let Some(values) = response.and_then(W::read_values) {

@@ -83,12 +83,14 @@ pub(super) fn synopsis(run: &RunFigures<'_>) -> Synopsis {
     if run.metric("time_to_all_p50") == Metric::None {
         return Synopsis::new(run.describe_answers("right")).with_losses(run);
     }
+
     let total = run.count("acknowledged");
     let values = match run.count("forgiven") {
         0 if total == 1 => "The value".to_owned(),
         0 => format!("All {total} values"),
         forgiven => format!("{} of {total} values", total.saturating_sub(forgiven)),
     };
+
     let sentence = if run.metric("time_to_all_max") == Metric::Never {
         format!("{values} survived, but not every node has shown {}", if total == 1 { "it" } else { "them" })
     } else if run.has_permanent_outage {
@@ -101,6 +103,7 @@ pub(super) fn synopsis(run: &RunFigures<'_>) -> Synopsis {
     } else {
         format!("{values} reached {}", format_all_nodes(run.node_count))
     };
+
     Synopsis {
         durations: Some((LABEL, "time_to_all")),
         message_rate: run.metric("msgs_per_value").as_f64().map(|rate| (rate, "per value")),
@@ -288,6 +291,7 @@ impl PropagationTimes {
                 format!("{cells}  ms, over {values}; not known for {unknown} of them, which only reads show")
             }
         };
+
         (times.count() > 0).then_some((LABEL, text))
     }
 
@@ -366,15 +370,18 @@ mod tests {
         for (node, ms) in [(0, 10), (1, 30)] {
             value.record_arrival(at(ms), uptimes.live_since(NodeId(node)));
         }
+
         assert_eq!(value.time_to_all(at(12), 3), None);
         uptimes.record_up(at(5_000), NodeId(2));
         value.record_arrival(at(5_040), uptimes.live_since(NodeId(2)));
         assert_eq!(value.time_to_all(at(12), 3), Some(Span::from_millis(40)));
         assert_eq!(value.elapsed(at(12), 3), Some(Span::from_millis(5_028)));
+
         let after_late_ack = value.time_to_all(at(5_030), 3);
         assert_eq!(after_late_ack, Some(Span::from_millis(10)));
         uptimes.record_up(at(5), NodeId(3));
         value.record_arrival(at(7_000), uptimes.live_since(NodeId(3)));
+
         let to_all = value.time_to_all(at(12), 4);
         assert_eq!(
             to_all,
@@ -390,11 +397,13 @@ mod tests {
         let to_all = to_all.with_elapsed([ms(1), ms(9), None]);
         let metrics = to_all.metrics();
         assert_eq!(metrics.len(), 17);
+
         let get = |name| metrics.iter().find(|(other, _)| *other == name).unwrap().1;
         assert_eq!(get("time_to_all_p50"), Metric::Span(Span::from_millis(3)));
         assert_eq!(get("asked_to_all_p50"), Metric::Span(Span::from_millis(4)));
         assert_eq!(get("elapsed_to_all_p50"), Metric::Span(Span::from_millis(9)));
         assert_eq!((get("time_to_all_p95"), get("asked_to_all_max")), (Metric::Never, Metric::Never));
+
         let rows = to_all.rows("value");
         assert_eq!(rows[0].1, "     3.0   never   never   never   never  ms, over 3 values");
         assert!(rows[1].1.starts_with("     9.0   never"), "{rows:?}");

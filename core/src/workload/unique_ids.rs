@@ -80,9 +80,11 @@ impl Workload for UniqueIds {
                 acknowledged += 1;
             }
         }
+
         let duplicates = find_duplicates(&receipts_by_id);
         let verdict = if duplicates.is_empty() { Verdict::Pass } else { Verdict::Fail };
         let (range, is_comparable) = id_range(&receipts_by_id);
+
         // Jepsen's checker crashes when it compares ids of different types.
         let maelstrom = if is_comparable { verdict } else { Verdict::Unknown };
         let duplicated_count = duplicates.len() as u64;
@@ -91,6 +93,7 @@ impl Workload for UniqueIds {
         let summary = format!(
             "{attempts} requested, {acknowledged} received, {duplicated_count} ids received more than once"
         );
+
         let range_text = range.as_ref().map_or("-".to_owned(), |(min, max)| format!("{min} to {max}"));
         Judged {
             strict: if acknowledged == 0 { Verdict::Unknown } else { verdict },
@@ -150,6 +153,7 @@ fn id_range(receipts_by_id: &IndexMap<&Value, Vec<IdReceipt>>) -> (Option<(Value
     let Some(first) = ids.next() else { return (None, true) };
     let (mut min, mut min_json) = first.clone();
     let (mut max, mut max_json) = first;
+
     let mut is_comparable = true;
     for (id, json) in ids {
         let order_to_min = compare_ids(&json, &min_json);
@@ -161,6 +165,7 @@ fn id_range(receipts_by_id: &IndexMap<&Value, Vec<IdReceipt>>) -> (Option<(Value
             (max, max_json) = (id, json);
         }
     }
+
     (Some((min.clone(), max.clone())), is_comparable)
 }
 
@@ -209,6 +214,7 @@ fn duplicate_problem(id: &Value, receipts: &[IdReceipt], run_context: &RunContex
         second.node,
         format.format(second.received.at)
     );
+
     run_context.cite(Problem::new(ProblemKind::RepeatedId, text), || {
         Citation::of(second.invoked).with(first.invoked)
     })
@@ -238,6 +244,7 @@ mod tests {
                 let at: Time = at.parse().unwrap();
                 HistoryIndex { index: at.as_nanos(), at }
             };
+
             Entry {
                 client: ClientId(0),
                 node: NodeId(node[1..].parse().unwrap()),
@@ -291,6 +298,7 @@ mod tests {
             let range = judged.rows.last().map(|(_, text)| text.clone()).unwrap_or_default();
             (judged.maelstrom, judged.strict, range)
         };
+
         let pass = |range: &str| (Verdict::Pass, Verdict::Pass, range.to_owned());
         assert_eq!(judge_ids(["3", "1.5", "20"]), pass("1.5 to 20"));
         assert_eq!(judge_ids(["\"b\"", "\"a\"", "null"]), pass("null to \"b\""));
@@ -350,6 +358,7 @@ mod tests {
                      16ms n0 ok 18ms 9
                      17ms n0 ok 19ms 9
                      18ms n1 info 5.018s";
+
         let judged = judge(story);
         let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
         assert_eq!(names, UniqueIds::METRICS.iter().map(|figure| figure.name).collect::<Vec<_>>());

@@ -49,6 +49,7 @@ pub(crate) fn attempt_with_given_names(
     if with_names(host, caller, |names| names.count()) == 0 {
         return None;
     }
+
     let places = list_returned_addresses(caller, request);
     let buffers: Vec<AddressBuffer> =
         places.into_iter().filter_map(|place| AddressBuffer::read(caller, place)).collect();
@@ -72,6 +73,7 @@ fn list_returned_addresses(caller: &Caller<'_>, request: SocketCall) -> Vec<Sock
             } else {
                 1
             };
+
             let messages =
                 (0..count).map_while(|index| Message::read(transfer, index.into(), caller.memory()).ok());
             messages.map(|message| [message.peer, message.peer_length]).collect()

@@ -210,11 +210,13 @@ impl DiskCall<'_, '_> {
         if (fd as i32) < 0 || self.caller.process().file_names.is_known_stream(fd as u32) {
             return Ok(None);
         }
+
         let link = descriptor_link(self.caller.tracee.0, fd as i32);
         let Some(path) = read_descriptor_link(&link)?.filter(|path| path.starts_with(self.disk().root()))
         else {
             return Ok(None);
         };
+
         let real = fs::metadata(link)?;
         Ok(Some(OpenFile { inode: self.disk().inode(real.ino()), path, real }))
     }
@@ -239,6 +241,7 @@ impl DiskCall<'_, '_> {
         let folder = self.find_open_file(fd)?.filter(|folder| folder.real.is_dir() && folder.path.exists());
         let Some(folder) = folder else { return Ok(None) };
         let position = Cursor::read(self.caller.tracee.0, fd).position;
+
         // The program needs no right to search the folder, but the disk looks at each entry.
         let listing = with_rights(&folder.path, 0o500, || {
             self.disk().list(&folder.path, position, capacity as u32 as usize)
@@ -258,6 +261,7 @@ impl DiskCall<'_, '_> {
         let is_stored = || {
             fs::metadata(descriptor_link(thread, fd as i32)).is_ok_and(|real| real.is_file() || real.is_dir())
         };
+
         let mut path = file.as_ref().map(|file| file.path.clone()).unwrap_or_default();
         let target = match file {
             Some(file) if !file.real.is_file() && !file.real.is_dir() => return Ok(None),
@@ -277,6 +281,7 @@ impl DiskCall<'_, '_> {
                 SyncTarget::Inodes(vec![(private, WHOLE_FILE)])
             }
         };
+
         self.begin_sync(target, &[&path], 0)
     }
 

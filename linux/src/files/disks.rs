@@ -101,11 +101,13 @@ impl Disks {
         if let Some(disk) = self.find(incarnation.node) {
             return Ok(disk);
         }
+
         let disks = &mut *lock(&self.0);
         let mut options = disks.options.clone();
         if let Some(prepared) = disks.prepared.get(&incarnation.node) {
             options.initial_content = Some(lock(prepared).root().join(paths::DATA));
         }
+
         let disk = Disk::create(&options, incarnation, machine).map_err(|error| {
             disks.error.get_or_insert(explain(incarnation.node, &error));
             explain(incarnation.node, &error)
@@ -224,6 +226,7 @@ impl Disks {
         let full = disks.iter().find(|(_, disk)| lock(disk).was_full).map(|(node, _)| {
             format!("the disk of {node} was full, and a call failed with ENOSPC; --disk-size makes it larger")
         });
+
         let inherited = disks.iter().find_map(|(node, disk)| {
             let path = lock(disk).first_inherited_file.clone()?;
             Some(format!(
@@ -253,11 +256,13 @@ impl ProgramDisks for Disks {
         if !matches!(loss, DataLoss::Nothing) {
             *lock(&self.0).power_loss_counts.entry(node).or_default() += 1;
         }
+
         let disk = self.find(node)?;
         let disk = &mut *lock(&disk);
         disk.abandon_syncs(loss);
         disk.operations.clear();
         disk.log_text = log_text::LogText::default();
+
         let losses = match loss {
             DataLoss::Nothing => disk.close_all().map(|()| None),
             DataLoss::WholeDisk => {
@@ -271,6 +276,7 @@ impl ProgramDisks for Disks {
             DataLoss::SomeUnsynced | DataLoss::AllUnsynced => disk.lose_power(None),
             DataLoss::AllButState(number) => disk.lose_power_in_state(number),
         };
+
         let losses = losses.map_err(|error| _ = disk.error.get_or_insert(error)).ok()??;
         lock(&self.0).losses.push((now, node, losses.clone()));
         Some(losses)

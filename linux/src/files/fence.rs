@@ -31,6 +31,7 @@ fn restrict(folders: &[PathBuf]) -> Result<(), RulesetError> {
     if !statfs(QUEUES).is_ok_and(|system| system.f_type == MQUEUE_MAGIC) {
         changes.remove(AccessFs::WriteFile);
     }
+
     Ruleset::default()
         .set_compatibility(CompatLevel::HardRequirement)
         .handle_access(AccessFs::Refer)?

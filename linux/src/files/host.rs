@@ -81,8 +81,10 @@ impl SharedHost {
         if disks.is_some_and(Disks::is_all_private) {
             return None;
         }
+
         let host = &mut *self.lock();
         let (node, path) = host.files.find_written().filter(|_| host.first_change_outside_disk.is_none())?;
+
         // The file may have been renamed.
         let (words, path) = if path.exists() { ("", &*path) } else { ("a file in ", path.parent()?) };
         let relative = std::env::current_dir().ok().and_then(|folder| path.strip_prefix(folder).ok());
@@ -95,6 +97,7 @@ impl SharedHost {
                 "with --disk, each node has files of its own behind relative paths and in $RUMORMILL_DATA"
             }
         };
+
         Some(format!(
             "{node} wrote {words}{}; files outlive a run and are shared by all nodes and seeds; {advice}",
             path.display()

@@ -103,10 +103,12 @@ impl HostCall<'_, '_> {
             PathCall::ReadLink { address, capacity: capacity @ 1.. } => {
                 let sockets = sockets?;
                 let link = self.resolve(name)?.path;
+
                 // Only a link in /proc/PID/fd has such a text.
                 link.read_link()
                     .ok()
                     .filter(|target| target.as_os_str().as_bytes().starts_with(b"socket:["))?;
+
                 let target = format!("socket:[{}]", sockets.find_inode(link.metadata().ok()?.ino())?);
                 Some(self.caller.answer(address, &target.as_bytes()[..target.len().min(capacity as usize)]))
             }
@@ -158,10 +160,12 @@ impl HostCall<'_, '_> {
             let replacement = path.and_then(|path| with_real_path(self.caller, name, &path));
             self.caller.execute(replacement.as_ref().map_or(self.caller.call, |(call, _)| *call))
         };
+
         let action = executed.map(|result| finish(self, result)).err();
         if std::mem::take(&mut self.host.lock().files.has_missed_watch) {
             self.caller.notes().add_gap(Gap::Named("times of files (the system refused an inotify watch)"));
         }
+
         Some(action.unwrap_or(Action::Continue))
     }
 
@@ -174,6 +178,7 @@ impl HostCall<'_, '_> {
             None if name.address == 0 => Vec::new(),
             None => process.memory.read_string(name.address)?,
         };
+
         let real_text = str::from_utf8(&text)
             .ok()
             .and_then(|text| to_real_path(text, || process.folder_name(name.folder), self.caller.ids()));
@@ -192,6 +197,7 @@ impl HostCall<'_, '_> {
         if !self.host.lock().files.has_created_files() {
             return None;
         }
+
         let name = CallPath::of_descriptor(fd as i32);
         let folder = self.resolve(name)?;
         let metadata = folder.metadata().filter(|metadata| Files::is_stored(&folder.path, metadata))?;
@@ -230,6 +236,7 @@ impl HostCall<'_, '_> {
             }
             _ => return None,
         };
+
         self.run_then(name, |this, fd| {
             let path = PathBuf::from(format!("/proc/{}/fd/{fd}", this.caller.tracee.0));
             this.watch_written_file(&path, &path.metadata().ok()?, origin)
@@ -241,6 +248,7 @@ impl HostCall<'_, '_> {
         let file = FileId::of(metadata);
         let mut host = self.host.lock();
         host.files.watch(path, metadata, origin);
+
         let path = path.canonicalize().ok()?;
         if Leftovers::is_shared_memory(&path) && origin == Origin::Created {
             host.leftovers.add_file(file);
@@ -263,6 +271,7 @@ impl HostCall<'_, '_> {
                 NewTime::Given => None,
                 NewTime::Unchanged => old_time,
             };
+
             let record = files.watch(&file.path, &metadata, Origin::Existing);
             (record.accessed, record.modified) =
                 (apply(accessed, before.accessed), apply(modified, before.modified));
@@ -276,12 +285,14 @@ fn write_record(memory: &Memory, address: u64, layout: StatLayout, record: FileR
     /// Number of words up to the end of the times, in both structures.
     const WORDS: usize = 16;
     let FileRecord { accessed, modified, changed, created, inode } = record;
+
     // The index of the inode, and that of each time with its value.
     // A time is a word of seconds and a word of nanoseconds.
     let (inode_index, times) = match layout {
         StatLayout::Stat => (1, vec![(9, accessed), (11, modified), (13, changed)]),
         StatLayout::Statx => (4, vec![(8, accessed), (10, created), (12, changed), (14, modified)]),
     };
+
     let mut words = memory.read_words(address, WORDS).ok()?;
     words[inode_index] = inode.unwrap_or(words[inode_index]);
     for (index, nanos) in times {
@@ -289,5 +300,6 @@ fn write_record(memory: &Memory, address: u64, layout: StatLayout, record: FileR
             (words[index], words[index + 1]) = (nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND);
         }
     }
+
     memory.write_words(address, &words).ok()
 }

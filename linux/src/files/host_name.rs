@@ -23,6 +23,7 @@ pub(crate) fn handle_name_call(caller: &mut Caller<'_>, host: &SharedHost, reque
             if let Err(action) = caller.execute(caller.call) {
                 return action;
             }
+
             for (kind, offset) in FIELD_OFFSETS {
                 if let Some(mut name) = host.lock().kernel(node).name(kind, caller.process()) {
                     name.resize(FIELD_BYTES, 0);

@@ -26,6 +26,7 @@ pub(super) fn redirect_by_name(
     if !text.starts_with('/') {
         path.push(caller.process().folder_name(argument.folder)?);
     }
+
     for name in Path::new(&text).components() {
         match name {
             Component::ParentDir => _ = path.pop(),

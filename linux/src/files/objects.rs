@@ -24,6 +24,7 @@ pub(super) fn get_private(
         None if key != IPC_PRIVATE && flags & IPC_CREAT == 0 => return fail(libc::ENOENT),
         None => {}
     }
+
     let created = caller.execute(caller.call.with_argument(0, IPC_PRIVATE as u64)).map(|object| {
         let mut disk = lock(disk);
         disk.ipc_ids.insert((kind, key), object as i32);

@@ -31,14 +31,17 @@ pub(super) fn look_up(caller: &mut Caller<'_>, usage: PathCall, argument: CallPa
             return caller.answer(address, &target.as_bytes()[..target.len().min(capacity as usize)]);
         }
     }
+
     let Some((replacement, real_path)) = with_real_path(caller, argument, &path) else {
         return caller.leave_to_kernel();
     };
+
     if usage == PathCall::Execute {
         caller.tracee.replace_call(&replacement);
         real_path.keep();
         return Action::Continue;
     }
+
     caller.attempt_instead(replacement)
 }
 
@@ -83,6 +86,7 @@ impl ProcSnapshot {
     ) -> Option<Action> {
         let is_listing = matches!(read, ProcRead::Entries { .. });
         let kind = ProcFile::from_path(path).filter(|kind| (*kind == ProcFile::Folder) == is_listing)?;
+
         // The copy shares its position with the program's descriptor.
         let mut file = File::from(OwnedFd::from(duplicate_file(caller.pid, fd).ok()?));
         let (buffers, offset) = match read {
@@ -92,6 +96,7 @@ impl ProcSnapshot {
             ),
             ProcRead::Entries { address, capacity } => (vec![[address, capacity]], None),
         };
+
         let position = offset.or_else(|| file.stream_position().ok())?;
         if position == 0 || self.path != path {
             let described =
@@ -103,9 +108,11 @@ impl ProcSnapshot {
                 uptime_nanos: caller.process().clock.read(ClockKind::Monotonic),
                 cpu_nanos: described.map_or(0, |process| process.clock.read(ClockKind::Cpu)),
             };
+
             let content = kind.read(path, caller.ids(), times, reader, |thread| caller.state_of(thread))?;
             *self = ProcSnapshot { path: path.to_owned(), content };
         }
+
         let mut rest = self.content.get(position as usize..).unwrap_or_default();
         if let ProcRead::Entries { capacity, .. } = read
             && !rest.is_empty()
@@ -115,10 +122,12 @@ impl ProcSnapshot {
                 return Some(fail(EINVAL));
             }
         }
+
         let Ok(total_bytes) = caller.memory().scatter(&buffers, rest) else { return Some(fail(EFAULT)) };
         if offset.is_none() {
             _ = file.seek(SeekFrom::Start(position + total_bytes as u64));
         }
+
         Some(Action::Return(total_bytes as i64))
     }
 }

@@ -71,6 +71,7 @@ pub(crate) fn guard(files: &mut NodeFiles, caller: &mut Caller<'_>, request: Soc
         }
         _ => Ok(None),
     };
+
     result.unwrap_or_else(|errno| Some(fail(errno)))
 }
 
@@ -104,6 +105,7 @@ impl<'b> SocketGuard<'_, 'b> {
         if address == 0 || length > ADDRESS_BYTES {
             return Ok(None);
         }
+
         let bytes = self.caller.memory().read(address, length).or(Err(libc::EFAULT))?;
         Ok(bytes.strip_prefix(&FAMILY).map(|name| match name {
             [] => Name::Empty,
@@ -126,13 +128,16 @@ impl<'b> SocketGuard<'_, 'b> {
             Name::Abstract(name) => return abstract_sockets::bind(&self.files.host, self.caller, Some(name)),
             Name::Empty => return abstract_sockets::bind(&self.files.host, self.caller, None),
         };
+
         let bound = match self.on_disk() {
             Some(mut disk) => disk.bind_with_disk(&text),
             None => self.caller.execute(call).map(|_| fs::metadata(self.locate_without_disk(&text)).ok()),
         };
+
         if let Ok(Some(file)) = &bound {
             self.files.host.lock().own_sockets.insert(FileId::of(file));
         }
+
         bound.err().unwrap_or(Action::Continue)
     }
 
@@ -182,9 +187,11 @@ impl<'b> SocketGuard<'_, 'b> {
                 }
             }
         }
+
         if call == self.caller.call && replaced.is_empty() {
             return Ok(None);
         }
+
         let stack = self.caller.tracee.scratch_address(replaced.len() * ADDRESS_BYTES);
         let memory = self.caller.memory();
         let mut borrowed = Vec::new();
@@ -193,6 +200,7 @@ impl<'b> SocketGuard<'_, 'b> {
                 borrowed.push(memory.borrow_bytes(address, &bytes).or(Err(libc::EFAULT))?);
             }
         }
+
         Ok(Some(if call == self.caller.call {
             self.caller.attempt_now()
         } else {

@@ -47,10 +47,12 @@ pub fn list_gaps(gaps: &[Gap]) -> Option<String> {
     if !refused.is_empty() {
         parts.push(format!("tried what rumormill refuses: {}", join_names(&refused)));
     }
+
     if !accepted.is_empty() {
         parts
             .push(format!("used what virtual time accepts but does not simulate: {}", join_names(&accepted)));
     }
+
     (!parts.is_empty()).then(|| parts.join("; and "))
 }
 
@@ -74,6 +76,7 @@ mod tests {
             describe_gaps(&gaps).unwrap(),
             "n1 used what virtual time accepts but does not simulate: SO_SNDBUF"
         );
+
         gaps.extend((1..=9).map(|number| (NodeId(0), Gap::Numbered("ioctl", number))));
         let text = describe_gaps(&gaps).unwrap();
         assert!(

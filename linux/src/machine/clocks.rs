@@ -163,6 +163,7 @@ impl VdsoClock {
         if std::mem::take(&mut self.is_counter_outdated) {
             _ = memory.write(self.read_counter_address, &self.charged_reads.to_le_bytes());
         }
+
         if std::mem::take(&mut self.is_table_outdated) {
             let at_set = |kind| self.origin(kind).saturating_add_unsigned(self.set_at).max(1).cast_unsigned();
             let is_trapped = self.wall_offset_nanos.is_none() || self.wall_reads == WallReads::Counted;

@@ -35,6 +35,7 @@ impl ElfImage {
     pub(crate) fn find_function(&self, name: &str) -> Option<PatchSite> {
         let image = &*self.0;
         let segments = self.segments()?;
+
         // Addresses in the library are relative to its preferred load address.
         let first = segments.iter().find(|segment| segment.p_type(LE) == PT_LOAD)?;
         let to_offset =
@@ -44,6 +45,7 @@ impl ElfImage {
             |tag| Some(to_offset(entries.iter().find(|entry| entry.d_tag(LE) == tag)?.d_val(LE)));
         let string_table = find_table(DT_STRTAB)?;
         let symbol_table = find_table(DT_SYMTAB)?;
+
         // The string table follows the symbol table, so their distance limits the number of symbols.
         let symbol_count = string_table.checked_sub(symbol_table)? as usize / size_of::<Sym64<LE>>();
         let symbols: &[Sym64<LE>] = image.read_slice_at(symbol_table, symbol_count).ok()?;

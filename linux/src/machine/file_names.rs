@@ -21,8 +21,10 @@ impl FileNames {
         if let Some(name) = lock(&self.0).get(&fd) {
             return Some(name.clone());
         }
+
         let name =
             std::fs::read_link(format!("/proc/{pid}/fd/{fd}")).ok()?.into_os_string().into_string().ok()?;
+
         // The close of a higher descriptor is not trapped.
         if fd <= MAX_WATCHED_FD && !name.starts_with('/') {
             lock(&self.0).insert(fd, name.clone());

@@ -19,6 +19,7 @@ pub(crate) fn list_goroutines(symbols: &Symbols, memory: &Memory) -> Option<Vec<
     let [array, count] = memory.read_words(symbols.find_address("runtime.allgs")?, 2).ok()?[..] else {
         return None;
     };
+
     let goroutines = memory.read_words(array, count.min(MAX_GOROUTINES) as usize).ok()?;
     Some(
         goroutines
@@ -34,6 +35,7 @@ fn read_stack<'a>(symbols: &'a Symbols, memory: &Memory, goroutine: u64) -> Opti
     let stack = words[0]..words[1];
     let program_counter = words[8];
     symbols.find_name(program_counter).filter(|name| *name == "runtime.gopark")?;
+
     // The saved frame pointer is one of these words, depending on the version of Go.
     let mut frame = *words[12..].iter().find(|word| stack.contains(word))?;
     let mut functions = Vec::new();
@@ -58,6 +60,7 @@ fn to_waiter(functions: &[&str]) -> Option<Waiter> {
     } else {
         return None;
     };
+
     let name = functions[own].rsplit('/').next()?;
     let place = Place::Function(name.strip_prefix("main.").unwrap_or(name).replace(['(', '*', ')'], ""));
     Some(Waiter { kind: WaiterKind::Goroutine, place: Some(place), blocker, since: None, futex: None })

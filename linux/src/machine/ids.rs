@@ -70,6 +70,7 @@ impl Ids {
             process_by_thread: IndexMap::default(),
             root,
         };
+
         let offset = incarnation.node.0 % NODE_RANGES * ROOT_IDS_PER_NODE
             + incarnation.restart_count % ROOT_IDS_PER_NODE;
         ids.insert(FIRST_ROOT_ID + offset as i32, root, root);
@@ -88,8 +89,10 @@ impl Ids {
                 Some(real) => self.forget(real),
                 None => {}
             }
+
             break id;
         };
+
         self.insert(id, thread, process);
         id
     }

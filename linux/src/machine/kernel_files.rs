@@ -108,5 +108,6 @@ fn describe_processors(count: u32) -> String {
              clflush size\t: 64\ncache_alignment\t: 64\n\n"
         )
     };
+
     (0..count).map(describe).collect()
 }

@@ -27,9 +27,11 @@ pub(crate) fn to_real_path(path: &str, folder: impl FnOnce() -> Option<String>, 
             [root, _, task] => root == "proc" && task == "task",
             _ => false,
         };
+
         if let Some(id) = parse_id(name).filter(|id| lists_ids && *id != INIT) {
             (*name, has_id) = (ids.to_real(id).to_string(), true);
         }
+
         if name == ".." { _ = parents.pop() } else { parents.push(name.clone()) }
     }
     has_id.then(|| names.join("/"))
@@ -128,6 +130,7 @@ fn translate_stat(
     let [real_state, parent, group, session, rest] = fields.splitn(5, ' ').collect::<Vec<_>>()[..] else {
         return None;
     };
+
     let fix = |(number, field): (usize, &str)| {
         resources::stat_field(number, times).map_or(field.to_owned(), |value| value.to_string())
     };
@@ -163,6 +166,7 @@ fn translate_status(
             "TracerPid" => format!("{value:>7}"),
             _ => resources::status_field(key, machine).unwrap_or_else(|| value.to_owned()),
         };
+
         _ = writeln!(status, "{key}:\t{value}");
     }
     status
@@ -185,6 +189,7 @@ fn list_folder(path: &str, ids: &Ids) -> Option<Vec<u8>> {
             Err(_) => entries.push((name, DT_UNKNOWN)),
         }
     }
+
     virtual_ids.sort_unstable();
     entries.extend(virtual_ids.iter().map(|id| (id.to_string(), DT_DIR)));
     let mut bytes = Vec::new();

@@ -99,12 +99,14 @@ impl Process {
         let offset = Incarnation { seed: 0, ..incarnation }.key().stream().below(CLOCK_OFFSET_RANGE_NANOS)
             + u64::from(incarnation.node.0 % FIRST_CLIENT_HOST) * CLOCK_OFFSET_RANGE_NANOS;
         let memory = Memory::open(pid)?;
+
         let mut clock = VdsoClock::install(pid, &memory, incarnation.start_date, offset)?;
         // The time of a restart differs between runs.
         // So its template stops at the system call with which it reads the wall clock.
         if incarnation.restart_count == 0 {
             clock.set_wall_offset(0);
         }
+
         let rng = incarnation.key().stream();
         let libc_rng = incarnation.key().with(LIBC_STREAM).stream();
         let mut process = Process {
@@ -132,6 +134,7 @@ impl Process {
             shares_memory: false,
             redirected_signals: 0,
         };
+
         process.init_program()?;
         Ok(process)
     }
@@ -147,6 +150,7 @@ impl Process {
             self.generators.iter().try_for_each(|generators| generators.reseed(&memory, &mut rng))?;
             rng
         };
+
         Ok(Process {
             pid,
             incarnation,
@@ -237,10 +241,12 @@ impl Process {
             if self.is_go { self.incarnation } else { Incarnation { seed: 0, ..self.incarnation } };
         self.libc_rng =
             incarnation.key().with(LIBC_STREAM).with(self.process_index).with(self.exec_count).stream();
+
         let program = std::fs::read_link(format!("/proc/{}/exe", self.pid))?;
         self.awaits_ruby_salt =
             program.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"ruby"));
         let auxv = std::fs::read(format!("/proc/{}/auxv", self.pid))?;
+
         // The auxiliary vector is a list of (key, value) pairs of 64-bit words.
         let words: Vec<u64> = auxv.as_chunks::<8>().0.iter().map(|word| u64::from_le_bytes(*word)).collect();
         match words.as_chunks::<2>().0.iter().find(|[key, _]| *key == AT_RANDOM) {
@@ -307,12 +313,14 @@ impl Process {
         let [_, length, _, _, fd, file_offset] = call.arguments;
         let (Ok(address), Some(path)) = (u64::try_from(address), self.file_name(fd)) else { return };
         let start = address.wrapping_sub(file_offset);
+
         if (path.ends_with("/libc.so.6") || path.contains("/libc-2."))
             && let Ok(headers) = self.memory.read(start, HEADER_BYTES)
             && let Some(size) = ElfImage(headers).loaded_size()
         {
             self.libc_image = (start, start.saturating_add(size));
         }
+
         if path.contains("/libstdc++.so")
             && let Ok(library) = std::fs::read(path)
             && let Some(PatchSite { offset, length: room }) =
@@ -335,8 +343,10 @@ impl Process {
             Ok([0x0f, 0x01, 0xf9]) => (registers.rip, registers.rcx) = (registers.rip + 3, 0),
             _ => return false,
         }
+
         self.rdtsc_count += 1;
         self.clock.charge_for_emulated_read(&self.memory);
+
         // Adding the count makes the ticks strictly increasing. The instruction returns them in edx:eax.
         let ticks = self.clock.read(ClockKind::Monotonic) + self.rdtsc_count;
         (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);

@@ -38,6 +38,7 @@ impl Generator {
         for index in 1..STATE_WORDS {
             state[index] = mix(state[index - 1], 1_812_433_253).wrapping_add(index as u32);
         }
+
         // Two passes, with the constants of the reference implementation.
         // Only the first pass mixes in the seed.
         let mut index = 1;
@@ -52,6 +53,7 @@ impl Generator {
                 (state[0], index) = (state[STATE_WORDS - 1], 1);
             }
         }
+
         state[0] = 1 << 31;
         // The index of the next word starts at `STATE_WORDS`, which makes Python regenerate the state on
         // first use.
@@ -113,6 +115,7 @@ impl Generators {
         if integers.is_empty() {
             return Some(());
         }
+
         let mappings = read_mappings(pid).ok()?;
         let mut searched_bytes = 0;
         for &Mapping { start, end, .. } in mappings.iter().filter(|mapping| mapping.permissions == "rw-p") {
@@ -120,17 +123,20 @@ impl Generators {
             if searched_bytes > MAX_SEARCHED_BYTES {
                 return None;
             }
+
             // Pages that cannot be read hold no objects.
             let Ok(bytes) = memory.read(start, (end - start) as usize) else { continue };
             if integers.iter().any(|integer| memmem::find(&bytes, integer).is_some()) {
                 return None;
             }
+
             if let Some(generator) = &newest {
                 addresses.extend(
                     memmem::find_iter(&bytes, &generator.to_bytes()).map(|offset| start + offset as u64),
                 );
             }
         }
+
         match (newest, &addresses[..]) {
             (Some(generator), [address]) => self.locations.push((*address, generator)),
             (Some(_), _) => return None,

@@ -31,6 +31,7 @@ pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
     let to_result = |written: std::io::Result<()>, result: u64| {
         written.map_or((-libc::EFAULT).into(), |()| result.cast_signed())
     };
+
     let result = match query {
         Query::Random { address, length } => {
             let bytes = random::draw(process, address, length);

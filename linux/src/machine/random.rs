@@ -51,6 +51,7 @@ pub(super) fn draw(process: &mut Process, address: u64, length: u64) -> Vec<u8> 
         }
         Purpose::PythonSeed | Purpose::Other => random_bytes(length, &mut process.rng),
     };
+
     if let Some(generators) = process.generators.as_mut().filter(|_| purpose == Purpose::PythonSeed) {
         generators.record_seeding(&bytes, process.pid, &process.memory);
     }

@@ -79,6 +79,7 @@ impl UsageFile {
                     ("Committed_AS", total / 2),
                     ("Hugepagesize", 2_048),
                 ]);
+
                 lines
                     .map(|(key, kib)| format!("{:16}{kib:8} kB\n", format!("{key}:")))
                     .collect::<Vec<_>>()
@@ -92,10 +93,12 @@ impl UsageFile {
                 let mut lines = vec![format!("cpu  0 0 0 {} 0 0 0 0 0 0\n", uptime_ticks * count)];
                 lines
                     .extend((0..count).map(|index| format!("cpu{index} 0 0 0 {uptime_ticks} 0 0 0 0 0 0\n")));
+
                 let boot = times
                     .start_date
                     .as_unix_seconds()
                     .saturating_add_signed(-times.first_uptime_nanos / NANOS_PER_SECOND.cast_signed());
+
                 let counters = "processes 1\nprocs_running 1\nprocs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0";
                 format!("{}intr 0\nctxt 0\nbtime {boot}\n{counters}\n", lines.concat())
             }

@@ -25,12 +25,14 @@ impl Symbols {
         let header = FileHeader64::<LE>::parse(file).ok()?;
         let table = header.sections(LE, file).ok()?.symbols(LE, file, SHT_SYMTAB).ok()?;
         let base = if header.e_type(LE) == ET_DYN { read_mappings(pid).ok()?.first()?.start } else { 0 };
+
         let mut symbols = Vec::new();
         for symbol in table.iter().filter(|symbol| symbol.st_size(LE) > 0) {
             let start = base.checked_add(symbol.st_value(LE))?;
             let name = String::from_utf8_lossy(symbol.name(LE, table.strings()).ok()?).into_owned();
             symbols.push((start..start.checked_add(symbol.st_size(LE))?, name));
         }
+
         symbols.sort_by_key(|(addresses, _)| addresses.start);
         Some(Symbols(symbols))
     }

@@ -84,6 +84,7 @@ impl KernelTimers {
                     ClockKind::Wall if !is_absolute => ClockKind::Monotonic,
                     kind => kind,
                 };
+
                 let previous = self.remaining_time(timer, clock);
                 self.arm(timer, kind, if is_absolute { 0 } else { clock.read(kind) }, spec);
                 previous.write(memory, old_spec, unit_nanos)?;
@@ -139,11 +140,13 @@ impl KernelTimers {
             let deadline = armed.deadline.saturating_add(armed.interval.saturating_mul(overruns + 1));
             self.armed.insert(timer, ArmedTimer { deadline, ..armed });
         }
+
         if let KernelTimer::Posix(id) = timer
             && let Some(posix_timer) = self.posix_timers.get_mut(&id)
         {
             posix_timer.overruns = overruns;
         }
+
         match timer {
             KernelTimer::Itimer(itimer) => {
                 let signal = [libc::SIGALRM, libc::SIGVTALRM, libc::SIGPROF][itimer as usize];
@@ -244,6 +247,7 @@ impl PosixTimer {
             let recipient = Some(Recipient::Process);
             return Ok(PosixTimer { clock, signal: libc::SIGALRM, value, recipient, overruns: 0 });
         }
+
         // Byte offsets: `sigev_value` at 0, `sigev_signo` at 8, `sigev_notify` at 12, the thread id at 16.
         let word = |offset| memory.read_u32(address + offset).ok_or(EFAULT);
         let recipient = match word(12)?.cast_signed() {
@@ -252,6 +256,7 @@ impl PosixTimer {
             libc::SIGEV_THREAD_ID => Some(Recipient::Thread(word(16)?.cast_signed())),
             _ => return Err(EINVAL),
         };
+
         let value = u64::from(word(0)?) | u64::from(word(4)?) << 32;
         Ok(PosixTimer { clock, signal: word(8)?.cast_signed(), value, recipient, overruns: 0 })
     }

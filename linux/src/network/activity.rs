@@ -38,6 +38,7 @@ impl SocketActivity {
             Some(epoll) => epoll,
             None => self.epoll.insert(epoll::create(CreateFlags::CLOEXEC)?),
         };
+
         let interest = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
         epoll::add(epoll, &stream, EventData::new_u64(id as u64), interest)?;
         Ok(SimulatorEnd {
@@ -54,6 +55,7 @@ impl SocketActivity {
         let mut changes = Vec::new();
         let mut buffer = [MaybeUninit::uninit(); EVENTS_PER_CALL];
         let Some(epoll) = &self.epoll else { return changes };
+
         // With a timeout of zero, no signal can interrupt the call.
         while let Ok((events, _)) = epoll::wait(epoll, &mut buffer, Some(&Timespec::default())) {
             changes.extend(events.iter().map(|event| ({ event.data }.u64() as SocketId, event.flags)));
@@ -61,6 +63,7 @@ impl SocketActivity {
                 break;
             }
         }
+
         changes.sort_by_key(|(id, _)| *id);
         changes
     }
@@ -136,6 +139,7 @@ impl SimulatorEnd {
             let length = self.collected.len().min(MAX_PAYLOAD_BYTES);
             return Written::Bytes(self.collected.drain(..length).collect());
         }
+
         self.write_count = 0;
         while self.events.contains(EventFlags::IN) {
             // A plain buffer would be filled with zeros first, which takes longer than most reads.
@@ -158,6 +162,7 @@ impl SimulatorEnd {
         if !self.events.contains(EventFlags::OUT) {
             return 0;
         }
+
         let count = match self.stream.write(data) {
             Ok(count) => count,
             Err(error) if error.kind() == ErrorKind::WouldBlock => 0,

@@ -62,6 +62,7 @@ impl Family {
         if bytes.starts_with(&[0, 0]) {
             return Ok(None);
         }
+
         let ip = match self {
             Family::Ipv4 => bytes.get(4..16).and_then(<[u8]>::first_chunk::<4>).copied().map(IpAddr::from),
             Family::Ipv6 => bytes.get(8..).and_then(<[u8]>::first_chunk::<16>).copied().map(IpAddr::from),
@@ -70,6 +71,7 @@ impl Family {
         if !bytes.starts_with(&(self as u16).to_le_bytes()) {
             return fail(libc::EAFNOSUPPORT);
         }
+
         Ok(Some(SocketAddr::new(ip.to_canonical(), u16::from_be_bytes([bytes[2], bytes[3]]))))
     }
 }

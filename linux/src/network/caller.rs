@@ -151,6 +151,7 @@ impl SocketCaller<'_> {
         let program = self.put_on_stack(&[&header[..], &instructions].concat())?;
         let arguments =
             [libc::SECCOMP_SET_MODE_FILTER.into(), libc::SECCOMP_FILTER_FLAG_TSYNC, program.address];
+
         // Any other result is the id of a thread that has a filter of its own.
         let result = self.tracee.inject(&Syscall::new(libc::SYS_seccomp, &arguments))?;
         if result == 0 { Ok(()) } else { fail(libc::ESRCH) }
@@ -162,12 +163,14 @@ impl SocketCaller<'_> {
         let result = self.put_on_stack(&[0])?;
         let arguments = [libc::AF_UNIX as u64, type_and_flags as u64, 0, result.address];
         self.tracee.inject(&Syscall::new(libc::SYS_socketpair, &arguments))?;
+
         // The two 32-bit descriptors are read as one word.
         let pair = self.process.memory.read_words(result.address, 1)?[0];
         let program_fd = pair & 0xffff_ffff;
         let simulator_fd = pair >> 32;
         let simulator_end = duplicate_file(self.process.pid, simulator_fd);
         self.tracee.inject(&Syscall::new(libc::SYS_close, &[simulator_fd]))?;
+
         let simulator_end = simulator_end?;
         simulator_end.set_nonblocking(true)?;
         Ok((program_fd, simulator_end))

@@ -55,11 +55,13 @@ impl SocketTable {
             SocketCall::IoUring => return self.refuse("io_uring_setup", libc::ENOSYS),
             _ => {}
         }
+
         let fd = caller.call.arguments[0];
         let Some(name) = caller.process.file_name(fd) else { return Ok(PassThrough(None)) };
         let Some(&id) = self.ids_by_name.get(&name) else {
             return self.handle_other_file(&name, caller, request);
         };
+
         let socket = &mut self.sockets[id];
         (socket.last_use.pid, socket.last_use.fd) = (caller.process.pid, fd);
         let family = socket.family;
@@ -187,6 +189,7 @@ impl SocketTable {
             }
             _ => return self.refuse("sockets other than for IP, Unix and netlink", libc::EAFNOSUPPORT),
         };
+
         let family = if family == libc::AF_INET6 { Family::Ipv6 } else { Family::Ipv4 };
         let (fd, _) = self.add_socket(caller, family, state, type_and_flags & SOCKET_FLAGS)?;
         Ok(Returns(fd))
@@ -264,6 +267,7 @@ impl SocketTable {
             }
             _ => return Ok(PassThrough(None)),
         };
+
         caller.write(argument, &(byte_count as u32).to_le_bytes()).map(|()| Returns(0))
     }
 
@@ -286,10 +290,12 @@ impl SocketTable {
             }
             _ => {}
         }
+
         let value = caller.read(address, length.min(MAX_OPTION_BYTES))?;
         if level == IPPROTO_IP && GROUP_OPTIONS.contains(&name) {
             return self.set_group_option(id, name, &value);
         }
+
         let gap = socket.options.set(level, name, &value)?;
         self.gaps.extend(gap.filter(|_| !matches!(socket.state, SocketState::Netlink(_))));
         let settings = socket.options.to_tcp_settings();
@@ -316,6 +322,7 @@ impl SocketTable {
             SocketState::Netlink(protocol) => (libc::AF_NETLINK, libc::SOCK_RAW, protocol as i32),
             _ => (socket.family as i32, libc::SOCK_STREAM, IPPROTO_TCP),
         };
+
         let numbers: &[i32] = match (level, name) {
             (SOL_SOCKET, libc::SO_ERROR) => &[socket.take_error(caller)?.unwrap_or(0)],
             (SOL_SOCKET, libc::SO_DOMAIN) => &[family],
@@ -344,6 +351,7 @@ impl SocketTable {
                 return caller.write_option(buffer, length, &value);
             }
         };
+
         let value: Vec<u8> = numbers.iter().flat_map(|number| number.to_le_bytes()).collect();
         caller.write_option(buffer, length, &value)
     }

@@ -150,12 +150,14 @@ impl Connections {
             if let Some(deadline) = connection.deadline {
                 self.deadlines.remove(&(deadline, key));
             }
+
             has_changed |= connection.exchange(now, outbox);
             transitions.extend(connection.split.cuts.drain(..).map(Transition::Cut));
             self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
             if connection.phase == Phase::Established {
                 transitions.extend(connection.socket.map(Transition::Established));
             }
+
             if connection.phase == Phase::Finished && connection.has_closed_first {
                 let expires_at = now + TIME_WAIT_NANOS;
                 let last_ack = connection.build_packet(PacketType::Ack);
@@ -163,6 +165,7 @@ impl Connections {
                     .insert(key, TimeWait { expires_at, last_ack, reuse: connection.settings.reuse });
                 self.expiries.push_back((expires_at, key));
             }
+
             if connection.has_ended()
                 && let Some(connection) = self.open.remove(&key)
                 && let Some(id) = connection.socket
@@ -198,10 +201,12 @@ impl Connections {
                 self.insert(connection);
             }
         }
+
         for (key, wait) in previous.time_waits {
             self.expiries.push_back((wait.expires_at, key));
             self.time_waits.insert(key, TimeWait { reuse: Reuse::Always, ..wait });
         }
+
         self.expiries.make_contiguous().sort_unstable();
     }
 }
@@ -222,6 +227,7 @@ mod tests {
             assert_eq!(connections.active.len(), 1);
             connections.exchange(port.into(), &mut outbox, &mut Vec::new());
         }
+
         assert!(connections.has_local_port(100) && !connections.has_local_port(101));
         outbox.clear();
         let deadline = connections.first_deadline().unwrap();

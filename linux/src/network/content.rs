@@ -37,12 +37,14 @@ pub(super) fn decode(data: &[u8]) -> Option<Json> {
     if data.is_empty() || data.len() > MAX_DECODED_BYTES {
         return None;
     }
+
     let parse_binary = || {
         let mut rest = data;
         let document = parse_message_pack(&mut rest, 0);
         let is_complete = |json: &Json| rest.is_empty() && (json.is_array() || json.is_object());
         document.filter(is_complete).or_else(|| parse_protobuf(data, 0))
     };
+
     find_embedded_json(data).or_else(|| as_text(data).map_or_else(parse_binary, split_words))
 }
 
@@ -61,6 +63,7 @@ fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
         }
         data = &data[start + stream.byte_offset().max(1)..];
     }
+
     if documents.len() > 1 { Some(documents.into()) } else { documents.pop() }
 }
 
@@ -69,6 +72,7 @@ fn find_embedded_json(mut data: &[u8]) -> Option<Json> {
 fn split_words(text: &str) -> Option<Json> {
     let is_http = text.lines().next().is_some_and(|line| line.contains("HTTP/1."));
     let text = if is_http { text.split_once("\r\n\r\n")?.1 } else { text };
+
     // Numbers are kept apart from words.
     // They may be workload values, and reports ignore a field that also holds other data.
     let mut numbers = Vec::<Json>::new();
@@ -80,6 +84,7 @@ fn split_words(text: &str) -> Option<Json> {
             Err(_) => words.push(word.into()),
         }
     }
+
     (!numbers.is_empty() || !words.is_empty())
         .then(|| serde_json::json!({ "numbers": numbers, "words": words }))
 }
@@ -95,12 +100,14 @@ fn parse_message_pack(data: &mut &[u8], depth: u32) -> Option<Json> {
         0xcb | 0xcf | 0xd3 => 8,
         _ => 0,
     };
+
     // The value of an integer, or a length.
     let number = match marker {
         0x80..=0x9f => u64::from(marker & 0x0f),
         0xa0..=0xbf => u64::from(marker & 0x1f),
         _ => data.split_off(..width)?.iter().fold(0, |number, byte| number << 8 | u64::from(*byte)),
     };
+
     // In order: small, unsigned and signed integers; nil and floats; booleans; strings and bytes; arrays;
     // maps.
     match marker {
@@ -134,6 +141,7 @@ fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
     while !data.is_empty() {
         let tag =
             read_varint(&mut data).filter(|tag| depth < MAX_DEPTH && (1..MAX_FIELD).contains(&(tag >> 3)))?;
+
         // Wire types: 0 is a varint, 1 and 5 are fixed-size numbers, and 2 is a string, a nested message or
         // packed varints.
         let value = match tag & 7 {
@@ -148,6 +156,7 @@ fn parse_protobuf(mut data: &[u8], depth: u32) -> Option<Json> {
             }
             _ => return None,
         };
+
         fields.entry((tag >> 3).to_string()).or_insert(Json::Array(Vec::new())).as_array_mut()?.push(value);
     }
     Some(fields.into())
@@ -169,6 +178,7 @@ mod tests {
         flate2::read::GzEncoder::new(&b"[300]"[..], flate2::Compression::fast())
             .read_to_end(&mut zipped)
             .unwrap();
+
         for (data, content) in [
             (&b"\x07\x02{\0[300]\x08[4]"[..], "[[300],[4]]"),
             (b"POST / HTTP/1.1\r\nContent-Length: 3\r\n\r\n300", r#"{"numbers":[300],"words":[]}"#),

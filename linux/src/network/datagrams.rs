@@ -39,12 +39,15 @@ impl SocketTable {
             self.sockets[id].remote = None;
             return Ok(());
         };
+
         self.set_local_address(
             id,
             SocketAddr::new(self.sockets[id].bound.ip(), self.sockets[id].local.port()),
         );
+
         let (local, remote) = self.find_route(id, remote)?;
         (self.sockets[id].local, self.sockets[id].remote) = (local, Some(remote));
+
         // The pair would lose empty datagrams, limit bursts and hide errors.
         // None of that matters to the name server.
         if remote.port() != DNS_PORT {
@@ -82,6 +85,7 @@ impl SocketTable {
         if caller.message_flags() & libc::MSG_MORE != 0 {
             self.gaps.push(Gap::Named("MSG_MORE on UDP"));
         }
+
         let mut result = 0;
         for index in 0..caller.batch_size() {
             match self.send_message(id, caller, index) {
@@ -90,6 +94,7 @@ impl SocketTable {
                 Err(_) => break,
             }
         }
+
         Ok(SocketOutcome::Returns(result))
     }
 
@@ -102,22 +107,26 @@ impl SocketTable {
         } else {
             None
         };
+
         if layout.byte_count() > MAX_PAYLOAD_BYTES as u64 {
             return fail(libc::EMSGSIZE);
         }
         if layout.control_bytes > MAX_CONTROL_BYTES {
             return fail(libc::ENOBUFS);
         }
+
         let origin = self.parse_origin(&caller.read(layout.control, layout.control_bytes as usize)?)?;
         if let SocketState::Netlink(_) = self.sockets[id].state {
             // A list of sockets must not have those that the program has closed.
             self.follow_program();
         }
+
         self.sockets[id].check_error(caller)?;
         let mut data = Vec::new();
         for [address, length] in &layout.buffers {
             data.extend(caller.read(*address, *length as usize)?);
         }
+
         let length = data.len();
         self.submit_datagram(id, peer, origin, data)?;
         caller.record_length(index, &layout, length)
@@ -138,6 +147,7 @@ impl SocketTable {
             }
             return Ok(());
         }
+
         let Some(remote) = peer.or(socket.remote) else { return fail(libc::EDESTADDRREQ) };
         if peer.is_some_and(|peer| peer.port() == 0) {
             return fail(libc::EINVAL);
@@ -148,6 +158,7 @@ impl SocketTable {
         if remote.port() != DNS_PORT && socket.options.is_set(libc::IPPROTO_IP, libc::IP_RECVERR) {
             self.gaps.push(Gap::Named("IP_RECVERR"));
         }
+
         let kind = if socket.remote == Some(remote) { PacketType::ConnectedUdp } else { PacketType::Udp };
         let (mut from, to) = self.find_route(id, remote)?;
         if let Some(source) = origin.and_then(|origin| origin.source_for(to.ip())) {
@@ -156,6 +167,7 @@ impl SocketTable {
             }
             from.set_ip(source);
         }
+
         let packet = Packet::datagram(from, to, data);
         if is_group_address(to.ip()) {
             self.send_to_group(id, packet);
@@ -175,10 +187,12 @@ impl SocketTable {
         if flags & libc::MSG_ERRQUEUE != 0 {
             return fail(libc::EAGAIN);
         }
+
         if let SocketState::Netlink(_) = self.sockets[id].state {
             // The kernel answers during the request, which may have been a short write.
             self.follow_program();
         }
+
         let socket = &mut self.sockets[id];
         socket.check_error(caller)?;
         if socket.queue.is_empty() {
@@ -189,12 +203,14 @@ impl SocketTable {
                 socket.wait(libc::SO_RCVTIMEO, caller)
             };
         }
+
         if (socket.queue.len() as u64) < caller.batch_size()
             && flags & libc::MSG_WAITFORONE == 0
             && caller.may_wait()
         {
             self.gaps.push(Gap::Named("the wait of recvmmsg for a full batch"));
         }
+
         let mut result = 0;
         for index in 0..caller.batch_size() {
             let layout = caller.read_message(index)?;
@@ -205,10 +221,12 @@ impl SocketTable {
             if is_consuming {
                 self.queued_bytes -= packet.data.len();
             }
+
             let copied_length = self.copy_datagram(id, &packet, &layout, caller)?;
             let length = if flags & libc::MSG_TRUNC == 0 { copied_length } else { packet.data.len() };
             result = caller.record_length(index, &layout, length)?;
         }
+
         Ok(SocketOutcome::Returns(result))
     }
 
@@ -232,6 +250,7 @@ impl SocketTable {
         if layout.header == 0 {
             return Ok(copied_length);
         }
+
         let room = if layout.control == 0 { 0 } else { layout.control_bytes as usize };
         let (control, mut flags) = self.describe_arrival(id, packet, room);
         if copied_length < packet.data.len() {
@@ -240,10 +259,12 @@ impl SocketTable {
         if !control.is_empty() {
             caller.write(layout.control, &control)?;
         }
+
         caller.write(
             layout.header + offset_of!(msghdr, msg_controllen) as u64,
             &control.len().next_multiple_of(8).min(room).to_le_bytes(),
         )?;
+
         caller.write(layout.header + offset_of!(msghdr, msg_flags) as u64, &flags.to_le_bytes())?;
         Ok(copied_length)
     }

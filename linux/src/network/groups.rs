@@ -59,6 +59,7 @@ impl GroupRequest {
             libc::IP_MULTICAST_IF if value.len() < size_of::<libc::ip_mreq>() => ([0; 4], word(0)?, [0; 4]),
             _ => (word(0)?, word(4)?, word(8).unwrap_or_default()),
         };
+
         Some(GroupRequest { group: group.into(), address: address.into(), index: u32::from_le_bytes(index) })
     }
 
@@ -127,6 +128,7 @@ impl SocketTable {
         if self.memberships.iter().filter(|each| each.socket == id).count() >= MAX_MEMBERSHIPS {
             return fail(libc::ENOBUFS);
         }
+
         self.memberships.push(membership);
         Ok(())
     }
@@ -139,6 +141,7 @@ impl SocketTable {
             for membership in self.memberships.iter().filter(|each| each.interface_index == index) {
                 *member_counts.entry(membership.group).or_default() += 1;
             }
+
             _ = writeln!(text, "{index}\t{name:10}: {:5}      V3", member_counts.len());
             for (group, count) in member_counts {
                 _ = writeln!(
@@ -161,9 +164,11 @@ impl SocketTable {
         if !group.ip().is_multicast() && !socket.options.is_set(SOL_SOCKET, libc::SO_BROADCAST) {
             return fail(libc::EACCES);
         }
+
         let passes_loopback =
             group.ip().is_loopback() || (group.ip().is_multicast() && socket.multicasts_to_loopback);
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
+
         let mut local = self.sockets[id].local;
         if !local.ip().is_loopback() {
             local.set_ip(list_interfaces(self.address)[usize::from(!passes_loopback)].address.into());
@@ -199,6 +204,7 @@ impl SocketTable {
                 && (!group.is_multicast() || has_joined(*id) || (is_host_member && gets_all_groups))
         };
         let receivers: Vec<SocketId> = self.sockets_at(packet.to.port()).filter(is_receiver).collect();
+
         let mut has_changed = false;
         for id in receivers {
             has_changed |= self.enqueue(id, packet.clone());

@@ -57,6 +57,7 @@ pub(super) fn list_interfaces(address: Ipv4Addr) -> [Interface; 2] {
         hardware_type: libc::ARPHRD_LOOPBACK,
         hardware_address: [0; 6],
     };
+
     let flags = flags | libc::IFF_BROADCAST | libc::IFF_MULTICAST;
     // The first byte 2 marks a hardware address that no manufacturer has assigned.
     let hardware_type = libc::ARPHRD_ETHER;
@@ -104,8 +105,10 @@ impl SocketTable {
                 list.truncate(capacity - capacity % size_of::<libc::ifreq>());
                 caller.write(buffer, &list)?;
             }
+
             return caller.write(argument, &(list.len() as u32).to_le_bytes());
         }
+
         let query = caller.read(argument, IFNAMSIZ + size_of::<u32>())?;
         let (name, index) = query.split_at(IFNAMSIZ);
         let is_wanted = |interface: &Interface| match request {
@@ -128,9 +131,11 @@ impl SocketTable {
             libc::SIOCGIFMAP => vec![0; size_of::<libc::ifreq>() - IFNAMSIZ],
             _ => return fail(libc::EOPNOTSUPP),
         };
+
         if request == libc::SIOCGIFNAME {
             caller.write(argument, format!("{}\0", interface.name).as_bytes())?;
         }
+
         caller.write(argument + IFNAMSIZ as u64, &value)
     }
 
@@ -178,6 +183,7 @@ impl SocketTable {
             }
             return Ok(SocketOutcome::PassThrough(None));
         };
+
         // The position stays in the kernel's open file, so that lseek(2) and dup(2) work.
         let mut file = File::from(OwnedFd::from(caller.program_end()?));
         let position = transfer.offset.map_or_else(|| file.stream_position(), Ok)?;
@@ -188,6 +194,7 @@ impl SocketTable {
             };
             self.read_files.insert(name.to_owned(), content);
         }
+
         let content = &self.read_files[name];
         let buffers = Message::read(transfer, 0, &caller.process.memory).or(fail(libc::EFAULT))?.buffers;
         let count =
@@ -195,6 +202,7 @@ impl SocketTable {
         if transfer.offset.is_none() {
             file.seek(SeekFrom::Start(position + count as u64))?;
         }
+
         Ok(SocketOutcome::Returns(count as i64))
     }
 }

@@ -94,6 +94,7 @@ impl Entry {
             // There is room for an address of IPv6.
             message.extend(self.family.encode_ip(address.ip()).into_iter().chain([0; 12]).take(16));
         }
+
         let interface = 0;
         let cookie = [self.inode, 0];
         let timer_millis = 0;
@@ -130,6 +131,7 @@ impl SocketTable {
                 ),
                 _ => continue,
             };
+
             entries.push(Entry {
                 family: socket.family,
                 local: socket.local,
@@ -141,6 +143,7 @@ impl SocketTable {
                 inode: to_inode(id),
             });
         }
+
         if protocol == IPPROTO_TCP {
             let open = self.connections.iter().filter(|connection| !connection.has_ended());
             entries.extend(open.map(|connection| self.describe_for_listing(connection)));
@@ -171,11 +174,13 @@ impl SocketTable {
         let Some(&[family, protocol, _, _, a, b, c, d, ref ports @ ..]) = request.first_chunk::<12>() else {
             return Vec::new();
         };
+
         self.gaps.extend((i32::from(family) == libc::AF_UNIX).then_some(UNIX_LISTING));
         let protocol =
             find_attribute(request.get(REQUEST_BYTES..).unwrap_or_default(), INET_DIAG_REQ_PROTOCOL)
                 .and_then(<[u8]>::first_chunk)
                 .map_or(protocol.into(), |bytes| i32::from_le_bytes(*bytes));
+
         let states = u32::from_le_bytes([a, b, c, d]);
         let (ports, _) = ports.as_chunks();
         let is_wanted = |entry: &Entry| {
@@ -186,6 +191,7 @@ impl SocketTable {
                 && states & (1 << entry.state as u32) != 0
                 && ports.iter().zip([entry.local, entry.remote]).all(has_port)
         };
+
         self.list_sockets(protocol).into_iter().filter(is_wanted).map(|entry| entry.encode()).collect()
     }
 
@@ -196,6 +202,7 @@ impl SocketTable {
         const IPV6_ADDRESSES: &str =
             "sl  local_address                         remote_address                       ";
         const COLUMNS: &str = "st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode";
+
         let heading = match name {
             "tcp" => format!("  {ADDRESSES} {COLUMNS}"),
             "udp" => format!("   {ADDRESSES} {COLUMNS} ref pointer drops"),
@@ -214,6 +221,7 @@ impl SocketTable {
             "sockstat6" => return Some("TCP6: inuse 0\nUDP6: inuse 0\nRAW6: inuse 0\n".to_owned()),
             _ => return None,
         };
+
         // Linux pads the lines of each table to one width.
         let (protocol, slot_width, ending, width) = match name {
             "tcp" | "tcp6" => (IPPROTO_TCP, 4, "1 0000000000000000 100 0 0 10 0", 149),
@@ -222,6 +230,7 @@ impl SocketTable {
         };
         let mut text = format!("{heading:width$}\n");
         let family = if name.ends_with('6') { Family::Ipv6 } else { Family::Ipv4 };
+
         for (slot, entry) in
             self.list_sockets(protocol).into_iter().filter(|entry| entry.family == family).enumerate()
         {
@@ -231,6 +240,7 @@ impl SocketTable {
                 let words = ip.as_chunks().0.iter().map(|word| format!("{:08X}", u32::from_le_bytes(*word)));
                 format!("{}:{:04X}", words.into_iter().collect::<Vec<_>>().concat(), address.port())
             });
+
             let send_queue = if state == TcpState::Listen { 0 } else { entry.send_queue };
             let line = format!(
                 "{slot:slot_width$}: {local} {remote} {:02X} {send_queue:08X}:{receive_queue:08X} 00:00000000 00000000 \

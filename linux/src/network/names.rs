@@ -79,9 +79,11 @@ impl SocketTable {
         const TYPE_PTR: &[u8] = &[0, 12];
         const SERVFAIL: u8 = 2;
         const NXDOMAIN: u8 = 3;
+
         let names = &self.machine.host_names;
         let name = query.get(HEADER_BYTES..)?;
         let name_length = name.iter().position(|byte| *byte == 0)? + 1;
+
         // The name is followed by two bytes each for the type and the class.
         let question = name.get(..name_length + 4)?;
         let labels = split_labels(name)?;
@@ -103,6 +105,7 @@ impl SocketTable {
                 if let Some(node) = node {
                     self.subnet.note_lookup(self.node, node);
                 }
+
                 let address = node.map(|node| self.subnet.address_of(node).octets().to_vec());
                 (node, if kind == TYPE_A { address } else { None })
             }
@@ -116,6 +119,7 @@ impl SocketTable {
             (Some(LookupError::Nxdomain), _) | (None, None) => NXDOMAIN,
             (None, Some(_)) => 0,
         };
+
         if code != 0 {
             answer = None;
         }
@@ -131,6 +135,7 @@ impl SocketTable {
             response.extend([0xc0, 12, kind[0], kind[1], 0, 1, 0, 0, 0, TTL_SECONDS, 0, data.len() as u8]);
             response.extend(data);
         }
+
         Some((response, fault.map_or(Span::ZERO, |fault| fault.delay)))
     }
 }

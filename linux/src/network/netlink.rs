@@ -43,6 +43,7 @@ impl SocketTable {
             let kind = u16::from_le_bytes([header[4], header[5]]);
             let flags = u16::from_le_bytes([header[6], header[7]]);
             let has_flag = |flag: i32| i32::from(flags) & flag != 0;
+
             // An answer repeats the sequence number of its request.
             let encode = |flags: i32, (kind, body): &Message| {
                 let length = ((HEADER_BYTES + body.len()) as u32).to_le_bytes();
@@ -56,14 +57,17 @@ impl SocketTable {
                 ]
                 .concat()
             };
+
             let status = |errno: i32| {
                 encode(0, &(libc::NLMSG_ERROR as u16, [&(-errno).to_le_bytes()[..], header].concat()))
             };
+
             let messages = match protocol {
                 NetlinkProtocol::Route => list_all(self.address, kind, body),
                 NetlinkProtocol::SocketDiagnosis => (kind == SOCK_DIAG_BY_FAMILY)
                     .then(|| self.diagnose_sockets(body).into_iter().map(|socket| (kind, socket)).collect()),
             };
+
             match (has_flag(libc::NLM_F_DUMP), messages) {
                 (true, Some(messages)) => {
                     for part in messages.chunks(MESSAGES_PER_DATAGRAM) {
@@ -82,6 +86,7 @@ impl SocketTable {
                 },
                 _ => datagrams.push(status(libc::EOPNOTSUPP)),
             }
+
             requests = requests.get(length.next_multiple_of(4)..).unwrap_or_default();
         }
         datagrams
@@ -139,6 +144,7 @@ pub(super) fn find_attribute(mut attributes: &[u8], kind: u16) -> Option<&[u8]> 
 fn describe_link(interface: &Interface) -> Message {
     const OPERATIONAL_STATE_UP: u8 = 6;
     let Interface { index, flags, hardware_type, .. } = interface;
+
     // A `struct ifinfomsg`.
     let header =
         [&[0, 0][..], &hardware_type.to_le_bytes(), &index.to_le_bytes(), &flags.to_le_bytes(), &[0; 4]];
@@ -149,6 +155,7 @@ fn describe_link(interface: &Interface) -> Message {
         encode_attribute(libc::IFLA_MTU, &interface.mtu.to_le_bytes()),
         encode_attribute(libc::IFLA_ADDRESS, &interface.hardware_address),
     ];
+
     (libc::RTM_NEWLINK, [header.concat(), attributes.concat()].concat())
 }
 
@@ -165,6 +172,7 @@ fn describe_address(interface: &Interface) -> Message {
             .map_or(Vec::new(), |ip| encode_attribute(libc::IFA_BROADCAST, &ip.octets())),
         encode_attribute(libc::IFA_LABEL, format!("{}\0", interface.name).as_bytes()),
     ];
+
     (libc::RTM_NEWADDR, parts.concat())
 }
 

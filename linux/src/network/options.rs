@@ -172,6 +172,7 @@ impl Format {
             Format::Bytes(_) => return Ok(value.to_vec()),
             Format::Refused(errno) => return fail(errno),
         };
+
         Ok(number.to_le_bytes().to_vec())
     }
 }
@@ -202,6 +203,7 @@ impl Options {
             self.0.insert((level, name), value.to_vec());
             return Ok(Some(gap));
         };
+
         // On the level of IP, a single byte may stand for an `int`.
         let value = match value {
             [byte, ..] if level == IPPROTO_IP && value.len() < size_of::<i32>() => {
@@ -209,6 +211,7 @@ impl Options {
             }
             _ => definition.format.normalize(value)?,
         };
+
         let is_ignored = definition.support == Support::Stored && value != definition.format.default_value();
         self.0.insert((level, name), value);
         if (level, name) == (SOL_SOCKET, libc::SO_LINGER)
@@ -216,6 +219,7 @@ impl Options {
         {
             return Ok(Some(Gap::Named("SO_LINGER with a time")));
         }
+
         Ok(is_ignored.then_some(Gap::Named(definition.name)))
     }
 
@@ -262,6 +266,7 @@ impl Options {
         /// Linux waits 1 s for the answer to the first SYN, and then twice as long each time, up to this many
         /// seconds.
         const MAX_SYN_SECONDS: u64 = 120;
+
         let number = |name| self.get(IPPROTO_TCP, name).map_or(0, |(value, _)| to_number(&value) as u64);
         let connect_seconds: u64 =
             (0..=number(libc::TCP_SYNCNT)).map(|retry| (1 << retry.min(7)).min(MAX_SYN_SECONDS)).sum();
@@ -270,6 +275,7 @@ impl Options {
             interval_nanos: number(libc::TCP_KEEPINTVL) * NANOS_PER_SECOND,
             probe_count: number(libc::TCP_KEEPCNT),
         });
+
         let unacknowledged = Some(number(libc::TCP_USER_TIMEOUT) * 1_000_000).filter(|nanos| *nanos > 0);
         Settings {
             timeouts: Timeouts { connect: connect_seconds * NANOS_PER_SECOND, unacknowledged, keepalive },

@@ -20,6 +20,7 @@ impl SocketTable {
     pub(crate) fn into_orphans(mut self) -> OrphanedSockets {
         self.set_faults(Vec::new());
         self.follow_program();
+
         // A process that is not traced may still have a socket open.
         for id in 0..self.sockets.len() {
             self.close_socket(id);

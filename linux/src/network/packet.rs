@@ -110,6 +110,7 @@ impl Packet {
             PacketType::GroupUdp => (format!("{from} > {to}{GROUP_SUFFIX}"), UDP_HEADER_BYTES),
             _ => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
         };
+
         let text = content::as_text(data);
         let body = PacketBody {
             name: format!("{}:{}", TYPE_NAMES[*kind as usize].1, from.port().min(to.port())),
@@ -118,6 +119,7 @@ impl Packet {
             text: text.map(str::to_owned),
             packet_header,
         };
+
         let text = serde_json::to_string(&body).expect("a packet can be written as JSON");
         let line_length = Some(header_bytes + data.len() as u32);
         Body { text, sender: Some(PACKET_SENDER.to_owned()), line_length }
@@ -133,6 +135,7 @@ impl Packet {
             _ if packet_header.ends_with(GROUP_SUFFIX) => PacketType::GroupUdp,
             kind => kind,
         };
+
         // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
         let mut fields = packet_header.split(' ').step_by(2);
         let from = fields.next()?.parse().ok()?;

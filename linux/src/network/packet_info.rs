@@ -54,6 +54,7 @@ impl SocketTable {
                 }
                 _ => self.gaps.push(Gap::Named("control messages in sendmsg")),
             }
+
             control = control.get(length.next_multiple_of(8)..).unwrap_or_default();
         }
         Ok(origin)
@@ -65,10 +66,12 @@ impl SocketTable {
         if index != 0 && interface.is_none() {
             return fail(libc::ENODEV);
         }
+
         let address = Some(address.to_canonical()).filter(|address| !address.is_unspecified());
         if address.is_some_and(|address| !self.is_local(address)) {
             return fail(libc::ENETUNREACH);
         }
+
         Ok(Origin { interface, address })
     }
 
@@ -83,6 +86,7 @@ impl SocketTable {
             if length < HEADER_BYTES + data.len() {
                 flags = libc::MSG_CTRUNC;
             }
+
             if length >= HEADER_BYTES {
                 control.resize(start, 0);
                 control.extend(length.to_le_bytes());
@@ -108,6 +112,7 @@ impl SocketTable {
                 [&Family::Ipv6.encode_ip(packet.to.ip())[..], &index].concat(),
             ));
         }
+
         if let IpAddr::V4(destination) = packet.to.ip()
             && options.is_set(IPPROTO_IP, IP_PKTINFO)
         {

@@ -51,12 +51,14 @@ impl SocketTable {
         if socket.local.port() != 0 || (ip.is_ipv4() && socket.is_ipv6_only()) {
             return fail(libc::EINVAL);
         }
+
         let is_usable = ip.is_unspecified() || self.is_local(ip) || is_group_address(ip);
         let binds_freely = socket.options.is_set(libc::IPPROTO_IP, libc::IP_FREEBIND)
             || socket.options.is_set(libc::IPPROTO_IPV6, libc::IPV6_FREEBIND);
         if !is_usable && !binds_freely {
             return fail(libc::EADDRNOTAVAIL);
         }
+
         if address.port() == 0 {
             self.bind_ephemeral_port(id, ip)?;
         } else {
@@ -72,8 +74,10 @@ impl SocketTable {
             {
                 return fail(libc::EADDRINUSE);
             }
+
             self.set_local_address(id, address);
         }
+
         self.sockets[id].bound = self.sockets[id].local;
         if ip.is_ipv6() && !ip.is_unspecified() {
             self.sockets[id].options.set(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY, &1_i32.to_le_bytes())?;
@@ -126,6 +130,7 @@ impl SocketTable {
                 SocketState::Listening => reuse.shares_load() && other.options.reuse().shares_load(),
                 _ => reuse.allows(other.options.reuse()),
             };
+
             let is_same_protocol = (other.state == SocketState::Udp) == (socket.state == SocketState::Udp);
             let overlaps =
                 socket.covers(address.ip(), other.local.ip()) || other.covers(other.local.ip(), address.ip());
@@ -147,6 +152,7 @@ impl SocketTable {
             } else {
                 0
             };
+
             (
                 socket.remote.is_some(),
                 !socket.local.ip().is_unspecified(),
@@ -154,6 +160,7 @@ impl SocketTable {
                 draw,
             )
         };
+
         self.sockets_at(local.port()).filter(matches).max_by_key(rank)
     }
 
@@ -164,21 +171,25 @@ impl SocketTable {
         if remote.ip().is_unspecified() {
             remote.set_ip(family.loopback());
         }
+
         match family {
             Family::Ipv4 if self.sockets[id].is_ipv6_only() => return fail(libc::ENETUNREACH),
             Family::Ipv6 if self.sockets[id].bound.is_ipv4() => return fail(libc::EAFNOSUPPORT),
             Family::Ipv6 if !remote.ip().is_loopback() => return fail(libc::ENETUNREACH),
             Family::Ipv4 | Family::Ipv6 => {}
         }
+
         if is_group_address(remote.ip()) {
             return self.find_route_to_group(id, remote);
         }
+
         let socket = &self.sockets[id];
         let is_dns_query = socket.state == SocketState::Udp && remote.port() == names::DNS_PORT;
         let reaches_node = self.find_host(remote.ip()).is_some() && !socket.local.ip().is_loopback();
         if !self.is_local(remote.ip()) && !reaches_node && !is_dns_query {
             return fail(libc::ENETUNREACH);
         }
+
         self.ensure_bound(id).or(fail(libc::EADDRNOTAVAIL))?;
         let mut local = self.sockets[id].local;
         if !self.is_local(local.ip()) || Family::of(local.ip()) != family {

@@ -31,12 +31,14 @@ impl SocketTable {
                 if self.has_rival(id, local) {
                     return fail(libc::EADDRINUSE);
                 }
+
                 self.sockets[id].simulator_end = Some(self.take_unwritable_end(id, caller)?);
                 self.sockets[id].state = SocketState::Listening;
                 self.set_local_address(id, local);
             }
             _ => return fail(libc::EINVAL),
         }
+
         self.sockets[id].backlog = (backlog as usize).min(MAX_QUEUED_PACKETS - 1);
         Ok(())
     }
@@ -70,6 +72,7 @@ impl SocketTable {
         let Some(entry) = self.sockets[listener].queue.front().cloned() else {
             return self.sockets[listener].wait(libc::SO_RCVTIMEO, caller);
         };
+
         let family = self.sockets[listener].family;
         // If the program has no descriptor left, the connection keeps waiting.
         let (fd, id) = self.add_socket(caller, family, SocketState::Connected, flags)?;
@@ -78,6 +81,7 @@ impl SocketTable {
         let is_alive = self.is_in_backlog(&entry);
         let socket = &mut self.sockets[id];
         (socket.local, socket.remote, socket.options) = (entry.to, Some(entry.from), options);
+
         let simulator_end = socket.simulator_end.take();
         match self.connections.activate((entry.to, entry.from)).filter(|_| is_alive) {
             Some(connection) => {
@@ -90,6 +94,7 @@ impl SocketTable {
                     (SocketState::Ended { has_end_of_stream: false }, Some(libc::ECONNRESET))
             }
         }
+
         caller.write_address(family, peer, entry.from).map(|()| Returns(fd))
     }
 
@@ -105,6 +110,7 @@ impl SocketTable {
             self.disconnect(id);
             return Ok(Returns(0));
         };
+
         let socket = &mut self.sockets[id];
         let timeout = socket.options.timeout(libc::SO_SNDTIMEO);
         let block_or_fail = |errno| if caller.is_blocking() { Ok(Blocks(timeout)) } else { fail(errno) };
@@ -137,6 +143,7 @@ impl SocketTable {
             // The program may have just closed that connection.
             self.exchange(caller.now);
         }
+
         // A closed connection gives way if it has delivered its data, or if the node has restarted since.
         // Linux would keep it to its end.
         let gives_way = |other: &Connection| {
@@ -145,11 +152,13 @@ impl SocketTable {
         if !self.connections.get(endpoints).is_none_or(gives_way) {
             return fail(libc::EADDRNOTAVAIL);
         }
+
         let simulator_end = self.take_unwritable_end(id, caller)?;
         let mut connection = self.open_connection(id, endpoints, None);
         (connection.socket, connection.simulator_end) = (Some(id), Some(simulator_end));
         self.connections.insert(connection);
         self.release_port(id);
+
         let socket = &mut self.sockets[id];
         (socket.local, socket.remote) = (endpoints.0, Some(endpoints.1));
         (socket.state, socket.is_connect_pending, socket.error) = (SocketState::Connecting, true, None);
@@ -161,6 +170,7 @@ impl SocketTable {
         if self.sockets[id].state == SocketState::Unconnected {
             return;
         }
+
         let mut packets = VecDeque::new();
         if let Some(connection) = self.connection_of(id) {
             (connection.socket, connection.simulator_end) = (None, None);
@@ -169,12 +179,15 @@ impl SocketTable {
                 _ => connection.phase = Phase::Failed(libc::ECONNRESET),
             }
         }
+
         self.routing_queue.extend(packets);
         if let Some(simulator_end) = &mut self.sockets[id].simulator_end {
             simulator_end.discard_padding();
         }
+
         self.close_socket(id);
         let socket = &mut self.sockets[id];
+
         // The port stays free, because the close of a socket without a pair would go unnoticed.
         (socket.state, socket.local, socket.remote) = (SocketState::Unconnected, socket.bound, None);
         socket.is_connect_pending = false;
@@ -212,6 +225,7 @@ impl SocketTable {
         {
             simulator_end.prepare_write();
         }
+
         let socket = &mut self.sockets[id];
         let flags = caller.message_flags();
         if flags & libc::MSG_FASTOPEN != 0 {
@@ -220,6 +234,7 @@ impl SocketTable {
         if flags & libc::MSG_OOB != 0 {
             self.gaps.push(Gap::Named("MSG_OOB"));
         }
+
         // The kernel reports EPIPE by itself, together with SIGPIPE.
         if let Some(errno) = socket.take_error(caller)?.filter(|errno| *errno != libc::EPIPE) {
             return fail(errno);
@@ -227,6 +242,7 @@ impl SocketTable {
         if matches!(socket.state, SocketState::Unconnected | SocketState::Listening) {
             return fail(libc::EPIPE);
         }
+
         // TCP ignores a destination, but a Unix socket refuses it.
         match caller.send_without_destination() {
             None => Ok(PassThrough(socket.options.timeout(libc::SO_SNDTIMEO))),
@@ -248,6 +264,7 @@ impl SocketTable {
         if flags & libc::MSG_TRUNC != 0 {
             self.gaps.push(Gap::Named("MSG_TRUNC on TCP"));
         }
+
         match socket.state {
             _ if flags & libc::MSG_ERRQUEUE != 0 => fail(libc::EAGAIN),
             SocketState::Unconnected | SocketState::Listening => fail(libc::ENOTCONN),
@@ -272,6 +289,7 @@ impl SocketTable {
         const SEGMENT_SIZE_OFFSETS: [usize; 2] = [16, 20];
         const SEGMENT_BYTES: u32 = 1_448;
         self.gaps.push(Gap::Named("the statistics of TCP_INFO"));
+
         let state = match self.sockets[id].state {
             SocketState::Listening => TcpState::Listen,
             SocketState::Connecting => TcpState::SynSent,
@@ -280,6 +298,7 @@ impl SocketTable {
             }
             _ => TcpState::Closed,
         };
+
         let mut info = vec![0; INFO_BYTES];
         info[0] = state as u8;
         for offset in SEGMENT_SIZE_OFFSETS {

@@ -113,6 +113,7 @@ impl Connection {
             Some(open) => (Phase::Accepting, PacketType::Accept, open.seq + 1),
             None => (Phase::Opening, PacketType::Open, 0),
         };
+
         let mut connection = Connection {
             endpoints,
             phase,
@@ -141,6 +142,7 @@ impl Connection {
             has_delivered_close: false,
             is_ack_pending: false,
         };
+
         connection.send(handshake, Vec::new(), outbox);
         connection
     }
@@ -233,14 +235,17 @@ impl Connection {
         if self.phase == Phase::Established {
             has_changed = self.simulator_end.as_mut().is_some_and(SimulatorEnd::discard_padding);
         }
+
         if !self.has_ended()
             && let Some(simulator_end) = self.simulator_end.take_if(|end| end.has_hung_up())
         {
             self.close(simulator_end, outbox);
         }
+
         if self.phase == Phase::Established {
             has_changed |= self.deliver(now, outbox);
         }
+
         if self.phase == Phase::Established {
             has_changed |= self.send_new_data(now, outbox);
             if self.has_sent_close && self.unacked.is_empty() && (self.is_orphan || self.has_delivered_close)
@@ -248,12 +253,14 @@ impl Connection {
                 self.phase = Phase::Finished;
             }
         }
+
         if std::mem::take(&mut self.is_ack_pending) && !matches!(self.phase, Phase::Failed(_)) {
             outbox.push_back(self.build_packet(PacketType::Ack));
         }
         if self.is_peer_missing {
             self.settings.timeouts.connect = ARP_TIMEOUT_NANOS;
         }
+
         match self.timers.expire(self.awaited(), &self.settings.timeouts, now) {
             Some(Expiry::Retransmit) => self.retransmit(1, outbox),
             Some(Expiry::Probe) => outbox.push_back(self.build_packet(PacketType::Keepalive)),
@@ -262,10 +269,12 @@ impl Connection {
             Some(Expiry::GiveUp) => self.phase = Phase::Failed(ETIMEDOUT),
             None => {}
         }
+
         // A split loses nothing: the program can read what was sent before a reset.
         if self.has_ended() && std::mem::take(&mut self.split).held_bytes > 0 {
             self.flush_undelivered();
         }
+
         let timer = self.timers.arm(self.awaited(), &self.settings.timeouts, now);
         self.deadline = timer.into_iter().chain(self.split.deadline).min();
         has_changed || (self.has_ended() && self.simulator_end.is_some())
@@ -291,9 +300,11 @@ impl Connection {
             self.phase = Phase::Failed(ECONNRESET);
             return;
         }
+
         while let Written::Bytes(data) = simulator_end.read() {
             self.unsent.push_back(data);
         }
+
         if simulator_end.has_left_data_unread()
             || !self.undelivered.is_empty()
             || self.settings.resets_on_close
@@ -320,6 +331,7 @@ impl Connection {
                 self.reset(ECONNRESET, outbox);
                 break;
             }
+
             (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
             self.has_received_close |= segment.kind == PacketType::Close;
             self.undelivered.extend_from_slice(&segment.data);
@@ -346,6 +358,7 @@ impl Connection {
         let Some(simulator_end) = &mut self.simulator_end else { return false };
         let count = if due.is_empty() { 0 } else { simulator_end.write(due) };
         self.undelivered.drain(..count);
+
         let delivers_close =
             self.undelivered.is_empty() && self.has_received_close && !self.has_delivered_close;
         if delivers_close {

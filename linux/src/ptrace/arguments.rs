@@ -122,6 +122,7 @@ impl Syscall {
                 .timeout_address()
                 .and_then(|(address, unit_nanos)| memory.read_nanos(address, unit_nanos)),
         };
+
         let Some(nanos) = nanos else { return SyscallTimeout::None };
         let Timeout::Deadline(_, clock) = self.row().timeout else { return SyscallTimeout::After(nanos) };
         let operation = self.arguments[1] as i32;

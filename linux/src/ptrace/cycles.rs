@@ -108,6 +108,7 @@ impl Round {
         let count = |state: &State| self.sites[&state.address].visit_count;
         let is_unique = |state: &State| self.states[state] == 1;
         let atomic = self.atomic_states.iter().map(|(_, state)| *state);
+
         let mut states: Vec<State> =
             atomic.filter(|state| is_unique(state) && count(state) <= EXACT_VISITS).collect();
         if states.is_empty() {
@@ -129,6 +130,7 @@ impl Round {
                 exits.extend(&site.successors);
             }
         }
+
         exits.retain(|address| !may_be_skipped(address));
         exits
     }
@@ -177,6 +179,7 @@ impl<'a> CycleSearch<'a> {
         if goal != start {
             self.run_until(|state| state == goal)?;
         }
+
         let mut footprint = Footprint::default();
         footprint.add(self.memory, cycle.footprint.0.into_keys());
         Some(footprint)
@@ -206,6 +209,7 @@ impl<'a> CycleSearch<'a> {
             } else {
                 self.step(&mut round, state)?
             };
+
             if is_goal(state) {
                 return Some(round);
             }
@@ -233,6 +237,7 @@ impl<'a> CycleSearch<'a> {
             has_lock_prefix: code[0] == LOCK_PREFIX,
             successors: BTreeSet::new(),
         });
+
         site.visit_count += 1;
         site.is_regular &= site.first == instruction;
         site.successors.insert(next.address);
@@ -255,10 +260,12 @@ impl<'a> CycleSearch<'a> {
             }
             breakpoints.push(self.memory.borrow_bytes(*address, &[BREAKPOINT]).ok()?);
         }
+
         self.run_to_trap(|search| {
             search.tracee.resume_until_call(0);
             search.watchdog.wait(search.tracee)
         })?;
+
         drop(breakpoints);
 
         let registers = self.tracee.registers()?;

@@ -55,6 +55,7 @@ impl Head {
             }
             head.length += 1;
         }
+
         let (map, escape_bytes) = match code[head.length..] {
             [0xc5, last, ..] | [0xc4, _, last, ..] if last & VEX_256 != 0 => return None,
             [0xc5, ..] => (1, 2),
@@ -67,6 +68,7 @@ impl Head {
             [0x0f, ..] => (1, 1),
             _ => (0, 0),
         };
+
         let opcode = *code.get(head.length + escape_bytes)?;
         Some(Head { map, opcode, length: head.length + escape_bytes + 1, ..head })
     }
@@ -118,6 +120,7 @@ impl Operand {
         let values = list_general_registers(registers);
         let modrm = *code.get(head.length)?;
         let mode = modrm >> 6;
+
         let mut end = head.length + 1;
         if mode == 3 {
             return Some(Operand { end: end as u64, ..Operand::default() });
@@ -147,6 +150,7 @@ impl Operand {
         } else {
             0
         };
+
         let mask = if head.has_short_address { u32::MAX.into() } else { u64::MAX };
         let offset = start.wrapping_add(scaled_index).wrapping_add_signed(displacement) & mask;
         Some(Operand { address: Some(offset.wrapping_add(head.segment_base)), is_relative, end })
@@ -161,8 +165,10 @@ impl Instruction {
         if head.is_opaque(modrm) {
             return None;
         }
+
         let operand =
             if head.has_operand() { Operand::decode(code, &head, registers)? } else { Operand::default() };
+
         // For some opcodes, three bits of the ModR/M byte choose the operation.
         let operation = (head.map, head.opcode, modrm >> 3 & 7);
 
@@ -171,6 +177,7 @@ impl Instruction {
             let width = if matches!(operation, (0, ..0xd8 | 0xe0.., _)) { 8 } else { 16 };
             words.extend(list_words(address, if operand.is_relative { width + 4 } else { width }));
         }
+
         match operation {
             (0, 0x50..=0x57 | 0x68 | 0x6a | 0xe8, _) | (0, 0xff, 2 | 6) => {
                 words.extend(list_words(registers.rsp.wrapping_sub(8), 8))
@@ -184,12 +191,14 @@ impl Instruction {
             let next = registers.rip + (head.length + bytes) as u64;
             Some(vec![next, next.wrapping_add_signed(to_signed(code[head.length..].get(..bytes)?))])
         };
+
         let continuations = match operation {
             (0, 0x70..=0x7f | 0xe0..=0xe3, _) => list_sides(1)?,
             (1, 0x80..=0x8f, _) | (0, 0xe8, _) => list_sides(4)?,
             (0, 0xff, 2) => vec![registers.rip + operand.end],
             _ => Vec::new(),
         };
+
         let is_atomic = head.is_locked || matches!(operation, (0, 0x86 | 0x87, _));
         Some(Instruction {
             words,

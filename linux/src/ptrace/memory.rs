@@ -128,6 +128,7 @@ impl Memory {
             _ = self.read_u32(address);
             attempt()
         });
+
         match result {
             Ok(count) if count == bytes.len() => Ok(()),
             Ok(_) | Err(Errno::EFAULT) => Err(Errno::EFAULT.into()),

@@ -225,6 +225,7 @@ mod tests {
             let lines = names.iter().zip(sets).map(|(name, set)| format!("{name}:\t{set:016x}\n"));
             Signals::parse(&lines.collect::<String>()).would_interrupt()
         };
+
         let alarm = signal_bit(nix::libc::SIGALRM);
         let child = signal_bit(SIGCHLD);
         assert!(interrupts([alarm, 0, 0, 0, alarm]) && interrupts([0, alarm, 0, 0, 0]));

@@ -116,6 +116,7 @@ impl Tracee {
         let Some(signal) = status.stopping_signal() else {
             return TraceStop::Exited(ExitStatus::from_raw(status.as_raw()));
         };
+
         // The upper bits of the status hold the ptrace event.
         // PTRACE_O_TRACESYSGOOD marks syscall stops with 0x80.
         match status.as_raw() >> 16 {

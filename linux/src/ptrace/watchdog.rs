@@ -84,6 +84,7 @@ impl Watchdog {
         self.shared.current.store(self.wait_count << 32 | tracee.0 as u64, Ordering::SeqCst);
         let stop = tracee.wait();
         self.shared.current.store(0, Ordering::SeqCst);
+
         // A thread that stops at every call reports the exit of the interrupted one first, and the signal
         // only in the next wait.
         if stop == TraceStop::Syscall
@@ -92,6 +93,7 @@ impl Watchdog {
         {
             self.shared.last_asleep.store((self.wait_count + 1) << 32, Ordering::SeqCst);
         }
+
         if self.shared.patience.swap(0, Ordering::Relaxed) == 0 {
             self.restart_count = 0;
         }
@@ -131,6 +133,7 @@ fn run_watchdog() {
         if waits.is_empty() {
             return;
         }
+
         interval = (interval + interval / BACKOFF_PARTS).min(LONGEST_INTERVAL);
         for shared in waits.iter().filter_map(|wait| wait.shared.upgrade()) {
             if shared.was_needed.swap(false, Ordering::Relaxed) {
@@ -151,8 +154,10 @@ impl WatchedWait {
         if !is_stalled {
             return true;
         }
+
         let thread = wait as i32; // The low half holds the thread id.
         let state = read_thread_state(thread);
+
         // In the state `t` the thread has stopped, and its tracer only waits for a processor.
         let is_stuck = !matches!(state, 'R' | 't');
         shared.was_needed.fetch_or(is_stuck, Ordering::Relaxed);
@@ -162,6 +167,7 @@ impl WatchedWait {
         if state == 'S' || (state == 'R' && self.stalled_checks > shared.patience.load(Ordering::Relaxed)) {
             _ = kill(Pid::from_raw(thread), Signal::SIGSTOP);
         }
+
         if is_stuck && self.stalled_checks > 1 {
             // The thread may be in an exit or exec.
             // The kernel reports those only once its siblings are reaped.

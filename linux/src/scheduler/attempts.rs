@@ -38,26 +38,31 @@ pub(super) fn attempt_call(node: &mut Node, id: ThreadId) -> Action {
     if let Some(action) = follow_forecast(node, id) {
         return action;
     }
+
     let thread = node.scheduler.thread(id);
     let tracee = thread.tracee;
     let pending = thread.pending.expect("the thread has begun a call");
     let fifo_partner = stand_in_for_fifo_partner(node, id);
     let far_deadline = pending.call.hide_deadline(&node.process(id).memory);
+
     // With an interrupt pending, the call completes or returns at once instead of blocking.
     tracee.interrupt();
     tracee.resume(0);
     let stop = node.watchdog.wait(tracee);
     drop(fifo_partner);
     drop(far_deadline);
+
     let (TraceStop::Interrupted, Some(registers)) = (stop, tracee.registers()) else {
         return Action::Stopped(stop);
     };
+
     let call = Syscall::from_registers(&registers);
     let result = registers.rax.cast_signed();
     let is_blocked = would_block(&registers) || result == RESTART_ALWAYS;
     if pending.is_poll() && (is_blocked || (call.is_file_poll() && result == 0)) {
         return end_empty_poll(node, id, &call);
     }
+
     write_remaining_time(node, id, &pending);
     let thread = node.scheduler.thread(id);
     if is_blocked {
@@ -69,20 +74,24 @@ pub(super) fn attempt_call(node: &mut Node, id: ThreadId) -> Action {
         hold_fifo_open(node, id, &call);
         return wait_after_attempt(node, id, &call);
     }
+
     if continue_transfer(node, id, result) {
         node.scheduler.retry_blocked();
         return Action::Continue;
     }
+
     if call.awaited() == Awaited::Object && pending.has_waited && result == -i64::from(libc::EINVAL) {
         // The semaphores or the queue have been removed during the wait.
         tracee.set_result((-libc::EIDRM).into());
     }
+
     end_call(node, id, result);
     close_moved_files(node, id);
     if call.number == libc::SYS_mmap {
         node.process(id).on_code_mapped(&call, result);
         return Action::Continue;
     }
+
     let found_nothing = result == -i64::from(EAGAIN) || (result == 0 && call.number == libc::SYS_wait4);
     if found_nothing { count_poll(node, id) } else { Action::Continue }
 }
@@ -145,6 +154,7 @@ pub(crate) fn end_call(node: &mut Node, id: ThreadId, result: i64) {
     let thread = node.scheduler.thread(id);
     (thread.stops_at_next_call, thread.has_blocked_in_kernel) = (false, false);
     thread.fifo_end = None;
+
     let Some(pending) = thread.pending.take() else { return };
     if pending.has_waited {
         thread.wait_start.note_end(pending.deadline, now);
@@ -155,6 +165,7 @@ pub(crate) fn end_call(node: &mut Node, id: ThreadId, result: i64) {
     if pending.bytes_done > 0 {
         thread.tracee.set_result(pending.bytes_done as i64 + result.max(0));
     }
+
     let pid = thread.pid;
     node.scheduler.unused_moved_fds.extend(pending.moved_fd.map(|fd| (pid, fd)));
 }

@@ -147,9 +147,11 @@ impl Syscall {
                 let revents = if is_ignored { 0 } else { occurred.next()?.1.bits() };
                 *entry = (*entry & (u64::MAX >> 16)) | (u64::from(revents) << 48);
             }
+
             memory.write_words(self.arguments[0], &entries).ok()?;
             return Some(events.iter().filter(|(_, occurred)| !occurred.is_empty()).count() as i64);
         }
+
         // select(2) ignores some events that poll(2) always reports, such as a hang-up for the set of
         // writable files.
         let ready = || events.iter().filter(|(interest, occurred)| interest.events.intersects(*occurred));

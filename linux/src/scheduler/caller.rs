@@ -103,6 +103,7 @@ impl<'a> Caller<'a> {
         if !self.call.is_trapped() || (matches!(row.awaited, Awaited::Unknown | Awaited::Copy) && !has_ids) {
             return Action::Continue;
         }
+
         if self.call.timeout(self.memory()) == SyscallTimeout::After(0) {
             // A deadline of 0 marks the call as a poll: if it would block, it has found nothing.
             self.node.scheduler.thread(self.id).pending = Some(PendingCall::new(self.call, Some(0)));
@@ -145,14 +146,17 @@ impl<'a> Caller<'a> {
         if call != self.call {
             self.tracee.replace_call(&call);
         }
+
         self.tracee.resume_until_call(0);
         let stop = self.node.watchdog.wait(self.tracee);
         let (TraceStop::Syscall, Some(registers)) = (stop, self.tracee.registers()) else {
             return Err(Action::Stopped(stop));
         };
+
         if call != self.call {
             self.tracee.replace_call(&self.call);
         }
+
         if registers.rax.cast_signed() < 0 { Err(Action::Continue) } else { Ok(registers.rax) }
     }
 

@@ -26,10 +26,12 @@ pub(crate) fn close_files(caller: &mut Caller<'_>, fds: &RangeInclusive<u32>) ->
     let node = &mut *caller.node;
     let watchers = node.scheduler.watches.take_closed(pid, fds);
     node.scheduler.bring_back(&watchers);
+
     // Processes that clone(2) has made may share their descriptors.
     for process in node.processes.values() {
         process.file_names.forget(fds);
     }
+
     let closed_fd = |thread: &Thread| {
         thread.pending?.moved_call().awaited_fd().filter(|fd| thread.pid == pid && fds.contains(fd))
     };
@@ -37,25 +39,30 @@ pub(crate) fn close_files(caller: &mut Caller<'_>, fds: &RangeInclusive<u32>) ->
     if waiters.is_empty() {
         return Action::Continue;
     }
+
     for waiter in waiters {
         let thread = node.scheduler.thread(waiter);
         let (Some(fd), Some(registers)) = (closed_fd(thread), thread.tracee.registers()) else {
             continue;
         };
+
         let duplicate = |first_fd: u64| {
             let first_fd = first_fd.max(u64::from(*fds.end()) + 1);
             let arguments = [fd.into(), libc::F_DUPFD_CLOEXEC as u64, first_fd];
             (first_fd <= i32::MAX as u64)
                 .then(|| closer.inject(&Syscall::new(libc::SYS_fcntl, &arguments)).ok())?
         };
+
         let Some(moved_fd) = FIRST_MOVED_FDS.into_iter().find_map(duplicate) else { continue };
         thread
             .tracee
             .replace_arguments(&Syscall::from_registers(&registers).with_argument(0, moved_fd as u64));
+
         if let Some(pending) = &mut thread.pending {
             pending.moved_fd = Some(moved_fd as u32);
         }
     }
+
     Action::Return(run_undisturbed(node, caller.id, &caller.call))
 }
 
@@ -65,6 +72,7 @@ pub(crate) fn close_moved_files(node: &mut Node, id: ThreadId) -> bool {
     if node.scheduler.unused_moved_fds.is_empty() {
         return false;
     }
+
     let tracee = node.scheduler.threads[&id].tracee;
     let pid = node.scheduler.threads[&id].pid;
     let unused: Vec<_> = node.scheduler.unused_moved_fds.extract_if(.., |(owner, _)| *owner == pid).collect();

@@ -20,6 +20,7 @@ pub(crate) fn sleep(caller: &mut Caller<'_>, clock_id: i32) -> Action {
     if let Some(errno) = error {
         return fail(errno);
     }
+
     begin_call(caller.node, caller.id, caller.call);
     super::go_runtime::extend_nap(caller.node, caller.id, &caller.call);
     caller.node.scheduler.wait_in_call(caller.id, WaitKind::Parked)
@@ -47,17 +48,21 @@ pub(crate) fn set_wall_offset(node: &mut Node, nanos: i64) {
     if previous == Some(nanos) {
         return;
     }
+
     for process in node.processes.values_mut() {
         process.clock.set_wall_offset(nanos);
     }
+
     // At time 0, a process that has started gets the clocks of its node.
     if node.scheduler.now > 0 {
         node.timerfds.on_clock_step();
     }
+
     let awaits_wall_time = |thread: &Thread| {
         let timeout = thread.pending.map(|pending| pending.call.timeout(&node.processes[&thread.pid].memory));
         matches!(timeout, Some(SyscallTimeout::At(ClockKind::Wall, _)))
     };
+
     for id in node.scheduler.find_threads(awaits_wall_time) {
         node.scheduler.move_deadline(id, previous.unwrap_or(0).saturating_sub(nanos));
     }
@@ -112,11 +117,13 @@ fn time_out(node: &mut Node, id: ThreadId) {
     if !scheduler.throttled.contains(&id) {
         return scheduler.wake(id, Action::TimeOut);
     }
+
     let mut throttled = scheduler.throttled.clone();
     throttled.retain(|other| scheduler.threads[other].pid == pid);
     if throttled.len() > 1 && clock > scheduler.now {
         return scheduler.throttle_until(id, clock);
     }
+
     // The first one has used up the reads of the clock, which all share. It would do so again.
     throttled.rotate_left(1);
     for id in throttled {
@@ -135,12 +142,14 @@ fn fire_timer(node: &mut Node, pid: i32, timer: KernelTimer) {
                 Recipient::Process => recipient,
                 Recipient::Thread(virtual_id) => Recipient::Thread(node.ids.to_real(virtual_id)),
             };
+
             // This fails only if the thread has ended.
             _ = node.inject(id, &info, &|info| queue_signal(pid, recipient, signal, info));
             node.signals.may_be_pending = true;
         }
         Expiry::File(timerfd, count) => expire_timerfd(node, timerfd, count),
     }
+
     node.scheduler.retry_blocked();
 }
 

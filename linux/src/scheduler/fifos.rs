@@ -49,6 +49,7 @@ fn open_same_end(pid: i32, call: &Syscall, memory: &Memory) -> Option<File> {
         Err(_) => Path::new(&format!("/proc/{pid}/fd/{folder_fd}")).join(path),
     };
     path.metadata().ok().filter(|metadata| metadata.file_type().is_fifo())?;
+
     let mode = flags & libc::O_ACCMODE;
     // The end for writing can be opened without waiting only while the pipe has a reader.
     let _reader = (mode == libc::O_WRONLY).then(|| open_end(&path, libc::O_RDONLY));

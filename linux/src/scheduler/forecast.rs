@@ -92,6 +92,7 @@ fn forecast_poll(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> Optio
     if call.has_signal_mask(memory) || call.timeout_error(memory).is_some() {
         return None;
     }
+
     let events = poll_files(files)?;
     let is_ready = events.iter().any(|(_, occurred)| !occurred.is_empty());
     match call.awaited() {
@@ -116,6 +117,7 @@ fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> O
     if kind == FileKind::Storage && transfer.file_flags.is_none() {
         return Some(Forecast::Completes);
     }
+
     let has_destination = |message: &Message| call.awaited() == Awaited::Room && message.peer != 0;
     let message = Message::read_plain(transfer, memory)
         .filter(|message| !has_destination(message) && message.control_bytes == 0)?;
@@ -123,6 +125,7 @@ fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> O
     if kind == FileKind::Device || socket_flags & !PLAIN_SOCKET_FLAGS != 0 {
         return None;
     }
+
     let (_, events) = poll_files(files)?[0];
     if call.awaited() == Awaited::Room {
         let fits = events.contains(PollFlags::OUT) && message.byte_count() <= ATOMIC_WRITE_BYTES;
@@ -131,6 +134,7 @@ fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> O
     if !events.is_empty() {
         return Some(Forecast::Completes);
     }
+
     let mode = fcntl_getfl(file).ok()?;
     let waits_for_data = match kind {
         // A named pipe that has never had a writer is not ready, and yet reads as ended.
@@ -142,6 +146,7 @@ fn forecast_transfer(call: &Syscall, memory: &Memory, files: &AwaitedFiles) -> O
         FileKind::Socket => is_plain_unix_socket(file),
         FileKind::Storage | FileKind::Anonymous | FileKind::Device => false,
     };
+
     let may_wait = !mode.contains(OFlags::NONBLOCK) && socket_flags & libc::MSG_DONTWAIT == 0;
     let has_room = (1..=i64::MAX as u64).contains(&message.byte_count());
     (waits_for_data && has_room).then_some(if may_wait { Forecast::Blocks } else { Forecast::FindsNothing })

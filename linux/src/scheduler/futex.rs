@@ -64,6 +64,7 @@ impl FutexRequest {
         let [value, value2, value3] = values;
         let is_shared = operation & libc::FUTEX_PRIVATE_FLAG == 0;
         let second_futex = Futex { pid, address: address2, is_shared };
+
         // The kernel wakes one thread even if the count is 0.
         let [wake_count, second_wake_count] = [value, value2].map(|n| n.cast_signed().max(1).cast_unsigned());
         let has_valid_counts = value.cast_signed() >= 0 && value2.cast_signed() >= 0;
@@ -73,6 +74,7 @@ impl FutexRequest {
             target: second_futex,
             expected,
         };
+
         let operation = match operation & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => FutexOp::Wait { value, mask: MATCH_ANY },
             libc::FUTEX_WAKE => FutexOp::Wake { count: wake_count, mask: MATCH_ANY },
@@ -85,6 +87,7 @@ impl FutexRequest {
             libc::FUTEX_WAKE_BITSET if value3 != 0 => FutexOp::Wake { count: wake_count, mask: value3 },
             _ => return None,
         };
+
         Some(FutexRequest::Single(Futex { pid, address, is_shared }, operation))
     }
 
@@ -102,6 +105,7 @@ impl FutexRequest {
             let is_valid = flags & !PRIVATE == SIZE_U32 && address.is_multiple_of(4);
             is_valid.then_some(Futex { pid, address, is_shared: flags & PRIVATE == 0 })
         };
+
         // Each `struct futex_waitv` has a value, an address and flags.
         let read_vector = |address, count: u64| -> Option<Vec<(Futex, u32)>> {
             let words = memory.read_words(address, 3 * count as usize).ok()?;
@@ -110,10 +114,12 @@ impl FutexRequest {
             };
             words.as_chunks().0.iter().map(decode).collect()
         };
+
         let has_valid_timeout = |clock: u64| {
             let is_known_clock = matches!(clock as i32, libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC);
             !call.has_timeout() || (is_known_clock && call.timeout_error(memory).is_none())
         };
+
         let count = |argument: u64| u32::try_from(argument as i32).ok();
         Some(match request {
             FutexCall::Classic { address, operation, values, second_address } => {
@@ -158,6 +164,7 @@ impl WakeOp {
         let comparand = signed_12_bits_at(0);
         let operation = self.0 >> 28;
         let comparison = self.0 >> 24 & 15;
+
         // Bit 3 (FUTEX_OP_OPARG_SHIFT) means that the operand is `1 << operand`.
         let operand = if operation & 8 == 0 { operand.cast_unsigned() } else { 1 << (operand & 31) };
         let new_word = match (operation & 7).cast_signed() {
@@ -167,6 +174,7 @@ impl WakeOp {
             libc::FUTEX_OP_ANDN => word & !operand,
             _ => word ^ operand,
         };
+
         let word = word.cast_signed();
         let passes_comparison = match comparison.cast_signed() {
             libc::FUTEX_OP_CMP_EQ => word == comparand,
@@ -240,9 +248,11 @@ impl Futexes {
         if !remaining_waiters.is_empty() {
             self.queues.insert(from, remaining_waiters);
         }
+
         for waiter in &moved_waiters {
             self.futexes_by_thread[&waiter.thread][waiter.index] = target;
         }
+
         let count = moved_waiters.len();
         if count > 0 {
             self.queues.entry(target).or_default().append(&mut moved_waiters);

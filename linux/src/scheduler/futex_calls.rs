@@ -33,6 +33,7 @@ fn handle_futex(node: &mut Node, id: ThreadId, call: Syscall, futex: Futex, oper
     {
         return fail(errno);
     }
+
     let woken_count = match operation {
         FutexOp::Wait { value, .. } | FutexOp::Requeue { expected: Some(value), .. }
             if memory.read_u32(futex.address) != Some(value) =>
@@ -59,10 +60,12 @@ fn handle_futex(node: &mut Node, id: ThreadId, call: Syscall, futex: Futex, oper
                 + wake_futex(node, second_futex, second_wake_count, MATCH_ANY)
         }
     };
+
     // Other processes may have mapped the same shared futex at a different address.
     if futex.is_shared && node.processes.len() > 1 {
         wake_changed_futexes(node);
     }
+
     Action::Return(woken_count as i64)
 }
 
@@ -71,6 +74,7 @@ fn wait_at_futexes(node: &mut Node, id: ThreadId, call: Syscall, futexes: &[(Fut
     if let Some(errno) = call.timeout_error(&node.process(id).memory) {
         return fail(errno);
     }
+
     for (futex, value) in futexes {
         match node.process(id).memory.read_u32(futex.address) {
             None => return fail(EFAULT),
@@ -78,10 +82,12 @@ fn wait_at_futexes(node: &mut Node, id: ThreadId, call: Syscall, futexes: &[(Fut
             Some(_) => {}
         }
     }
+
     begin_call(node, id, call);
     for (futex, value) in futexes {
         node.scheduler.futexes.add(id, *futex, *value, MATCH_ANY);
     }
+
     node.scheduler.wait_in_call(id, WaitKind::Parked)
 }
 

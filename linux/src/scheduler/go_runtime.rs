@@ -57,11 +57,13 @@ pub(super) fn extend_nap(node: &mut Node, id: ThreadId, call: &Syscall) {
     if !node.process(id).is_go || call.number != libc::SYS_nanosleep {
         return;
     }
+
     let scheduler = &mut node.scheduler;
     let siblings = scheduler.find_threads(|thread| thread.pid == pid);
     let deadline = scheduler.threads[&id].pending.and_then(|pending| pending.deadline);
     let is_nap = deadline.is_some_and(|deadline| deadline <= scheduler.now + MAX_NAP_NANOS);
     let is_monitor = is_nap && siblings.get(1) == Some(&id);
+
     if is_monitor && !siblings.iter().any(|sibling| is_stuck(&scheduler.threads[sibling])) {
         scheduler.move_deadline(id, EXTENSION_NANOS);
         scheduler.sleeping_monitors.insert(pid, id);
@@ -76,6 +78,7 @@ pub(super) fn wake_monitor(scheduler: &mut Scheduler, waiter: ThreadId) {
     if monitor == waiter || !is_stuck(thread) {
         return;
     }
+
     scheduler.sleeping_monitors.swap_remove(&pid);
 
     if let Some(pending) = scheduler.threads.get(&monitor).and_then(|monitor| monitor.pending)

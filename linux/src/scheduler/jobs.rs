@@ -94,6 +94,7 @@ fn notify_parent(node: &mut Node, pid: i32, change: JobChange) {
     node.signals.may_be_pending = true;
     node.scheduler.retry_blocked();
     let Some(parent) = parent_of(pid) else { return };
+
     // Only the main thread may queue a signal that seems to come from the kernel.
     let threads = node.scheduler.find_threads(|thread| {
         thread.tracee.0 == parent && !matches!(thread.wait, Some((WaitKind::Process(_), _)))
@@ -105,6 +106,7 @@ fn notify_parent(node: &mut Node, pid: i32, change: JobChange) {
         tracee.inject(&signal_action(SIGCHLD, 0, action.address))?;
         SignalAction::read(memory, action.address)
     });
+
     if action.is_ok_and(|action| !action.has_flag(libc::SA_NOCLDSTOP)) {
         let info = change.to_signal_info(pid).to_bytes();
         _ = node.inject(id, &info, &|info| queue_signal(parent, Recipient::Process, SIGCHLD, info));
@@ -121,9 +123,11 @@ pub(super) fn report_job_change(
     if node.jobs.unreported.is_empty() {
         return None;
     }
+
     let pid = node.scheduler.thread(id).pid;
     let is_wait4 = style == WaitStyle::Wait4;
     let [first, second, third, fourth, ..] = with_real_ids(node, id, call).arguments.map(|word| word as i32);
+
     // As for wait4: a process, -1 for any, 0 for the caller's group, or a negated group.
     let (target, options) = match first.cast_unsigned() {
         _ if is_wait4 => (first, third),
@@ -132,6 +136,7 @@ pub(super) fn report_job_change(
         libc::P_PIDFD => (read_fdinfo(pid, second, "Pid:", 10) as i32, fourth),
         _ => (-1, fourth),
     };
+
     let (&child, &change) = node.jobs.unreported.iter().find(|(child, change)| {
         let option = if **change == JobChange::Continued { libc::WCONTINUED } else { libc::WSTOPPED };
         let is_target = match target {
@@ -140,17 +145,21 @@ pub(super) fn report_job_change(
             ..0 => group_of(**child) == Some(target.saturating_neg()),
             _ => **child == target,
         };
+
         options & option != 0 && is_target && parent_of(**child) == Some(pid)
     })?;
+
     if options & libc::WNOWAIT == 0 {
         node.jobs.unreported.shift_remove(&child);
     }
+
     let child = node.ids.to_virtual(child);
     let memory = &node.processes[&pid].memory;
     if !is_wait4 {
         _ = change.to_signal_info(child).write(memory, call.arguments[2]);
         return Some(Action::Return(0));
     }
+
     let status: i32 = match change {
         JobChange::Stopped(signal) => (signal << 8) | 0x7f,
         JobChange::Continued => 0xffff,

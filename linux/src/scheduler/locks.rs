@@ -46,12 +46,14 @@ pub(super) fn handle_lock_call(node: &mut Node, id: ThreadId, call: Syscall) -> 
         libc::FUTEX_WAIT_REQUEUE_PI | libc::FUTEX_CMP_REQUEUE_PI => return fail(ENOSYS),
         _ => return None,
     }
+
     let thread = &node.scheduler.threads[&id];
     let address = call.arguments[0];
     let me = node.ids.to_virtual(thread.tracee.0).cast_unsigned();
     let memory = &node.processes[&thread.pid].memory;
     let Some(word) = memory.read_u32(address) else { return fail(EFAULT) };
     let set_word = |word: u32| _ = memory.write(address, &word.to_le_bytes());
+
     match (command, word & OWNER) {
         (libc::FUTEX_UNLOCK_PI, owner) if owner != me => return fail(EPERM),
         (libc::FUTEX_UNLOCK_PI, _) => {
@@ -91,6 +93,7 @@ pub(super) fn hand_over_locks(node: &mut Node) {
                 continue;
             }
         };
+
         let word = flags | HAS_WAITERS | node.ids.to_virtual(thread.tracee.0).cast_unsigned();
         _ = memory.write(address, &word.to_le_bytes());
         node.scheduler.wake(id, Action::Return(0));
@@ -111,12 +114,14 @@ pub(super) fn release_robust_mutexes(node: &Node, id: ThreadId) {
     let thread = &node.scheduler.threads[&id];
     let me = node.ids.to_virtual(thread.tracee.0).cast_unsigned();
     let memory = &node.processes[&thread.pid].memory;
+
     // `struct robust_list_head`: the first entry, the distance from an entry to its word, and an entry that
     // is being added or removed.
     let Ok(&[mut entry, distance, unfinished_entry]) = memory.read_words(thread.robust_list, 3).as_deref()
     else {
         return;
     };
+
     let mut entries = vec![unfinished_entry];
     // The lowest bit of a pointer marks a mutex with priority inheritance.
     while entry & !1 != thread.robust_list && entries.len() <= MAX_ROBUST_MUTEXES {
@@ -124,6 +129,7 @@ pub(super) fn release_robust_mutexes(node: &Node, id: ThreadId) {
         let Ok(&[next]) = memory.read_words(entry & !1, 1).as_deref() else { break };
         entry = next;
     }
+
     for address in entries.into_iter().map(|entry| (entry & !1).wrapping_add(distance)) {
         if let Some(word) = memory.read_u32(address).filter(|word| word & OWNER == me) {
             _ = memory.write(address, &((word & HAS_WAITERS) | OWNER_DIED).to_le_bytes());

@@ -42,24 +42,29 @@ pub(crate) fn resume_disturbed_call(
             // The call was only slow, and an attempt might abort it again.
             node.watchdog.extend_next_wait();
         }
+
         return Some(Action::Continue);
     }
+
     // A call that the tracer has answered has the number -1, and so is neither of these.
     let pid = thread.pid;
     let bytes_done = u64::try_from(result).ok().filter(|count| *count > 0)?;
     if thread.pending.is_some() {
         return None;
     }
+
     if let Some(copy) = call.file_copy() {
         remaining_copy(call, copy.kind, bytes_done)
             .filter(|_| file_kind(pid, copy.target[0] as i32) != FileKind::Pipe)?;
         thread.pending = Some(PendingCall { bytes_done, ..PendingCall::new(call, None) });
         return Some(Action::Attempt);
     }
+
     // Even a short write may block halfway, if the buffer of its socket is tiny.
     if call.awaited() != Awaited::Room || !was_asleep {
         return None;
     }
+
     thread.pending = Some(PendingCall::new(call, None));
     if !continue_transfer(node, id, result) {
         end_call(node, id, result);
@@ -78,6 +83,7 @@ pub(super) fn continue_transfer(node: &mut Node, id: ThreadId, result: i64) -> b
     let Some(rest) = remaining_transfer(&call, bytes_done, &node.processes[&pid].memory) else {
         return false;
     };
+
     let fd = call.arguments[0];
     let may_continue = match call.awaited() {
         _ if pending.bytes_done > 0 => true,
@@ -87,6 +93,7 @@ pub(super) fn continue_transfer(node: &mut Node, id: ThreadId, result: i64) -> b
         }
         _ => file_kind(pid, fd as i32) != FileKind::Storage,
     };
+
     if may_continue {
         let thread = node.scheduler.thread(id);
         (thread.pending, thread.stops_at_next_call) =
@@ -129,6 +136,7 @@ pub(crate) fn attempt_copy(
             _ = tracee.inject(&Syscall::new(libc::SYS_fcntl, &arguments));
         }
     };
+
     set_flags(libc::O_NONBLOCK);
     // A transfer to a pipe ends when the pipe is full.
     let ends_early = file_kind(pid, target_fd) == FileKind::Pipe;
@@ -141,11 +149,13 @@ pub(crate) fn attempt_copy(
             result => break result,
         }
     };
+
     set_flags(0);
     let waits = match copy.kind {
         CopyKind::SendFile => is_blocking(&files[1]),
         _ => has_blocked && pending.bytes_done == 0,
     };
+
     let thread = node.scheduler.thread(id);
     thread.pending = Some(pending);
     if result != -i64::from(EAGAIN) || !waits {
@@ -153,17 +163,20 @@ pub(crate) fn attempt_copy(
         end_call(node, id, result);
         return Ok(pending.bytes_done);
     }
+
     thread.stops_at_next_call = true;
     tracee.set_restart_code(RESTART_AFTER_HANDLER);
     if pending.bytes_done > bytes_before {
         node.scheduler.retry_blocked();
         node.stops_at_progress = node.watchdog.wait_count;
     }
+
     if copy.kind == CopyKind::SendFile && !pending.has_waited {
         let timeout = find_simulated_timeout(caller);
         set_timeout(caller.node, id, timeout);
         adopt_socket_timeout(caller.node, id, &call);
     }
+
     Err(wait_after_attempt(caller.node, id, &call))
 }
 
@@ -192,24 +205,29 @@ fn remaining_transfer(call: &Syscall, bytes_done: u64, memory: &Memory) -> Optio
     if !is_write && transfer.socket_flags.is_none() {
         return None;
     }
+
     let message = Message::read_plain(transfer, memory)?;
     let flags = transfer.socket_flags.unwrap_or(0);
+
     // A read ends at a message with control data, which the kernel has recorded in the header by now.
     let reads_all =
         flags & (libc::MSG_WAITALL | libc::MSG_PEEK) == libc::MSG_WAITALL && message.control_bytes == 0;
     if !(is_write || reads_all) || bytes_done >= message.byte_count().min(MAX_TRANSFER_BYTES) {
         return None;
     }
+
     let mut index = 0;
     let mut offset = bytes_done;
     while offset >= message.buffers[index][1] {
         offset -= message.buffers[index][1];
         index += 1;
     }
+
     if call.number == libc::SYS_writev && offset == 0 {
         let rest = vector + (index * size_of::<libc::iovec>()) as u64;
         return Some(Syscall::new(libc::SYS_writev, &[fd, rest, (message.buffers.len() - index) as u64]));
     }
+
     // A call for a single buffer needs no changed array of buffers, for which the program's memory has no
     // room.
     let number = match transfer.socket_flags {
@@ -217,6 +235,7 @@ fn remaining_transfer(call: &Syscall, bytes_done: u64, memory: &Memory) -> Optio
         Some(_) if is_write => libc::SYS_sendto,
         Some(_) => libc::SYS_recvfrom,
     };
+
     let [address, length] = message.buffers[index];
     let length = (length - offset).min(MAX_TRANSFER_BYTES - bytes_done);
     Some(Syscall::new(number, &[fd, address + offset, length, flags.cast_unsigned().into()]))
@@ -231,12 +250,14 @@ fn remaining_copy(mut call: Syscall, kind: CopyKind, bytes_done: u64) -> Option<
         CopyKind::Splice => (Some(4), Some(5)),
         CopyKind::Pipes => (None, Some(3)),
     };
+
     if let Some(index) = flags_index {
         call.arguments[index] |= u64::from(libc::SPLICE_F_NONBLOCK);
     }
     if bytes_done == 0 {
         return Some(call);
     }
+
     let index = length_index?;
     let length = call.arguments[index].min(MAX_TRANSFER_BYTES).checked_sub(bytes_done)?;
     (length > 0).then(|| call.with_argument(index, length))

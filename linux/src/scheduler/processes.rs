@@ -95,6 +95,7 @@ pub(crate) fn on_exec(node: &mut Node, id: ThreadId) {
     let is_launcher = node.is_root_launcher;
     let process = node.process(id);
     let pid = process.pid;
+
     let mut result = process.on_exec();
     // The first exec begins the node's first program, and children inherit the count.
     if process.exec_count == 1 || (is_launcher && process.exec_count == 2) {
@@ -106,6 +107,7 @@ pub(crate) fn on_exec(node: &mut Node, id: ThreadId) {
     if let Err(error) = result {
         node.notes.give_up(&error);
     }
+
     remove_threads(node, pid);
     node.scheduler.add(Tracee(pid), pid);
     if pid == node.root_pid {
@@ -127,6 +129,7 @@ pub(crate) fn on_exit(node: &mut Node, id: ThreadId, status: ExitStatus) -> Acti
         node.scheduler.remove(id);
         node.ids.forget(tracee.0);
         wake_changed_futexes(node);
+
         // If only the main thread remains and its exit was deferred, let it exit now.
         if let [last_thread] = node.scheduler.find_threads(|thread| thread.pid == pid)[..]
             && node.scheduler.thread(last_thread).wait == Some((WaitKind::Process(pid), None))
@@ -178,6 +181,7 @@ fn reap_process(node: &mut Node, pid: i32) -> ExitStatus {
             break status;
         }
     };
+
     // The main thread can be reaped only after all others.
     for thread in list_threads(pid).into_iter().filter(|thread| *thread != pid) {
         _ = reap(thread);
@@ -197,6 +201,7 @@ pub(crate) fn add_child(node: &mut Node, parent: ThreadId, child: Tracee) -> i32
     let pid = if arguments.is_thread { parent_pid } else { child.0 };
     let child_id = node.ids.add(child.0, pid);
     node.scheduler.add(child, pid);
+
     if !arguments.is_thread {
         node.exits.child_count += 1;
         node.jobs.on_start(pid);
@@ -208,6 +213,7 @@ pub(crate) fn add_child(node: &mut Node, parent: ThreadId, child: Tracee) -> i32
             Err(error) => node.notes.give_up(&error),
         }
     }
+
     // The kernel has stored the real id where the call asked for it.
     for (pid, address) in [(parent_pid, arguments.parent_id_address), (pid, arguments.child_id_address)] {
         if let Some((process, address)) = node.processes.get(&pid).zip(address) {
@@ -236,10 +242,12 @@ fn remove_process(node: &mut Node, pid: i32, status: ExitStatus) {
     if node.processes.get(&pid).is_some_and(|process| process.process_index == 1) {
         node.exits.first_child_status = Some(status);
     }
+
     let name = node.processes.shift_remove(&pid).map(|process| process.name).unwrap_or_default();
     node.ids.end_process(pid);
     node.jobs.on_exit(pid);
     wake_changed_futexes(node);
+
     // The parent gets SIGCHLD.
     node.signals.may_be_pending = true;
     if pid == node.root_pid {
@@ -285,6 +293,7 @@ fn read_clone_arguments(call: &Syscall, memory: &Memory) -> Option<CloneArgument
         }
         _ => return None,
     };
+
     let if_set = |flag: i32, address| (flags & flag as u64 != 0).then_some(address);
     Some(CloneArguments {
         is_thread: flags & libc::CLONE_THREAD as u64 != 0,

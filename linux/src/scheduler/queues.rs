@@ -172,6 +172,7 @@ impl Scheduler {
             wait: None,
             wait_start: WaitStart::default(),
         };
+
         self.threads.insert(self.next_id, thread);
         self.ready.push_back((self.next_id, Action::Continue));
         self.next_id += 1;
@@ -241,6 +242,7 @@ impl Scheduler {
                 self.wake(due_id, Action::Retry);
             }
         }
+
         self.ready.push_back((id, action));
         Action::Switch
     }
@@ -318,13 +320,16 @@ impl Scheduler {
                 self.has_overslept = true;
                 *deadline = deadline.saturating_add(oversleep);
             }
+
             self.deadlines.insert((*deadline, id));
         }
+
         if kind == WaitKind::Blocked {
             self.blocked.insert(id, self.epoch);
         } else if kind == WaitKind::Throttled {
             self.throttled.push(id);
         }
+
         let now = self.now;
         let thread = self.thread(id);
         thread.wait = Some((kind, deadline));
@@ -340,6 +345,7 @@ impl Scheduler {
             self.deadlines.remove(&(deadline, id));
             self.original_deadlines.swap_remove(&id);
         }
+
         match kind {
             WaitKind::Parked => self.futexes.remove(id),
             WaitKind::Blocked => _ = self.blocked.remove(&id).or_else(|| self.set_aside.remove(&id)),
@@ -383,6 +389,7 @@ impl Scheduler {
         let thread = self.thread(id);
         let Some(PendingCall { deadline: Some(deadline), .. }) = &mut thread.pending else { return };
         *deadline = deadline.saturating_add_signed(nanos).max(earliest);
+
         let deadline = *deadline;
         if let Some((_, Some(wait_deadline))) = &mut thread.wait {
             let previous = std::mem::replace(wait_deadline, deadline);
@@ -416,6 +423,7 @@ impl Scheduler {
         let elapsed = std::mem::take(&mut self.now);
         self.last_input_at = 0;
         self.deadlines.clear();
+
         for (id, thread) in &mut self.threads {
             thread.wait_start.time = 0;
             if let Some((_, Some(deadline))) = &mut thread.wait {

@@ -36,6 +36,7 @@ pub(super) fn follow_forecast(node: &mut Node, id: ThreadId) -> Option<Action> {
     if node.signals.has_signalfd && !matches!(call.awaited(), Awaited::Data | Awaited::Room) {
         return None;
     }
+
     let files = copy_awaited_files(node, id, &call)?;
     Some(match forecast(&call, &node.processes[&pid].memory, &files)? {
         Forecast::Completes => {
@@ -91,6 +92,7 @@ pub(super) fn wait_for_files(
             .futile_stops
             .fetch_add(node.watchdog.wait_count - node.stops_at_progress, Ordering::Relaxed);
     }
+
     if let Some(files) = files {
         node.scheduler.watches.add(id, pid, files);
         if call.awaited() == Awaited::Signal || node.signals.has_signalfd {
@@ -116,6 +118,7 @@ pub(crate) fn retry_call(node: &mut Node, id: ThreadId) -> ControlFlow<Action, S
     let may_have_signals = node.signals.may_be_pending || node.signals.has_file_signals;
     let signals = if may_have_signals { Signals::read(tracee.0) } else { Signals::default() };
     let is_signalled = signals.would_interrupt();
+
     // sigtimedwait(2) also takes signals that are blocked.
     // So does a call with its own mask, which an injected call has ended.
     let thread = &node.scheduler.threads[&id];
@@ -126,12 +129,14 @@ pub(crate) fn retry_call(node: &mut Node, id: ThreadId) -> ControlFlow<Action, S
     if node.scheduler.watches.contains(id) && !is_signalled && !may_take_signal {
         return Break(keep_waiting(node, id));
     }
+
     node.scheduler.watches.remove(id);
     let Some(registers) = tracee.registers() else { return Break(Action::Continue) };
     let call = Syscall::from_registers(&registers);
     if !is_signalled {
         return if is_at_entry(&registers) { ControlFlow::Continue(call) } else { Break(Action::Continue) };
     }
+
     tracee.postpone_call(restart_code(&call));
     // With a timeout, a call on a socket is not restarted after a signal handler.
     let has_deadline = node.scheduler.thread(id).pending.is_some_and(|pending| pending.deadline.is_some());

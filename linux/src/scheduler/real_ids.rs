@@ -52,20 +52,24 @@ fn attempt_in_place_of(node: &mut Node, id: ThreadId, call: &Syscall, real: Real
     if is_replaced {
         tracee.replace_call(&real.call);
     }
+
     let action = attempt_call(node, id);
     if matches!(action, Action::Stopped(_)) {
         return action;
     }
+
     let has_completed = node.scheduler.thread(id).pending.is_none();
     drop(real);
     let has_outputs = has_completed && (may_read_signals || !outputs.is_empty());
     let Some(mut registers) = (is_replaced || has_outputs).then(|| tracee.registers()).flatten() else {
         return action;
     };
+
     // The kernel preserves the arguments, and programs rely on that.
     // It also restarts an interrupted call with them.
     call.write_arguments(&mut registers);
     let result = registers.rax.cast_signed();
+
     // The highest errno is 4,095. F_GETOWN returns a group as a negative number.
     let has_no_result = (-4_095..0).contains(&result) || (call.number == libc::SYS_wait4 && result == 0);
     if has_outputs && !is_at_entry(&registers) && !has_no_result {
@@ -78,6 +82,7 @@ fn attempt_in_place_of(node: &mut Node, id: ThreadId, call: &Syscall, real: Real
             translate_signalfd_read(node, id, call, result.cast_unsigned());
         }
     }
+
     tracee.set_registers(registers);
     action
 }
@@ -94,11 +99,13 @@ fn translate_call(node: &Node, id: ThreadId, call: &Syscall) -> RealCall {
             real.call.arguments[index] = i64::from(real_id).cast_unsigned();
         }
     };
+
     let mut replace_word = |address: u64, kind| {
         let real_id = memory.read_u32(address).map(|word| to_real_id(&node.ids, word.cast_signed(), kind));
         real.replaced_words
             .extend(real_id.and_then(|word| memory.borrow_bytes(address, &word.to_le_bytes()).ok()));
     };
+
     for input in call.row().id_inputs {
         match *input {
             IdInput::Argument(index, kind) => replace_argument(index, kind),
@@ -159,6 +166,7 @@ fn translate_output(
         let real_id = memory.read_u32(address)?.cast_signed();
         memory.write(address, &node.ids.to_virtual(real_id).to_le_bytes()).ok()
     };
+
     match output {
         IdOutput::Result => return Some(node.ids.to_virtual(result)),
         IdOutput::Parent => return Some(node.ids.to_virtual_parent(pid, result)),
@@ -196,15 +204,18 @@ fn translate_signalfd_read(node: &mut Node, id: ThreadId, call: &Syscall, length
     if !length.is_multiple_of(RECORD_BYTES) || !is_signalfd() {
         return;
     }
+
     let memory = &process.memory;
     let Some(transfer) = call.transfer() else { return };
     let buffers = Message::read_or_empty(transfer, memory).buffers;
+
     let mut records = Vec::new();
     for [address, capacity] in &buffers {
         let count = (length - records.len() as u64).min(*capacity);
         let Ok(bytes) = memory.read(*address, count as usize) else { return };
         records.extend(bytes);
     }
+
     for record in records.chunks_exact_mut(RECORD_BYTES as usize) {
         // The sender is in field 3, the status of a child in field 10, and its two CPU times follow from
         // field 14.
@@ -212,12 +223,14 @@ fn translate_signalfd_read(node: &mut Node, id: ThreadId, call: &Syscall, length
         let sender = i32::from_le_bytes(fields[3]);
         fields[3] = node.ids.to_virtual(sender).to_le_bytes();
         fields[14..18].fill([0; 4]);
+
         if let Some(signal) = node.jobs.exit_signal(sender)
             && fields[10] == libc::SIGKILL.to_le_bytes()
         {
             fields[10] = signal.to_le_bytes();
         }
     }
+
     _ = memory.scatter(&buffers, &records);
 }
 
@@ -228,6 +241,7 @@ fn find_credentials(memory: &Memory, header: u64) -> Option<u64> {
     const CREDENTIALS: u64 = libc::SOL_SOCKET as u64 | (libc::SCM_CREDENTIALS as u64) << 32;
     let [mut address, length] = memory.read_words(header.checked_add(32)?, 2).ok()?[..] else { return None };
     let end = address.checked_add(length)?;
+
     // The last message may be cut short.
     while end.saturating_sub(address) >= HEADER_BYTES + size_of::<libc::pid_t>() as u64 {
         let [length, kind] = memory.read_words(address, 2).ok()?[..] else { return None };

@@ -80,11 +80,13 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
     let signal_index = if addressing == Addressing::Thread { 2 } else { 1 };
     let target = call.arguments[0] as i32;
     let signal = call.arguments[signal_index] as i32;
+
     match (addressing, target) {
         (Addressing::Signed, LAUNCHER | INIT) if signal == 0 => return Action::Return(0),
         (Addressing::Signed, LAUNCHER | INIT) => return Action::Return((-EPERM).into()),
         _ => {}
     }
+
     // Here -1 is no group, but all other processes. Each of them gets a call of its own below.
     let is_for_all = addressing == Addressing::Signed && target == -1;
     let mut real_call = if is_for_all { call } else { with_real_ids(node, id, &call) };
@@ -92,6 +94,7 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
     for pid in &recipients {
         node.processes[pid].sent_signals.insert(signal);
     }
+
     match signal {
         // The kernel only checks the call, because it could not tell this signal from that of the watchdog.
         SIGSTOP => real_call.arguments[signal_index] = 0,
@@ -102,6 +105,7 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
         }
         _ => {}
     }
+
     // The kernel prefers the main thread as the recipient, but not while that thread is stopped.
     if tracee.0 != pid
         && let Some(redirected_call) = redirect_to_main_thread(&real_call, pid)
@@ -112,6 +116,7 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
         }
         real_call = redirected_call;
     }
+
     let action = if is_for_all {
         let mut result = (-ESRCH).into();
         for recipient in &recipients {
@@ -122,6 +127,7 @@ fn send_signal(node: &mut Node, id: ThreadId, call: Syscall, addressing: Address
     } else {
         attempt_replacement(node, id, call, real_call)
     };
+
     node.signals.may_be_pending |= signal != 0;
     match signal {
         // If the sender has died, too, the handling of its end reaps the others.
@@ -154,6 +160,7 @@ fn find_recipients(node: &Node, sender: i32, call: &Syscall, addressing: Address
         }
         _ => node.ids.process_of(target) == Some(*pid),
     };
+
     node.processes.keys().copied().filter(is_recipient).collect()
 }
 
@@ -165,12 +172,14 @@ pub(crate) fn receive_signal(node: &mut Node, id: ThreadId, signal: i32) -> Acti
     if signal == SIGCONT && !std::mem::replace(&mut node.signals.has_own_sigcont_arrived, true) {
         return Action::Continue;
     }
+
     let signals = Signals::read(tracee.0);
     if signals.is_caught(signal) {
         abort_call(node, id);
         // An error means that the thread was killed, which the next wait reports.
         return enter_handler(node, id, signal, signals).unwrap_or(Action::Continue);
     }
+
     match signal {
         _ if signals.is_ignored(signal) => return Action::Continue,
         SIGTSTP | SIGTTIN | SIGTTOU => {
@@ -179,9 +188,11 @@ pub(crate) fn receive_signal(node: &mut Node, id: ThreadId, signal: i32) -> Acti
         }
         _ => release_robust_mutexes_of_process(node, pid),
     }
+
     if signal <= SIGSYS {
         return Action::Deliver(signal);
     }
+
     node.jobs.set_exit_signal(pid, signal);
     _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
     reap_killed_processes(node);
@@ -197,9 +208,11 @@ fn enter_handler(node: &mut Node, id: ThreadId, signal: i32, signals: Signals) -
         process.redirected_signals &= !signal_bit(signal);
         info.set_code(libc::SI_USER);
     }
+
     if signal <= SIGSYS && info.sender().is_none() {
         return Ok(Action::Deliver(signal));
     }
+
     let stop = match signal {
         ..=SIGSYS => tracee.step(signal),
         _ => enter_real_time_handler(node, id, info, signals)?,
@@ -207,6 +220,7 @@ fn enter_handler(node: &mut Node, id: ThreadId, signal: i32, signals: Signals) -
     let (TraceStop::Signal(SIGTRAP), Some(registers)) = (stop, tracee.registers()) else {
         return Ok(Action::Stopped(stop));
     };
+
     to_virtual_info(node, info).write(&node.process(id).memory, registers.rsi)?;
     Ok(Action::Continue)
 }
@@ -230,6 +244,7 @@ fn enter_real_time_handler(
     let memory = &process.memory;
     let instruction = process.find_syscall_instruction()?;
     let mut injection = Injection::begin(tracee, instruction)?;
+
     // This is not `signals.blocked` if the signal interrupts a call that has replaced the mask, such as
     // sigsuspend(2).
     let mask_after_handler = injection.block_signals(memory)?;
@@ -241,12 +256,14 @@ fn enter_real_time_handler(
             Some(SignalAction { handler: libc::SIG_DFL as u64, ..action }),
         )?;
     }
+
     let carrier_action =
         injection.swap_action(memory, CARRIER, Some(SignalAction { mask: u64::MAX, ..action }))?;
     let carrier_info = SignalInfo::of_timer(CARRIER, libc::SI_QUEUE, 0, 0).to_bytes();
     let queue = |info| queue_signal(pid, Recipient::Thread(tracee.0), CARRIER, info);
     injection.call_with_data(memory, &carrier_info, queue)?;
     injection.set_mask(memory, !signal_bit(CARRIER))?;
+
     let stop = match injection.run_until_signal() {
         TraceStop::Signal(CARRIER) => tracee.step(CARRIER),
         stop => stop,
@@ -254,6 +271,7 @@ fn enter_real_time_handler(
     let (TraceStop::Signal(SIGTRAP), Some(mut registers)) = (stop, tracee.registers()) else {
         return Ok(stop);
     };
+
     registers.rdi = signal as u64;
     tracee.set_registers(registers);
     memory.write_words(registers.rdx + SAVED_MASK_OFFSET, &[mask_after_handler])?;
@@ -280,10 +298,12 @@ pub(crate) fn wake_signalled(node: &mut Node) {
     if node.scheduler.wake_for_retry(|call| call.number == libc::SYS_rt_sigtimedwait) {
         return;
     }
+
     node.signals.may_be_pending = false;
     let is_interruptible = |thread: &Thread| {
         matches!(thread.wait, Some((WaitKind::Parked | WaitKind::Blocked | WaitKind::Spinning, _)))
     };
+
     for id in node.scheduler.find_threads(is_interruptible) {
         let tracee = node.scheduler.thread(id).tracee;
         let signals = Signals::read(tracee.0);

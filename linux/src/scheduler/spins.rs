@@ -97,6 +97,7 @@ pub(crate) fn park_if_spinning(
     if length < due {
         return None;
     }
+
     computation.next_search = index + 1;
     let tracee = node.scheduler.thread(id).tracee;
     let signals = Signals::read(tracee.0);
@@ -111,6 +112,7 @@ pub(crate) fn park_if_spinning(
     if let Some(stop) = search.exit {
         return Some(Action::Stopped(stop));
     }
+
     let footprint = footprint.ok()??;
     Some(park(node, id, footprint, choice))
 }
@@ -135,6 +137,7 @@ fn with_traps_allowed<T>(
     if !signals.is_blocked(SIGTRAP) && !signals.is_ignored(SIGTRAP) {
         return Ok(action());
     }
+
     let instruction = process.find_syscall_instruction()?;
     let set = |mask, handling| {
         let mut injection = Injection::begin(tracee, instruction)?;
@@ -142,6 +145,7 @@ fn with_traps_allowed<T>(
         let previous = injection.swap_action(&process.memory, SIGTRAP, Some(handling))?;
         injection.finish().map(|()| previous)
     };
+
     let handling = set(signals.blocked() & !signal_bit(SIGTRAP), SignalAction::default())?;
     let result = action();
     set(signals.blocked(), handling).map(|_| result)
@@ -156,6 +160,7 @@ fn park(node: &mut Node, id: ThreadId, footprint: Footprint, choice: usize) -> A
     if futile_nanos >= WARNING_NANOS {
         node.notes.add_caveat(Caveat::Spins);
     }
+
     *rest = Rest {
         footprint,
         began_at: now,
@@ -164,6 +169,7 @@ fn park(node: &mut Node, id: ThreadId, footprint: Footprint, choice: usize) -> A
         count_at_instant: if rest.began_at == now { rest.count_at_instant + 1 } else { 1 },
         undisturbed_count: rest.undisturbed_count + 1,
     };
+
     node.watchdog.note_preemption();
     node.scheduler.wait(id, WaitKind::Spinning, Some(deadline))
 }

@@ -91,10 +91,12 @@ impl Stalls {
         if is_repeated || thread.pending.is_some() || thread.has_blocked_in_kernel {
             return None;
         }
+
         let name = call.row().stall_name?;
         let lasts = pace.draw(stream)?;
         thread.tracee.postpone_call(RESTART_ALWAYS);
         repeating.push(id);
+
         let thread = ids.to_virtual(thread.tracee.0).cast_unsigned();
         begun.push(ThreadStall { thread, call: name, lasts, is_before_write: call.row().stalls_write });
         let deadline = scheduler.now.saturating_add(lasts.as_nanos());

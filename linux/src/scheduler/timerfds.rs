@@ -113,6 +113,7 @@ fn emulate_timerfd_call(node: &mut Node, id: ThreadId, fd: i32, request: Timerfd
         timerfd.tag = FIRST_TAG + node.timerfds.tag_count;
         node.timerfds.tag_count += 1;
     }
+
     let timer = KernelTimer::File(timerfd);
     let timer_call = match request {
         TimerfdCall::Get { address, .. } => TimerCall::Get { timer, address, unit_nanos: 1 },
@@ -121,16 +122,19 @@ fn emulate_timerfd_call(node: &mut Node, id: ThreadId, fd: i32, request: Timerfd
         }
         TimerfdCall::Set { .. } | TimerfdCall::Create => return None,
     };
+
     let mut timers = std::mem::take(&mut node.root_mut().timers);
     let process = node.process(id);
     process.clock.charge_for_vdso_reads(&process.memory);
     let result = timers.emulate(&timer_call, &process.memory, &process.clock);
     let is_armed = timers.is_armed(timer);
+
     if is_armed {
         node.timerfds.descriptors.insert(timerfd, (pid, fd));
     } else {
         node.timerfds.descriptors.swap_remove(&timerfd);
     }
+
     node.root_mut().timers = timers;
     if let TimerfdCall::Set { flags, .. } = request
         && result.is_ok()
@@ -148,6 +152,7 @@ fn emulate_timerfd_call(node: &mut Node, id: ThreadId, fd: i32, request: Timerfd
             }
         }
     }
+
     Some(result.unwrap_or_else(|error| error))
 }
 
@@ -165,11 +170,13 @@ fn find_or_forget(node: &mut Node, timerfd: Timerfd) -> Option<(i32, i32)> {
     let descriptors_of = |pid: i32| {
         list_ids(&format!("/proc/{pid}/fd")).unwrap_or_default().into_iter().map(move |fd| (pid, fd))
     };
+
     let last_seen = node.timerfds.descriptors.swap_remove(&timerfd);
     let mut candidates = last_seen.into_iter().chain(node.pids().into_iter().flat_map(descriptors_of));
     let found = candidates.find(is_match);
     let timer = KernelTimer::File(timerfd);
     let timers = &mut node.root_mut().timers;
+
     match found {
         Some(found) if timers.is_armed(timer) => _ = node.timerfds.descriptors.insert(timerfd, found),
         Some(_) => {}

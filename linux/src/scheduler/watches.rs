@@ -99,6 +99,7 @@ impl Watches {
             if interest.fd.cast_unsigned() > MAX_WATCHED_FD {
                 return None;
             }
+
             files.push((
                 interest,
                 SpareFile::open(|| pidfd_getfd(process, interest.fd, PidfdGetfdFlags::empty()))?,
@@ -134,6 +135,7 @@ impl Watches {
         if self.epoll.is_none() {
             self.epoll = SpareFile::open(|| epoll::create(CreateFlags::CLOEXEC));
         }
+
         let epoll = self.epoll.as_ref()?;
         for (interest, file) in &self.by_thread[&id].files {
             let events = EventFlags::from_bits_retain(interest.events.bits().into());
@@ -149,6 +151,7 @@ impl Watches {
     pub(crate) fn remove(&mut self, id: ThreadId) {
         let Some(Watch { pid, files }) = self.by_thread.swap_remove(&id) else { return };
         self.awaiting_signals.remove(&id);
+
         // The oldest recent watch may be partly in `epoll`, after a failure.
         let may_be_in_epoll = !self.recent.iter().skip(1).any(|recent| *recent == id);
         self.recent.retain(|recent| *recent != id);
@@ -168,6 +171,7 @@ impl Watches {
         let mut polled: Vec<_> =
             recent_files().map(|(_, (interest, file))| PollFd::new(file, interest.events)).collect();
         polled.extend(self.epoll.iter().map(|epoll| PollFd::new(epoll, PollFlags::IN)));
+
         let mut ready: Vec<ThreadId> = match poll_now(&mut polled) {
             Some(0) => return Vec::new(),
             Some(_) => {
@@ -176,11 +180,13 @@ impl Watches {
             }
             None => self.by_thread.keys().copied().collect(),
         };
+
         let mut has_events =
             self.epoll.is_some() && polled.last().is_some_and(|file| !file.revents().is_empty());
         for id in &ready {
             self.remove(*id);
         }
+
         while has_events && let Some(epoll) = &self.epoll {
             let mut buffer = [MaybeUninit::uninit(); EVENTS_PER_CALL];
             let Ok((events, _)) = epoll::wait(epoll, &mut buffer, Some(&Timespec::default())) else { break };

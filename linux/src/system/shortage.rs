@@ -63,6 +63,7 @@ impl RunWatch {
         if self.checked_at.replace(Instant::now()).is_none() {
             self.memory_kills = free_space::count_memory_kills();
         }
+
         self.unchecked_bytes = 0;
         PROMISED_BYTES.fetch_sub(std::mem::replace(&mut self.promised_bytes, bytes), Ordering::Relaxed);
         let needed_bytes = PROMISED_BYTES.fetch_add(bytes, Ordering::Relaxed) + bytes;
@@ -92,10 +93,12 @@ fn find_shortage(needed_bytes: u64, files: Option<Space>) -> Option<String> {
         (free < needed_bytes)
             .then(|| format!("{free_mib} of {total_mib} MiB are free, and {needed_mib} must be"))
     };
+
     if let Some(lack) = free_space::of_machine().and_then(|space| describe_lack(space, MEMORY_RESERVE_BYTES))
     {
         return Some(format!("this machine is running out of memory: {lack}; {ADVICE}"));
     }
+
     if let Some(lack) =
         free_space::of_control_groups().find_map(|space| describe_lack(space, MEMORY_RESERVE_BYTES))
     {
@@ -103,6 +106,7 @@ fn find_shortage(needed_bytes: u64, files: Option<Space>) -> Option<String> {
             "this container or cgroup is running out of memory: {lack}; raise its limit, {ADVICE}"
         ));
     }
+
     let folder = DISK_FOLDER.get()?;
     let lack = describe_lack(files?, FILE_RESERVE_BYTES)?;
     Some(format!(

@@ -83,6 +83,7 @@ fn compile(rows: &[Row], column: fn(&Row) -> &Condition, undecided: sock_filter)
         ranges.pop_if(|(first, _)| *first == number);
         ranges.extend([(number, code), (number + 1, vec![undecided.clone()])]);
     }
+
     // The tracer skips a call by giving it a negative number.
     ranges.push((1 << 31, vec![ALLOW]));
     ranges.dedup_by(|(_, code), (_, previous)| code == previous);
@@ -196,6 +197,7 @@ mod tests {
         let to_call = |name| Syscall::new(ROWS.iter().find(|row| row.name == name).unwrap().number, &[]);
         let for_all_of_user =
             [Syscall::new(libc::SYS_setpriority, &[2]), Syscall::new(libc::SYS_ioprio_set, &[3])];
+
         for call in names.split(' ').map(to_call).chain(for_all_of_user) {
             assert!(is_trapped_by(&filter, &call), "{call:?}");
             assert!(matches!(call.row().owner, Owner::Refused(_) | Owner::Names(_)), "{call:?}");
@@ -225,6 +227,7 @@ mod tests {
             .chain(0x8900..=0x8907)
             .chain([0x89ff, 0x8a00, 0x4008_6602, 0x9409, 0x5961_6d61, 1 << 32, u64::MAX])
             .collect();
+
         for column in columns {
             let filter = compile(ROWS, column, TRAP);
             for number in (0..=1_024).chain([0x4000_0001]) {
@@ -234,6 +237,7 @@ mod tests {
                     assert_eq!(is_trapped_by(&filter, &call), expected, "{call:?}");
                 }
             }
+
             assert!(!is_trapped_by(&filter, &Syscall::new(-1, &[])));
         }
     }

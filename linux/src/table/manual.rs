@@ -19,6 +19,7 @@ fn describe(row: &Row) -> Option<String> {
         [false, true, true] => "with `--disk` or `--sockets`: ",
         [true, ..] => "",
     };
+
     let name_errno = |errno| if errno == EPERM { "EPERM" } else { "ENOSYS" };
     if let Some(errno) = row.errno_with_disk {
         let gap = match (row.owner, row.gap) {
@@ -28,6 +29,7 @@ fn describe(row: &Row) -> Option<String> {
         };
         return Some(format!("with `--disk`: fail with {}{gap}", name_errno(errno)));
     }
+
     let treatment = match row.owner {
         Owner::Refused(errno) => {
             return Some(format!("fail with {}, and a failing run names them", name_errno(errno)));
@@ -43,6 +45,7 @@ fn describe(row: &Row) -> Option<String> {
         Owner::Transfers(_) | Owner::Copies(_) => "reach the node's disk, a simulated socket or a real file",
         Owner::Sockets(_) => "see the simulated network, and only the run's Unix sockets",
     };
+
     Some(format!("{runs}{treatment}"))
 }
 
@@ -56,10 +59,12 @@ fn the_manual_lists_each_trapped_call() {
                 other.number == row.number
                     && (describe(other).is_none() || matches!(row.owner, Owner::Refused(_)))
             });
+
         let names = names_by_text.entry(text).or_default();
         names.push(format!("`{}`{}", row.name, if is_partial { " (some requests)" } else { "" }));
         names.dedup();
     }
+
     let lines: String =
         names_by_text.iter().map(|(text, names)| format!("| {} | {text} |\n", names.join(", "))).collect();
     let (introduction, _) =

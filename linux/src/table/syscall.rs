@@ -150,6 +150,7 @@ impl Syscall {
             Follows::ByFlags(index) | Follows::IfAsked(index) => self.arguments[index] as i32,
             Follows::Yes | Follows::No => 0,
         };
+
         let open_flags = usage.open_flags();
         let exclusive = libc::O_CREAT | libc::O_EXCL;
         let follows_link = match follows {
@@ -158,6 +159,7 @@ impl Syscall {
             Follows::ByFlags(_) => flags & libc::AT_SYMLINK_NOFOLLOW == 0,
             Follows::IfAsked(_) => flags & libc::AT_SYMLINK_FOLLOW != 0,
         };
+
         let changes_name = matches!(usage, PathCall::Create(_) | PathCall::Remove | PathCall::Rename)
             || open_flags & libc::O_CREAT != 0;
         let to_path = |(position, &(folder, index)): (usize, &PathIndices)| CallPath {
@@ -170,6 +172,7 @@ impl Syscall {
                 && (flags & libc::AT_EMPTY_PATH != 0
                     || (matches!(usage, PathCall::SetTimes(_)) && self.arguments[index] == 0)),
         };
+
         paths.iter().enumerate().map(to_path).collect()
     }
 }

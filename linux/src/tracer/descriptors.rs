@@ -38,6 +38,7 @@ pub(super) fn transfer(
                 .or_else(|| if caller.is_retry { None } else { files.read_special_file(caller, transfer) })
         }
     };
+
     action.unwrap_or_else(|| caller.leave_to_kernel())
 }
 
@@ -75,6 +76,7 @@ pub(super) fn copy(
     if caller.process().file_name(copy.source[0]).is_some_and(is_emulated) {
         return fail(EINVAL);
     }
+
     let action = match files.copy(caller, copy) {
         None if copy.kind == CopyKind::SendFile => pass_to_network(caller, sockets, SocketCall::SendFile),
         action => action,

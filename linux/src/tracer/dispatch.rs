@@ -19,12 +19,14 @@ impl Tracer {
         if closed_files::close_moved_files(node, id) {
             return Action::Continue;
         }
+
         let caller = &mut Caller::new(node, id, call);
         let row = call.row();
         let arguments = call.arguments;
         if let Some(action) = files.prepare_call(caller) {
             return action;
         }
+
         let gap = match row.owner {
             Owner::Refused(_) if call.find_row().is_none() => {
                 Some(Gap::Numbered("system call", call.number as u32))
@@ -32,9 +34,11 @@ impl Tracer {
             Owner::Refused(_) => Some(Gap::Refused(row.name)),
             _ => row.gap.map(Gap::Named),
         };
+
         if let Some(gap) = gap {
             caller.notes().add_gap(gap);
         }
+
         match row.owner {
             Owner::Kernel => caller.leave_to_kernel(),
             Owner::Refused(errno) => fail(errno),

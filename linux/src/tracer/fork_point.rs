@@ -102,6 +102,7 @@ impl ForkPoint {
         if process.exec_count == 0 || std::mem::take(&mut self.skips_first_call) {
             return false;
         }
+
         let row = call.row();
         self.obstacle = match (row.in_template, call.path_call()) {
             _ if self.seeds == Seeds::All && depends_on_seed(process, call) => Some(Obstacle::Seed),
@@ -134,12 +135,14 @@ impl ForkPoint {
             PathCall::ReadLink { .. } => Access::Link,
             _ => Access::Attributes,
         };
+
         let path = match path.chars().next() {
             // The call concerns a file that is open already.
             None => return Some(()),
             Some('/') => PathBuf::from(path),
             Some(_) => Path::new(&process.folder_name(argument.folder)?).join(path),
         };
+
         self.read_files.record(path, access)
     }
 }

@@ -40,6 +40,7 @@ impl OpenFile {
             let kind = FileKind::EventFd(value);
             return (!is_semaphore).then_some(OpenFile { fd, kind, flags: flags & EVENTFD_FLAGS });
         }
+
         let kind = FileKind::Regular(field("pos:")?.parse().ok()?);
         // Pipes and sockets have no path, and files in /proc may describe the template.
         (target.is_absolute() && !target.starts_with("/proc")).then_some(OpenFile { fd, kind, flags })
@@ -64,6 +65,7 @@ impl OpenFile {
             }
             FileKind::EventFd(value) => fork.call(&Syscall::new(libc::SYS_eventfd2, &[value, self.flags]))?,
         };
+
         fork.call(&Syscall::new(libc::SYS_dup3, &[new_fd as u64, self.fd, self.flags & O_CLOEXEC]))?;
         fork.call(&Syscall::new(libc::SYS_close, &[new_fd as u64]))?;
         if let FileKind::Regular(offset @ 1..) = self.kind {

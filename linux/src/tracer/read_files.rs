@@ -62,15 +62,18 @@ impl ReadFiles {
             // Simulated sockets answer reads of /proc/net.
             return (!path.iter().any(|name| name == "net")).then_some(());
         }
+
         let finding = look_at(&path, access);
         if finding == Finding::Stream || self.unstable_paths.contains(&path) || self.is_new(&path) {
             return None;
         }
+
         if let Finding::File { changed_at: Some(changed_at), .. } = finding
             && let Ok(age) = SystemTime::now().duration_since(changed_at)
         {
             std::thread::sleep(TIMESTAMP_GRANULARITY.saturating_sub(age));
         }
+
         self.findings.entry((path, access)).or_insert(finding);
         Some(())
     }
@@ -97,6 +100,7 @@ fn look_at(path: &Path, access: Access) -> Finding {
     if metadata.file_type().is_fifo() || metadata.file_type().is_socket() {
         return Finding::Stream;
     }
+
     let has_content = metadata.is_file() || (metadata.is_dir() && access == Access::Content);
     let changed_at = has_content.then(|| changed_at(&metadata));
     Finding::File { inode: metadata.ino(), mode: metadata.mode(), changed_at }

@@ -75,9 +75,11 @@ impl Template {
         if generators.as_mut().is_some_and(|generators| !generators.are_unused(pid, memory)) {
             return None;
         }
+
         fork_point.generators.clone_from(generators);
         let stopped_process = StoppedBeforeCall::new(Tracee(pid))?;
         let shares_memory = read_mappings(pid).ok()?.iter().any(|mapping| mapping.permissions == "rw-s");
+
         // A fork gets SIGCONT from its tracer, which would stay pending if it were blocked.
         let signals = Signals::read(pid);
         let would_differ_in_signals = signals.has_pending() || signals.is_blocked(libc::SIGCONT);
@@ -88,6 +90,7 @@ impl Template {
         {
             return None;
         }
+
         let mut files = Vec::new();
         let mut targets = IndexSet::default();
         for fd in list_ids(&format!("/proc/{pid}/fd")).ok()? {
@@ -96,13 +99,16 @@ impl Template {
             if fd <= 2 || target == read_target("self", fd) {
                 continue;
             }
+
             let file = OpenFile::from_proc(pid, fd as u64)?;
             // Two descriptors of one file may share their position.
             if !targets.insert(target) && file.is_seekable() {
                 return None;
             }
+
             files.push(file);
         }
+
         let pipe_flags = [0, 1, 2].map(|fd| read_fdinfo(pid, fd, "flags:", 8));
         Some(Template { fork_point, stopped_process, files, pipe_flags })
     }
@@ -131,6 +137,7 @@ impl Template {
         let (stdin, stdin_writer) = io::pipe()?;
         let (stdout_reader, stdout) = io::pipe()?;
         let (stderr_reader, stderr) = io::pipe()?;
+
         let mut injection = child.begin_injection();
         for (fd, pipe) in [OwnedFd::from(stdin), stdout.into(), stderr.into()].iter().enumerate() {
             // The new descriptor is the lowest free one.
@@ -138,9 +145,11 @@ impl Template {
             let path = format!("/proc/{}/fd/{}", std::process::id(), pipe.as_raw_fd());
             open_file::open(&path, self.pipe_flags[fd], &mut injection, memory)?;
         }
+
         for file in &self.files {
             file.reopen(&mut injection, memory)?;
         }
+
         // Without its own process group, a signal to the group would reach the template and all other forks.
         injection.call(&Syscall::new(libc::SYS_setpgid, &[]))?;
         child.detach()?;

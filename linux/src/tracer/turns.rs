@@ -78,20 +78,25 @@ impl Tracer {
             if self.turns.current.is_none() {
                 (self.turns.calls, self.turns.computation) = (CallCounts::default(), None);
             }
+
             let Some((id, action)) = self.turns.current.take().or_else(|| self.node.take_next_turn()) else {
                 self.turns.overdue_thread = None;
                 let is_at_fork_point = self.turns.fork_point.as_ref().is_some_and(ForkPoint::is_reached);
                 return if is_at_fork_point { Progress::AtForkPoint } else { Progress::Idle };
             };
+
             if scheduler::defer_turn_if_stopped(&mut self.node, id, action) {
                 continue;
             }
+
             scheduler::note_signals(&mut self.node);
             let mut next_action = self.perform(id, action);
+
             // A stop is handled at once, whatever else may end the turn.
             while matches!(next_action, Action::Stopped(_)) {
                 next_action = self.perform(id, next_action);
             }
+
             // A signal that the thread has sent may have killed it.
             let goes_on = next_action != Action::Switch && self.node.scheduler.threads.contains_key(&id);
             self.turns.current = goes_on.then_some((id, next_action));
@@ -197,6 +202,7 @@ impl Tracer {
         let thread = self.node.scheduler.thread(id);
         let turns = &self.turns;
         let tracee = thread.tracee;
+
         if thread.stops_at_next_call
             || turns.lacks_filter
             || turns.fork_point.is_some()
@@ -206,11 +212,13 @@ impl Tracer {
         } else {
             tracee.resume(signal);
         }
+
         // A thread that runs program code may unblock others.
         // A thread that only retries a blocked call cannot.
         if thread.pending.is_none() {
             self.node.scheduler.retry_blocked();
         }
+
         Action::Stopped(self.node.watchdog.wait(tracee))
     }
 
@@ -230,6 +238,7 @@ impl Tracer {
             TraceStop::Spawned { child, is_vfork } => {
                 self.turns.calls = CallCounts::default();
                 let child_id = processes::add_child(node, id, child);
+
                 // After vfork(2), the parent waits until the child executes a program or exits.
                 if is_vfork {
                     node.scheduler.wait(id, WaitKind::Process(child.0), None)
@@ -260,6 +269,7 @@ impl Tracer {
             turns.stalls.on_call_exit(id, &registers);
             return Action::Continue;
         }
+
         let call = Syscall::from_registers(&registers);
         if stop == TraceStop::Syscall {
             if turns
@@ -273,6 +283,7 @@ impl Tracer {
                 return action;
             }
         }
+
         let is_retry = std::mem::take(&mut node.scheduler.thread(id).stops_at_next_call);
         if stop == TraceStop::Trapped || (turns.lacks_filter && call.is_trapped()) {
             let take_change = || self.files.mount.as_ref().is_some_and(|mount| mount.take_new_change());
@@ -296,12 +307,14 @@ impl Tracer {
             thread.tracee.postpone_call(RESTART_ALWAYS);
             return self.node.scheduler.yield_to_others(id, Action::Continue);
         }
+
         let action = self.dispatch(id, call);
         let calls = &mut self.turns.calls;
         if !matches!(action, Action::Return(_) | Action::Attempt) {
             calls.passed += u32::from(is_first_try && action == Action::Continue);
             return action;
         }
+
         calls.handled += 1;
         if calls.handled > MAX_HANDLED_CALLS {
             self.node.scheduler.yield_to_others(id, action)
@@ -320,6 +333,7 @@ impl Tracer {
         if let Some(action) = long_calls::resume_disturbed_call(node, id, &registers) {
             return action;
         }
+
         let (cpu_used, _) = read_cpu_time_and_wait(&tracee.0.to_string());
         let time_slice =
             if node.notes.has_caveat(Caveat::Preempted) { LATER_TIME_SLICE } else { FIRST_TIME_SLICE };
@@ -334,14 +348,17 @@ impl Tracer {
         {
             return action;
         }
+
         if length < time_slice {
             return Action::Continue;
         }
+
         self.turns.overdue_thread = Some(id);
         node.watchdog.note_preemption();
         if node.scheduler.has_ready() {
             node.notes.add_caveat(Caveat::Preempted);
         }
+
         node.scheduler.yield_to_others(id, Action::Continue)
     }
 
@@ -355,10 +372,12 @@ impl Tracer {
         let counts = filter_count(&format!("{pid}/status")).zip(filter_count("self/status"));
         let further_count = u32::from(self.files.mount.is_some()) + u32::from(self.sockets.is_some());
         self.turns.lacks_filter = counts.is_some_and(|(node, own)| node <= own + further_count);
+
         if self.turns.lacks_filter && further_count > 0 {
             // The program has not run yet. Its paths and addresses would reach the machine.
             self.node.notes.give_up(&std::io::Error::other("the system has refused a seccomp filter"));
         }
+
         let persona = i32::from_str_radix(read_proc(&format!("{pid}/personality")).trim(), 16);
         if self.turns.lacks_filter {
             self.node.notes.add_caveat(Caveat::NoSeccomp);

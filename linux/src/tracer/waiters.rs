@@ -75,6 +75,7 @@ impl Tracer {
             Runtime::Go | Runtime::Other => Symbols::read(process.pid).unwrap_or_default(),
             Runtime::Java | Runtime::Python | Runtime::Node => Symbols::default(),
         };
+
         let mut waiters = list_goroutines(&symbols, &process.memory).unwrap_or_default();
         for id in self.node.scheduler.find_threads(|thread| thread.pid == process.pid) {
             let thread = &self.node.scheduler.threads[&id];
@@ -88,6 +89,7 @@ impl Tracer {
             if is_of_runtime {
                 continue;
             }
+
             let registers = thread.tracee.registers().filter(|_| runtime == Runtime::Other);
             let function =
                 registers.and_then(|registers| symbols.find_caller(&process.memory, registers.rsp));
@@ -95,6 +97,7 @@ impl Tracer {
                 let stem = name.trim_end_matches(|c: char| !c.is_alphabetic());
                 (name.trim_end() != process.name && !stem.is_empty()).then(|| Place::Name(stem.to_owned()))
             });
+
             let call =
                 thread.pending.filter(|_| blocker == Blocker::Futex).map(|pending| pending.moved_call());
             waiters.push(Waiter {
@@ -115,6 +118,7 @@ impl Tracer {
             (WaitKind::Throttled | WaitKind::Stalled | WaitKind::Spinning, _) => return None,
             (WaitKind::Parked | WaitKind::Blocked, deadline) => (thread.pending?.moved_call(), deadline),
         };
+
         // One wait with a timeout is a pause between two rounds of work.
         let is_pause = deadline.is_some() && !thread.wait_start.has_timed_out;
         let file_name = |fd: u64| process.file_names.get(process.pid, fd as u32);
@@ -157,6 +161,7 @@ impl Tracer {
         {
             return None;
         }
+
         let is_holder =
             |thread: &Thread| [thread.tracee.0, self.node.ids.to_virtual(thread.tracee.0)].contains(&holder);
         let holder = self.node.scheduler.find_threads(is_holder).pop();

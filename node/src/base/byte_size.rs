@@ -86,6 +86,7 @@ impl<'de> Deserialize<'de> for ByteSize {
                 text.parse().map_err(E::custom)
             }
         }
+
         deserializer.deserialize_str(SizeVisitor)
     }
 }

@@ -120,17 +120,20 @@ impl<'de, T: Quantity> Visitor<'de> for DistributionVisitor<T> {
             min: T,
             max: T,
         }
+
         #[derive(Deserialize)]
         #[serde(deny_unknown_fields)]
         struct Exponential<T> {
             mean: T,
         }
+
         #[derive(Deserialize)]
         #[serde(deny_unknown_fields)]
         struct Lognormal<T> {
             median: T,
             sigma: f64,
         }
+
         let (tag, parameters): (Tag<T>, _) = access.variant()?;
         match tag {
             Tag::Constant => parameters.newtype_variant().map(Distribution::Constant),

@@ -130,11 +130,13 @@ impl<C: HashState> Hasher for Words<C> {
         for word in words {
             self.write_u64(u64::from_le_bytes(*word));
         }
+
         if !tail.is_empty() {
             // Packs the remaining bytes into a little-endian word.
             // For so few bytes, a loop is faster than `memcpy`.
             self.write_u64(tail.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)));
         }
+
         self.write_u64(bytes.len() as u64);
     }
 
@@ -179,6 +181,7 @@ mod tests {
             Tell { to: Option<u32>, values: Vec<u64>, text: String },
             Pair(Box<(i8, bool)>, std::collections::BTreeMap<u8, char>),
         }
+
         let tell = Message::Tell { to: Some(3), values: vec![1, 2, 3], text: "rumour".into() };
         let pair = Message::Pair(Box::new((-1, true)), [(1, 'a'), (2, 'b')].into());
         expect_test::expect!["[ce08772110085e0c, 79e3d29849a90de7, 19637ac375c6ad4b]"]

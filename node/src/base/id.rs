@@ -77,6 +77,7 @@ pub fn max_node_id<T: Hash + ?Sized>(payload: &T) -> Option<NodeId> {
             0
         }
     }
+
     let mut finder = MaxNodeIdFinder(None);
     payload.hash(&mut finder);
     finder.0
@@ -271,6 +272,7 @@ impl<'de> Deserialize<'de> for NodeSet {
                 Ok(set)
             }
         }
+
         deserializer.deserialize_any(NodeSetVisitor)
     }
 }

@@ -288,6 +288,7 @@ impl OccurrenceCounter {
         if candidates.len() <= MAX_LINEAR_SCAN {
             return count_equal(candidates, pair);
         }
+
         self.slow_lookups += 1;
         if self.slow_lookups <= MAX_SLOW_LOOKUPS {
             count_equal(candidates, pair)
@@ -314,6 +315,7 @@ impl OccurrenceCounter {
             self.now = now;
             self.scan_start = 0;
             self.pairs.clear();
+
             // Most instants never use the hash table.
             if self.slow_lookups > 0 {
                 self.slow_lookups = 0;
@@ -378,6 +380,7 @@ impl PairCounts {
         if self.used_slots * 2 >= self.slots.len() {
             self.grow();
         }
+
         let index = self.find_slot(pair);
         let slot = &mut self.slots[index];
         if slot.epoch == self.epoch {

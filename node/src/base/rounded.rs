@@ -12,6 +12,7 @@ pub fn format_span(span: Span) -> String {
     if span == Span::FOREVER {
         return "forever".to_owned();
     }
+
     let nanos = span.as_nanos();
     // Whole seconds are never rounded away.
     let step = 10_u64.pow(nanos.checked_ilog10().unwrap_or(0).saturating_sub(2)).min(NANOS_PER_SECOND);
@@ -22,10 +23,12 @@ pub fn format_span(span: Span) -> String {
         1_000.. => (1_000, "us"),
         1.. => (1, "ns"),
     };
+
     let value = rounded as f64 / unit_nanos as f64;
     if rounded == nanos {
         return format!("{value} {unit}");
     }
+
     let decimals = 2_u32.saturating_sub((rounded / unit_nanos).ilog10()) as usize;
     format!("{value:.decimals$} {unit}")
 }

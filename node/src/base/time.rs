@@ -266,11 +266,13 @@ fn parse_nanos(text: &str) -> Option<u64> {
     if integer.is_empty() || fraction.is_empty() || fraction.len() > 12 || fraction.contains('.') {
         return None;
     }
+
     let scale = 10_u128.pow(fraction.len() as u32);
     let scaled_fraction = u128::from(fraction.parse::<u64>().ok()?) * unit_nanos;
     if scaled_fraction % scale != 0 {
         return None; // finer than a nanosecond
     }
+
     let nanos = u128::from(integer.parse::<u64>().unwrap_or(u64::MAX)) * unit_nanos + scaled_fraction / scale;
     Some(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
@@ -383,6 +385,7 @@ mod tests {
             assert_eq!(span.as_nanos(), nanos, "{text}");
             assert_eq!(span.to_string().parse::<Span>().unwrap(), span, "{text} prints as {span}");
         }
+
         assert_eq!(Span::from_millis(1_500).to_string(), "1.5s");
         assert_eq!(Span::from_millis(20).to_string(), "20ms");
     }

@@ -83,6 +83,7 @@ impl Topology {
                 return drawn::draw_links(self, count, None).swap_remove(node.index());
             }
         };
+
         let to_peer = |id: u64| (id != me && id < node_count).then_some(NodeId(id as u32));
         candidates.into_iter().filter_map(|id| to_peer(id?)).collect()
     }
@@ -121,6 +122,7 @@ impl Topology {
                     3 => "2".to_owned(),
                     _ => format!("an even number from 2 to {}", nodes - 1),
                 };
+
                 (!is_possible)
                     .then(|| format!("{nodes} nodes cannot have {degree} neighbours each; write {hint}"))
             }
@@ -207,6 +209,7 @@ impl Adjacency {
             peers[a.index()].insert(*b);
             peers[b.index()].insert(*a);
         }
+
         let mut adjacency = Adjacency::default();
         for neighbours in peers {
             adjacency.push_node(neighbours.into_iter().filter(|peer| members.contains(*peer)));
@@ -268,6 +271,7 @@ mod tests {
             [NodeId(0), NodeId(5), NodeId(8)],
             "a grid of 10 nodes has 4 nodes in each row"
         );
+
         assert_eq!(Topology::Tree3.neighbours(NodeId(1), 25), [0, 4, 5, 6].map(NodeId));
         use Topology::{Grid, Line, Total, Tree, Tree2, Tree3, Tree4};
         for topology in [Line, Grid, Tree, Tree2, Tree3, Tree4, Total] {

@@ -134,6 +134,7 @@ impl Value {
         if self.author() == author {
             return self;
         }
+
         let text = match self.0 {
             ValueRepr::Int(integer) => {
                 let original = integer.to_string().into();
@@ -141,6 +142,7 @@ impl Value {
             }
             ValueRepr::Text(text) => ValueText { author, ..Arc::unwrap_or_clone(text) },
         };
+
         Value(ValueRepr::Text(Arc::new(text)))
     }
 
@@ -291,6 +293,7 @@ fn normalize_spacing(json: &str) -> Result<String, ValueError> {
     if json.len() > MAX_TEXT_BYTES {
         return Err(ValueError::TooLong);
     }
+
     let mut text = String::with_capacity(json.len());
     let mut is_in_string = false;
     let mut is_escaped = false;
@@ -302,6 +305,7 @@ fn normalize_spacing(json: &str) -> Result<String, ValueError> {
             is_escaped = !is_escaped && c == '\\';
             continue;
         }
+
         match c {
             ' ' | '\t' | '\n' | '\r' => continue,
             '[' | '{' => depth += 1,
@@ -309,9 +313,11 @@ fn normalize_spacing(json: &str) -> Result<String, ValueError> {
             '"' => is_in_string = true,
             _ => {}
         }
+
         if depth > MAX_DEPTH {
             return Err(ValueError::TooDeep);
         }
+
         text.push(c);
         if c == ',' || c == ':' {
             text.push(' ');

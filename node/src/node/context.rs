@@ -147,10 +147,12 @@ impl<'a, N: Node> Context<'a, N> {
         let can_pick =
             |node: NodeId, list: &[NodeId]| is_peer(node) && list[start..].iter().all(|other| *other != node);
         let is_except_a_peer = except != me && members.contains(except);
+
         let mut excluded_count = usize::from(is_member(me)) + usize::from(is_except_a_peer);
         for node in &list[start..] {
             excluded_count += usize::from(is_peer(*node) && members.contains(*node));
         }
+
         let available = members.present_count() as usize - excluded_count;
         let target_len = list.len() + k.min(available);
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
@@ -161,6 +163,7 @@ impl<'a, N: Node> Context<'a, N> {
             if k < available {
                 self.rng().shuffle(&mut list[old_len..]);
             }
+
             let mut end = old_len;
             for index in old_len..list.len() {
                 if can_pick(list[index], &list[..old_len]) {
@@ -168,8 +171,10 @@ impl<'a, N: Node> Context<'a, N> {
                     end += 1;
                 }
             }
+
             return list.truncate(target_len);
         }
+
         // Move the generator into a local variable, so that its state can stay in registers during the loop.
         let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());
         while list.len() < target_len {
@@ -178,6 +183,7 @@ impl<'a, N: Node> Context<'a, N> {
                 list.push(node);
             }
         }
+
         self.stream = Some(stream);
     }
 
@@ -202,6 +208,7 @@ impl<'a, N: Node> Context<'a, N> {
         let start = receivers.len();
         self.sample_peers(k, except, &mut receivers, start);
         let count = receivers.len() - start;
+
         // A message with one receiver is moved, not copied.
         let only_receiver = if count == 1 { receivers.pop() } else { None };
         self.outbox.receivers = receivers;
@@ -296,6 +303,7 @@ impl Iterator for NeighbourIter<'_> {
                 Neighbours::All(me, members) => (NodeId(i), i != me.0 && members.contains(NodeId(i))),
                 Neighbours::Listed(nodes) => (*nodes.get(i as usize)?, true),
             };
+
             self.next += 1;
             if is_neighbour {
                 return Some(node);

@@ -60,6 +60,7 @@ impl DataFolder {
             }
             Err(error) => return Err(DataError::io(&file, "cannot be read")(error)),
         };
+
         if record.protocol != protocol {
             return Err(DataError::OtherOwner {
                 file,
@@ -67,6 +68,7 @@ impl DataFolder {
                 given: protocol.to_owned(),
             });
         }
+
         Ok(DataFolder { path, record, is_loaded: false, is_synced: false, _lock: lock })
     }
 
@@ -87,11 +89,13 @@ impl DataFolder {
             record.node = node.to_owned();
             record.nodes = nodes.to_vec();
         }
+
         if record.node != node || record.nodes != nodes {
             let stored = format!("{} in the cluster {}", record.node, record.nodes.join(" "));
             let given = format!("{node} in the cluster {}", nodes.join(" "));
             return Err(DataError::OtherOwner { file, stored, given });
         }
+
         let state = decode_state(&record.state).map_err(|reason| DataError::OtherType { file, reason })?;
 
         // The write also makes the state durable, in case the last process was killed between its rename and

@@ -136,6 +136,7 @@ impl<N: Node> Driver<N> {
             adjacency: Adjacency::default(),
             inputs: OccurrenceCounter::default(),
         };
+
         let log = LogQueue::default();
         let mut outbox = Outbox::with_log(&log);
         let node = node::start(&config, stored, env.for_handler(Source::Start, now), &mut outbox);
@@ -180,11 +181,13 @@ impl<N: Node> Driver<N> {
         if from == self.env.me || !self.env.members.contains(from) {
             return Err(InvalidMessage::Sender(from));
         }
+
         if let Some(node) = max_node_id(&message)
             && node.0 >= self.env.members.id_count()
         {
             return Err(InvalidMessage::UnknownNode(node));
         }
+
         self.handle(Input::Message(from, message), Source::Peer(from), HandlerTime::on_time(now));
         Ok(())
     }
@@ -279,6 +282,7 @@ impl<N: Node> Driver<N> {
             self.env.for_handler(source, time.now),
             &mut outbox,
         );
+
         self.queue_actions(outbox, time);
     }
 
@@ -303,6 +307,7 @@ impl<N: Node> Driver<N> {
                 self.sync_timers.extend(sync.timer.map(|timer| (time.now, timer)));
                 synced = Some(sync.state);
             }
+
             self.queue_effects(*part, time);
             self.actions.extend(synced.map(Action::Store));
         }

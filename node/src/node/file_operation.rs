@@ -89,6 +89,7 @@ impl fmt::Display for FileOperation {
         let size = self
             .bytes
             .map(|bytes| format!("{} byte{}", format_thousands(bytes), if bytes == 1 { "" } else { "s" }));
+
         match (self.call, size) {
             (FileCall::Create, _) => write!(f, "creates {path}"),
             (FileCall::Write, Some(size)) => write!(f, "writes {size} to {path}"),
@@ -110,6 +111,7 @@ impl fmt::Display for FileOperation {
             (FileCall::LockShared, _) => write!(f, "asks for a shared lock on {path}"),
             (FileCall::Unlock, _) => write!(f, "unlocks {path}"),
         }?;
+
         self.error.as_ref().map_or(Ok(()), |error| write!(f, ", which fails with {error}"))
     }
 }
@@ -122,11 +124,13 @@ fn mask_path(path: &str) -> String {
     while let Some(start) = rest.find(|c: char| c.is_ascii_alphanumeric()) {
         masked += &rest[..start];
         rest = &rest[start..];
+
         // The names from Python's tempfile may contain underscores.
         let is_temporary = rest.starts_with("tmp");
         let is_in_word = |c: char| c.is_ascii_alphanumeric() || (is_temporary && c == '_');
         let word;
         (word, rest) = rest.split_at(rest.find(|c| !is_in_word(c)).unwrap_or(rest.len()));
+
         let stem = if is_temporary { "tmp" } else { find_stem(word) };
         if stem.is_empty() && (masked.ends_with("*-") || masked.ends_with("*_")) {
             masked.pop();

@@ -255,6 +255,7 @@ impl<N: Node> Outbox<N> {
             sync.effects_before -= effects_before;
             sync.receivers_before -= receivers_before;
         }
+
         blocked.effects.extend(self.effects.drain(effects_before..));
         blocked.receivers.extend(self.receivers.drain(receivers_before..));
         blocked.inherit_from(self);
@@ -285,6 +286,7 @@ impl<N: Node> Outbox<N> {
                 QueuedEffect::Effect(None) | QueuedEffect::Stall(_) | QueuedEffect::File(_) => {}
             }
         }
+
         if const { N::DURABILITY.needs_sync() } {
             let timers = self.syncs.iter().filter_map(|sync| sync.timer);
             effects.extend(timers.map(|timer| Effect::SetTimer(timer, Span::ZERO)));

@@ -294,6 +294,7 @@ impl<N> Invariants<N> {
             if !needs_check {
                 continue;
             }
+
             let result = (invariant.holds)(View(state));
             invariant.has_held = result.is_ok();
             if let (InvariantKind::Always, Err(reason)) = (invariant.kind, result) {

@@ -77,6 +77,7 @@ impl LogQueue {
                 let (last_at, count) = lines.left_out.entry(oldest.node).or_insert((oldest.at, 0));
                 (*last_at, *count) = (oldest.at, *count + 1);
             }
+
             lines.kept.push_back(LogLine { at, node, text });
             self.0.has_lines.store(true, Ordering::Relaxed);
         }

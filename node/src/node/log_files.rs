@@ -16,6 +16,7 @@ pub fn is_log_file(path: &str) -> bool {
         name.split(|c: char| !c.is_ascii_alphabetic())
             .any(|word| words.iter().any(|known| word.eq_ignore_ascii_case(known)))
     };
+
     let is_among_data = path.starts_with("/var/lib/") || folder.split('/').any(|part| part == "data");
     let is_in_log_folder = matches!(folder.rsplit('/').next(), Some("log" | "logs"));
     match name.rsplit_once('.') {

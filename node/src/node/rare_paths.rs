@@ -91,6 +91,7 @@ impl RarePathSwitch {
         if std::mem::replace(&mut path.last_handler, handler) != handler {
             path.question_count = 0;
         }
+
         path.question_count += 1;
         let key = Key::new(handler, "rare").with(path.name_hash).with(path.question_count);
         let limit = Chance::new(MAX_LASTING_CHANCE)
@@ -116,6 +117,7 @@ impl SwitchState {
                 ),
                 RarePathChances::Listed(chances) => chances.get(name).copied(),
             };
+
             let chance = chance.unwrap_or(Chance::NEVER);
             let path =
                 RarePathUse { name, chance, taken_count: 0, name_hash, last_handler: 0, question_count: 0 };

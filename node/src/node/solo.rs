@@ -70,6 +70,7 @@ impl<N: Node> Solo<N> {
             incarnation: 0,
             now: Time::ZERO,
         };
+
         let log = LogQueue::default();
         let mut outbox = Outbox::with_log(&log);
         let _names = show_role_names::<N>(&config, nodes);
@@ -86,6 +87,7 @@ impl<N: Node> Solo<N> {
             synced: N::Durable::default(),
             log,
         };
+
         solo.start_effects = solo.take_effects(outbox);
         solo
     }
@@ -203,6 +205,7 @@ impl<N: Node> Solo<N> {
         if let Some(sync) = outbox.syncs.last() {
             self.synced = sync.state.clone();
         }
+
         let effects = outbox.effects();
         for effect in &effects {
             match effect {

@@ -189,6 +189,7 @@ impl Stdio {
             Ok(line) => line,
             Err(error) => return self.skip_line(&format!("not a message: {error}")),
         };
+
         let caller =
             Caller { name: line.src.clone().into_owned(), msg_id: line.msg_id.filter(|_| !line.is_reply) };
         let tag = match &line.tag {
@@ -202,6 +203,7 @@ impl Stdio {
                 return self.writer.send_error(src, &caller, ErrorCode::MalformedRequest, text);
             }
         };
+
         match &mut self.state {
             InitState::Running(_) => self.handle_message(tag, &line, caller, now),
             InitState::Waiting { .. } if tag == "init" && !line.is_reply => {
@@ -218,6 +220,7 @@ impl Stdio {
                     let code = ErrorCode::TemporarilyUnavailable;
                     return self.writer.send_error(&line.dest, &caller, code, text);
                 }
+
                 lines.push_back(text.to_owned());
                 *bytes += text.len();
                 while lines.len() > MAX_QUEUED_LINES || *bytes > MAX_QUEUED_BYTES {
@@ -236,15 +239,18 @@ impl Stdio {
                 return self.writer.send_error(&line.dest, caller, ErrorCode::MalformedRequest, text);
             }
         };
+
         if let Err(error) = self.node.start(me, &names, self.folder.as_mut(), now) {
             return self.writer.queue_store(Err(error));
         }
+
         self.writer.reply(&names[me.index()], caller, &HostResponse::InitOk);
         let ids = names.iter().enumerate().map(|(index, name)| (name.clone(), NodeId(index as u32)));
         let ids = ids.collect();
         let calls = BTreeMap::new();
         let open_requests = BTreeMap::new();
         let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
+
         if let InitState::Waiting { lines, .. } = std::mem::replace(&mut self.state, running) {
             for text in &lines {
                 self.handle_line(text, now);
@@ -258,6 +264,7 @@ impl Stdio {
         let Stdio { node, extra_requests, writer, state: InitState::Running(running), .. } = self else {
             return;
         };
+
         if let Some((service, request_id)) = running.answered_request(line) {
             return match decode::<Reply>(tag, line.body) {
                 Ok(reply) => {
@@ -268,6 +275,7 @@ impl Stdio {
                 Err(error) => writer.skip(&format!("invalid response {tag:?} from {service}: {error}")),
             };
         }
+
         let peer = running.ids.get(line.src.as_ref()).copied().filter(|id| *id != running.me);
         if let Some(peer) = peer {
             match node.on_message(peer, tag, line.body, now) {
@@ -279,9 +287,11 @@ impl Stdio {
                 Err(DecodeError::Unknown(_) | DecodeError::Malformed(_)) => {}
             }
         }
+
         if line.is_reply || tag == "error" {
             return writer.skip(&format!("{tag:?} from {:?} answers no open request", line.src));
         }
+
         match (tag, extra_requests) {
             ("init", _) => writer.reply(running.name(), &caller, &HostResponse::InitOk),
             ("topology", _) => self.handle_topology(line.body, &caller, now),
@@ -339,6 +349,7 @@ impl Stdio {
         if wire_error.is_some() {
             return;
         }
+
         for effect in node.take_effects() {
             match effect {
                 WireEffect::Send(to, body) => {
@@ -386,6 +397,7 @@ impl RunningHost {
         let HostRequest::Topology { topology } = request else {
             unreachable!("the message has the type `topology`")
         };
+
         let me = self.name();
         let names = topology.get(me).ok_or_else(|| format!("the topology does not contain {me}"))?;
         let id_of = |name: &String| {
@@ -406,16 +418,19 @@ fn parse_init(body: &str, roles: Option<RoleLayout>) -> Result<(NodeId, Vec<Stri
     let HostRequest::Init { node_id, node_ids: mut names } = request else {
         unreachable!("the message has the type `init`")
     };
+
     names.sort_by(|a, b| a.len().cmp(&b.len()).then_with(|| a.cmp(b)));
     if let Some(pair) = names.windows(2).find(|pair| pair[0] == pair[1]) {
         return Err(format!("node_ids names {:?} twice", pair[0]));
     }
+
     if let Some(roles) = roles {
         if let Some(problem) = roles.find_problem(&Members::all(names.len() as u32)) {
             return Err(problem);
         }
         roles.order_names(&mut names)?;
     }
+
     let position = names.iter().position(|name| *name == node_id);
     let me = position.ok_or_else(|| format!("node_ids lacks node_id {node_id:?}"))?;
     Ok((NodeId(me as u32), names))

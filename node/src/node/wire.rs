@@ -72,6 +72,7 @@ impl<'a> Line<'a> {
             #[serde(borrow)]
             body: &'a RawValue,
         }
+
         #[derive(Deserialize)]
         struct BodyHeader<'a> {
             #[serde(borrow, rename = "type")]
@@ -81,6 +82,7 @@ impl<'a> Line<'a> {
             #[serde(borrow)]
             in_reply_to: Option<&'a RawValue>,
         }
+
         let outer: Outer<'a> = serde_json::from_str(require_object(text)?)?;
         let header: BodyHeader<'a> = serde_json::from_str(require_object(outer.body.get())?)?;
         let parse_id = |raw: &RawValue| raw.get().parse::<u64>().ok().filter(|number| *number < 1 << 63);
@@ -88,6 +90,7 @@ impl<'a> Line<'a> {
             None => Err("the body has no `type`"),
             Some(raw) => serde_json::from_str(raw.get()).map_err(|_| "the body's `type` is not a string"),
         };
+
         Ok(Line {
             src: outer.src,
             dest: outer.dest,
@@ -474,6 +477,7 @@ mod tests {
             );
             Line::parse(&line).unwrap().msg_id
         };
+
         assert_eq!(msg_id("0"), Some(0));
         assert_eq!(msg_id("9223372036854775807"), Some(9_223_372_036_854_775_807));
         for text in ["9223372036854775808", "-1", "1.0", "1e3", "\"1\"", "null", "[1]"] {

@@ -119,6 +119,7 @@ impl Inbox {
                 return Some(Event::Received { message });
             }
         }
+
         self.0.clear();
         Some(Event::Corrupted)
     }

@@ -64,10 +64,12 @@ impl Trial {
         settings.faults.kinds.clear();
         settings.load.time_limit = Some(self.time_limit);
         let rate = *settings.load.rate.get_or_insert(self.rate);
+
         // The steps of an outage are not used.
         if self.fault.as_ref().is_none_or(|fault| matches!(fault.fault, FaultKind::ClockStep(_))) {
             separate_steps(&mut settings);
         }
+
         if let Some(file) = &mut settings.scenario_file {
             file.remove_key("operations");
             file.remove_key("faults");

@@ -53,6 +53,7 @@ impl Examiner<'_> {
         status.show("testing which runs have the same failure");
         let needs_faults = !finding.faults.is_empty();
         let is_searched = finding.is_minimal || finding.continue_command.is_some();
+
         let mut wrong_writes = BTreeSet::new();
         if origin.faults.is_subset(&finding.faults) {
             wrong_writes.clone_from(&origin.cause.wrong_writes);
@@ -73,10 +74,12 @@ impl Examiner<'_> {
                     (false, false) => true,
                 }
         };
+
         let candidates: Vec<_> = runs.extract_if(.., is_candidate).collect();
         let mut untested = Vec::new();
         let mut has_same = false;
         let mut has_different = false;
+
         // Without a search, a finding makes no claim about its faults that could be tested.
         let is_testable = is_searched || !needs_faults;
         let compare = |(): &mut (), (count, run): (u64, FailedRun)| {
@@ -84,6 +87,7 @@ impl Examiner<'_> {
             let comparison = if is_due { self.compare(&run, finding) } else { Comparison::Untested };
             Some((run, comparison))
         };
+
         let mut compared = Vec::new();
         let workers = &mut vec![(); self.limits.jobs.unwrap_or_else(core_count).max(1)];
         run_in_order((0..).zip(candidates), workers, compare, |result| {
@@ -150,6 +154,7 @@ impl Examiner<'_> {
         else {
             return differ();
         };
+
         match (self.repeat(run, control.faults()), control) {
             (Repetition::Fails(repeated), _) => self.compare(&repeated, finding),
             (Repetition::IsCured, Control::Without(_)) => Comparison::Same,
@@ -163,6 +168,7 @@ impl Examiner<'_> {
         if self.interrupt.is_set() || is_past_deadline() {
             return Repetition::IsUnclear;
         }
+
         let protocol = self.sorter.subject.protocol;
         let scenario = Scenario { faults: faults.to_vec(), ..run.scenario.clone() };
         let work = move || (protocol.run_without_digest(&scenario), scenario);

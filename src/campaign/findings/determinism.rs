@@ -72,6 +72,7 @@ pub(crate) fn find_difference(
     status.show("the run is not deterministic; repeating it twice, to find the first difference");
     let folder = temp_folder()?;
     let paths = ["one", "other"].map(|name| folder.path().join(name));
+
     for path in &paths {
         let options = RecordOptions { trace: Some(path), ..RecordOptions::default() };
         let traced_run = tracing::run(subject.protocol, scenario, options, interrupt);
@@ -80,6 +81,7 @@ pub(crate) fn find_difference(
         }
         traced_run?.trace_result?;
     }
+
     let difference = find_first_difference([("one run", &paths[0]), ("another", &paths[1])])?;
     Ok(Repeatability::Differs(difference.map(|difference| {
         let cause = guess_cause(subject, &difference);
@@ -117,15 +119,18 @@ impl DiffKind {
         if !is_same("at_ns") || !is_same("kind") {
             return DiffKind::Schedule;
         }
+
         let (Some(a), Some(b)) = (a.get("body"), b.get("body")) else { return DiffKind::Order };
         let mut sorted_bodies = [a.clone(), b.clone()];
         for body in &mut sorted_bodies {
             sort_recursively(body);
         }
+
         if sorted_bodies[0] == sorted_bodies[1] || !is_same("src") || !is_same("dst") {
             // The order within the message differs, or another message comes first.
             return DiffKind::Order;
         }
+
         if differ_only_in_timestamps(a, b) { DiffKind::Time } else { DiffKind::Random }
     }
 
@@ -203,6 +208,7 @@ mod tests {
             format!(r#"{{"at_ns": 5, "kind": "deliver", "src": "n0", "dst": "n1", "body": {body}}}"#)
         };
         let rerouted = event(r#"{"values": [7]}"#).replace("n1", "n2");
+
         for (a, b, kind) in [
             (event(r#"{"values": [1, 2]}"#), event(r#"{"values": [2, 1]}"#), DiffKind::Order),
             (event(r#"{"values": [7]}"#), rerouted, DiffKind::Order),

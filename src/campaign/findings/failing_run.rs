@@ -94,6 +94,7 @@ impl FailingRun {
         if self.first.is_some() {
             status.show(REPEATING);
         }
+
         // A run of a built-in protocol is faster without an observer, and most runs pass.
         let requests = scenario.program.is_some().then(|| ExplicitRecorder::new(protocol, scenario));
         let (run, mut explicit) =
@@ -102,6 +103,7 @@ impl FailingRun {
             let requests = ExplicitRecorder::new(protocol, scenario);
             explicit = (!requests.needs_run()).then(|| requests.finish(scenario, None));
         }
+
         if let Some(explicit) = explicit {
             self.add(ObservedRun { explicit, summary: run.summary.clone() });
         }
@@ -178,10 +180,12 @@ impl FailingRun {
         if count == 0 || interrupt.is_set() {
             return Ok(());
         }
+
         let status = StatusLine::new(self.progress);
         if self.first.is_some() || count > 1 {
             status.show(REPEATING);
         }
+
         let protocol = self.subject.protocol;
         let scenario = self.scenario.clone();
         let runs = interrupt.run_interruptible(move || observe_runs(protocol, &scenario, count, jobs))?;
@@ -201,6 +205,7 @@ fn observe_runs(protocol: &dyn Protocol, scenario: &Scenario, count: usize, jobs
         let summary = protocol.run(scenario, None, Some(&mut requests));
         Some(ObservedRun { explicit: requests.finish(scenario, Some(&summary)), summary })
     };
+
     let mut runs = Vec::new();
     run_in_order(0..count, &mut vec![(); jobs.clamp(1, count)], observe, |run| {
         runs.push(run);

@@ -49,6 +49,7 @@ impl SmallestRun<'_> {
             let Some(values) = system.vary.get(&name).filter(|values| values.contains(&drawn)) else {
                 continue;
             };
+
             let is_cured_by = |value: &Value| *value != drawn && is_cure(&self.with_variable(&name, value));
             let is_needed = (end == SearchEnd::Finished && values.iter().any(is_cured_by))
                 || ((end != SearchEnd::Finished || is_over()) && values.first() != Some(&drawn));

@@ -104,6 +104,7 @@ fn save_text(scenario: &Scenario, text: &str, folder: &Path) -> Result<SavedFile
         1 => folder.join(format!("{name}.json")),
         _ => folder.join(format!("{name}-{number}.json")),
     };
+
     let is_same = |old: Vec<u8>| is_same_apart_from_variables(&old, text.as_bytes());
     let is_taken = |path: &PathBuf| path.exists() && !std::fs::read(path).is_ok_and(is_same);
     let path = (1..).map(numbered_path).find(|path| !is_taken(path)).expect("not every numbered file exists");
@@ -159,6 +160,7 @@ pub(crate) fn with_program(mut document: Document, program: Option<&SavedProgram
     if has_key(&document, "system") {
         document = with_node_names(&document);
     }
+
     match program {
         Some(program) => {
             let mut program = program.clone();

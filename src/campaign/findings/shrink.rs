@@ -156,10 +156,12 @@ pub(crate) fn search(
     let protocol = subject.protocol;
     let jobs = limits.jobs.unwrap_or_else(core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
+
     let mut observed = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
     if is_past_deadline() {
         return Err(Failure::interrupted("the time of the hunt is over"));
     }
+
     // A candidate may have further failures. With the identity, its summary begins with this one.
     observed.explicit.scenario = with_identity(observed.explicit.scenario, &observed.summary);
     let ObservedRun { explicit, summary: before } = &observed;
@@ -183,8 +185,10 @@ pub(crate) fn search(
             elapsed.as_secs(),
             limits.budget
         ));
+
         elapsed < max_time && limits.has_time_left() && !interrupt.is_set()
     };
+
     let search = Search {
         protocol,
         reference,
@@ -194,12 +198,14 @@ pub(crate) fn search(
         start: limits.start,
         packet_reader: Some(crate::packets::new_reader),
     };
+
     let mut shrunk = search.run(explicit, before, &mut keep_going);
     if is_unchecked && !is_past_deadline() && matches!(shrunk, Err(SearchError::NotDeterministic(_))) {
         is_repeatable = false;
         started_at.set(now());
         shrunk = Search { is_repeatable, ..search }.run(explicit, before, &mut keep_going);
     }
+
     status.show("explaining the smallest run");
     let Shrunk { scenario, summary: after, timeline, fingerprint, end, position, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
@@ -208,6 +214,7 @@ pub(crate) fn search(
         End::Stopped if interrupt.is_set() => SearchEnd::Interrupted,
         End::Stopped => SearchEnd::BudgetUsedUp,
     };
+
     let mut smallest = with_identity(note_origin(&scenario, failing, &fingerprint), &after);
     smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
 
@@ -217,6 +224,7 @@ pub(crate) fn search(
 
     let mut timeline = timeline;
     let mut needs = Vec::new();
+
     // The result is much cheaper to check for determinism than the original.
     let must_repeat = is_unchecked && is_repeatable && after.digest != before.digest;
     let repeat = || {
@@ -225,6 +233,7 @@ pub(crate) fn search(
             is_repeatable = !interrupt.is_set() && protocol.run(&scenario, None, None).digest == after.digest;
         }
     };
+
     let complete_timeline = || {
         // A long run, which a stopped search may leave, is recorded again near its failure.
         if !timeline.is_complete()
@@ -237,6 +246,7 @@ pub(crate) fn search(
             add_neighbours(protocol, &smallest, &after, &mut timeline);
         }
     };
+
     let list_needs = || {
         let run = SmallestRun {
             protocol,
@@ -248,6 +258,7 @@ pub(crate) fn search(
         };
         needs = run.list_needs(end, interrupt);
     };
+
     let threads = if subject.program.is_some() { jobs } else { 1 };
     run_side_by_side(threads, vec![Box::new(complete_timeline), Box::new(repeat), Box::new(list_needs)]);
     drop(status);
@@ -274,6 +285,7 @@ pub(crate) fn search(
         path: path.to_owned(),
         write_result: Ok(()),
     };
+
     result.write_result = atomic_file::write(path, result.to_json().as_bytes())
         .map_err(|error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error));
     Ok(result)
@@ -333,12 +345,14 @@ fn note_origin(smallest: &Scenario, failing: &Scenario, fingerprint: &str) -> Sc
     let Scenario { name, seed, .. } = failing;
     let about =
         format!("The smallest scenario found that fails like {name} with seed {seed}: {fingerprint}.");
+
     let mut expect = Expect::default();
     if let Some(Fingerprint::Bound { figure }) = Fingerprint::parse(fingerprint)
         && let Some((name, bound)) = failing.expect.bounds.get_key_value(figure)
     {
         expect.bounds.insert(name.clone(), bound.clone());
     }
+
     Scenario { about, expect, ..smallest.clone() }
 }
 
@@ -395,6 +409,7 @@ mod tests {
             &read(protocol, "lossy", text).unwrap(),
             ProgressOutput::Silent,
         );
+
         let limits = SearchLimits::new(Budget::Runs(1_000), Some(1));
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("small.json");

@@ -57,6 +57,7 @@ impl<'a> Journal<'a> {
                 (self.hunt.announce)(&failure.cause, run.outcome.seed, file.as_deref());
             }
         }
+
         if self.saved.len() > saved_count {
             self.uncounted.push(run.clone());
             self.store_unfinished();
@@ -116,6 +117,7 @@ impl<'a> Journal<'a> {
             self.result.not_deterministic =
                 Some(repetition::examine(self.hunt.subject.protocol, scenario, rerun));
         }
+
         for failure in run.failures {
             self.failed_runs.add(failure);
         }
@@ -152,9 +154,11 @@ impl<'a> Journal<'a> {
             if *is_new && !examined.contains(path) {
                 _ = std::fs::remove_file(path);
             }
+
             let is_reported = result.failures.iter().any(|finding| {
                 finding.file.as_ref().is_some_and(|file| file.file_name() == path.file_name())
             });
+
             if let Some(folder) = self.hunt.folder
                 && !is_reported
             {

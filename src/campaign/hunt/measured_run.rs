@@ -66,6 +66,7 @@ impl MeasuredRun {
             Some(_) => measure(sorter, planned, Some(planned.to_driver()), None, &name).0,
             None => measure_rust_nodes(sorter, planned, repetition, &name),
         };
+
         let planned = plan.to_run(subject.protocol, seed);
         let mut run = make(&planned);
         if run.is_too_small
@@ -74,6 +75,7 @@ impl MeasuredRun {
             let replaced = std::mem::replace(&mut run, make(&larger));
             run.dealt_strategy = replaced.strategy;
             run.diverged = run.diverged.or(replaced.diverged);
+
             // What the nodes did in the smaller run may still point to a bug.
             for warning in replaced.outcome.warnings {
                 let is_new = run.outcome.warnings.iter().all(|known| known.kind != warning.kind);
@@ -86,6 +88,7 @@ impl MeasuredRun {
         for failure in &mut run.failures {
             failure.walk.clone_from(&planned.failing_walk);
         }
+
         if run.strategy == stress::NAME {
             // Its many successes would hide that the runs with faults have hardly any.
             run.reach.requests = 0;
@@ -110,6 +113,7 @@ impl MeasuredRun {
         if subject.program.is_none() && run.has_failed {
             run.repeat(subject, &planned, &summary);
         }
+
         let load = Time::ZERO + scenario.warmup..summary.storm_end;
         log.tasks = lock_driver(&driver).to_log().list_usual_tasks(&load);
         log.has_children = summary.programs.has_children;
@@ -143,6 +147,7 @@ impl MeasuredRun {
         if let Some(driver) = &steering.driver {
             reach.steps = list_tried_steps(planned, &lock_driver(driver), summary);
         }
+
         let mut outcome = RunOutcome::new(scenario, summary);
         outcome.excuse_drawn_faults(scenario, summary, drawn_count);
         reach.walks = planned.walk_count;
@@ -160,6 +165,7 @@ impl MeasuredRun {
             Verdict::Unknown => summary.problems.is_empty(),
             Verdict::Fail => false,
         };
+
         MeasuredRun {
             has_failed: outcome.verdict == Verdict::Fail,
             has_passed_check: !summary.programs.passed_checks.is_empty(),
@@ -255,6 +261,7 @@ fn measure(
     let mut counter = new_counter(scenario);
     let mut observers = MultiObserver(vec![&mut recorder, &mut counter]);
     observers.0.extend(log.map(|log| log as &mut dyn Observer));
+
     let mut summary = subject.protocol.run_steered(scenario, &steering, &mut observers);
     let is_out_of_events = sorter.has_event_budget && subject.program.is_some() && is_used_up(&summary);
     if is_out_of_events {
@@ -269,17 +276,21 @@ fn measure(
         if !planned.scripts.is_empty() {
             explicit.scenario.faults.clone_from(&summary.faults);
         }
+
         if let Some(driver) = steering.driver.as_ref().map(lock_driver)
             && !driver.moved_requests().is_empty()
         {
             explicit.run_indices = move_requests(&mut explicit.scenario, driver.moved_requests());
         }
+
         if sorter.has_event_budget && !is_used_up(&summary) {
             explicit.scenario.max_events = DEFAULT_MAX_EVENTS;
         }
+
         // A failure that was found in time counts, so only the deadline ends the runs that sort it.
         with_abandonment(|| false, || run.add_failures(sorter, &explicit, &summary));
     }
+
     if run.outcome.verdict == Verdict::Unknown {
         run.outcome.cause.message += &format!(" ({name})");
     }

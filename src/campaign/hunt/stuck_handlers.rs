@@ -29,6 +29,7 @@ impl Drop for StopOnDrop {
 pub(super) fn with_listener<T>(store: &(dyn Fn(Finding) + Sync), work: impl FnOnce() -> T) -> T {
     let (sender, receiver) = channel();
     *lock(&LISTENER) = Some(sender);
+
     // No thread can start after a stack overflow.
     let has_started = &Barrier::new(2);
     std::thread::scope(|scope| {
@@ -39,6 +40,7 @@ pub(super) fn with_listener<T>(store: &(dyn Fn(Finding) + Sync), work: impl FnOn
                 store(finding);
             }
         });
+
         has_started.wait();
         work()
     })

@@ -17,6 +17,7 @@ pub(super) fn list_tried_steps(planned: &PlannedRun, driver: &Driver, summary: &
     for pair in driver.list_observed_pairs() {
         coverage.entry(&pair.task, to_fault(pair), &pair.step);
     }
+
     if !planned.trials.is_empty() {
         add_rare_requests(&mut coverage, planned, driver);
     }

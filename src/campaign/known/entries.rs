@@ -28,6 +28,7 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
     #[cfg(unix)]
     kinds.extend(crate::process::ViolationKind::IDS.iter().map(|id| (*id).to_owned()));
     kinds.retain(|kind| kind != ProblemKind::Check.id());
+
     let checks: Vec<_> = deployment.checks.keys().map(String::as_str).collect();
     let titles = kinds.iter().map(|kind| problem_title(kind));
     let names: Vec<_> = checks.iter().copied().chain(titles).collect();
@@ -38,6 +39,7 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
             let text = "the failure of a check has no role; remove this key";
             return Err(ScenarioError::at(format!("known.{index}.role"), text));
         }
+
         if is_check || names.contains(&failure.as_str()) || kinds.contains(failure) {
             if requests.is_some() && list_undone_symptoms(deployment, failure).is_empty() {
                 let text =
@@ -46,6 +48,7 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
             }
             continue;
         }
+
         let advice = match nearest(to_check_name(failure), &names) {
             Some(name) => format!("did you mean `{name}`?"),
             None => "write the name that the report of a hunt has, such as `server exited`".to_owned(),
@@ -91,11 +94,13 @@ pub(super) fn is_described(
     } else {
         entry.failure == problem.kind || entry.failure == problem.title()
     };
+
     let has_request = match (&entry.requests, part) {
         (Some(requests), Some(part)) => requests.contains(&part.request),
         (None, None) => true,
         (Some(_), None) | (None, Some(_)) => false,
     };
+
     let role = find_role(deployment, list_failed_servers(summary, problem));
     let identity = part.map(|part| part.symptom).or(summary.programs.identity_of(&problem.kind));
     has_name
@@ -116,6 +121,7 @@ fn has_text(
     if identity.is_some_and(is_whole) {
         return true;
     }
+
     // The sentence and the logs are about the first wrong write, and say nothing about other symptoms.
     if identity != summary.programs.identity_of(&problem.kind) {
         return false;
@@ -165,14 +171,17 @@ pub(crate) fn format_entry(subject: Subject, cause: &Cause, faults: &BTreeSet<Fa
     {
         entry += &format!("role = {}\n", json!(role));
     }
+
     let requests: BTreeSet<_> = cause.wrong_writes.iter().map(|writes| writes.request.as_str()).collect();
     if requests.iter().any(|request| !request.is_empty()) {
         entry += &format!("requests = {}\n", format_list(requests));
     }
+
     entry += &format!("needs = {}\n", format_list(faults.iter().map(|group| group.key())));
     if let Some(pattern) = choose_text(deployment, cause, faults) {
         entry += &format!("text = {}\n", json!(pattern));
     }
+
     Some(entry + "because = \"Say why you accept it.\"\n")
 }
 
@@ -199,6 +208,7 @@ fn choose_text(deployment: &Deployment, cause: &Cause, faults: &BTreeSet<FaultGr
     } else {
         None
     };
+
     line.as_deref().and_then(to_pattern).or_else(|| cause.words.as_deref().map(regex_lite::escape))
 }
 

@@ -80,10 +80,12 @@ impl ExcusingProtocol {
         let run = ScenarioRun { scenario: scenario.clone(), summary: summary.clone() };
         let mut sorted = self.sorter.sort_drawn(run);
         sorted.require_checks();
+
         let mut excused = sorted.first.summary;
         if excused.verdict == Verdict::Fail {
             return summary;
         }
+
         for entry in sorted.known.entries.iter().filter(|entry| entry.runs > 0) {
             excused.warnings.push(format!("it has the known failure {}", entry.describe()));
         }

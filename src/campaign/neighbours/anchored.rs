@@ -66,6 +66,7 @@ impl Search<'_> {
         if (2..=MAX_MOVED_ALONE).contains(&anchors.len()) {
             groups.extend(all.iter().map(|index| vec![*index]));
         }
+
         let direction_count = 2 * groups.len() as u64;
         let max_steps = match reach {
             Reach::AllSteps => u64::MAX,
@@ -110,6 +111,7 @@ impl Search<'_> {
             for (in_any_run, in_this_run) in positions.iter_mut().zip(&hit) {
                 *in_any_run = in_any_run.or(*in_this_run);
             }
+
             self.count(&trial);
 
             let is_past_end =
@@ -117,6 +119,7 @@ impl Search<'_> {
             let is_done = is_past_end || self.best.finding == Finding::Fail;
             if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
+
         scan.is_cut_short |= end.is_none() && runs_left < count;
     }
 }
@@ -134,6 +137,7 @@ fn run_at(
     for index in moved {
         aims[*index].1 = Anchor { step: None, number: position, ..anchors[*index].to_anchor() };
     }
+
     let mut answers = Answers::default();
     let run = run_anchored(protocol, scenario, &aims, &mut answers);
 
@@ -142,6 +146,7 @@ fn run_at(
         Verdict::Fail => Trial::run(protocol, run.scenario),
         Verdict::Pass | Verdict::Unknown => Trial::new(protocol, run.scenario, answers.into_run(run.summary)),
     };
+
     // Without one of its faults, a run that passes says nothing about the bug.
     if trial.finding != Finding::Fail && run.positions.contains(&None) {
         trial.finding = Finding::NoVerdict;

@@ -50,10 +50,12 @@ pub(super) fn list_longer(scenario: &Scenario, found: &[Span]) -> Vec<Scenario> 
             longest = longest.max(length);
         }
     }
+
     let mut groups = Vec::new();
     if (2..=MAX_STRETCHED_ALONE).contains(&all.len()) {
         groups.extend(all.iter().map(|index| vec![*index]));
     }
+
     // The faults of a large run have not been cut short, and would add up to hours.
     if all.len() <= super::MAX_MOVED {
         groups.push(all);
@@ -99,6 +101,7 @@ fn stretch_all(scenario: &Scenario, indices: &[usize], length: Span) -> Option<S
     for index in indices {
         stretch(&mut stretched, *index, length);
     }
+
     if stretched.faults == scenario.faults && stretched.workload == scenario.workload {
         return None;
     }
@@ -108,6 +111,7 @@ fn stretch_all(scenario: &Scenario, indices: &[usize], length: Span) -> Option<S
         (find_storm_end(scenario).unwrap_or_default() + scenario.settle).since(Time::ZERO).as_millis() / 1_000
             + 1
     };
+
     stretched.max_events =
         scenario.max_events.saturating_mul(count_secs(&stretched).div_ceil(count_secs(scenario)));
     Some(stretched)
@@ -124,9 +128,11 @@ fn stretch(scenario: &mut Scenario, index: usize, length: Span) {
     for operation in scenario.operations.iter_mut().flatten() {
         operation.at = postpone(operation.at);
     }
+
     for deviation in &mut scenario.deviations {
         *deviation = deviation.map_times(postpone);
     }
+
     for (other_index, other) in scenario.faults.iter_mut().enumerate() {
         if other_index == index
             && let FaultKind::Aimed(aimed) = &mut other.fault
@@ -134,9 +140,11 @@ fn stretch(scenario: &mut Scenario, index: usize, length: Span) {
             aimed.down = length;
             continue;
         }
+
         let at = if other_index == index { other.at } else { postpone(other.at) };
         other.lasts = end_of(other).map(|other_end| postpone(other_end).since(at)).or(other.lasts);
         other.at = at;
     }
+
     extend_storm(scenario, |storm_end| storm_end + added);
 }

@@ -69,16 +69,19 @@ impl Moments {
             FaultKind::Aimed(aimed) => (Some(&aimed.nodes), end_of(fault).unwrap_or(Time::MAX)),
             kind => (ProgramFault::find(kind).map(|facts| facts.nodes).or(fault.hosts()), fault.at),
         };
+
         // Any node may answer for the work of another, so a node without work of its own still has moments.
         let times_of = |moments: &[(Time, NodeId)], is_any_node: bool| -> Vec<Time> {
             let is_affected = |node: NodeId| is_any_node || nodes.is_none_or(|nodes| nodes.contains(node));
             moments.iter().filter(|(_, node)| is_affected(*node)).map(|(at, _)| *at).collect()
         };
+
         let requests = scenario.operations.iter().flatten().map(|operation| operation.at);
         let last_request = requests.filter(|at| *at <= latest_start).max().unwrap_or(Time::ZERO);
         let mut since_request = times_of(&self.of_work, true);
         since_request.retain(|at| *at >= last_request);
         since_request.sort_unstable();
+
         let mut nearest = [times_of(&self.of_work, false), times_of(&self.of_sending, false)].concat();
         nearest.sort_unstable_by_key(|at| (distance(*at, fault.at), *at));
         nearest.dedup();
@@ -89,6 +92,7 @@ impl Moments {
                 nearest.iter().partition(|at| bursts.insert(at.as_nanos() / BURST.as_nanos()));
             nearest = [distinct, similar].concat();
         }
+
         let pairs = (0..MAX_TIMES).flat_map(|rank| [since_request.get(rank), nearest.get(rank)]);
         pairs.flatten().copied().collect::<IndexSet<Time>>().into_iter().take(MAX_TIMES).collect()
     }
@@ -111,6 +115,7 @@ pub(super) fn move_fault(scenario: &mut Scenario, index: usize, at: Time) {
     } else if !is_outage(&fault.fault) {
         fault.lasts = fault.lasts.map(|lasts| lasts + fault.at.since(at));
     }
+
     fault.at = at;
     let end = end_of(fault).unwrap_or(at + NANOSECOND);
     extend_storm(scenario, |_| end);
@@ -151,11 +156,13 @@ pub(super) fn list_places(
         ) if is_crash_state(input) => node == other && is_crash_state(other_input),
         (target, other) => target == other,
     };
+
     let mut points: Vec<InjectionPointId> =
         points.iter().map(|point| point.decided).filter(is_alike).collect();
     points.sort_by_key(|point| {
         (point.what != saved.what, distance(point.at, expected_at), point.nth.abs_diff(saved.nth))
     });
+
     points.into_iter().map(|point| move_deviation(deviation, point)).collect()
 }
 
@@ -167,6 +174,7 @@ fn move_deviation(deviation: Deviation, InjectionPointId { at, what, nth }: Inje
         }
         InjectionTarget::Message { .. } => unreachable!("an outage begins at an input"),
     };
+
     match deviation {
         Deviation::Lose(sent) => Deviation::Lose(Sent { at, nth, ..sent }),
         Deviation::Delay(late) => Deviation::Delay(move_late(late)),

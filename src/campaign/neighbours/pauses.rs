@@ -30,25 +30,30 @@ pub(super) fn insert(scenario: &Scenario, mut pause_after: impl FnMut(Step) -> S
     let pauses: Vec<Span> = steps.iter().map(|(_, step)| pause_after(*step)).collect();
     let count = pauses.iter().filter(|pause| !pause.is_zero()).count().max(1);
     let longest = Span::from_nanos(MAX_TOTAL.as_nanos() / count as u64);
+
     // For each step the sum of the pauses before it, and then that of all.
     let mut delays = vec![Span::ZERO];
     for (index, pause) in pauses.into_iter().enumerate() {
         delays.push(delays[index] + pause.min(longest));
     }
+
     let postpone =
         |time: Time, step: Step| time + delays[steps.partition_point(|other| *other < (time, step))];
     let mut copy = scenario.clone();
     for operation in copy.operations.iter_mut().flatten() {
         operation.at = postpone(operation.at, Step::Request);
     }
+
     for fault in &mut copy.faults {
         let at = postpone(fault.at, Step::Fault);
         fault.lasts = end_of(fault).map(|end| postpone(end, Step::Fault).since(at)).or(fault.lasts);
         fault.at = at;
     }
+
     for deviation in &mut copy.deviations {
         *deviation = deviation.map_times(|time| postpone(time, Step::Request));
     }
+
     extend_storm(&mut copy, |end| end + delays[steps.len()]);
     copy
 }
@@ -63,11 +68,13 @@ pub(super) fn list_steps(scenario: &Scenario) -> Vec<(Time, Step)> {
         let last_step = if is_outage(&fault.fault) { Step::Start } else { Step::Fault };
         steps.extend(end_of(fault).map(|end| (end, last_step)));
     }
+
     for deviation in &scenario.deviations {
         if let Deviation::Crash(outage) | Deviation::Wipe(outage) = deviation {
             steps.push((outage.at + outage.lasts, Step::Start));
         }
     }
+
     steps.sort_unstable();
     steps.dedup();
     steps

@@ -93,10 +93,12 @@ fn lacks_load(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary, s
         kept.sort_unstable();
         protocol.run_without_digest(&with_only_requests(scenario, &kept))
     };
+
     let is_same = |control: &Summary| {
         control.problems.first().map(|problem| &problem.text)
             == summary.problems.first().map(|problem| &problem.text)
     };
+
     let control = run_with(&[]);
     if control.fingerprint(scenario) != summary.fingerprint(scenario) {
         return false;
@@ -108,6 +110,7 @@ fn lacks_load(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary, s
     if !is_same(&control) && !guesses.any(|effective| is_same(&run_with(effective))) {
         return false;
     }
+
     let calm = without_faults(scenario);
     protocol.run_without_digest(&calm).fingerprint(&calm).is_none()
 }
@@ -125,6 +128,7 @@ impl Trial {
             let Judgement { wipes, values, .. } = Judgement::from_summary(&summary, &scenario);
             wipes > 0 && no_disk_left(protocol, &scenario, &values)
         };
+
         // Observers do not see the requests of a check of recovery that succeeds.
         let has_recovered = summary.rows.iter().any(|(label, _)| *label == Remark::Recovered.id());
         let finding = match (summary.verdict, fault_coverage(&summary, &scenario)) {
@@ -139,6 +143,7 @@ impl Trial {
             (Verdict::Pass, _) if find_unasked_path(&scenario, &summary).is_some() => Finding::NoRarePath,
             (Verdict::Pass, FaultCoverage::SomeTookEffect | FaultCoverage::NoneRequested) => Finding::Pass,
         };
+
         let (pace, last_answer_at) = answers.measure_pace(&scenario);
         Trial { scenario, summary, finding, pace, last_answer_at }
     }

@@ -60,6 +60,7 @@ impl EventBudget {
                 FIRST_RUN_FACTOR * self.least.max((request_count * link_count) as u64).min(DEFAULT_MAX_EVENTS)
             }
         };
+
         scenario.max_events = budget.clamp(self.least, DEFAULT_MAX_EVENTS);
     }
 }

@@ -39,11 +39,13 @@ pub(crate) fn for_hunt(settings: &Settings, survives: &[FaultClass]) -> Vec<Neme
         let is_fair =
             |kind: &NemesisKind| KindRow::of(*kind).class.is_none_or(|class| survives.contains(&class));
         kinds.extend(list_defaults(settings).into_iter().filter(is_fair));
+
         // Only a hunt chooses the length that these need.
         let long_outage = KindRow::of(NemesisKind::LongOutage);
         let is_open = settings.load.time_limit.is_none()
             && settings.load.availability.is_none()
             && settings.replaced_keys.is_empty();
+
         if matches!(settings.nodes, NodeKind::Rust) && is_open && long_outage.contains.iter().all(is_fair) {
             kinds.push(long_outage.kind);
         }
@@ -65,11 +67,13 @@ pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
     // Left open, the nemesis would draw its own defaults, and the excluded kinds with them.
     let excludes_defaults =
         !settings.faults.excluded.is_empty() && !kinds.is_empty() && kinds.iter().all(is_strategy);
+
     let mut added =
         if is_open_with_disks(settings) || excludes_defaults { list_defaults(settings) } else { Vec::new() };
     if settings.faults.has_all {
         added.extend(list_all(settings));
     }
+
     for kind in added {
         let is_named = kinds.contains(&kind)
             || (kind == NemesisKind::Pause && settings.faults.kinds.contains(&NemesisKind::Suspend));
@@ -77,6 +81,7 @@ pub(crate) fn to_drawn(settings: &Settings) -> Vec<NemesisKind> {
             kinds.push(kind);
         }
     }
+
     kinds.retain(|kind| !is_excluded(*kind, &settings.faults.excluded));
 
     if !is_open_with_disks(settings)
@@ -132,6 +137,7 @@ pub(crate) fn list_untried(settings: &Settings) -> Vec<NotTried> {
     let drawn = to_drawn(settings);
     let is_drawn =
         |kind| drawn.contains(&kind) || (kind == NemesisKind::Pause && drawn.contains(&NemesisKind::Suspend));
+
     let mut entries = Vec::new();
     for kind in list_all(settings).into_iter().filter(|kind| !is_drawn(*kind)) {
         if is_excluded(kind, &settings.faults.excluded) || has_all(settings) {
@@ -140,12 +146,14 @@ pub(crate) fn list_untried(settings: &Settings) -> Vec<NotTried> {
             entries.push(NotTried::new(name_of(kind), "--nemesis all"));
         }
     }
+
     if matches!(settings.nodes, NodeKind::Rust) && !is_drawn(NemesisKind::LongOutage) {
         entries.push(NotTried::new(
             name_of(NemesisKind::LongOutage),
             "it needs open kinds and an open time limit",
         ));
     }
+
     if settings.nodes.has_disks() && settings.disk != Some(DiskModel::Strict) && !draws_disk(settings) {
         entries.push(NotTried::new("the strict disk", "--disk=strict"));
     }
@@ -206,10 +214,12 @@ fn list_defaults(settings: &Settings) -> Vec<NemesisKind> {
             KindName::Without(kind) => excluded.push(kind.0),
         }
     }
+
     kinds.retain(|kind| !is_strategy(kind));
     if kinds.is_empty() {
         kinds = list_usual(settings);
     }
+
     kinds.retain(|kind| !is_excluded(*kind, &excluded));
     kinds
 }
@@ -219,6 +229,7 @@ fn applies(kind: NemesisKind, settings: &Settings) -> bool {
     use NemesisKind::*;
     let nodes = settings.nodes;
     let is_rust = matches!(nodes, NodeKind::Rust);
+
     // A seed that draws only faults of missing links is wasted, which matters only for the costly runs with
     // disks.
     let has_peers = settings.node_count() > 1 || !nodes.has_disks();

@@ -46,6 +46,7 @@ pub(super) fn list_load(
             keys: protocol.keys_of(operation).iter().map(stable_hash).collect(),
         }
     };
+
     Some(ListedLoad::new(scenario.operations.as_ref()?.iter().map(to_request).collect(), order))
 }
 
@@ -69,6 +70,7 @@ pub(in crate::campaign) fn place_around_faults(
         near_faults.push(Time::from_nanos(begin.as_nanos().saturating_sub(draw_lead(stream).as_nanos())));
         near_faults.push(end + draw_lead(stream));
     }
+
     near_faults.retain(|time| (start..load_end).contains(time));
     stream.shuffle(&mut near_faults);
     near_faults.truncate(operations.len() / 2);

@@ -112,6 +112,7 @@ impl<'a> Planner<'a> {
                 given.faults.kinds.push(NemesisKind::CrashInSync);
             }
         }
+
         let needless_kinds = list_needless_kinds(hunt, &given, &measured.calm.tasks);
         given.faults.excluded.extend(&needless_kinds);
 
@@ -122,6 +123,7 @@ impl<'a> Planner<'a> {
             NodeKind::Program { .. } => 150.0..=200.0,
             NodeKind::Servers(_) => 80.0..=120.0,
         };
+
         let cost = measured.calm.measure_cost();
         let rate = given.load.rate.unwrap_or(cost.to_rate(time_limit.as_secs_f64(), request_counts));
 
@@ -138,6 +140,7 @@ impl<'a> Planner<'a> {
             judges_only_at_end: false,
             draws_disk: kinds::draws_disk(&given),
         };
+
         let mut planner = Planner { hunt, given, measured, basis, time_limit, rate, needless_kinds };
         planner.fill_basis()?;
         Ok(planner)
@@ -162,6 +165,7 @@ impl<'a> Planner<'a> {
         {
             self.basis.opening = Some(Fault { lasts: fault.lasts.min(Some(end.since(fault.at))), ..fault });
         }
+
         self.basis.places_requests = self.given.nodes.system_file().is_some()
             && self.given.load.rate.is_none()
             && self.require_open_load().is_ok();
@@ -174,6 +178,7 @@ impl<'a> Planner<'a> {
                 self.basis.request_order = Some(order);
             }
         }
+
         for task in &self.measured.calm.tasks {
             if task
                 .steps
@@ -247,6 +252,7 @@ impl<'a> Planner<'a> {
                 .chain(scope.nodes.iter())
                 .any(|node| absence.is_allowed(node, &scope))
         };
+
         kinds.into_iter().flat_map(Absence::list_of).copied().filter(is_allowed).collect()
     }
 
@@ -256,6 +262,7 @@ impl<'a> Planner<'a> {
         let has_step = |tasks: &[UsualTask], events: &[StepEvent]| {
             tasks.iter().flat_map(|task| &task.steps).any(|(step, _)| events.contains(&step.event))
         };
+
         let mut arrivals = list_arrivals(&calm.tasks);
         match kind {
             NemesisKind::ClockStep => has_step(&self.measured.clock_tasks, &[StepEvent::ClockRead]),
@@ -283,6 +290,7 @@ impl<'a> Planner<'a> {
                 names.push(roles.name_of(src));
             }
         }
+
         (0..self.largest().nodes).map(NodeId).filter(|node| names.contains(&roles.name_of(*node))).collect()
     }
 
@@ -306,6 +314,7 @@ impl<'a> Planner<'a> {
             !self.given.replaced_keys.iter().any(is_replaced),
             Refusal::Choice("--set changes the nemesis"),
         )?;
+
         // Churn changes the members for the whole run, which only the nemesis can do.
         require(!self.basis.kinds.contains(&NemesisKind::Churn), Refusal::Choice("--nemesis has churn"))
     }
@@ -379,6 +388,7 @@ impl<'a> Planner<'a> {
         let interval = *settings.faults.interval.get_or_insert(self.basis.unit);
         let default_delay = Span::from_nanos((interval.as_nanos() / 2).min(time_limit.as_nanos() / 8));
         let delay = *settings.faults.delay.get_or_insert(default_delay);
+
         let mut scenario = (self.hunt.load)(&settings)?;
         if let Some(budget) = EventBudget::new(&settings) {
             budget.apply(
@@ -388,6 +398,7 @@ impl<'a> Planner<'a> {
                 time_limit.as_secs_f64(),
             );
         }
+
         let delay = scenario.nemesis.as_ref().map_or(delay, |nemesis| nemesis.delay);
         Ok(TimedScenario { scenario, time_limit, delay, rate })
     }
@@ -434,6 +445,7 @@ impl<'a> Planner<'a> {
                 Size::Long | Size::Dense => time_limit + time_limit,
             };
         }
+
         let is_costly = self.given.nodes.servers().is_some();
         let is_sparse = is_costly && self.given.load.rate.is_none();
         let rate = if size == Size::Dense && is_sparse { DENSE_FACTOR * self.rate } else { self.rate };
@@ -482,5 +494,6 @@ fn list_needless_kinds(hunt: &Hunt<'_>, given: &Settings, tasks: &[UsualTask]) -
     if !is_only_udp || is_chosen {
         return Vec::new();
     }
+
     kinds::to_drawn(given).into_iter().filter(|kind| TCP_KINDS.contains(kind)).collect()
 }

@@ -104,6 +104,7 @@ impl PlannedRun {
                 self.drawn_count += 1;
             }
         }
+
         if basis.places_requests {
             place_around_faults(protocol, &mut self.scenario, self.time_limit, load_end);
         }

@@ -31,12 +31,14 @@ pub(super) fn list_variants(planner: &Planner<'_>) -> Vec<TimedScenario> {
     {
         return Vec::new();
     }
+
     let mut variants = Vec::new();
     // Only nodes that must survive slow links get a latency near their timeouts.
     let has_long_latency = given.is_latency_open() && planner.basis.kinds.contains(&NemesisKind::Slow);
     let long_latency = has_long_latency.then(|| scale(planner.basis.unit, LATENCY_UNITS));
     let loads =
         if given.load.rate.is_some() && given.load.time_limit.is_some() { &LOADS[..1] } else { &LOADS };
+
     for node_count in given.node_count.as_ref().map_or(&NODE_COUNTS[..], std::slice::from_ref) {
         for latency in std::iter::once(given.network.mean_latency).chain(long_latency.map(Some)) {
             for (rate_factor, length_factor) in loads {
@@ -46,6 +48,7 @@ pub(super) fn list_variants(planner: &Planner<'_>) -> Vec<TimedScenario> {
                 let seconds = (planner.time_limit.as_secs_f64() * length_factor).ceil();
                 let time_limit = given.load.time_limit.unwrap_or(Span::from_secs(seconds as u64));
                 let rate = planner.choose_rate(rate_factor * planner.rate);
+
                 // The settings of a protocol may need more nodes, and a delay a longer run.
                 variants.extend(planner.load_with_steps(settings, time_limit, rate).ok());
             }

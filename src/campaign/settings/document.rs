@@ -43,9 +43,11 @@ impl Settings {
             Some(file) => (file.clone(), self.list_keys()),
             None => (self.begin_document()?, self.with_defaults().list_keys()),
         };
+
         if !has_key(&document, "load_ranges") && !has_key(&document, "operations") {
             keys.push(key("load_ranges", "--vary-load", self.to_load_ranges()));
         }
+
         if self.faults.kinds.is_empty() {
             document.remove_key("nemesis");
         } else {
@@ -94,6 +96,7 @@ impl Settings {
         let Settings { network, load, transactions, .. } = self;
         let models = Some(&transactions.consistency_models).filter(|models| !models.is_empty());
         let expect = load.availability.as_ref().map(|bound| json!({ "availability": bound }));
+
         let mut keys = vec![
             key("nodes", "--node-count", json!(self.node_count)),
             key("topology", "--topology", json!(network.topology)),
@@ -118,6 +121,7 @@ impl Settings {
             key("settle", "--settle", json!(load.settle)),
             key("expect", "--availability", json!(expect)),
         ];
+
         if let Some(protocol) = &self.protocol {
             keys.push(key("protocol", protocol.option, json!({ &protocol.name: protocol.settings })));
         }
@@ -133,6 +137,7 @@ impl Settings {
                 max_faults = Some(MAX_FAULTS_WITH_DISKS);
             }
         }
+
         vec![
             key("nemesis", "--nemesis", if has_key(document, "nemesis") { Value::Null } else { json!({}) }),
             key("nemesis.kinds", "--nemesis", json!(kinds::to_drawn(self))),
@@ -179,9 +184,11 @@ impl Settings {
             let count = self.client_count();
             vary("concurrency", [count, count.saturating_mul(4).min(1_000_000)]);
         }
+
         if self.load.rate.is_none() {
             vary("rate", [5, 100]);
         }
+
         if self.workload.starts_with("txn-") {
             if self.transactions.key_count.is_none() {
                 vary("key_count", [1, 10]);

@@ -39,12 +39,14 @@ pub(super) fn add_script(run: &mut PlannedRun, basis: &Basis) {
     if !basis.kinds.contains(&NemesisKind::Crash) || !may_crash_all || basis.nodes.servers().is_none() {
         return;
     }
+
     let line = Line::new(
         Cue::Marked { mark: Mark::Unsynced, number: 1 },
         Effect::PowerLoss,
         Target::Actor,
         basis.unit,
     );
+
     let rounds = vec![Round { rest: Rest::For(Span::ZERO), lines: vec![line] }; POWER_LOSS_COUNT];
     let period = run.to_fault_period(0.75);
     run.scripts.push(Script { rounds, period, patience: run.time_limit, replicas: Vec::new() });

@@ -34,6 +34,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let has_actions =
         planner.basis.kinds.contains(&NemesisKind::Action) && !planner.to_scope().actions.is_empty();
     require(has_actions, Refusal::System("the hunt has no actions"))?;
+
     // Most runs kill, because a power loss removes many leftovers.
     let mut outages = vec![Absence::Kill, Absence::Kill, Absence::Crash];
     let absences = planner.list_absences();
@@ -60,6 +61,7 @@ impl Strategy for ResumedActions {
         basis.prefer_strict_disk(&mut run, turn);
         let stream = &mut Key::new(turn.seed, "resumed").stream();
         let scope = run.to_scope();
+
         let mut actions = stream.pick_many(scope.actions.clone(), MAX_ACTIONS.min(scope.actions.len()));
         for (_, nodes) in &mut actions {
             stream.shuffle(nodes);
@@ -69,17 +71,21 @@ impl Strategy for ResumedActions {
         let outage = Effect::Absence(self.outages[(turn.number % self.outages.len() as u64) as usize]);
         let lasts = scale(basis.unit, 0.02);
         run.interruptions = Interruptions { effects: vec![(outage, lasts)], usual_tasks: None };
+
         let mut rounds = Vec::new();
         for (name, nodes) in &actions {
             for node in nodes.first().into_iter().chain(nodes) {
                 let interruption = to_interruption(&format!("action {name}"), stream.next_word(), turn.seed);
                 rounds.push(vec![to_action_line(Cue::Now, name, *node), interruption]);
             }
+
             for (other, nodes) in actions.iter().filter(|(other, _)| other != name) {
                 rounds.extend(nodes.first().map(|node| vec![to_action_line(Cue::Now, other, *node)]));
             }
+
             rounds.extend(nodes.iter().map(|node| vec![to_action_line(Cue::Now, name, *node)]));
         }
+
         // The last outage is a crash if that is allowed, since the actions may not have synced what they did.
         let last = Effect::Absence(self.outages[self.outages.len() - 1]);
         for nodes in roles_of(&run.scenario).divide(scope.nodes.iter()) {

@@ -44,12 +44,14 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
         planner.basis.kinds.contains(&NemesisKind::OneClient),
         Refusal::System("the hunt lacks that kind"),
     )?;
+
     let timeout = planner.largest().timeout;
     let pauses: Vec<_> =
         planner.measured.calm.tasks.iter().flat_map(|task| list_pauses(task, timeout)).collect();
     let Some(longest) = pauses.iter().map(|(_, lasts)| *lasts).max() else {
         return Err(Refusal::System("no client works in the middle of a write"));
     };
+
     planner.require_scripts()?;
     planner.require_open_load()?;
 
@@ -69,6 +71,7 @@ fn list_pauses(task: &UsualTask, timeout: Span) -> Vec<(Anchor, Span)> {
     let (Some((first, _)), Some((last, _))) = (task.steps.first(), task.steps.last()) else {
         return Vec::new();
     };
+
     let latency = last.at.since(first.at);
     let lasts = scale(Span::from_nanos(timeout.as_nanos().saturating_sub(latency.as_nanos())), PAUSE_SHARE);
     if first.class != TaskClass::Request(ReadOrWrite::Changes) || lasts < latency {

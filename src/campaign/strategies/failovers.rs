@@ -36,6 +36,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let replicas = planner.list_replicas();
     require(replicas.len() > 1, Refusal::System("no nodes of one role exchange messages"))?;
     let scope = planner.to_scope();
+
     let mut absences = Vec::new();
     for absence in planner.list_absences() {
         let weight = match absence {
@@ -47,20 +48,24 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
         };
         absences.extend(std::iter::repeat_n(absence, weight));
     }
+
     require(!absences.is_empty(), Refusal::System("no fault of the hunt may take a replica away"))?;
     planner.require_scripts()?;
 
     let factor = if planner.given.nodes.servers().is_some() { RATE_FACTOR } else { 1.0 };
     let rate = planner.given.load.rate.unwrap_or(factor * planner.rate);
     let mut timed = planner.load_for_scripts(planner.time_limit, rate)?;
+
     // Some clients wait for the absent node, so there are some to spare.
     if let Some(ranges) = &mut timed.scenario.load_ranges {
         ranges.concurrency = ranges.concurrency.map(|[least, greatest]| [least, greatest.min(2 * least)]);
     }
+
     // Failovers change no more than the leader, so time need not pass between file calls.
     if let Some(system) = &mut timed.scenario.system {
         system.separate_changes = false;
     }
+
     Ok(Box::new(Failovers { timed, replicas, absences, unit: planner.basis.unit }))
 }
 
@@ -81,6 +86,7 @@ impl Failovers {
             } else {
                 Line::new(Cue::End, effect, Target::Leader, self.draw_units(0.5, 1.2, stream))
             });
+
             // A node that stays restarts quickly, and then has only what it has stored.
             if let Some(outage) = outage
                 && index > 0
@@ -103,6 +109,7 @@ impl Strategy for Failovers {
         let mut run = basis.begin_variant(&self.timed, turn.seed, Size::Medium);
         let stream = &mut Key::new(turn.seed, "failover").stream();
         let mut rounds = Vec::new();
+
         // A round takes more than a unit.
         for index in 0..=run.time_limit.as_nanos() / self.unit.as_nanos().max(1) {
             let rest = if index == 0 { Span::ZERO } else { self.draw_units(0.3, 0.8, stream) };

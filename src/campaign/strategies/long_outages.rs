@@ -41,6 +41,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     if !has_kind {
         return offer_slow_faults(planner);
     }
+
     planner.require_open_length()?;
     if !planner.basis.kinds.is_empty() {
         planner.require_open_faults()?;
@@ -49,6 +50,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let affordable =
         planner.measured.calm.measure_cost().to_affordable_time().as_secs_f64() as u64 * MAX_COST;
     let is_named = planner.hunt.named_kinds.contains(&NemesisKind::LongOutage);
+
     let mut scenarios = Vec::new();
     for seconds in RUN_SECONDS {
         if scenarios.is_empty() || is_named || (seconds <= affordable && !planner.is_rate_given()) {
@@ -61,6 +63,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
             )?));
         }
     }
+
     Ok(Box::new(LongOutages(scenarios)))
 }
 
@@ -69,6 +72,7 @@ fn offer_slow_faults(planner: &Planner<'_>) -> Offer {
         !list_lasting(&planner.basis.kinds).is_empty(),
         Refusal::System("the hunt has no lasting faults"),
     )?;
+
     require(planner.time_limit < SLOW_TIME_LIMIT, Refusal::System("the usual runs are as long"))?;
     planner.require_open_faults()?;
     planner.require_open_length()?;
@@ -108,11 +112,13 @@ impl Strategy for LongOutages {
         let nodes: Vec<_> =
             run.scenario.members().iter().filter(|node| !scope.peers_of(*node).is_empty()).collect();
         let stream = &mut Key::new(turn.seed, "isolated").stream();
+
         for fault in &mut faults {
             let is_cut = matches!(fault.fault, FaultKind::Partition(_) | FaultKind::Cut { .. });
             if is_cut && !nodes.is_empty() && basis.nodes.system_file().is_some() {
                 fault.fault = scope.to_isolation(stream.pick_one(&nodes));
             }
+
             // Leases and retries run out only on the nodes that stay.
             if let FaultKind::Kill(absent) | FaultKind::Pause(absent) = &mut fault.fault
                 && run.scenario.members().iter().all(|node| absent.contains(node))
@@ -120,6 +126,7 @@ impl Strategy for LongOutages {
                 *absent = NodeSet::from_nodes([stream.pick_one(&absent.iter().collect::<Vec<_>>())]);
             }
         }
+
         run.replace_nemesis(faults);
         let load_end = run.to_time(100);
         run.accompany(basis, protocol, load_end)

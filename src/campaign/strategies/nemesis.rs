@@ -48,6 +48,7 @@ impl OwnNemesis {
             _ => basis.begin(basis.usual(size), seed, size),
         };
         basis.add_opening(&mut run);
+
         let load_end = run.to_time(100);
         if let Some(nemesis) = &mut run.scenario.nemesis
             && self.only_reacts
@@ -55,6 +56,7 @@ impl OwnNemesis {
             nemesis.kinds.retain(|kind| *kind != NemesisKind::Swarm);
             return run.accompany(basis, protocol, load_end);
         }
+
         if basis.places_requests {
             place_around_faults(protocol, &mut run.scenario, run.time_limit, load_end);
         }

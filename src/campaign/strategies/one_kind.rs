@@ -34,11 +34,13 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let mut all: Vec<_> =
         kinds.iter().copied().filter(|kind| is_requested(*kind) && kinds.len() > 1).collect();
     all.extend(SUBTLE_KINDS.into_iter().filter(|kind| kinds.contains(kind)));
+
     let promising: Vec<_> = all.iter().copied().filter(|kind| planner.can_touch(*kind)).collect();
     require(
         !promising.is_empty(),
         Refusal::System("the calibration has seen nothing that its kinds could touch"),
     )?;
+
     planner.require_open_faults()?;
     Ok(Box::new(OneKind { promising, all }))
 }

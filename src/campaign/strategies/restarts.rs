@@ -62,6 +62,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     if absences.contains(&Absence::Pause) {
         effects.push((Effect::Absence(Absence::Pause), scale(unit, PAUSE_UNITS)));
     }
+
     let interruptions = Interruptions { effects, usual_tasks: Some(planner.measured.calm.tasks.clone()) };
 
     let time_limit = planner.choose_length(scale(unit, UNITS));
@@ -93,6 +94,7 @@ impl Restarts {
             let opening = Line::new(Cue::Now, effect, Target::Node(node), scale(basis.unit, 0.001));
             tasks.push(Task { name: format!("restart of {}", roles.name_of(node)), opening });
         }
+
         for (name, nodes) in run.list_actions(basis) {
             let opening = to_action_line(Cue::Now, &name, stream.pick_one(&nodes));
             tasks.push(Task { name: format!("action {name}"), opening });
@@ -122,11 +124,13 @@ impl Strategy for Restarts {
                 to_interruption(&task.name, index, turn.seed / SEEDS_PER_CYCLE),
             ],
         };
+
         let mut rounds: Vec<_> = tasks.iter().map(|task| to_round(task, 0)).collect();
         for index in 0..count {
             let index = number.wrapping_mul(count).wrapping_add(index);
             rounds.extend(tasks.iter().map(|task| to_round(task, index)));
         }
+
         // Only the last trial counts then, so each pair must be the last one in some run.
         if basis.judges_only_at_end && !tasks.is_empty() {
             tasks.sort_by(|a, b| a.name.cmp(&b.name));

@@ -81,14 +81,17 @@ impl Sweep {
             !all.is_empty() || !clock_reads.is_empty(),
             Refusal::System("no fault of the hunt applies to a step"),
         )?;
+
         planner.require_scripts()?;
         let mut latencies = planner.list_latencies().peekable();
         let is_instant = latencies.peek().is_some() && latencies.all(|latency| latency.is_zero());
         require(!is_instant, Refusal::Choice("messages take no time, so no fault fits between two"))?;
+
         let timed = load(planner)?;
 
         let (mut outages, mut others): (Vec<Pair>, Vec<Pair>) =
             all.into_iter().partition(|pair| pair.fault.is_outage());
+
         // What survives there is drawn, and most bugs of storage are there, so these have two turns.
         outages.extend(outages.iter().copied().filter(|pair| pair.uses_disk).collect::<Vec<_>>());
         let stream = &mut Key::new(0, "pairs").stream();
@@ -112,6 +115,7 @@ impl Sweep {
             .take(MAX_CLOCK_STEPS)
             .map(|read| rest_seconds + read.to_length(unit).as_secs_f64());
         seconds_of_run -= of_clock.sum::<f64>().min(seconds_of_run / 2.0);
+
         let mut share_count = ((seconds / seconds_of_run.max(rest_seconds)).ceil() as usize).max(1);
         let is_rust = matches!(planner.given.nodes, NodeKind::Rust);
         if !is_rust {
@@ -125,6 +129,7 @@ impl Sweep {
             nodes if nodes.has_disks() => 10,
             NodeKind::Program { .. } | NodeKind::Servers(_) => 8,
         };
+
         Ok(Sweep {
             timed,
             tasks,
@@ -149,10 +154,12 @@ impl Sweep {
         for task in &self.tasks {
             coverage.0.entry(task.name.clone()).or_default();
         }
+
         for pair in self.outages.iter().chain(&self.others) {
             let [task, step] = pair.to_names(&self.tasks);
             coverage.entry(&task, pair.fault, &step);
         }
+
         for ClockRead { names: [task, step], .. } in &self.clock_reads {
             coverage.entry(task, StepFault::ClockStep, step);
         }
@@ -192,6 +199,7 @@ impl Sweep {
     fn list_groups(&self, run: &PlannedRun, turn: Turn, stream: &mut Stream) -> Vec<Vec<Pair>> {
         let share = self.take_share(turn, stream);
         let lasts = if run.judges_only_at_end { self.list_last_outages() } else { Vec::new() };
+
         // The first run of each cycle ends with one of the most promising.
         let best_count =
             lasts.iter().take_while(|pair| pair.uses_disk && pair.fault == lasts[0].fault).count();
@@ -234,15 +242,18 @@ impl Sweep {
             .copied()
             .filter(|absence| matches!(absence, Absence::Kill | Absence::Crash))
             .collect();
+
         if outages.is_empty() || !run.nodes.has_disks() {
             return None;
         }
+
         let mut draw_round = || {
             let cue = Cue::Marked { mark: Mark::RareChange, number: 1 + stream.below(3) as u32 };
             let line =
                 Line::new(cue, Effect::Absence(stream.pick_one(&outages)), Target::Actor, scale(unit, 0.01));
             Round { rest: Rest::UntilRecovery(unit), lines: vec![line] }
         };
+
         let rounds = (0..RARE_OUTAGES).map(|_| draw_round()).collect();
         Some(Script {
             rounds,
@@ -268,6 +279,7 @@ fn load(planner: &Planner<'_>) -> Result<TimedScenario, Refusal> {
     if planner.is_rate_given() {
         wanted = wanted.min(scale(Span::from_secs(1), most / planner.rate));
     }
+
     wanted = wanted
         .max(scale(Span::from_secs(1), least / planner.choose_light_rate(most)).min(scale(wanted, 4.0)));
     let time_limit = planner.choose_length(wanted);
@@ -303,8 +315,10 @@ impl Strategy for Sweep {
                 lines.push(Line { label: run.add_trial(pair.fault, pair.to_names(&self.tasks)), ..line });
                 longest_period = longest_period.max(task.period);
             }
+
             groups.push(lines);
         }
+
         groups.insert(groups.len() - 1, self.draw_clock_steps(&mut run, &aim, turn, stream));
         if turn.in_cycle == 0 && run.nodes.has_disks() {
             basis.prefer_strict_disk(&mut run, turn);
@@ -324,17 +338,20 @@ impl Strategy for Sweep {
         if self.tasks.iter().any(|task| task.period.is_zero()) {
             patience = patience.max(scale(Span::from_secs(1), PATIENCE_REQUESTS / self.timed.rate));
         }
+
         run.scripts.push(Script {
             rounds,
             period: run.to_fault_period(FAULT_SHARE),
             patience,
             replicas: Vec::new(),
         });
+
         acknowledgements::add_script(&mut run, basis);
         if self.tasks.iter().flat_map(|task| &task.steps).any(|(step, _)| step.event == StepEvent::SyncBegins)
         {
             acknowledgements::add_slow_syncs(&mut run, basis);
         }
+
         run.scripts.extend(self.draw_rare_outages(&run, basis.unit, stream));
         run
     }

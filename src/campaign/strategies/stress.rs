@@ -59,6 +59,7 @@ fn load(planner: &Planner<'_>, load: pace::Stress) -> Result<TimedScenario, Fail
     let mut settings = planner.given.clone();
     settings.network.latency_shape.get_or_insert(LatencyShape::Exponential);
     settings.load.batch = Some(BATCH_SIZES);
+
     // The nemesis implies the ranges of the load, so it is loaded, too.
     // For that its delay must fit into the run.
     settings.faults.delay = Some(Span::ZERO);

@@ -53,9 +53,11 @@ impl Strategy for Swarm {
             }
             faults.push(last);
         }
+
         if has_restarts(turn.number) {
             acknowledgements::add_script(&mut run, basis);
         }
+
         run.replace_nemesis(faults);
         run.accompany(basis, protocol, load_end)
     }
@@ -86,6 +88,7 @@ fn deal_kinds(kinds: &[NemesisKind], number: u64) -> Vec<NemesisKind> {
             hand.push(NemesisKind::SlowSync);
         }
     }
+
     if hand.is_empty() { deck } else { hand }
 }
 

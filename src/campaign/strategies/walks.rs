@@ -51,6 +51,7 @@ impl Strategy for WalkBatches {
         let Some(ChosenWalk { scenario, walk_count, failing }) = chosen else {
             return nemesis::to_largest_run(basis, protocol, turn.seed);
         };
+
         let mut walk = PlannedRun::new(scenario, run.nodes);
         walk.drawn_count = walk.scenario.faults.len() - run.scenario.faults.len();
         walk.walk_count = walk_count;

@@ -27,10 +27,12 @@ pub(super) fn annotate(suite: &Suite, level: Level) {
     if !is_running_actions() {
         return;
     }
+
     let command = match level {
         Level::Warning => "warning",
         Level::Error => "error",
     };
+
     let mut seen = IndexSet::default();
     let cases = suite.cases.iter().filter(|case| case.outcome.is_bad() && !case.details.is_empty());
     for case in cases.filter(|case| seen.insert((&case.file, &case.kind))).take(MAX_ANNOTATIONS) {
@@ -39,6 +41,7 @@ pub(super) fn annotate(suite: &Suite, level: Level) {
         let title = join_facts([&case.kind, &case.name, &suite.name]);
         let title = escape_property(&truncate_chars(&title, MAX_TITLE_CHARS));
         let message: Vec<String> = case.details.lines().map(escape_line).collect();
+
         // A failed write to stderr cannot be reported anywhere.
         let line = format!("::{command} {file}title={title}::{}\n", message.join("%0A"));
         _ = std::io::stderr().write_all(line.as_bytes());

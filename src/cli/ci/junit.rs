@@ -17,11 +17,13 @@ pub(super) fn format_suite(suite: &Suite, elapsed: Duration) -> String {
     let mut xml = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n".to_owned();
     _ = writeln!(xml, r#"<testsuites name="rumormill" {totals}>"#);
     _ = writeln!(xml, r#"  <testsuite name="{name}" {totals} skipped="{skipped}">"#);
+
     // Jenkins takes what precedes the last dot for a Java package, so `echo-node.py` would be a class `py`.
     let class_name = name.replace('.', "_");
     for case in &suite.cases {
         write_case(&mut xml, &class_name, case);
     }
+
     xml + "  </testsuite>\n</testsuites>\n"
 }
 
@@ -42,6 +44,7 @@ fn write_case(xml: &mut String, class_name: &str, case: &Case) {
     if let Some(file) = &case.file {
         _ = write!(xml, r#" file="{}""#, escape(file));
     }
+
     let details: String = case.details.lines().map(|line| escape(line) + "\n").collect();
     let message = escape(&case.message);
     let kind = escape(&case.kind);
@@ -53,6 +56,7 @@ fn write_case(xml: &mut String, class_name: &str, case: &Case) {
         }
         Some(element) => format!(r#"<{element} message="{message}" type="{kind}">{details}</{element}>"#),
     };
+
     _ = writeln!(xml, ">\n      {content}\n    </testcase>");
 }
 

@@ -109,6 +109,7 @@ pub(super) fn parse_contenders<'a>(
     if !has_protocol || args.iter().any(|arg| arg.exists()) {
         return None;
     }
+
     let parse_contender = |text: &String| {
         let name = name_of(text);
         let registry_entry = protocols
@@ -117,6 +118,7 @@ pub(super) fn parse_contenders<'a>(
         let value = Raw(ShortForm::parse(text).map_err(Failure::usage)?.to_json());
         Ok(Contender { registry_entry, value })
     };
+
     Some(texts.iter().map(parse_contender).collect())
 }
 
@@ -137,11 +139,13 @@ pub(super) fn compare(
             first.name, first.workload, other.name, other.workload
         )));
     }
+
     let values = contenders.iter().map(|contender| contender.value.clone()).collect();
     let vary = Vary { key: "protocol".to_owned(), values };
     if let Some(duplicate) = vary.repeated() {
         return Err(Failure::usage(format!("{} is given twice", label(duplicate))));
     }
+
     let mut overrides = Overrides { seed: None, set: set.clone(), bytes: true };
     if let Some(size) = args.cluster.size {
         if !has_sized_values(first.workload) {
@@ -150,6 +154,7 @@ pub(super) fn compare(
         }
         overrides.set.insert(0, format!("workload.{}.size={size}", first.workload));
     }
+
     let base = match scenario {
         Some(name) => {
             overrides.set.insert(0, format!("protocol={}", vary.values[0].0));
@@ -160,6 +165,7 @@ pub(super) fn compare(
             load::load_document(protocols, "the comparison", document, &overrides)?
         }
     };
+
     let has_figure = |name: &str| Figure::find(first.figures.iter().chain(METRICS), name).is_some();
     let figures = match args.figures.as_slice() {
         // The workload has neither latency figure.
@@ -172,11 +178,13 @@ pub(super) fn compare(
         }
         requested => requested.to_vec(),
     };
+
     let mut exports = Exports::for_charts(*within);
     if args.figures.is_empty() {
         let is_main = |name: &&String| !["rmr", "last_hop"].contains(&name.as_str());
         exports.main_figures = Some(figures.iter().filter(is_main).cloned().collect());
     }
+
     (exports.figures, exports.json) = (figures, args.json);
     (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
     (exports.export_csv, exports.all) = (args.export_csv.clone(), args.all.clone());
@@ -193,6 +201,7 @@ pub(super) fn compare(
         terminal,
         out,
     )?;
+
     print(out, &settings).map(|()| code)
 }
 
@@ -207,9 +216,11 @@ fn describe_settings(scenario: &Scenario, terminal: Terminal) -> String {
             settings.push(format!("{key}={}", value.json().replace([' ', '"'], "")));
         }
     }
+
     if terminal.is_verbose() {
         return format_row("settings", &settings.join(&format!("\n{:16}", "")));
     }
+
     let mut screen = Screen::new(terminal);
     screen.row("settings", &join_facts(settings));
     screen.finish()
@@ -238,6 +249,7 @@ impl ClusterArgs {
             ("--within", self.within.is_some()),
             ("--jobs", self.jobs.is_some()),
         ];
+
         note_unused(&options, reason);
         self.logs.note_unused(reason);
     }
@@ -258,6 +270,7 @@ impl ClusterArgs {
         if let Some(rate) = self.bandwidth {
             json["network"]["bandwidth"]["node"] = json!(rate);
         }
+
         let mut document = Document::parse("the comparison", &json.to_string()).map_err(Failure::usage)?;
         document.set_option_origins(&[
             ("nodes", "--nodes"),
@@ -287,10 +300,12 @@ impl ClusterArgs {
         } else {
             json!("total")
         };
+
         let mut network = json!({ "bandwidth": { "node": "50Mbit/s", "queue": "1min" } });
         if self.latency.is_none() {
             network["pair_latency"] = json!({ "uniform": { "min": "10ms", "max": "150ms" } });
         }
+
         json!({
             "nodes": nodes, "topology": topology, "topology_seed": "run", "network": network, "warmup": "10s",
             "workload": { workload: { "rate": self.rate.unwrap_or(2.0) } },

@@ -34,6 +34,7 @@ pub(super) fn format_report(
         format!("seed {seed}"),
         scope.shard.map_or(String::new(), |shard| format!("shard {shard}")),
     ]);
+
     screen.verdict(verdict(scope, results), &heading);
     let levels = results.0.iter().filter(|(_, level)| level.runs > 0);
     let levels = join_facts(levels.map(|(count, level)| describe_level(*count, level)));
@@ -42,6 +43,7 @@ pub(super) fn format_report(
         screen.row("runs", &levels);
         let kinds: Vec<&str> = scope.bounds.kinds.iter().map(|kind| kind.name()).collect();
         screen.row("faults", &kinds.join(", "));
+
         // The row `next` tells of runs with more faults.
         let is_told = |omission: &Omission| {
             remaining_runs.is_some()
@@ -50,20 +52,25 @@ pub(super) fn format_report(
                     Omission::Search(LeftOut::MoreDeviations(_) | LeftOut::UnfinishedRuns(_))
                 )
         };
+
         screen.row("left out", &left_out::summarize(omissions.iter().filter(|omission| !is_told(omission))));
         if let Some(remaining_runs) = remaining_runs {
             screen.row("next", remaining_runs);
         }
+
         return screen.finish();
     };
+
     screen.paragraph(6, &levels);
     screen.blank();
     screen.verbatim(&run.diagram);
     screen.blank();
+
     let problem =
         run.problems.first().map_or(String::new(), |problem| format!(" {}.", as_sentence_start(problem)));
     screen.verdict(verdict(scope, results), &(conclusion + &problem));
     screen.blank();
+
     match &run.saved {
         Ok((path, replay)) => {
             screen.command("saved", path);
@@ -88,5 +95,6 @@ fn describe_level(fault_count: u32, level: &Level) -> String {
         (_, 0, _) => format!("{} of {runs} pass", format_thousands(level.runs - undecided)),
         _ => format!("{broken_text} of {runs} fail"),
     };
+
     format!("{}: {result}", format_count(fault_count.into(), "fault"))
 }

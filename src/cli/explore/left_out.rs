@@ -39,10 +39,12 @@ pub(super) fn list(scope: &ExploreScope<'_>, results: &ExploreResults) -> Vec<Om
     {
         omissions.push(Omission::DiskPoints(*engine));
     }
+
     if bounds.kinds.contains(&Kind::Crash) {
         if program_of(loaded).is_some_and(|program| program.disk.is_some()) {
             omissions.push(Omission::ProgramDiskStates);
         }
+
         // With fewer runs, the search itself says that a second crash was left out.
         let has_tried_pairs = bounds.most >= 2 && results.survived_depth().is_some_and(|depth| depth >= 2);
         let can_run = unavailable_program(loaded.protocol(), base).is_none() && !interrupt.is_set();
@@ -51,11 +53,13 @@ pub(super) fn list(scope: &ExploreScope<'_>, results: &ExploreResults) -> Vec<Om
             omissions.push(Omission::Recovery);
         }
     }
+
     if program_of(loaded).is_none() && base.program.is_none() && !interrupt.is_set() {
         let _quiet = QuietPanics::begin();
         let untried = list_untried_paths(base, &loaded.protocol().run_for(base, &[]));
         omissions.extend(describe_untried_paths(untried).map(Omission::RarePaths));
     }
+
     omissions.extend(results.left_out(bounds).into_iter().map(Omission::Search));
     omissions
 }
@@ -115,6 +119,7 @@ pub(super) fn summarize<'a>(omissions: impl Iterator<Item = &'a Omission>) -> St
             )
         )
     };
+
     let mut texts: Vec<String> = omissions.filter(is_particular).map(Omission::describe).collect();
     texts.push("other seeds, other timing, faults of clocks and disks (--verbose)".to_owned());
     texts.join("; ")

@@ -35,6 +35,7 @@ impl RemainingRuns {
             if level.is_complete() { (last_deviations + 1, false) } else { (*last_deviations, true) };
         let previous_runs = deviations.checked_sub(1).map_or(0, |fewer| results.0[&fewer].runs);
         let started_at = now();
+
         // The timeout applies only to a started level.
         // There the time budget has run out, so the output depends on timing anyway.
         let should_continue =
@@ -42,12 +43,14 @@ impl RemainingRuns {
         if !should_continue() {
             return None;
         }
+
         let explorer = Explorer::new(scope.loaded.protocol(), &scope.base, scope.bounds.clone());
         let runs = explorer.size(deviations, previous_runs, &should_continue)?;
         if runs == Size::Exactly(0) && !is_started {
             results.add(deviations, Part::default());
             return None;
         }
+
         Some(RemainingRuns { deviations, runs, is_started })
     }
 
@@ -62,6 +65,7 @@ impl RemainingRuns {
         if !is_started {
             return format!("{subject}; to make them, add --deviations {deviations}");
         }
+
         let completed = results.0[&deviations].runs;
         let (Size::Exactly(total) | Size::About(total)) = runs;
         let elapsed = durations.get(&deviations).filter(|_| completed > 0);

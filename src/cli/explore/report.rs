@@ -68,6 +68,7 @@ pub(super) fn print_report(
             terminal,
         )
     });
+
     let protocol = scope.loaded.protocol();
     let is_runnable = tested_program::unavailable_program(protocol, &scope.base).is_none();
     let remaining_runs = if is_runnable { RemainingRuns::count(scope, &mut results) } else { None };
@@ -81,6 +82,7 @@ pub(super) fn print_report(
         breaking_run.as_ref(),
         terminal,
     );
+
     let text = format_text(scope, &results, remaining_text, &omissions, breaking_run.as_ref());
     let json =
         as_json.then(|| format_json(scope, &results, remaining_runs, &omissions, breaking_run.as_ref()));
@@ -89,10 +91,12 @@ pub(super) fn print_report(
         let text = format!("--html {}: {}", path.display(), missing_program_error(scope));
         return Err(Failure::usage(text));
     }
+
     let replay = match breaking_run.as_ref().map(|breaking_run| &breaking_run.saved) {
         Some(Ok((_, replay))) => replay.clone(),
         Some(Err(_)) | None => scope.loaded.replay_command(),
     };
+
     let scenario = breaking_run.as_ref().map_or(&scope.base, |breaking_run| &breaking_run.scenario);
     let annotations =
         Annotations { note: &text, extra_html: &section(&results, durations), ..Annotations::default() };
@@ -137,6 +141,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario, terminal:
         let (plain_diagram, diagram) = Default::default();
         return BreakingRun { scenario, problems: Vec::new(), plain_diagram, diagram, saved };
     }
+
     let _quiet = QuietPanics::begin();
     let summary = protocol.run(&scenario, None, None);
     scenario.expect.pin(summary.digest.to_string());
@@ -148,6 +153,7 @@ fn save_breaking_run(scope: &ExploreScope<'_>, mut scenario: Scenario, terminal:
         let replay = run_command(protocol, &scenario, &shell_word(&path));
         (path, replay)
     });
+
     let problems = summary.problems.into_iter().map(|problem| problem.text).collect();
     BreakingRun { scenario, problems, plain_diagram, diagram, saved }
 }
@@ -172,10 +178,12 @@ fn format_text(
         printable(&workload.name),
         format_conclusion(scope, results, Wording::Deviations)
     );
+
     let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
     for remaining_runs in &remaining_runs {
         row("missing", remaining_runs);
     }
+
     write_bounds(scope, &mut row);
     match breaking_run.map(|breaking_run| &breaking_run.saved) {
         Some(Ok((path, replay))) => {
@@ -185,6 +193,7 @@ fn format_text(
         Some(Err(failure)) => row("not written", &failure.text),
         None => {}
     }
+
     match breaking_run {
         Some(BreakingRun { problems, plain_diagram, .. }) => {
             let problems: String = problems.iter().map(|text| format!("  - {}\n", printable(text))).collect();
@@ -205,11 +214,13 @@ pub(super) fn format_conclusion(
         Wording::Faults => "fault",
         Wording::Deviations => "deviation",
     };
+
     let describe_survival = |count: u32| match count {
         0 => format!("without {fault}s the protocol does not break"),
         1 => format!("no single {fault} breaks the protocol"),
         _ => format!("no combination of up to {count} {fault}s breaks the protocol"),
     };
+
     let is_broken = results.has_answer();
     if !is_broken && let Some(reason) = inconclusive_reason(scope, results) {
         return reason.to_string();
@@ -217,6 +228,7 @@ pub(super) fn format_conclusion(
     if !is_broken && scope.shard.is_some() {
         return "no run of this shard breaks the protocol; `merge` gives the result of all shards".to_owned();
     }
+
     match results.minimal_failure(Class::Broken) {
         Some((0, _)) => format!("the protocol already breaks without {fault}s"),
         Some((fewest, _)) if results.survived_depth() != Some(fewest - 1) => {
@@ -248,6 +260,7 @@ fn write_bounds(scope: &ExploreScope<'_>, row: &mut impl FnMut(&str, &str)) {
     let until = bounds.until.map_or("the end of the load".to_owned(), |until| until.to_string());
     let node_filter = bounds.nodes.as_ref().map_or(String::new(), |nodes| format!(", only of {nodes}"));
     row("deviations", &format!("{}; from {} until {until}{node_filter}", kinds.join(", "), bounds.from));
+
     if bounds.kinds.iter().any(|kind| [Kind::Crash, Kind::Wipe, Kind::Pause].contains(kind)) {
         let lasting = bounds.lasting;
         let settle = base.settle;
@@ -268,11 +281,13 @@ fn format_json(
     let levels = results.0.iter().map(|(deviations, level)| {
         json!({ "deviations": deviations, "runs": level.runs, "complete": level.is_complete(), "failures": level.failures })
     });
+
     let fewest = |class| {
         results.minimal_failure(class).map(|(deviations, group)| {
             json!({ "deviations": deviations, "fingerprint": group.fingerprint, "first": group.first })
         })
     };
+
     let saved = breaking_run.and_then(|breaking_run| breaking_run.saved.as_ref().ok());
     let json = json!({
         "format": FORMAT,

@@ -94,6 +94,7 @@ pub(super) fn explore_seeds(
                 }
             }
         }
+
         log_reported_run(&logs.with_seed(seed), loaded, &scenario, &results);
         let result = match results.vacuous_reason() {
             _ if is_timed && budget.is_expired.load(Ordering::Relaxed) => SeedResult::Unfinished,
@@ -103,6 +104,7 @@ pub(super) fn explore_seeds(
         };
         Ok::<_, Failure>((seed, result))
     };
+
     let time_option = if is_timed { "--for" } else { "--budget" };
     let mut counts = SeedCounts {
         seeds: seeds.clone(),
@@ -110,6 +112,7 @@ pub(super) fn explore_seeds(
         max_deviations: bounds.most,
         ..SeedCounts::default()
     };
+
     // An exploration can take very long, so `--for` ends those that have begun.
     // After the first of them only failures are counted.
     let mut has_gap = false;
@@ -120,6 +123,7 @@ pub(super) fn explore_seeds(
         if has_gap && !is_failure(&seed_result) {
             return Ok(());
         }
+
         let (seed, result) = seed_result;
         counted_end = seed + 1;
         match result {
@@ -137,12 +141,14 @@ pub(super) fn explore_seeds(
         }
         Ok(())
     };
+
     let stop = StopArgs { duration: Some(budget.duration), ..args.stop };
     let batch = stop.to_batch(seeds.clone(), args.jobs, &budget.is_expired);
     let reason = match batch.run(explore_seed, is_failure, on_result)? {
         (BatchEnd::Stopped(StopReason::FailFast), _) => Some(StopReason::FailFast),
         _ => is_timed.then_some(StopReason::For),
     };
+
     let count = (counted_end - seeds.start).max(1);
     if let Some(reason) = reason.filter(|_| count < counts.total()) {
         let covered = CoveredSeeds::new(loaded.subject(), seeds.clone(), BatchEnd::Stopped(reason), count);
@@ -151,12 +157,14 @@ pub(super) fn explore_seeds(
         let budget_option = format!(" --budget {}s", 4 * budget.duration.as_secs().max(15));
         counts.shortened = Some(if is_timed { covered.repeated_with(budget_option) } else { covered });
     }
+
     let base = args.base_scenario(loaded, &Scenario { seed: seeds.start, ..loaded.scenario.clone() });
     let bounds = bounds.clone();
     let engines = vec![ENGINE];
     let interrupt = &budget.interrupt;
     let scope = ExploreScope { loaded, base, bounds, shard: None, engines, interrupt };
     counts.omissions = left_out::list(&scope, &counts.survived);
+
     if budget.interrupt.is_set() && budget.is_expired.load(Ordering::Relaxed) {
         Err(Failure::interrupted(format!("interrupted after {} seeds", counts.decided_count)))
     } else {
@@ -201,24 +209,29 @@ impl SeedCounts {
             format_count(scenario.nodes.into(), "node"),
             format!("seeds {}", format_seeds(&self.seeds)),
         ]);
+
         screen.verdict(self.verdict(), &heading);
         screen.paragraph(
             2,
             &format!("Smallest number of faults ({}) that breaks the protocol:", kinds.join(", ")),
         );
+
         for SeedGroup { fewest_deviations: fewest, count, first_seed } in &self.groups {
             let label =
                 fewest.map_or(format!("none up to {}", self.max_deviations), |fewest| fewest.to_string());
             screen.row(&label, &format!("{} (first: seed {first_seed})", format_count(*count, "seed")));
         }
+
         if let Some((count, reason)) = self.inconclusive {
             screen.row("unknown", &format!("{}: {reason}", format_count(count, "seed")));
         }
+
         let unfinished = self.total() - self.decided_count - self.inconclusive.map_or(0, |(count, _)| count);
         if unfinished > 0 {
             let option = self.time_option;
             screen.row("unknown", &format!("{}; give a longer {option}", format_count(unfinished, "seed")));
         }
+
         if !self.survived.0.is_empty() {
             if terminal.is_verbose() {
                 screen.verbatim(&left_out::to_rows(&self.omissions));
@@ -226,9 +239,11 @@ impl SeedCounts {
                 screen.row("left out", &left_out::summarize(self.omissions.iter()));
             }
         }
+
         if let Some(group) = self.groups.iter().find(|group| group.fewest_deviations.is_some()) {
             screen.command("rerun", &command_for_seed(subject, &[], group.first_seed));
         }
+
         screen.add_rows(self.shortened.iter().flat_map(CoveredSeeds::to_rows));
         screen.finish()
     }
@@ -245,6 +260,7 @@ impl SeedCounts {
             "failed_seeds": self.failed_seeds,
             "left_out": left_out::to_json(&self.omissions),
         });
+
         let text = format!("{json:#}\n");
         self.shortened.as_ref().map(|covered| extend_json(&text, &covered.to_json())).unwrap_or(text)
     }

@@ -45,6 +45,7 @@ pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>)
     let to_raw = |text: serde_json::Result<String>| {
         Raw(text.expect("the settings of an exploration can be written as JSON"))
     };
+
     let settings = ExploreSettings { seed: base.seed, bounds: bounds.clone() };
     let values = (0..=bounds.most).map(|deviations| Raw(deviations.to_string())).collect();
     let manifest = Manifest {
@@ -59,6 +60,7 @@ pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>)
         protocol: Some(base.protocol_or_program().to_owned()),
         scenario: Raw(scenario.root().json()),
     };
+
     let points =
         manifest.points().expect("the numbers of deviations are all different, and there are at most 101");
     (manifest, points)
@@ -147,6 +149,7 @@ pub(in crate::cli) fn merge_shards(
     let Some(Ok(ExploreSettings { bounds, .. })) = settings else {
         return Err(Failure::bad_scenario(format!("{}: its bounds cannot be read", manifest_name(target))));
     };
+
     let points = stored_points(target, manifest)?;
     let interrupt = Interrupt::install()?;
     let mut results = ExploreResults::default();
@@ -155,6 +158,7 @@ pub(in crate::cli) fn merge_shards(
     if let Merged::Stopped(_) = merged {
         return Err(Failure::interrupted("interrupted; the same command continues where it stopped"));
     }
+
     let base = loaded.scenario.clone();
     let engines = manifest.engines.clone();
     let scope = ExploreScope { loaded, base, bounds, shard: None, engines, interrupt: &interrupt };

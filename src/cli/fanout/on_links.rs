@@ -47,6 +47,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> CliResult {
     if args.svg.is_some() {
         return Err(Failure::usage("--svg: there is a chart only for clusters without --topology"));
     }
+
     let interrupt = Interrupt::install()?;
     let search = |mode, rounds| search_fanouts(args, mode, rounds, &interrupt);
     let result = TopologyFanoutReport {
@@ -61,6 +62,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> CliResult {
         push: search(Mode::Push, Some(args.rounds))?,
         push_once: search(Mode::PushOnce(Sender::Drawn), None)?,
     };
+
     print(out, &if args.json { probability_format::format_json(&result) } else { result.to_text() })?;
     Ok(0)
 }
@@ -83,16 +85,19 @@ fn search_fanouts(
             TrialsError::Stopped => Failure::interrupted("interrupted before there was a result"),
             other => Failure::usage(other),
         })?;
+
         if fanouts.min_fanout_per_node.is_none() && stats.delivery_rate.mean >= args.target {
             fanouts.min_fanout_per_node = Some(fanout);
             fanouts.per_node_miss = Some(1.0 - stats.delivery_rate.mean);
         }
+
         if stats.atomic_rate.mean >= args.target {
             fanouts.min_fanout_atomic = Some(fanout);
             fanouts.p_not_all = Some(1.0 - stats.atomic_rate.mean);
             fanouts.messages = Some(stats.messages.mean);
             break;
         }
+
         // Stop once the results no longer change: the fanout then exceeds the number of neighbours.
         let means = (stats.messages.mean, stats.delivery_rate.mean);
         if previous_means.replace(means) == Some(means) {
@@ -110,15 +115,18 @@ impl TopologyFanoutReport {
         let title = format!(
             "To how many neighbours K must a node send a rumour? {cluster}, topology {topology}, {rounds_and_loss}"
         );
+
         let row = |[name, per_node, atomic, messages]: [&str; 4]| {
             format!("{name:<9}  {per_node:>12}  {atomic:>12}  {messages:>8}\n")
         };
+
         let mut text = wrapped(&title, 0) + "\n\n" + &row(["", "a given node", "all nodes", "messages"]);
         for (name, fanouts) in [("push", &self.push), ("push-once", &self.push_once)] {
             let [per_node, atomic] = [fanouts.min_fanout_per_node, fanouts.min_fanout_atomic]
                 .map(probability_format::count_or_dash);
             text += &row([name, &per_node, &atomic, &format_messages(fanouts.messages)]);
         }
+
         let legend = format!(
             "The smallest K at which the rumour reached a given node, or all nodes, in {} % of {trials} random simulations. -: no K is enough. There is no \
              exact result if nodes contact only their neighbours.",

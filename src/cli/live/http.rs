@@ -94,15 +94,18 @@ impl Server {
         stream.set_write_timeout(Some(TIMEOUT))?;
         stream.set_nodelay(true)?;
         let mut reader = BufReader::new(DeadlineReader { stream, deadline: now() + TIMEOUT });
+
         // Do not answer an idle (preconnected) socket: the browser would take the answer for the response to
         // its next request.
         if reader.fill_buf()?.is_empty() {
             return Ok(());
         }
+
         let (Ok(response) | Err(response)) =
             self.read_request(&mut reader).and_then(|request| handler(&request));
         stream.write_all(response.serialize().as_bytes())?;
         stream.shutdown(Shutdown::Write)?;
+
         // Closing a socket with unread input resets the connection, and can discard the response.
         io::copy(&mut reader, &mut io::sink()).map(drop)
     }
@@ -114,6 +117,7 @@ impl Server {
         let Some(path) = self.authorize(&head) else {
             return Err(Response::error(Status::Forbidden, "open the address that the terminal shows"));
         };
+
         let length = match (&head.values("content-length")[..], &head.values("transfer-encoding")[..]) {
             ([], []) => 0,
             ([length], []) => length.parse().map_err(|_| malformed())?,
@@ -122,6 +126,7 @@ impl Server {
         if length > MAX_BODY_BYTES {
             return Err(Response::error(Status::TooLarge, "a request has at most 1 MiB"));
         }
+
         let mut body = vec![0; length];
         reader.read_exact(&mut body).map_err(|_| malformed())?;
         Ok(Request { method: head.method.clone(), path: path.to_owned(), body })
@@ -196,6 +201,7 @@ impl Head {
         let mut lines = reader.split(b'\n').map(|line| line.map(decode));
         let request_line = lines.next()?.ok()?;
         let (method, target) = request_line.strip_suffix(" HTTP/1.1")?.split_once(' ')?;
+
         let mut headers = Vec::new();
         loop {
             let line = lines.next()?.ok()?;

@@ -72,10 +72,12 @@ impl Runner {
                 _ = job.reply.send(job.run(&settings, &latest_id, &grace));
             }
         };
+
         std::thread::Builder::new()
             .stack_size(STACK_BYTES)
             .spawn(with_shown_labels(run_jobs))
             .map_err(|error| Failure::io("a thread cannot be started", &error))?;
+
         let started_at = now();
         let page = runner.submit(scenario, live::page).map_err(Failure::internal)?;
         let timeout = MIN_TIMEOUT.max((now() - started_at) * TIMEOUT_FACTOR);
@@ -110,6 +112,7 @@ impl Job {
             if latest_id.load(Ordering::Relaxed) != self.id {
                 return Err("a newer change has replaced this one".to_owned());
             }
+
             if now() - started_at > self.timeout {
                 let secs = self.timeout.as_secs();
                 return Err(format!(
@@ -118,18 +121,21 @@ impl Job {
             }
             Ok(())
         };
+
         let result = catch_unwind(AssertUnwindSafe(|| {
             check_cancelled()?;
             let recorder = new_recorder(Window::ALL);
             let mut observer =
                 CancellableRecorder { recorder, event_count: 0, check_cancelled: &check_cancelled };
             let summary = run_with_stories(settings.subject.protocol, scenario, Some(&mut observer));
+
             // A cancellation unwinds, which the simulator takes for a node's panic and returns normally.
             // So check again.
             check_cancelled()?;
             if let Some(failure) = resource_failure() {
                 return Err(failure.text);
             }
+
             let mut report = Report::new(scenario, &summary, Overridden::Yes, "").to_summary();
             // Live pages show no expectations, not even the default one that the run passes.
             report.unmet.clear();
@@ -142,6 +148,7 @@ impl Job {
                 (self.render)(view, description, &controls)
             }))
         }));
+
         result.unwrap_or_else(|_| {
             check_cancelled().and(Err("internal error; the terminal has the details".to_owned()))
         })

@@ -46,14 +46,17 @@ impl Settings {
         let base = to_document_without_expect(scenario);
         let mut settings = Settings { subject, sliders: Vec::new(), base, max_faults };
         settings.add_slider("seed", "seed", number_steps(scenario.seed, (0..=100).collect()));
+
         // `regions` and `edges` name specific nodes, so the cluster size is fixed if either is set.
         if scenario.regions.is_none() && scenario.edges.is_none() {
             let max = if scenario.program.is_some() { 25 } else { 500 };
             settings.add_slider("nodes", "nodes", number_steps(scenario.nodes.into(), round_numbers(1, max)));
         }
+
         if scenario.program.is_none() {
             settings.add_sliders(&format!("protocol.{}", scenario.protocol.name), "");
         }
+
         if scenario.regions.is_some() {
             settings.add_sliders("regions.within", "round trip in a region");
             settings.add_sliders("regions.between", "round trip between regions");
@@ -61,6 +64,7 @@ impl Settings {
         } else {
             settings.add_sliders("network.latency", "latency");
         }
+
         settings.add_sliders("network.loss", "message loss");
         if scenario.operations.is_none() {
             settings.add_sliders(&format!("workload.{}.rate", scenario.workload.name), "requests/s");
@@ -79,12 +83,14 @@ impl Settings {
             }
             assignments.push(format!("{key}={step}"));
         }
+
         if let Some(faults) = &changes.faults {
             if faults.len() > self.max_faults {
                 return Err(format!("a page can add at most {MAX_ADDED_FAULTS} faults"));
             }
             assignments.push(format!("faults={}", json!(faults)));
         }
+
         self.parse_with(&assignments).map_err(|error| {
             // Keep the key in the error, and drop its position in the document, which the user cannot see.
             let names_key = !error.path.is_empty() && error.allowed.is_empty();
@@ -151,10 +157,12 @@ impl Settings {
             Json::Null if is_valid("3") => (number_steps(3, round_numbers(1, 100)).0, "null".to_owned()),
             Json::Null | Json::Array(_) => return,
         };
+
         let can_be_disabled = initial == "null" || (key.starts_with("protocol.") && is_valid("null"));
         if can_be_disabled {
             steps.push("null".to_owned());
         }
+
         self.add_slider(key, label, (steps, initial));
     }
 

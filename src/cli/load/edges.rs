@@ -44,6 +44,7 @@ pub(super) fn inline_graph(
         }
         (Some(Err(_)), false) | (None, _) => return Ok(None),
     };
+
     // A key of the scenario was written for another graph if an option replaces the graph, but not that key.
     let is_outdated = |key| source != Source::Scenario && source_of(key) == Source::Scenario;
     let count = match document.get::<Option<f64>>("nodes") {
@@ -61,6 +62,7 @@ pub(super) fn inline_graph(
             return Ok(None);
         }
     };
+
     let advice = format!(r#"to ignore it, write "edges": {{ "file": {}, "latency": null }}"#, json!(file));
     let file = NamedFile::read(scenario_name, &file, source)?;
     let network = links::read(&file.text, count, &LatencyChoice { column: latency, unit })
@@ -69,6 +71,7 @@ pub(super) fn inline_graph(
     for guess in &guess {
         print_once(format!("note: {guess}"));
     }
+
     file.print_notes(&network.notes);
     if let NodeCount::Replaceable(given) = count
         && given != network.node_count
@@ -78,10 +81,12 @@ pub(super) fn inline_graph(
             network.node_count
         ));
     }
+
     *document = with_value(document, "nodes", network.node_count.to_string());
     if is_outdated("names") {
         document.remove_key("names");
     }
+
     if !network.names.is_empty() {
         if document.root().child("names").is_some() {
             file.print_note("the names of its nodes are not used, because the scenario has the key `names`");
@@ -91,6 +96,7 @@ pub(super) fn inline_graph(
             file.print_note("the names of its nodes are not used, because the file is outside the scenario's folder; copy it there");
         }
     }
+
     *document =
         with_value(document, "edges", serde_json::to_string(&network.links).map_err(Failure::internal)?);
     Ok(guess)

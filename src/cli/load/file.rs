@@ -17,13 +17,16 @@ pub(in crate::cli) fn read_bytes(name: &str, path: &Path) -> Result<Vec<u8>, Fai
         let text = format!("{name}: this is a named pipe; give a file, or use <(COMMAND)");
         return Err(Failure { exit: Exit::Io, text });
     }
+
     let to_failure = |error| Failure::io(name, &error);
     let file = File::open(path).map_err(to_failure)?;
     let length = file.metadata().map_err(to_failure)?.len();
+
     let mut bytes = Vec::new();
     if length <= MAX_SCENARIO_BYTES {
         file.take(MAX_SCENARIO_BYTES + 1).read_to_end(&mut bytes).map_err(to_failure)?;
     }
+
     if length.max(bytes.len() as u64) > MAX_SCENARIO_BYTES {
         let limit = format!("a scenario has at most {} MiB", MAX_SCENARIO_BYTES >> 20);
         return Err(Failure::bad_scenario(format!("{name}: this file is too large; {limit}")));

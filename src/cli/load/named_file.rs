@@ -41,6 +41,7 @@ impl NamedFile {
         if source == Source::CommandLine && !path.exists() && Path::new(file).exists() {
             path = file.into();
         }
+
         let name = printable(&path.display().to_string());
         let metadata = path.metadata().map_err(|error| Failure::io(&name, &error))?;
         let bytes = if metadata.is_file() && metadata.len() == 0 {
@@ -51,6 +52,7 @@ impl NamedFile {
         } else {
             return Err(Failure { exit: Exit::Io, text: format!("{name}: this is not a regular file") });
         };
+
         let text = text_file::decode(bytes, MAX_SCENARIO_BYTES);
         let text = text.map_err(|error| Failure::bad_scenario(format!("{name}: {error}")))?;
         let is_inside = folder.is_some_and(|folder| is_inside(&path, &folder));

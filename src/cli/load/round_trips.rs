@@ -38,6 +38,7 @@ pub(super) fn inline_matrix(
     if regions_in(document, "regions.nodes").len() > MAX_REGIONS {
         return Err(refuse(document, format!("a file can give the times of at most {MAX_REGIONS} regions")));
     }
+
     let times = look_up(&matrix, document).map_err(|error| file.to_failure(&error))?;
     *document = with_value(document, KEY, json!(times).to_string());
     Ok(())
@@ -74,12 +75,14 @@ fn divide_nodes(file: &NamedFile, matrix: &Matrix, document: &mut Document) -> R
         file.print_notes(&notes);
         names = places;
     }
+
     if names.is_empty() || names.len() > node_count as usize {
         let text = format!(
             r#"choose at most {node_count} of the file's places, one for each region, such as "places": {{ "eu": "eu-west-1" }}"#
         );
         return Err(refuse(document, text));
     }
+
     let ranges = equal_ranges(node_count, names.len() as u32);
     let nodes: BTreeMap<&str, [String; 1]> = names.into_iter().zip(ranges.map(|range| [range])).collect();
     *document = with_value(document, "regions.nodes", json!(nodes).to_string());
@@ -108,10 +111,12 @@ fn look_up<'a>(
     let timed = pairs.iter().filter(|pair| pair.round_trip.is_some() || pair.kilometres.is_some());
     let given: IndexSet<[&str; 2]> = timed.map(|pair| pair.regions.each_ref().map(String::as_str)).collect();
     let within: Option<Span> = document.get("regions.within").and_then(Result::ok);
+
     let mut regions = Vec::new();
     for name in regions_in(document, "regions.nodes") {
         regions.push((name, matrix.find(places.get(name).map_or(name, String::as_str))?));
     }
+
     let mut times = BTreeMap::new();
     for &(from, origin) in &regions {
         let mut row = BTreeMap::new();
@@ -125,6 +130,7 @@ fn look_up<'a>(
                 None => return Err(matrix.describe_gap(origin, destination)),
             }
         }
+
         times.insert(from, row);
     }
     Ok(times)

@@ -154,6 +154,7 @@ pub(super) fn write(name: &str) -> Result<String, Failure> {
     if name.is_empty() {
         return Err(Failure::usage("the name is empty; give the name of a new folder, such as demo"));
     }
+
     let folder = Path::new(name);
     let scenarios =
         builtin::ALL.iter().map(|it| (folder.join(format!("scenarios/{}.json", it.name)), it.text));

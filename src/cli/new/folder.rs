@@ -21,6 +21,7 @@ pub(super) fn write_new_folder(
         },
         _ => Failure::io(&name, &error),
     })?;
+
     for (path, text) in files {
         write_file(&path, text.as_ref()).map_err(|error| {
             _ = std::fs::remove_dir_all(folder);
@@ -47,6 +48,7 @@ pub(super) fn write_new_files<'a>(files: impl Iterator<Item = (PathBuf, &'a str)
         );
         return Err(Failure { exit: Exit::Io, text });
     }
+
     for (index, (path, text)) in files.iter().enumerate() {
         write_file(path, text).map_err(|error| {
             for (written, _) in &files[..=index] {

@@ -120,6 +120,7 @@ mod tests {
             ["git/checkouts/mill-1a/4f5e", "git/db/mill-1a"].map(|path| cache.path().join(path));
         assert_eq!(LibrarySource::of_folder(&checkout), LibrarySource::Unknown, "the cache is empty");
         std::fs::create_dir_all(&database).unwrap();
+
         for fetch_head in
             ["4f5e\t\thttps://host/mill\n", "4f5e\tnot-for-merge\tbranch 'of' of https://host/mill\n"]
         {

@@ -89,9 +89,11 @@ pub(super) fn write(
         );
         return Err(Failure::usage(text));
     }
+
     if RESERVED_NAMES.contains(&name.replace('_', "-").as_str()) || protocols.find(name).is_some() {
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
+
     let source = LibrarySource::of_this_program();
     let files = SHARED_FILES.iter().chain(example.files()).map(|(path, text)| {
         let text = rename_node_type(text, name, example);
@@ -121,6 +123,7 @@ fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     if kebab(&type_name) == name && is_unused_name {
         return text.replace("MyNode", &type_name);
     }
+
     let builder = match example {
         Example::Gossip => "Cluster::<MyNode>::new(5)",
         Example::Consensus => "Cluster::<MyNode>::new(3)",

@@ -33,6 +33,7 @@ pub(super) fn write(folder: Option<&str>) -> Result<String, Failure> {
             (String::new(), program_path())
         }
     };
+
     Ok(format!(
         "{FILE_NAME} is written, with a small web server in Python to test. Next steps:\n\n{change_folder}  \
          {program} test\n  \

@@ -144,6 +144,7 @@ impl ExternalProgramArgs {
         else {
             return Ok(None);
         };
+
         let file = deployment.filter(|deployment| deployment.file.is_some());
         let disk_size = disk_size.or(file.map(read_size).transpose()?.flatten());
         let folder = file.map_or_else(std::env::current_dir, |file| Ok(file.to_absolute(".")));
@@ -158,12 +159,14 @@ impl ExternalProgramArgs {
                 &error,
             ));
         }
+
         if let Some(folder) = keep_disks.as_ref().filter(|folder| folder.exists() && !folder.is_dir()) {
             return Err(Failure::usage(format!(
                 "--keep-disks {}: this is a file; name a folder",
                 folder.display()
             )));
         }
+
         Ok(Some(DiskOptions {
             model,
             size_bytes: disk_size.map_or(DEFAULT_BYTES, |size| size.bytes),

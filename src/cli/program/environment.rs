@@ -49,6 +49,7 @@ fn mentioned_words(command: &str, folder: &Path) -> Vec<String> {
         let is_small_file = |metadata: &Metadata| metadata.is_file() && metadata.len() <= MAX_SCRIPT_BYTES;
         std::fs::metadata(path).ok().filter(is_small_file).and_then(|_| std::fs::read_to_string(path).ok())
     };
+
     let paths =
         command.split(|character: char| character.is_whitespace() || "'\";&|()<>=".contains(character));
     let text = paths.filter_map(read_script).fold(command.to_owned(), |text, script| text + " " + &script);
@@ -74,11 +75,14 @@ pub(super) fn choose_variables(
         chosen.mentioned.extend(
             commands.chain(arguments).flat_map(|command| mentioned_words(command, deployment.folder())),
         );
+
         if !options.clean_env {
             chosen.mentioned.extend(LIBRARY_PATHS.map(str::to_owned));
         }
+
         (chosen.is_clean, chosen.has_shell) = (true, true);
     }
+
     for variable in &options.env {
         if let Some((name, value)) = variable.split_once('=') {
             chosen.assigned.push((name.to_owned(), value.to_owned()));

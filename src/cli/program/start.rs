@@ -38,6 +38,7 @@ impl ExternalProgramArgs {
         deployment.clients.arguments = args;
         system_file::resolve_names(&mut deployment, &self.environment.env)?;
         system_file::apply_variables(&mut deployment, &self.environment.env);
+
         for (key, command) in deployment.list_commands() {
             let path = command.split_whitespace().next().filter(|first| first.contains('/'));
             if let Some(text) = path.and_then(|path| find_program_problem(&deployment.folder().join(path))) {
@@ -89,6 +90,7 @@ impl ExternalProgramArgs {
             ProgramPool::start(system, format!(" {}", format_options(options)))
                 .map_err(|error| start_failure(self.syntax, &path, error))
         };
+
         let mut options = self.to_saved(deployment);
         let mut pool = start(&options)?;
         if pool.needs_unbuffered_python() {
@@ -96,6 +98,7 @@ impl ExternalProgramArgs {
             options.env.push("PYTHONUNBUFFERED=1".to_owned());
             pool = start(&options)?;
         }
+
         let pool = Box::leak(Box::new(pool));
         let inherited_names = pool.system().variables.inherited_names();
         Ok(Box::leak(Box::new(RunningProgram { options, start_date, deployment, inherited_names, pool })))

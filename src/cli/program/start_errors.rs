@@ -90,6 +90,7 @@ pub(in crate::cli) fn spawn_failure(syntax: ProgramSyntax, path: &Path, error: &
     if let Some(advice) = advise_on_bin(syntax, path).filter(|_| !is_shortage) {
         return Failure::io(&format!("{named}: cannot be started{advice}"), error);
     }
+
     let hint = match error.kind() {
         ErrorKind::NotFound if path.components().count() == 1 && path.exists() => {
             let name = path.display();
@@ -124,5 +125,6 @@ pub(in crate::cli) fn spawn_failure(syntax: ProgramSyntax, path: &Path, error: &
         }
         _ => String::new(),
     };
+
     Failure::io(&format!("{named}: cannot be started{hint}"), error)
 }

@@ -58,6 +58,7 @@ impl Search {
         if !visited.insert(canonical(folder)) {
             return false;
         }
+
         let entries = std::fs::read_dir(folder)
             .and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect::<Result<BTreeSet<_>, _>>());
         let paths = match entries {
@@ -67,6 +68,7 @@ impl Search {
                 return true;
             }
         };
+
         let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.as_encoded_bytes()[0] == b'.');
         let mut has_entry = false;
         for path in paths.iter().filter(|path| !is_hidden(path)) {

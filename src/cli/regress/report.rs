@@ -46,6 +46,7 @@ fn format_heading(results: &[FileResult]) -> String {
         (Outcome::Skipped, "was not run", "were not run"),
         (Outcome::Pass, "passes", "pass"),
     ];
+
     let mut facts = Vec::new();
     for (outcome, singular, plural) in phrases {
         let total = format!(" of {}", format_count(results.len() as u64, "saved failure"));
@@ -56,10 +57,12 @@ fn format_heading(results: &[FileResult]) -> String {
             count => facts.push(format!("{count}{total} {plural}")),
         }
     }
+
     let other_count = results.iter().filter(|result| result.is_other_failure).count();
     if other_count > 0 {
         facts[0] += &format!(", {other_count} in another way");
     }
+
     let mut subjects: Vec<&str> = results.iter().filter_map(|result| result.subject.as_deref()).collect();
     subjects.sort_unstable();
     subjects.dedup();
@@ -86,6 +89,7 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
     } else {
         bad[..bad.len().min(MAX_LISTED_FILES)].to_vec()
     };
+
     let has_reports = terminal.is_verbose() || bad.len() == 1;
     let mut last_details = "";
     for result in &listed {
@@ -97,6 +101,7 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
             Outcome::Error => (Style::Bad, "error"),
             Outcome::Skipped => (Style::Dim, "not run"),
         };
+
         screen.add_rows([Row::command(label, &case.name).with_style(style)]);
         match (case.outcome, report_text) {
             (_, Some(text)) if has_reports => {
@@ -123,12 +128,14 @@ pub(super) fn format_text(results: &[FileResult], terminal: Terminal) -> String 
             (Outcome::Pass | Outcome::Skipped, _) => {}
         }
     }
+
     if bad.len() > listed.len() {
         screen.row("and", &format!("{} more (--verbose lists all)", bad.len() - listed.len()));
     }
     if verdict(results) == Verdict::Pass {
         screen.row("tried", &describe_runs(results.iter().map(|result| result.neighbour_count).sum()));
     }
+
     screen.add_rows(warning_rows(results));
     let rerun = bad.iter().filter(|result| result.saved.is_none()).find_map(|result| result.rerun.as_ref());
     if let Some(command) = rerun.filter(|_| !has_reports) {
@@ -145,6 +152,7 @@ fn warning_rows(results: &[FileResult]) -> Vec<Row> {
             files_by_warning.entry(warning).or_default().push(&result.case.name);
         }
     }
+
     let mut rows = Vec::new();
     for (warning, files) in files_by_warning {
         let others = if files.len() > 1 { format!(" and {} more", files.len() - 1) } else { String::new() };
@@ -167,6 +175,7 @@ pub(super) fn format_json(results: &[FileResult]) -> String {
             "saved": saved,
         })
     };
+
     let json = json!({
         "format": FORMAT,
         "version": env!("CARGO_PKG_VERSION"),

@@ -36,6 +36,7 @@ pub(super) fn run(
         .map(|program| program.pool)
         .filter(|pool| pool.system().disk.is_some())
         .ok_or_else(|| Failure::usage(NEEDS_DISKS))?;
+
     pool.replace_inspection(Some(Inspection::new(node, at, command.to_owned())));
     let outcome = run_traced(loaded, RecordOptions::default(), &Interrupt::install()?);
     let inspection = pool.replace_inspection(None);
@@ -47,14 +48,17 @@ pub(super) fn run(
     for line in inspection.log.take().iter().filter(|line| line.at <= inspection.deadline()) {
         print_note(&line.text);
     }
+
     if inspection.stdout.len() > MAX_STDOUT_BYTES {
         print_note(&format!("note: only the first {} MiB of stdout are kept", MAX_STDOUT_BYTES >> 20));
     }
+
     let stop =
         summary.problems.first().filter(|problem| ProblemKind::of(problem) != Some(ProblemKind::Interrupted));
     if let Some(problem) = stop.filter(|_| inspection.end.is_none()) {
         print_note(&format!("note: {}", problem.text));
     }
+
     print_note(&format!("note: {}", describe_end(&inspection)));
     Ok(u8::from(inspection.end.is_none_or(|(status, _)| status != 0)))
 }
@@ -83,6 +87,7 @@ fn parse_moment(text: &str, loaded: &LoadedScenario<'_>) -> Result<(NodeId, Time
             abbreviate_nodes(&members.iter().collect::<Vec<_>>())
         ))
     })?;
+
     Ok((node, Time::ZERO + time.parse::<Span>().map_err(|error| to_failure(error.to_string()))?))
 }
 
@@ -95,6 +100,7 @@ fn describe_end(inspection: &Inspection) -> String {
         Stage::Alone(_) => format!("at {}, with only the files of {node}", format_time(at)),
         Stage::Waiting | Stage::WithServer => format!("at {} on {node}", format_time(at)),
     };
+
     let result = match end {
         Some((status, _)) => format!("exited with status {status}"),
         None => format!("did not end within {}, or before its node did", format_span(MAX_COMMAND_TIME)),

@@ -102,6 +102,7 @@ impl VirtualTest<'_> {
                 FollowUp { plain_report, ..FollowUp::new(Some(saved)) },
             ));
         }
+
         findings.run_command = saved.as_ref().ok().map(|path| {
             run_command(
                 self.loaded.protocol(),
@@ -109,6 +110,7 @@ impl VirtualTest<'_> {
                 &shell_word(&from_os(path.as_os_str())),
             )
         });
+
         findings.commands.extend(self.list_commands(report, saved.as_deref().ok()));
         findings.commands.extend(self.next_step(report));
         print(out, &report.failure_text(self.terminal, &findings))?;
@@ -140,19 +142,23 @@ impl VirtualTest<'_> {
         if !self.args.json {
             print(out, &failing.check_repeatability(self.interrupt)?.describe())?;
         }
+
         let follow_up = FollowUp::new(Some(Ok(saved_path.to_owned())));
         if !self.args.shrink {
             return Ok(follow_up);
         }
+
         let result = match self.shrink(failing, saved_path) {
             Ok(result) => result,
             Err(failure) => return Ok(FollowUp { status: Err(failure), ..follow_up }),
         };
+
         if !self.args.json {
             print(out, &format!("\n{}", shrink::describe_in_full(&result, self.terminal)))?;
         } else if let Some(command) = &result.continue_command {
             print_note(format_row("continue", command).trim_end());
         }
+
         Ok(self.finish_search(failing, result, follow_up))
     }
 
@@ -182,6 +188,7 @@ impl VirtualTest<'_> {
         let result =
             search(self.built_in, failing, &saved_path.with_extension("small.json"), limits, self.interrupt);
         failing.subject = subject;
+
         let result = result?;
 
         let logs = self.args.logs.to_settings()?.with_label("shrunk", "shrunk");

@@ -32,6 +32,7 @@ impl VirtualTest<'_> {
         if !self.args.shrink {
             return Ok(());
         }
+
         for ScenarioRun { scenario, .. } in sorted.further.iter().take_while(|_| !self.interrupt.is_set()) {
             let mut failing = FailingRun::new(self.loaded.subject(), scenario, progress_output());
             let shrunk = failing.save(self.interrupt).and_then(|path| self.shrink(&mut failing, &path));
@@ -43,6 +44,7 @@ impl VirtualTest<'_> {
                     &format!("\n{}", shrink::describe_briefly(result, self.terminal, Findings::default())),
                 )?;
             }
+
             follow_up.add_search(shrunk);
         }
         Ok(())
@@ -53,6 +55,7 @@ impl VirtualTest<'_> {
         if sorted.known.entries.is_empty() || sorted.failures().next().is_none() || self.args.json {
             return String::new();
         }
+
         let mut screen = Screen::new(self.terminal);
         for failure in sorted.failures() {
             if let Some(entry) = to_entry(self.loaded.subject(), failure) {

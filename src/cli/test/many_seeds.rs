@@ -65,6 +65,7 @@ pub(super) fn test(
         requested_runs,
         stop_rows: &covered.to_rows(),
     };
+
     suite.add_known(&results.tally.known);
     if results.tally.has_judged_too_little() {
         suite.add(Case {
@@ -72,6 +73,7 @@ pub(super) fn test(
             ..Case::new("test".to_owned(), Outcome::Unknown)
         });
     }
+
     let sorted = example.map(|run| run.sorted);
     let scenario = sorted.as_ref().map_or_else(|| to_scenario(seeds.start), |run| run.first.scenario.clone());
     let complete = check_complete(stats, requested_runs);
@@ -80,6 +82,7 @@ pub(super) fn test(
         .as_ref()
         .and(sorted.as_ref())
         .map(|run| FailingRun::after_seed(subject, &scenario, &run.first.summary, progress_output()));
+
     let explained = if args.json || terminal.is_verbose() { None } else { sorted.as_ref() };
     let mut follow_up = match (explained, failing) {
         (Some(run), Some(failing)) if complete.is_ok() => {
@@ -89,10 +92,12 @@ pub(super) fn test(
             summarize(test, report, &scenario, run.map(|run| &run.first.summary), failing, out)?
         }
     };
+
     if let Some(sorted) = &sorted {
         test.shrink_further(sorted, &mut follow_up, out)?;
         print(out, &test.format_entries(sorted))?;
     }
+
     follow_up.add_to_case(suite, scenario.seed);
     let follow_up = follow_up.with_first_seed(test.saved_first_seed);
     print(out, &format_ending(args, terminal, report, &covered, &follow_up))?;
@@ -101,6 +106,7 @@ pub(super) fn test(
         let replay = replay_command(test.loaded.subject(), scenario.seed);
         rerun_for_page(protocol, &scenario, Overridden::Yes, &replay, Annotations::default(), &args.html)?;
     }
+
     follow_up.status.and(complete).map(|()| exit_code(report.verdict()))
 }
 
@@ -119,10 +125,12 @@ fn explain_first_failure(
     let is_drawn = !test.args.shrink;
     let page_window = (is_drawn && html.html.is_some()).then_some(Window::ALL);
     let options = RecordOptions { wants_timeline: is_drawn, page_window, ..RecordOptions::default() };
+
     let mut run = failing.run(options, test.interrupt).ok();
     if let Some(run) = &mut run {
         sorted.remove_known(&mut run.summary);
     }
+
     let mut findings =
         Findings { seeds: Some(seeds), remarks: list_control_rows(sorted), ..Findings::default() };
     let summary = match &run {
@@ -138,6 +146,7 @@ fn explain_first_failure(
         }
         None => summary,
     };
+
     let report = Report::new(scenario, summary, Overridden::Yes, "");
     let mut follow_up = test.explain_failure(&mut failing, &report, findings, out)?;
     if let Some(TracedRun { summary, recording: Some(recording), .. }) = &run {
@@ -148,6 +157,7 @@ fn explain_first_failure(
             &replay_command(test.loaded.subject(), scenario.seed),
         )
         .to_summary();
+
         follow_up.status = RunPage::new(scenario, recording, &report).write(html).and(follow_up.status);
         follow_up.has_page = true;
     }
@@ -186,6 +196,7 @@ fn summarize(
             ),
         )?,
     }
+
     match (&mut failing, path) {
         (Some(failing), Some(path)) if stats.runs == seeds.requested_runs => {
             test.follow_up_in_full(failing, path, out)
@@ -200,6 +211,7 @@ pub(super) fn add_cases<T>(subject: Subject, suite: &mut Suite) -> impl FnMut(&C
         if !suite.is_wanted() {
             return;
         }
+
         suite.add(match run {
             Some(run) => {
                 let report =
@@ -210,6 +222,7 @@ pub(super) fn add_cases<T>(subject: Subject, suite: &mut Suite) -> impl FnMut(&C
                 Case { elapsed: *elapsed, ..Case::new(Case::name_seed(outcome.seed), outcome.verdict.into()) }
             }
         });
+
         if let Some(run) = run {
             add_further_cases(subject, &run.sorted, suite);
         }
@@ -302,17 +315,20 @@ fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<
         workload.name,
         stats.verdicts().describe("seeds")
     );
+
     let heading = [format!("{verdict}  {}", format_conclusion(report)), totals_line];
     let mut text = heading.map(|line| paragraph(&line, 6)).concat() + "\n";
     for CountedWarning { runs: count, text: warning, .. } in &report.results.tally.warnings {
         text += &(paragraph(&format!("WARN in {count} of {} seeds, first: {warning}", stats.runs), 5) + "\n");
     }
+
     text += &row("failure rate", &stats.failure_rate().to_string());
     text.extend(scenario.shares_random_graph().then(|| row("", SHARED_GRAPH)));
     if !scenario.faults.is_empty() || scenario.nemesis.is_some() {
         let faults = report.results.describe_faults();
         text += &row("faults", if faults.is_empty() { "none" } else { &faults });
     }
+
     // Repairs cannot be counted for an external program, because its messages are opaque.
     let is_measurable = |figure: &str| scenario.program.is_none() || figure != "repaired";
     let events = FAULT_EVENTS.iter().zip(stats.acted).filter(|((_, figure), _)| is_measurable(figure));
@@ -320,6 +336,7 @@ fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<
     let reached = stats.reached.iter().map(|(name, count)| format!("{name}: {count}"));
     text += &row("seeds in which", &events.chain(reached).collect::<Vec<_>>().join("; "));
     text.extend(report.results.unreached_conditions().map(|warning| row("WARN", &warning)));
+
     let firsts = [("first failure", &stats.first), ("first unknown", &stats.first_unknown)];
     if let Some((label, Some((seed, reason)))) = firsts.iter().find(|(_, first)| first.is_some()) {
         text += &row(label, &format!("seed {seed}: {reason}"));
@@ -334,6 +351,7 @@ fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
     let stats = &report.results.stats;
     let Rate { estimate, low, high } = stats.failure_rate();
     let to_json = |(seed, reason): &(u64, String)| json!({ "seed": seed, "reason": reason });
+
     let mut json = json!({
         "format": crate::report::FORMAT,
         "version": env!("CARGO_PKG_VERSION"),
@@ -354,18 +372,23 @@ fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
         "first_unknown": stats.first_unknown.as_ref().map(to_json),
         "figures": {}, "reached": {}, "seeds_in_which": {},
     });
+
     for (column, values) in columns.iter().zip(&stats.values) {
         json["figures"][column.key()] = in_json(Quantiles::of(column, values));
     }
+
     for (name, count) in &stats.reached {
         json["reached"][name] = (*count).into();
     }
+
     for ((_, name), count) in FAULT_EVENTS.iter().zip(stats.acted) {
         json["seeds_in_which"][name] = count.into();
     }
+
     if scenario.system.is_none() {
         return format!("{json:#}\n");
     }
+
     let tally = &report.results.tally;
     let to_finding = |(identity, failure): (&String, &CountedFailure)| json!({ "kind": failure.title, "identity": identity, "runs": failure.runs, "seed": failure.first_seed });
     extend_json(

@@ -20,6 +20,7 @@ impl Args {
             let text = "--nodes: this works only with real processes; use --bin PROGRAM without --virtual";
             return Err(Failure::usage(text));
         }
+
         if !self.program.is_given()
             && let Some(name) = self.program.args.first()
         {

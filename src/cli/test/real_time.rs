@@ -94,12 +94,15 @@ pub(super) fn test(
         (bandwidth.is_some(), "network.bandwidth: bandwidth is not limited in real time; add --virtual"),
         (max_message_size.is_some(), "network.longest: messages are not limited in real time; add --virtual"),
     ];
+
     if let Some((_, error)) = virtual_only.iter().find(|(is_used, _)| *is_used) {
         return Err(Failure::usage(error));
     }
+
     scenario.reject_stalls(document, "add --virtual").map_err(Failure::bad_scenario)?;
     check_fault_needs(scenario, document, |_| false).map_err(Failure::bad_scenario)?;
     scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
+
     // A program has no settings in the scenario, so any key below `protocol` is an error.
     let protocol_key = format!("protocol.{}", registry_entry.name);
     document.get::<()>(&protocol_key).transpose().map_err(Failure::bad_scenario)?;
@@ -110,11 +113,13 @@ pub(super) fn test(
     if args.seeds.is_some() || args.stop.duration.is_some() {
         return test.test_many_seeds(seeds, suite, out);
     }
+
     // A single seed gives a range of length 1, except `u64::MAX`, whose range is empty because the end
     // saturates.
     if seeds.end - seeds.start <= 1 {
         return test.test_one_seed(seeds.start, None, suite, out);
     }
+
     for seed in seeds {
         let code = test.test_one_seed(seed, Some(seed), suite, out)?;
         if code != 0 {
@@ -154,6 +159,7 @@ impl RealTimeTest<'_> {
         if let Some(text) = size_error(&value_sizes, MAX_READ_BYTES) {
             return Err(Failure::usage(format!("workload.{}.size: {text}", scenario.workload.name)));
         }
+
         let setup = judge.setup(&scenario).with_node_ids(&self.nodes);
         let storm_end = setup.storm_end;
         let settled = setup.end;
@@ -165,6 +171,7 @@ impl RealTimeTest<'_> {
         let mut observers = tracing::combine_observers(tracer, &mut recorder);
         observers.0.push(&mut timeline);
         observers.0.extend(traffic.iter_mut().map(|traffic| traffic as &mut dyn Observer));
+
         let mut copy_counter = scenario.value_sizes().map(|_| CopyCounter::default());
         observers.0.extend(copy_counter.iter_mut().map(|copy_counter| copy_counter as &mut dyn Observer));
         let result = run_in_full(
@@ -176,14 +183,17 @@ impl RealTimeTest<'_> {
             self.interrupt.flag(),
             observers.as_observer(),
         );
+
         let FullRun { result, incidents, evidence, mut recovery, held } =
             result.map_err(|error| spawn_failure(ProgramSyntax::BinOption, &program.path, &error))?;
         let RealTimeResult { mut seen, problems, warnings, too_busy, interrupted, .. } = result;
         if interrupted {
             return Ok(None);
         }
+
         let recording = recorder.map(Recorder::finish).unwrap_or_default();
         seen.observations = Observations::from_recording(&recording);
+
         // On an overloaded machine, a failure becomes "unknown", but only if slowness explains all protocol
         // violations.
         let overload_reason = too_busy.filter(|_| problems.iter().all(is_caused_by_slowness));
@@ -193,19 +203,23 @@ impl RealTimeTest<'_> {
         if judgement.verdict == Verdict::Fail {
             recovery = Recovery::default();
         }
+
         recovery.judge(&mut judgement);
         let newer_warnings = u64::from(recovery.warning.is_some());
         if let Some(text) = overload_reason.filter(|_| judgement.verdict == Verdict::Fail) {
             judgement.verdict = Verdict::Unknown;
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));
         }
+
         for copy_counter in &copy_counter {
             copy_counter.add_figures(&mut judgement);
         }
+
         judgement.set_programs(incidents);
         judgement.programs.forwarding = find_forwarding(&judgement, &recording, &self.scenario(seed));
         let mut summary = Summary { storm_end, settled, warnings, ..judgement };
         add_warnings(&mut summary, recovery.warning.take());
+
         let summary =
             with_stories(summary, &recording, &members).with_traffic(traffic, &self.loaded.scenario);
         let idle_since = summary.idle.map_or(Time::MAX, |idle| idle.since);
@@ -238,16 +252,19 @@ impl RealTimeTest<'_> {
             tracing::end_trace(tracer, trace, None)?;
             return Err(Failure::interrupted("interrupted; all nodes were stopped"));
         };
+
         if scenario.profile == Profile::Ideal {
             let note =
                 "ideal: client requests do not wait behind messages of other nodes; under Maelstrom they do";
             summary.rows.push(("profile", note.to_owned()));
         }
+
         let replay = replay_command(self.loaded.subject(), seed);
         let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
         suite.add(Case::of_seed(&report, report.outcome(), now() - started_at, &|seed| {
             replay_command(self.loaded.subject(), seed)
         }));
+
         let text = self.args.format_report(&report, self.terminal, started_at);
         print(out, &text.unwrap_or_else(|| self.explain_failure(&report, &timeline, None, started_at)))?;
         print(out, &self.args.format_edn(&report))?;
@@ -267,6 +284,7 @@ impl RealTimeTest<'_> {
             "stable_latency_p99",
             "stable_latency_max",
         ];
+
         let has_figure =
             |name: &str| self.loaded.registry_entry.figures.iter().any(|figure| figure.name == name);
         let figures = if self.args.figures.is_empty() && has_figure("stable_latency_max") {
@@ -282,6 +300,7 @@ impl RealTimeTest<'_> {
                 events: timeline,
             }))
         };
+
         let base = self.scenario(seeds.start);
         let jobs = self.args.jobs.unwrap_or_else(crate::base::thread_pool::core_count);
         let jobs = jobs.min(max_parallel_runs(self.nodes.len()));
@@ -299,6 +318,7 @@ impl RealTimeTest<'_> {
             requested_runs,
             stop_rows: &covered.to_rows(),
         };
+
         let text = match example.filter(|_| !self.args.json && !self.terminal.is_verbose()) {
             Some(SeedRun { sorted, events: timeline }) => self.explain_failure(
                 &Report::new(&sorted.first.scenario, &sorted.first.summary, Overridden::Yes, ""),
@@ -315,6 +335,7 @@ impl RealTimeTest<'_> {
                 now() - started_at,
             ),
         };
+
         let ending =
             many_seeds::format_ending(self.args, self.terminal, report, &covered, &FollowUp::new(None));
         print(out, &(text + &ending))?;
@@ -335,10 +356,12 @@ impl RealTimeTest<'_> {
         } else {
             "add --virtual --shrink: in virtual time a run repeats exactly, and can be shrunk"
         };
+
         let commands = vec![
             Row::command("rerun", &replay_command(self.loaded.subject(), report.seed())),
             Row::text("next", next),
         ];
+
         let findings = Findings {
             seeds,
             timeline: Some(timeline),
@@ -346,6 +369,7 @@ impl RealTimeTest<'_> {
             elapsed: now() - started_at,
             ..Findings::default()
         };
+
         report.failure_text(self.terminal, &findings)
     }
 }

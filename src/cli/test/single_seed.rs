@@ -36,10 +36,12 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
         wants_timeline: !args.json && !terminal.is_verbose(),
         will_shrink: args.shrink,
     };
+
     let mut failing = FailingRun::new(subject, scenario, progress_output());
     let mut run = failing.run(options, interrupt)?;
     let sorted = sort_failures(test, &run.summary)?;
     let scenario = &sorted.first.scenario;
+
     if sorted.is_changed && sorted.first.summary.verdict == Verdict::Fail {
         // The report is about the first new failure, which may be that of a control.
         failing = FailingRun::new(subject, scenario, progress_output());
@@ -48,6 +50,7 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
     } else if sorted.is_changed {
         run.summary = sorted.first.summary.clone();
     }
+
     let TracedRun { summary, trace_result, recording, mut timeline } = run;
     if scenario.program.is_some()
         && !args.shrink
@@ -62,15 +65,18 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
             .filter(|run| run.summary.digest == summary.digest)
             .map_or(timeline, |run| run.timeline);
     }
+
     let out = &mut *choose_report_writer(args.trace.as_deref(), out);
     let replay = replay_command(subject, scenario.seed);
     let report = Report::new(scenario, &summary, Overridden::Yes, &replay);
     suite.add(Case::of_seed(&report, report.outcome(), now() - test.started_at, &|seed| {
         replay_command(subject, seed)
     }));
+
     add_further_cases(subject, &sorted, suite);
     suite.add_known(&sorted.known);
     let known_rows = sorted.known.to_rows();
+
     // `failing` is then the run with its known failures, which are neither saved nor shrunk.
     let is_left_open = sorted.is_changed && summary.verdict == Verdict::Unknown;
     let mut follow_up = is_left_open.then(|| FollowUp::new(None));
@@ -100,10 +106,12 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
             follow_up = Some(test.explain_failure(&mut failing, &report, findings, out)?);
         }
     }
+
     print(out, &args.format_edn(&report))?;
     if !args.json {
         print(out, &format_figures(&columns, &summary))?;
     }
+
     let mut follow_up = match follow_up {
         Some(follow_up) => follow_up,
         None if report.exit_code() == 0 => FollowUp::new(None),
@@ -117,10 +125,12 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
             error => FollowUp::new(Some(error)),
         },
     };
+
     test.shrink_further(&sorted, &mut follow_up, out)?;
     print(out, &test.format_entries(&sorted))?;
     follow_up.add_to_case(suite, scenario.seed);
     let follow_up = follow_up.with_first_seed(test.saved_first_seed);
+
     if args.json {
         let mut json = follow_up.add_to_json(&report.json(args.check_determinism.then_some(true)));
         if scenario.system.is_some() {
@@ -129,8 +139,10 @@ pub(super) fn test(test: &VirtualTest<'_>, suite: &mut Suite, out: &mut dyn Writ
                 &findings::to_json(findings::list_as_json(subject, &sorted), &sorted.known),
             );
         }
+
         print(out, &json)?;
     }
+
     let page_result = recording.filter(|_| !follow_up.has_page).map_or(Ok(()), |recording| {
         RunPage::new(scenario, &recording, &report.to_summary()).write(&args.html)
     });

@@ -33,6 +33,7 @@ fn parse_options(text: &str) -> Option<SavedProgram> {
     if !rest.is_empty() {
         rest = rest.strip_prefix(" --")?;
     }
+
     while !rest.is_empty() {
         let (argument, after) = parse_word(rest.strip_prefix(' ')?)?;
         program.arguments.push(argument);
@@ -47,6 +48,7 @@ fn parse_word(text: &str) -> Option<(String, &str)> {
         let (format, rest) = rest.split_once('\'')?;
         return Some((parse_printf_format(format)?, rest.strip_prefix(")\"")?));
     }
+
     if let Some(mut rest) = text.strip_prefix('\'') {
         let mut word = String::new();
         loop {
@@ -57,6 +59,7 @@ fn parse_word(text: &str) -> Option<(String, &str)> {
             rest = after;
         }
     }
+
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
     let (word, rest) = text.split_at(text.find(|c| !is_plain(c)).unwrap_or(text.len()));
     (!word.is_empty()).then(|| (word.to_owned(), rest))
@@ -76,6 +79,7 @@ fn parse_printf_format(mut format: &str) -> Option<String> {
         bytes.extend(plain.bytes().chain([byte]));
         format = &escape[length..];
     }
+
     bytes.extend(format.bytes());
     Some(from_os(std::os::unix::ffi::OsStrExt::from_bytes(&bytes)))
 }

@@ -28,15 +28,18 @@ impl WhyAnalysis {
         let mut screen = Screen::new(terminal);
         screen.verdict(Verdict::Fail, &join_facts([name, &format!("seed {seed}"), &self.problem]));
         screen.blank();
+
         if let Some(decided) = &self.decided {
             screen.paragraph(2, &format!("{}.", capitalized(&self.describe(decided))));
             screen.blank();
         }
+
         if let Some(excerpt) = &self.excerpt {
             screen.verbatim(&excerpt.transcript);
             screen.blank();
             screen.command("events", &excerpt.replay_command(loaded));
         }
+
         screen.command("next", &loaded.command("shrink", &[]));
         screen.finish()
     }
@@ -48,6 +51,7 @@ impl WhyAnalysis {
         if let Some(decided) = &self.decided {
             text += &format!("{}\n", wrapped(&self.describe(decided), 2));
         }
+
         let samples = self.samples;
         let question = format!(
             "Share of runs that still fail for the same reason if all random draws from an instant on are replaced ({samples} runs for each instant):"
@@ -55,6 +59,7 @@ impl WhyAnalysis {
         text += &format!("\n{}\n\n", wrapped(&question, 0));
         text += &format!("{:>12}  {:>5}\n", "redrawn from", "fails");
         text += &format_curve(&self.points);
+
         if let Some(excerpt) = &self.excerpt {
             text += &format!("\nwhat happened then\n{}\n", excerpt.transcript);
             text += &format_row("replay", &excerpt.replay_command(loaded));
@@ -69,10 +74,12 @@ impl WhyAnalysis {
             Time::MAX => format!("with the original draws, {}", format_ratio(point)),
             from => format!("with new random draws from {} on, {}", format_micros(from), format_ratio(point)),
         };
+
         let end_label = |point: &Point| match point.from {
             Time::MAX => "the end".to_owned(),
             from => format_micros(from),
         };
+
         match decided {
             PointOfNoReturn::FromTheStart => format!(
                 "decided from the start: with all random draws replaced, {} runs still fail; the cause is in the operations, faults or settings",

@@ -166,10 +166,12 @@ impl fmt::Display for Cause {
                     Objection::LoginPage => f.write_str("the login page by ")?,
                     Objection::NoValue(name) => write!(f, "no value for ${name} in ")?,
                 }
+
                 f.write_str(format!("HTTP {status} {reason}").trim_end())?;
                 if let Some(location) = location {
                     write!(f, " to {location}")?;
                 }
+
                 if body.is_empty() { Ok(()) } else { write!(f, ": {body}") }
             }
         }
@@ -191,12 +193,14 @@ mod tests {
             location: None,
             body: said.into(),
         };
+
         let error = HttpError { stage: Stage::InDoubt(2), cause };
         let rejection = error.to_rejection(ErrorCode::Crash);
         assert_eq!(
             rejection.words(),
             format!("an unknown outcome at request 2: HTTP 404 Not: found: {said}")
         );
+
         assert_eq!(HttpError::of(&request, &rejection), Some(error));
 
         let only_words = Rejection { text: rejection.words().to_owned(), ..rejection };

@@ -64,6 +64,7 @@ fn parse_json_path(text: &str) -> Result<JsonPath, String> {
             return Err(format!("a JSONPath has at most {MAX_DEPTH} brackets inside each other"));
         }
     }
+
     JsonPath::parse(text).map_err(|error| {
         format!(
             "this is not a JSONPath ({error}); write one such as $.items[*].id, and a name with other characters than letters as $['a-b']"

@@ -82,6 +82,7 @@ impl TryFrom<String> for TextTemplate {
             (part, rest) = parse_after_dollar(after)?;
             parts.extend([Part::Text(text.to_owned()), part]);
         }
+
         parts.push(Part::Text(rest.to_owned()));
         parts.retain(|part| *part != Part::Text(String::new()));
         Ok(TextTemplate { source, parts })
@@ -94,9 +95,11 @@ fn parse_after_dollar(text: &str) -> Result<(Part, &str), String> {
     if let Some(rest) = text.strip_prefix('$') {
         return Ok((dollar, rest));
     }
+
     let word_end = text.find(|c: char| !is_name_char(c)).unwrap_or(text.len());
     let in_braces = text.strip_prefix('{').and_then(|rest| rest.split_once('}'));
     let (name, rest) = in_braces.unwrap_or(text.split_at(word_end));
+
     // Words such as $set and $filter belong to query languages.
     let looks_like_variable = text.starts_with(|c: char| c.is_ascii_uppercase() || c == '{');
     let is_misspelt = ["id", "key", "key2"].contains(&name);
@@ -206,6 +209,7 @@ impl Syntax {
             ("xml", Syntax::Xml),
             ("html", Syntax::Xml),
         ];
+
         words
             .into_iter()
             .find(|(word, _)| content_type.contains(word))
@@ -271,6 +275,7 @@ mod tests {
         ] {
             assert_eq!(render(source, &value, syntax).replace("&#13;", "\r"), expected);
         }
+
         assert_eq!(render("/x/$V", &json!(".."), Syntax::Url), "/x/%2E%2E");
     }
 

@@ -37,6 +37,7 @@ impl Deployment {
             "clients.keys",
             &format!("write a number from 1 to {MAX_KEYS}"),
         )?;
+
         for (key, templates) in [("clients.send", &clients.send), ("clients.final", &clients.final_requests)]
         {
             require(
@@ -48,11 +49,13 @@ impl Deployment {
                 self.validate_flow(flow, &format!("{key}.{index}"))?;
             }
         }
+
         require(
             clients.send.is_empty() || clients.requests.is_none(),
             "clients.send",
             "write either `send` or `requests`",
         )?;
+
         self.checks
             .iter()
             .try_for_each(|(name, check)| self.validate_demand(check, &format!("checks.{name}")))
@@ -67,6 +70,7 @@ impl Deployment {
             require(clients.unless.is_none(), "clients.unless", NEEDS_BUILT_IN)?;
             return require(clients.headers.is_empty(), "clients.headers", NEEDS_BUILT_IN);
         };
+
         require(port > 0, "clients.http", "write the port of the server, from 1 to 65535")?;
         require(clients.run.is_none(), "clients.http", "write either `http` or `run`")?;
         require(
@@ -74,11 +78,13 @@ impl Deployment {
             "clients.http",
             "there is no server to talk to; give its role the key `run`",
         )?;
+
         require(
             clients.workload.is_none(),
             "clients.workload",
             "a workload needs a client of your own in `run`; with `http`, write `send` or `requests`",
         )?;
+
         require(
             clients.retries <= MAX_RETRIES,
             "clients.retries",
@@ -99,6 +105,7 @@ impl Deployment {
             "clients.login",
             "a login serves many requests, so it has no $ID and no $KEY; write a fixed user, and let `setup` create it",
         )?;
+
         let size: usize =
             self.clients.list_login_requests().iter().map(|request| request.to_json().len()).sum();
         require(
@@ -124,6 +131,7 @@ impl Deployment {
             require(template.ok.is_none(), &format!("{path}.ok"), NEEDS_BUILT_IN)?;
             require(template.unless.is_none(), &format!("{path}.unless"), NEEDS_BUILT_IN)?;
         }
+
         validate_headers(&template.headers, &format!("{path}.headers"))?;
 
         let mut headers = template.headers.iter().chain(&self.clients.headers);
@@ -131,6 +139,7 @@ impl Deployment {
         if content_type.is_none_or(|(_, value)| value.source.starts_with("application/json")) {
             template.validate_json().map_err(|text| ScenarioError::at(path, text))?;
         }
+
         require(
             !template.has(Variable::SecondKey) || self.clients.key_count() > 1,
             path,
@@ -146,24 +155,29 @@ impl Deployment {
                 path,
                 "only a client with `send` or `requests` can send this request; write a command such as curl",
             )?;
+
             require(
                 check.on.as_deref().is_none_or(|role| role == self.role_name(self.served_role())),
                 path,
                 "a request goes to the role of `talk_to`; remove `on`, or write a command",
             )?;
+
             require(
                 !template.has(Variable::Id),
                 path,
                 "$ID would be a new id here; write a request that lists all records, such as \"GET /orders\"",
             )?;
+
             self.validate_template(template, path)?;
         }
+
         let is_bare_request = check.command().is_some_and(|command| looks_like_request(command));
         require(
             clients.http.is_none() || !is_bare_request,
             path,
             "a request alone checks nothing; add `prints` or `equal`, or move it to `once_in` or to `clients.final`",
         )?;
+
         self.validate_layout(check, path)?;
         if check.demand.is_about_writes() { self.validate_writes(check, path) } else { Ok(()) }
     }
@@ -180,6 +194,7 @@ impl Deployment {
             )?;
             require(ids.is_for_body(), &path, "ids are in the body; write a JSONPath, or regex:PATTERN")?;
         }
+
         if check.layout.next.is_some() {
             let path = format!("{path}.next");
             require(
@@ -187,18 +202,22 @@ impl Deployment {
                 &path,
                 "only a request has pages; let the command print all records",
             )?;
+
             require(
                 check.demand.is_about_writes() || is_compared,
                 &path,
                 "`prints` reads only the first page; remove the key",
             )?;
+
             require(self.clients.http.is_some(), &path, NEEDS_BUILT_IN)?;
         }
+
         require(
             check.layout.next.is_some() || !names.contains(&NEXT),
             path,
             "$NEXT is the value that `next` selects; add that key, as in next = \"$.cursor\"",
         )?;
+
         require(
             check.layout.ids.is_some() || !COUNTERS.iter().any(|counter| names.contains(counter)),
             path,
@@ -211,6 +230,7 @@ impl Deployment {
                 && other.layout.next.is_some()
                 && other.layout.next != check.layout.next
         };
+
         require(
             check.layout.next.is_none() || !self.checks.values().any(conflicts),
             &format!("{path}.next"),
@@ -227,6 +247,7 @@ impl Deployment {
             path,
             &format!("`{key}` looks for the ids of requests; add `send` or `requests` to [clients]"),
         )?;
+
         if clients.send.is_empty() {
             return Ok(());
         }
@@ -241,6 +262,7 @@ impl Deployment {
             path,
             &format!("`{key}` has no id to look for; write $ID in a POST, PUT or PATCH of `clients.send`"),
         )?;
+
         let Some(of) = check.of() else {
             let named_count = writes.iter().filter(|flow| flow.has(Variable::Id)).count();
             return require(

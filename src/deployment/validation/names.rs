@@ -38,6 +38,7 @@ impl Deployment {
         for (name, value) in &clients.headers {
             resolver.resolve(value.names(), &format!("clients.headers.{name}"), &of_login)?;
         }
+
         for (key, flows) in [("clients.send", &clients.send), ("clients.final", &clients.final_requests)] {
             for (index, flow) in flows.iter().enumerate() {
                 resolver.resolve_flow(flow, &format!("{key}.{index}"), of_login.clone())?;
@@ -71,11 +72,13 @@ impl<'a> Resolver<'a> {
                     &path,
                     "a name begins with a capital, and has only letters, digits and _",
                 )?;
+
                 require(
                     !RESERVED_NAMES.contains(&name.as_str()),
                     &path,
                     "this variable has a value already; choose another name, such as NOTE",
                 )?;
+
                 kept.insert(name);
             }
         }
@@ -97,9 +100,11 @@ impl<'a> Resolver<'a> {
                     "unknown variable ${shown}; a template for a client of your own has only $ID, $KEY and $KEY2. Write $$ for a dollar sign"
                 ),
             )?;
+
             if kept.contains(name) {
                 continue;
             }
+
             let environment = &self.deployment.env;
             let Some(value) = (self.find_option)(name).or(environment.get(name).map(Scalar::to_string))
             else {
@@ -111,6 +116,7 @@ impl<'a> Resolver<'a> {
                 );
                 return Err(ScenarioError::at(path, text));
             };
+
             self.used.insert(name.to_owned(), value);
         }
         Ok(())

@@ -59,6 +59,7 @@ impl Model {
             Senders::Source => "only the source sends",
             Senders::All => "all nodes push and pull",
         };
+
         let peers = match self.peers {
             Peers::Others => "",
             Peers::WithoutSender => ", but not to its sender",
@@ -94,6 +95,7 @@ impl Model {
                 Senders::NewlyInformed => informed & !before,
                 Senders::Source | Senders::All => senders,
             };
+
             spread.last_round += 1;
             spread.is_complete = informed == all;
             if spread.last_round <= question.rounds {
@@ -109,6 +111,7 @@ impl Model {
             Peers::WithoutSender => itself | informer,
             Peers::WithItself => 0,
         };
+
         let mut peers = 0;
         let mut remaining = question.fanout.min(question.nodes - excluded.count_ones());
         while remaining > 0 {

@@ -95,6 +95,7 @@ impl RunningSum {
                 );
             }
         }
+
         adds.sort_unstable();
         let mut sum = 0;
         for (_, delta, _) in &mut adds {
@@ -125,6 +126,7 @@ fn find_stale_reads(history: &[CounterEntry], context: &RunContext<'_>) -> Vec<P
         });
         (acknowledged, possible)
     });
+
     let mut problems = Vec::new();
     for read in history {
         let Outcome::Ok(Response::ReadOk { value }) = read.outcome else { continue };
@@ -132,18 +134,21 @@ fn find_stale_reads(history: &[CounterEntry], context: &RunContext<'_>) -> Vec<P
             let (sum, last_add) = certain.before(read.invoked);
             (sum + possible.before(read.completed).0, last_add)
         };
+
         let (limit, (sum, last_add)) =
             match (bound(&added, &maybe_subtracted), bound(&subtracted, &maybe_added)) {
                 (least, _) if i128::from(value) < least.0 => ("at least", least),
                 (_, most) if i128::from(value) > most.0 => ("at most", most),
                 _ => continue,
             };
+
         let text = format!(
             "a read of {} at {} shows {value}, but after the adds that were acknowledged before it began, the counter was {limit} {sum}. If \
              reads may be stale, mark those at the end as `final`",
             read.node,
             format_time(read.completed.at)
         );
+
         problems.push(context.cite(Problem::new(ProblemKind::ImpossibleRead, text), || {
             Citation::of(read.invoked).with_all(last_add)
         }));

@@ -23,6 +23,7 @@ pub(super) fn select<W: Workload>(operations: Translation<W>, evidence: Option<&
         let of_proof = evidence.proof.iter().flat_map(|proof| proof.operations());
         cited.extend(evidence.operations.iter().chain(of_proof).map(|operation| operation.index));
     }
+
     let start = end.saturating_sub(MAX_DRAWN_OPERATIONS);
     let mut drawn = Translation::default();
     for (position, (entry, number, key)) in operations.into_rows().enumerate() {
@@ -39,6 +40,7 @@ impl<W: Workload> Replay for Translation<W> {
         for (position, entry) in self.entries.iter().enumerate() {
             events.extend([(entry.invoked, position), (entry.completed, position)]);
         }
+
         events.sort_unstable();
         for (now, position) in events {
             let Entry { client, node, ref request, ref outcome, invoked, .. } = self.entries[position];
@@ -56,6 +58,7 @@ impl<W: Workload> Replay for Translation<W> {
                 }
                 Outcome::Fail(_) | Outcome::Info(_) => TraceEvent::TimedOut(number, client, node),
             };
+
             observer.see(now.at, &event);
         }
     }

@@ -27,11 +27,13 @@ impl History<'_> {
         for (entry, number, key) in translate::<W>(self)?.into_rows() {
             by_key.entry(key.clone()).or_default().push(entry, number, key);
         }
+
         let key_count = by_key.len();
         let mut verdicts = Vec::new();
         let rank = |verdict| {
             [Verdict::Unknown, Verdict::Pass, Verdict::Fail].iter().position(|other| *other == verdict)
         };
+
         let mut chosen: Option<(Summary, Translation<W>)> = None;
         for (key, operations) in by_key {
             let mut summary = judge(operations.entries.clone());
@@ -43,6 +45,7 @@ impl History<'_> {
                 chosen = Some((summary, operations));
             }
         }
+
         let (mut summary, operations) = chosen.unwrap_or_else(|| (judge(Vec::new()), Translation::default()));
         let count = |verdict| verdicts.iter().filter(|other| **other == verdict).count() as u64;
         if let (Verdict::Pass, unknown @ 1..) = (summary.verdict, count(Verdict::Unknown)) {
@@ -51,10 +54,12 @@ impl History<'_> {
                 format_count(unknown, "key")
             ));
         }
+
         let mut judgement = self.conclude(summary, operations);
         if let failed @ 2.. = count(Verdict::Fail) {
             judgement.notes.push(format!("{failed} of {key_count} keys fail; this is the first"));
         }
+
         if let Some(checker) = checker.filter(|_| judgement.summary.verdict == Verdict::Fail) {
             let subject = if key_count > 1 { "this key" } else { "this history" };
             judgement.notes.extend(match judgement.summary.maelstrom {
@@ -94,6 +99,7 @@ pub(super) fn settle<W: Workload>(entries: &mut [EntryOf<W>]) -> Option<Members>
     };
     let settled = entries.iter().filter(is_final_read).map(|read| read.invoked).min()?;
     let readers = to_members(entries.iter().filter(is_final_read).map(|read| read.node));
+
     for entry in entries.iter_mut().filter(|entry| entry.completed > settled && !W::is_read(&entry.request)) {
         if matches!(entry.outcome, Outcome::Ok(_)) {
             entry.outcome = Outcome::Info(Reason::TimedOut);

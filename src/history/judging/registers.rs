@@ -20,20 +20,24 @@ pub(super) fn judge(
     if let Some(initial) = &settings.initial {
         operations = with_initial_writes(operations, initial);
     }
+
     let mut judgement = history.judge_as_run(&Default::default(), operations);
     let summary = &judgement.summary;
     if summary.verdict != Verdict::Fail || history.trace.is_some() {
         return judgement;
     }
+
     let is_invented = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Invented);
     let proof = summary.evidence().and_then(|evidence| evidence.proof.as_ref());
     let is_unwritten = matches!(proof, Some(Proof::Linearizability(proof))
         if proof.order.iter().all(|step| step.after == "null"));
+
     if is_invented && is_unwritten && settings.initial.is_none() {
         judgement
             .notes
             .push("keys begin as null. If yours began with a value, add --initial VALUE".to_owned());
     }
+
     judgement.notes.extend(describe_possible_keys(&history.operations).map(str::to_owned));
     if summary.maelstrom == Verdict::Pass {
         judgement
@@ -57,6 +61,7 @@ fn with_initial_writes(operations: Translation<LinKv>, initial: &Value) -> Trans
         let write = Entry { request, invoked, completed, outcome: Outcome::Ok(Response::WriteOk), ..*first };
         all.push(write, first_free_number + count, key.clone());
     }
+
     let shift = 2 * all.entries.len() as u64;
     for (mut entry, number, key) in operations.into_rows() {
         entry.invoked.index += shift;

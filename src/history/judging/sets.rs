@@ -57,19 +57,23 @@ fn judge_key<W: ReadsSet>(
     if history.marks_final_reads(&entries) {
         return judge_final_reads::<W>(history, entries, None);
     }
+
     let last_read = entries.iter().rposition(is_answered_read::<W>);
     if let Some(last_read) = last_read {
         entries[last_read].phase = Phase::Final;
     }
+
     let others = find_other_last_reads::<W>(&entries);
     let strict_entries = (!others.is_empty()).then(|| entries.clone());
     let mut summary = judge_final_reads::<W>(history, entries, last_read);
     let Some(mut entries) = strict_entries.filter(|_| summary.verdict == Verdict::Pass) else {
         return summary;
     };
+
     for read in others {
         entries[read].phase = Phase::Final;
     }
+
     let mut strict = judge_final_reads::<W>(history, entries, last_read);
     match (strict.problems.first().filter(|_| strict.verdict == Verdict::Fail), last_reads) {
         (Some(_), LastReads::Final) => {
@@ -102,6 +106,7 @@ fn find_other_last_reads<W: ReadsSet>(entries: &[EntryOf<W>]) -> Vec<usize> {
             && Some(entry.invoked) > last_add
             && entry.phase != Phase::Final
     };
+
     (0..entries.len()).rev().filter(is_last_read).collect()
 }
 
@@ -118,14 +123,17 @@ fn judge_final_reads<W: ReadsSet>(
     let Some(readers) = settle::<W>(&mut entries) else {
         return without_verdict(history.summarize::<W>(&Default::default(), &[], &history.members));
     };
+
     if let Some(last_read) = last_read {
         hide_later_adds::<W>(&mut entries, last_read);
     }
+
     let mut summary = history.summarize::<W>(&Default::default(), &entries, &readers);
     if summary.verdict == Verdict::Fail {
         // The judge computes the verdict of set-full only for one of its figures.
         summary = history.summarize_with_figures::<W>(&Default::default(), &entries, &readers, &["stable"]);
     }
+
     if let late_count @ 1.. = answer_count - count_answers(&entries) {
         summary
             .warnings
@@ -142,6 +150,7 @@ fn hide_later_adds<W: ReadsSet>(entries: &mut [EntryOf<W>], last_read: usize) {
     {
         undecided.extend(W::added_value_mut(&mut entry.request).cloned());
     }
+
     let began = entries[last_read].invoked;
     for read in
         entries[..last_read].iter_mut().filter(|entry| entry.completed > began && entry.phase != Phase::Final)

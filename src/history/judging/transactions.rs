@@ -31,9 +31,11 @@ pub(super) fn judge_registers(
     let judge = |entries: &[EntryOf<RwRegister>]| {
         history.summarize::<RwRegister>(&settings.transactions, entries, &history.members)
     };
+
     if let Some(initial) = &settings.initial {
         replace_initial_reads(&mut txns.entries, initial);
     }
+
     let mut summary = judge(&txns.entries);
     let is_invented = |problem| ProblemKind::of(problem) == Some(ProblemKind::Invented);
     let is_lenient = !settings.is_strict && settings.initial.is_none() && history.trace.is_none();
@@ -48,6 +50,7 @@ pub(super) fn judge_registers(
             place.map_or_else(String::new, |place| format!(", as in {place}")),
             problem.text
         );
+
         summary = judge(&without_unwritten_reads(&txns.entries));
         summary.warnings.insert(0, warning);
     }
@@ -61,6 +64,7 @@ fn conclude<S: Store>(history: &History<'_>, mut summary: Summary, txns: Transla
         summary.problems.retain(is_ambiguous);
         summary.verdict = Verdict::Unknown;
     }
+
     let mut judgement = history.conclude(summary, txns);
     if (judgement.summary.verdict, judgement.summary.maelstrom) == (Verdict::Fail, Verdict::Pass) {
         judgement.notes.push("Elle would pass this history with its default options, because it does not look for this anomaly".to_owned());

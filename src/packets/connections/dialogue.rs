@@ -120,6 +120,7 @@ impl Dialogue {
             _ if start.len() < MAX_REQUEST_LINE_BYTES && Http::may_begin_request(start) => return,
             _ => Reader::Unknown(protocol),
         };
+
         if self.protocol().is_known() {
             self.open_calls.clear();
         }
@@ -139,6 +140,7 @@ impl Dialogue {
                 Reader::Redis(reader) => reader.read_frame(sender, &mut cursor, messages),
                 Reader::Http(reader) => reader.read_frame(sender, &mut cursor, messages),
             };
+
             match result {
                 Ok(()) => rest = cursor,
                 Err(stop) => break stop,
@@ -170,9 +172,11 @@ impl Dialogue {
                 )
             }
         };
+
         if sender == Side::Server {
             return Some(Message::new(MessageKind::Response, &text));
         }
+
         self.open_calls.clear();
         Some(Message::new(MessageKind::Request(effect), &text))
     }

@@ -88,6 +88,7 @@ impl Http {
         if !first_line.contains("HTTP/1.") {
             return Err(Stop::Unreadable);
         }
+
         let text =
             stream.take_until(if first_line.ends_with('\r') { b"\r\n\r\n" } else { b"\n\n" }).ok_or(stop)?;
         let words: Vec<&str> =
@@ -127,6 +128,7 @@ impl Http {
                 if first_word.starts_with('5') { MessageKind::Error } else { MessageKind::Response }
             }
         };
+
         Ok(Some(OpenMessage { kind, head, body_start: Vec::new(), body_bytes: 0, awaited }))
     }
 }

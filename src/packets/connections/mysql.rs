@@ -189,6 +189,7 @@ impl MySql {
             PING => Message::new(MessageKind::Request(Effect::Prepares), "<ping>"),
             command => Message::new(MessageKind::Request(Effect::Prepares), &format!("<command {command}>")),
         };
+
         self.awaited.push_back(Awaited::Result(request.kind, statement_id));
         messages.push(request);
         Some(())
@@ -251,11 +252,13 @@ impl MySql {
                 let id = body.take_little_endian(4)?;
                 let columns = body.take_little_endian(2)?;
                 let count = body.take_little_endian(2)?;
+
                 let mut parameters = self.new_parameters(count);
                 if let Some(Awaited::Result(_, Some(next @ LATEST_STATEMENT))) = self.awaited.get_mut(1) {
                     *next = id;
                     parameters.types.clone_from(&self.statements.get(&LATEST_STATEMENT)?.parameters.types);
                 }
+
                 self.statements.insert(id, Statement { text, parameters, columns: Vec::new() });
                 self.await_definitions(id, count, columns, messages);
             }

@@ -75,6 +75,7 @@ impl Postgres {
             self.is_negotiating = asks_for_encryption(stream.0);
             return take_body(stream).map(drop);
         }
+
         let tag = stream.take_byte().ok_or(Stop::Incomplete)?;
         if sender == Side::Server && std::mem::take(&mut self.is_negotiating) {
             return if tag == b'N' { Ok(()) } else { Err(Stop::Encrypted) };

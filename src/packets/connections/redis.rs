@@ -45,6 +45,7 @@ impl Redis {
         if self.mode == Mode::Replicating {
             return read_replication(sender, stream, messages);
         }
+
         if sender == Side::Client {
             let words = read_command(stream)?;
             let name = words.first().ok_or(Stop::Unreadable)?.to_ascii_uppercase();
@@ -52,16 +53,19 @@ impl Redis {
                 self.mode = Mode::Replicating;
                 return Ok(());
             }
+
             // Replies can then no longer be paired with their commands.
             if name == "CLIENT" && words.get(1).is_some_and(|word| word.eq_ignore_ascii_case("REPLY")) {
                 return Err(Stop::Unreadable);
             }
+
             let mut confirmation = None;
             if name.ends_with("SUBSCRIBE") {
                 self.mode = Mode::Subscribed;
                 let channel = words.get(1).map(|channel| format!(" {channel},")).unwrap_or_default();
                 confirmation = Some(format!("[{},{channel}", name.to_ascii_lowercase()));
             }
+
             self.open_commands.push_back(confirmation);
 
             let has_password = name == "AUTH" || name == "HELLO";
@@ -74,6 +78,7 @@ impl Redis {
         let text = read_value(stream, 0)?;
         let topic = text.split(',').next().unwrap_or_default();
         let awaited = self.open_commands.front().and_then(Option::as_deref);
+
         // Each channel of a command is confirmed separately. Only the first confirmation is its response.
         let is_unprompted = topic.ends_with("message") || topic.ends_with("subscribe");
         let kind = match marker {
@@ -83,9 +88,11 @@ impl Redis {
             Some(b'*') if self.mode == Mode::Subscribed && is_unprompted => MessageKind::Push,
             Some(_) | None => MessageKind::Response,
         };
+
         if kind != MessageKind::Push {
             self.open_commands.pop_front();
         }
+
         messages.push(Message::new(kind, &text));
         Ok(())
     }

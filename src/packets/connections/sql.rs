@@ -27,6 +27,7 @@ pub(super) fn find_placeholders(statement: &str, marker: u8) -> Vec<Range<usize>
     let skip = |start: usize, end: &str| {
         statement[start..].find(end).map_or(bytes.len(), |length| start + length + end.len())
     };
+
     let mut places = Vec::new();
     let mut offset = 0;
     while offset < bytes.len() {
@@ -51,6 +52,7 @@ pub(super) fn with_parameters(statement: &str, marker: u8, parameters: &[String]
     if places.is_empty() && !parameters.is_empty() {
         return format!("{statement} with {}", parameters.join(", "));
     }
+
     let mut text = String::new();
     let mut copied = 0;
     for (place, position) in places.into_iter().zip(1..MAX_TEXT_CHARS) {
@@ -80,6 +82,7 @@ fn without_leading_comments(mut statement: &str) -> &str {
         let split = [("--", "\n"), ("/*", "*/")]
             .iter()
             .find_map(|(start, end)| statement.strip_prefix(start)?.split_once(end));
+
         match split {
             Some((_, rest)) if !rest.trim().is_empty() => statement = rest,
             Some(_) | None => return statement,
@@ -134,6 +137,7 @@ pub(crate) fn abbreviate(statement: &str) -> String {
         }
         code.retain(|c| c != '"' && c != '`');
     }
+
     let mut text = parts.join("'");
 
     let start = "select ".len();

@@ -74,6 +74,7 @@ impl<'a> Call<'a> {
         if self.protocol != Protocol::Sql {
             return words.get(1).copied().into_iter().collect::<Vec<_>>();
         }
+
         let is_before_table =
             |word: &str| ["from", "into", "update", "join"].iter().any(|key| word.eq_ignore_ascii_case(key));
         words.windows(2).filter(|pair| is_before_table(pair[0])).map(|pair| pair[1]).collect()
@@ -131,6 +132,7 @@ pub(super) fn find_calls(transfers: &[(Passage, Segment)]) -> (Vec<Call<'_>>, In
             serials.insert(passage.serial);
             continue;
         }
+
         let state = states.entry(segment.connection).or_default();
         SegmentReader { calls: &mut calls, state, passage: *passage, segment }.read();
     }
@@ -148,6 +150,7 @@ fn find_dialogues(transfers: &[(Passage, Segment)]) -> IndexSet<usize> {
             dialogues.insert(segment.connection);
         }
     }
+
     counts.retain(|_, [requests, responses]| *requests <= 3 * *responses + 1);
     dialogues.extend(counts.into_keys());
     dialogues
@@ -170,6 +173,7 @@ impl<'a> SegmentReader<'_, 'a> {
         if *kind == SegmentKind::Data {
             self.state.is_within_response = *sender == Side::Server && messages.is_empty();
         }
+
         match (kind, sender) {
             (SegmentKind::Close | SegmentKind::Reset | SegmentKind::ResetWithLoss, _) => {
                 self.end_connection()
@@ -240,12 +244,14 @@ impl<'a> SegmentReader<'_, 'a> {
             (None, _) if self.segment.protocol == Protocol::Tls => self.add_call(Effect::Prepares),
             (None, _) => self.add_call(Effect::Reads),
         };
+
         let call = &mut self.calls[index];
         update_leg(&mut call.response, self.passage, &message.text);
         call.is_error = message.kind == MessageKind::Error;
         if self.segment.is_in_transaction {
             call.transaction = Some(*self.state.transaction.get_or_insert(index));
         }
+
         if self.passage.fate == Fate::Delivered {
             self.state.open_calls.swap_remove(&message.call);
         } else {
@@ -259,6 +265,7 @@ impl<'a> SegmentReader<'_, 'a> {
             &mut *self.state;
         let Some(index) = latest.or(*handshake) else { return };
         let call = &mut self.calls[index];
+
         // A client may close its half of a connection directly after its request.
         let is_half_close =
             kind == SegmentKind::Close && sender == Side::Client && self.passage.sent == call.first.sent;

@@ -46,6 +46,7 @@ impl<'c> Hit<'c> {
             }
             _ => return None,
         };
+
         let until = end.map_or(Time::MAX, |end| analysis.entries[end].at);
         Some(Hit { candidate, from: analysis.entries[candidate.position].at, until, nodes, harm })
     }
@@ -63,6 +64,7 @@ impl Steps<'_> {
             candidates.iter().filter_map(|candidate| Hit::new(self.analysis, candidate)).collect();
         hits.sort_by_key(|hit| hit.candidate.position);
         let calls = self.calls.iter().map(|index| &self.flows.calls[*index]);
+
         let mut found = IndexSet::default();
 
         for Leg { passage, .. } in calls.clone().filter_map(|call| call.break_off) {
@@ -70,21 +72,25 @@ impl Steps<'_> {
                 hit.harm != Harm::Lasts && hit.from <= passage.sent && hit.concerns(to_lane(passage.src))
             }));
         }
+
         let disturbed =
             calls.clone().flat_map(Call::legs).filter(|leg| leg.is_disturbed(self.analysis.usual_latency));
         for Leg { passage, .. } in disturbed {
             let is_in_force = |hit: &Hit<'_>| {
                 hit.harm != Harm::EndsConnection && hit.from <= passage.at && hit.until >= passage.sent
             };
+
             let in_force = hits
                 .iter()
                 .enumerate()
                 .filter(|(_, hit)| is_in_force(hit) && hit.concerns(to_lane(passage.dst)));
+
             let longest = in_force.max_by_key(|(_, hit)| {
                 (hit.nodes.is_some(), hit.until.min(passage.at).since(hit.from.max(passage.sent)))
             });
             found.extend(longest.map(|(index, _)| index));
         }
+
         // A short pause makes no call late, but the lane of its node is dotted.
         for step in &self.list {
             let ends = [step.leg.passage.src, step.leg.passage.dst].map(to_lane);
@@ -93,6 +99,7 @@ impl Steps<'_> {
                     && (hit.from..=hit.until).contains(&step.at)
             }));
         }
+
         for call in calls.clone() {
             for node in [call.callee, call.caller].map(to_lane) {
                 found.extend(hits.iter().position(|hit| {
@@ -100,6 +107,7 @@ impl Steps<'_> {
                 }));
             }
         }
+
         // A call may also be slow because its server is paused while it works on it.
         for call in calls {
             let end = call.end().unwrap_or(Time::MAX);
@@ -112,6 +120,7 @@ impl Steps<'_> {
                 }));
             }
         }
+
         found.into_iter().map(|index| hits[index].candidate).collect()
     }
 }

@@ -120,9 +120,11 @@ pub(super) fn find_flows(calls: &[Call<'_>], analysis: &Analysis<'_>) -> (Vec<Fl
         tasks: IndexMap::default(),
         background_kinds: find_background_kinds(calls),
     };
+
     for (index, request) in analysis.requests.iter().enumerate() {
         finder.requests.entry(request.client).or_default().push(index);
     }
+
     for (index, purpose) in find_purposes(calls).into_iter().enumerate() {
         finder.add(index, purpose);
     }
@@ -156,6 +158,7 @@ fn find_background_kinds(calls: &[Call<'_>]) -> IndexSet<(PacketHost, EventKind)
         let until = busy_until.entry(call.callee).or_default();
         *until = call.legs().map(|leg| leg.passage.at).fold(*until, Time::max);
     }
+
     counts.into_iter().filter(|(_, count)| *count >= MIN_UNPROMPTED).map(|(kind, _)| kind).collect()
 }
 
@@ -185,6 +188,7 @@ impl<'a> Finder<'_, 'a> {
                 }),
                 ..self.new_task(Owner { parent: Some(index), ..owner }, node, request.passage.at)
             };
+
             self.push_task(node, task, call.first.sent);
         }
     }
@@ -206,6 +210,7 @@ impl<'a> Finder<'_, 'a> {
                 *self.flows_by_source.entry(source).or_insert(self.flows.len())
             }
         };
+
         if flow == self.flows.len() {
             self.flows.push(Flow { source, calls: Vec::new() });
         }
@@ -237,6 +242,7 @@ impl<'a> Finder<'_, 'a> {
                 self.new_task(owner, node, call.first.sent)
             }
         };
+
         task.calls.push(index);
         task.values.extend(find_values(call.response_text()));
 
@@ -270,6 +276,7 @@ impl<'a> Finder<'_, 'a> {
                 fit.is_woken || fit.has_id || fit.is_in_own_transaction || (may_have_slept && !is_background);
             is_plausible.then_some((fit, position))
         });
+
         let (fit, position) = fits.max()?;
 
         // A worker that repeats a call has begun its next round.
@@ -292,6 +299,7 @@ impl<'a> Finder<'_, 'a> {
         if task.dies_at < now {
             return None;
         }
+
         let recent = task.calls.iter().rev().take(RECENT_CALLS).map(|index| &self.calls[*index]);
         let request = task.owner.parent.and_then(|parent| self.calls[parent].request.as_ref());
         let inputs = request.into_iter().chain(recent.clone().flat_map(Call::legs)).filter(|leg| {
@@ -300,6 +308,7 @@ impl<'a> Finder<'_, 'a> {
                 && leg.passage.at <= now
                 && leg.passage.serial < serial
         });
+
         let input = inputs.map(|leg| leg.passage).max_by_key(|passage| passage.serial);
         if input.is_none() && task.calls.is_empty() {
             return None;
@@ -312,6 +321,7 @@ impl<'a> Finder<'_, 'a> {
             last.end().is_none_or(|end| end > now)
                 || (is_active && last.response.is_some_and(|leg| leg.passage.serial > serial))
         });
+
         // Without latency, a task may make all its calls and answer in one instant.
         let answer = task.owner.parent.and_then(|parent| self.calls[parent].response);
         let is_open = task.answers_at > now

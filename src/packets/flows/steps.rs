@@ -85,6 +85,7 @@ impl<'a> Steps<'a> {
             requests: IndexSet::default(),
             replaced: IndexSet::default(),
         };
+
         steps.choose_calls(max_rows);
         steps.calls.sort_unstable();
 
@@ -101,6 +102,7 @@ impl<'a> Steps<'a> {
         let mut main: Vec<(Need, usize)> =
             suspects.main.iter().flat_map(|flow| self.list_calls(*flow)).collect();
         main.sort_by_key(|(need, _)| *need);
+
         let mut forwards = main.split_off(main.partition_point(|(need, _)| *need < Need::Forwards));
         for (_, call) in main {
             if !self.take(&[call], max_rows) {
@@ -126,6 +128,7 @@ impl<'a> Steps<'a> {
             calls.retain(|(need, call)| {
                 *need < Need::Forwards && self.flows.calls[*call].effect != Effect::Controls
             });
+
             let start = calls.len().saturating_sub(CALLS_OF_WITNESS);
             let root = calls[..start].iter().rfind(|(_, call)| self.flows.owners[*call].parent.is_none());
             self.take(
@@ -133,6 +136,7 @@ impl<'a> Steps<'a> {
                 max_rows,
             );
         }
+
         self.take(&forwards.into_iter().map(|(_, call)| call).collect::<Vec<_>>(), max_rows);
     }
 
@@ -159,6 +163,7 @@ impl<'a> Steps<'a> {
                 1
             }
         };
+
         self.calls.iter().map(count).sum()
     }
 
@@ -178,6 +183,7 @@ impl<'a> Steps<'a> {
             let is_noise = call.effect == Effect::Prepares
                 && (!call.is_disturbed(MIN_HANG) || (call.is_error && call.protocol == Protocol::Redis));
             let is_readable = !matches!(call.protocol, Protocol::Binary | Protocol::Tls);
+
             if !is_noise && (*is_service || (is_readable && !call.is_from_node())) {
                 repeats
                     .entry((call.caller, call.callee, call.request_text(), call.response_text()))
@@ -185,6 +191,7 @@ impl<'a> Steps<'a> {
                     .push(*index);
             }
         }
+
         let mut indices = Vec::new();
         for mut equal in repeats.into_values() {
             if equal.len() > FIRST_REPEATS {
@@ -192,6 +199,7 @@ impl<'a> Steps<'a> {
             }
             indices.extend(equal);
         }
+
         indices.sort_unstable();
 
         let mut needs = Vec::new();
@@ -205,14 +213,17 @@ impl<'a> Steps<'a> {
                     || is_disturbed(call)
                     || parent.is_some_and(|parent| parent.response.is_none() || is_disturbed(parent)),
             );
+
             let need = match call.effect {
                 _ if !call.is_from_node() || (1..=CALLS_BEFORE_FAULT).contains(count) => Need::Essential,
                 _ if self.is_forwarded(index) => Need::Forwards,
                 Effect::Writes | Effect::Controls => Need::Changes,
                 Effect::Reads | Effect::Prepares => Need::Reads,
             };
+
             needs.push((need, index));
         }
+
         needs.reverse();
         needs
     }
@@ -236,6 +247,7 @@ impl<'a> Steps<'a> {
             let place = entries.partition_point(|entry| entry.serial < leg.passage.serial);
             let mut step = Step { place, at: leg.passage.at, call: index, part, leg };
             let sender = to_lane(leg.passage.src);
+
             if part == Part::BreakOff {
                 // The row of the fault says why a caller is gone.
                 let is_down = self.analysis.state_at(sender, place.saturating_sub(1)) == LaneState::Down;
@@ -258,11 +270,13 @@ impl<'a> Steps<'a> {
                     part: Part::Departure,
                     ..step
                 });
+
                 // Only the delay of a handshake matters.
                 if call.effect == Effect::Prepares && !call.is_error {
                     break;
                 }
             }
+
             steps.push(step);
         }
         steps
@@ -285,8 +299,10 @@ impl<'a> Steps<'a> {
         if calls[*last].protocol != Protocol::Http || !is_plain_http {
             return;
         }
+
         self.replaced.insert(request.invoke);
         let is_answered = calls[*last].response.is_some() && calls[*last].break_off.is_none();
+
         // The outcome of a built-in workload says what is wrong with it.
         let has_verdict = request.role == Role::Offending && !self.analysis.focus.is_check;
         if is_answered && !has_verdict && own.next_back() == Some(last) {
@@ -323,6 +339,7 @@ impl<'a> Steps<'a> {
                 (step.at > answered || (answered == request.at && !overtakes))
                     && self.list_ancestors(step.call).all(|call| call != request.call)
             };
+
             if self.list[first + 1..last].iter().all(is_later) {
                 self.list[first].part = Part::Both;
                 self.list.remove(last);
@@ -393,6 +410,7 @@ impl<'a> Steps<'a> {
             .chain(made.map(|call| self.list_ancestors(*call).count()))
             .max()
             .filter(|depth| *depth > 0);
+
         match depth {
             Some(depth) => LaneRank::Tier(depth),
             None if served.count() > 0 => LaneRank::Background,

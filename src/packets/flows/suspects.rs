@@ -127,9 +127,11 @@ pub(super) fn find_suspects(flows: &Flows<'_>, analysis: &Analysis<'_>) -> Suspe
             return suspects;
         }
     }
+
     if suspects.main.is_empty() {
         suspects.main = chooser.guess_main(&suspects.witnesses);
     }
+
     suspects.related = chooser.find_related(&suspects);
     if suspects.witnesses.is_empty() && focus.is_check {
         suspects.witnesses = chooser.find_witness(&suspects).into_iter().collect::<Vec<_>>();
@@ -151,6 +153,7 @@ fn find_settled(analysis: &Analysis<'_>) -> Time {
         }
         next = entries[request.invoke].at;
     }
+
     focus.cited.iter().find(|cited| cited.is_final).map_or(Time::MAX, |cited| cited.invoked)
 }
 
@@ -175,6 +178,7 @@ impl<'a> Profile<'a> {
             indices.iter().filter_map(|index| flows.owners[*index].parent).collect();
         let leaves =
             indices.iter().filter(|index| !parents.contains(*index)).map(|index| &flows.calls[*index]);
+
         // A request that a proxy cannot pass on has written nothing.
         let leaves = leaves.filter(|call| call.request.is_some_and(|leg| leg.has_arrived()));
         let with_effect = |effect: Effect| leaves.clone().filter(move |call| call.effect == effect);
@@ -203,6 +207,7 @@ impl<'a> Profile<'a> {
             shape: calls.clone().fold(0, |hash, call| hash_of(&(hash, kind(call)))),
             course: calls.clone().fold(0, |hash, call| hash_of(&(hash, kind(call), call.response_text()))),
         };
+
         let has_content =
             profile.source != Source::Background || calls.clone().any(|call| call.response.is_some());
         (has_content && profile.end > Time::ZERO).then_some(profile)
@@ -249,9 +254,11 @@ impl<'r, 'a> Chooser<'r, 'a> {
             courses: IndexMap::default(),
             settled: find_settled(analysis),
         };
+
         for profile in chooser.profiles.values() {
             *chooser.courses.entry(profile.course).or_default() += 1;
         }
+
         chooser.pairs = chooser.find_pairs();
         chooser
     }
@@ -277,6 +284,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
                 pairs.push((both, Sign::SharesTransaction));
             }
         }
+
         pairs.dedup();
 
         let active: Vec<_> = self.list_active().collect();
@@ -284,6 +292,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
         for write in active.iter().flat_map(|(_, profile)| &profile.writes) {
             *write_counts.entry(write).or_default() += 1;
         }
+
         for (position, (first, a)) in active.iter().enumerate() {
             for (second, b) in active[position + 1..]
                 .iter()
@@ -301,6 +310,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
                     } else {
                         continue;
                     };
+
                 pairs.push(([*first, *second], sign));
             }
         }
@@ -324,6 +334,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
                 }
             }
         }
+
         let ((at, ..), flow) = inputs.into_iter().max()?;
         // A node that fails after a restart may fail at what it has stored for an older input.
         let has_restarted =
@@ -349,6 +360,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
                 }
             }
         }
+
         groups.extend(last_writers.into_values().map(|flow| (vec![flow], Sign::PrecedesOutage)));
         groups.retain(|(group, _)| group.iter().any(|flow| !witnesses.contains(flow)));
 
@@ -359,18 +371,21 @@ impl<'r, 'a> Chooser<'r, 'a> {
             let order = if *sign == Sign::SharesTransaction { usize::MAX - group[1] } else { group[0] };
             (*sign, shared, profiles.clone().any(Profile::is_request), order)
         });
+
         best.into_iter().flat_map(|(group, _)| group).filter(|flow| !witnesses.contains(flow)).collect()
     }
 
     fn find_related(&self, suspects: &Suspects) -> Vec<usize> {
         let mut signs = self.find_ties(&suspects.main);
         signs.retain(|(flow, _)| suspects.iter().all(|other| other != *flow));
+
         // A weak sign would only distract from a fault or a race that explains the failure. But another kind
         // of work at that time may be part of it.
         let is_explained = suspects.main.iter().any(|flow| self.profiles[flow].is_disturbed)
             || self.pairs.iter().any(|(both, sign)| {
                 *sign >= Sign::Races && both.iter().any(|flow| suspects.main.contains(flow))
             });
+
         signs.retain(|(flow, sign)| {
             let is_unlike = suspects
                 .main
@@ -378,6 +393,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
                 .all(|main| self.profiles[main].first_kind != self.profiles[flow].first_kind);
             *sign >= Sign::Remains || !is_explained || (*sign == Sign::Overlaps && is_unlike)
         });
+
         let distance = |flow: usize| suspects.main.iter().map(|main| main.abs_diff(flow)).min();
         signs.sort_by_key(|(flow, sign)| (Reverse(*sign), distance(*flow)));
 
@@ -421,9 +437,11 @@ impl<'r, 'a> Chooser<'r, 'a> {
             .flat_map(|flow| self.flows.calls_of(*flow))
             .filter_map(|call| call.transaction)
             .collect();
+
         let ends: IndexMap<usize, usize> = (self.flows.calls.iter().zip(&self.flows.owners))
             .filter_map(|(call, owner)| Some((*transactions.get(&call.transaction?)?, owner.flow)))
             .collect();
+
         signs.extend(
             ends.into_values()
                 .filter(|flow| self.profiles.contains_key(flow))
@@ -438,15 +456,18 @@ impl<'r, 'a> Chooser<'r, 'a> {
                     signs.push((*flow, Sign::HasId));
                 }
             }
+
             let writers = self.list_active().filter(|(_, other)| other.is_writer());
             let mut earlier =
                 writers.clone().filter(|(_, other)| other.start < main.start && other.has_data_of(main));
             signs.extend(earlier.next_back().map(|(flow, _)| (flow, Sign::Writes)));
+
             // A fault that has hit the cited request or its job explains enough.
             let Analysis { focus, requests, .. } = self.analysis;
             let is_last_input = focus.cited.is_empty() && !focus.is_check;
             let is_cited = is_last_input
                 || matches!(main.source, Source::Request(index) if requests[index].cited.is_some());
+
             if !(is_cited
                 && (main.is_disturbed
                     || signs
@@ -464,6 +485,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
         let writers = self
             .list_active()
             .filter(|(_, profile)| profile.is_request() && profile.is_writer() && !self.is_final(profile));
+
         if writers.count() <= FEW_WRITERS {
             let remaining = self.list_active().filter(|(_, profile)| !self.is_final(profile));
             signs.extend(remaining.map(|(flow, _)| (flow, Sign::Remains)));
@@ -501,6 +523,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
             (profile.source == Source::Checks || (self.is_final(profile) && is_on_topic))
                 && suspects.iter().all(|other| other != **flow)
         });
+
         let best = reads
             .max_by_key(|(_, profile)| (profile.source == Source::Checks, profile.count_shared(&values)));
         best.map(|(flow, _)| *flow)

@@ -42,6 +42,7 @@ impl Steps<'_> {
             Part::Response => format!("→ {}", self.describe_response(step.call)),
             Part::BreakOff => step.leg.text.to_owned(),
         };
+
         let tag = self.name_owner(step.call).map(|name| format!("{name}: ")).unwrap_or_default();
 
         let flow = &flows[owners[step.call].flow];
@@ -49,6 +50,7 @@ impl Steps<'_> {
         let is_outcome = matches!(step.part, Part::Response | Part::Both)
             && flow.calls.iter().rfind(|index| !calls[**index].is_from_node()) == Some(&step.call)
             && request.and_then(|request| request.end).is_some_and(|end| self.replaced.contains(&end));
+
         let passage = step.leg.passage;
         let mut remarks = self.list_remarks(step, format);
         remarks.extend(self.describe_rest_of_packet(step));
@@ -75,9 +77,11 @@ impl Steps<'_> {
         if !matches!(step.part, Part::Request | Part::Both) {
             return None;
         }
+
         let is_in_packet = |index: &usize| {
             self.flows.calls[*index].request.is_some_and(|leg| leg.passage.serial == step.leg.passage.serial)
         };
+
         let (shown, hidden): (Vec<usize>, Vec<usize>) =
             (0..self.flows.calls.len()).filter(is_in_packet).partition(|index| self.calls.contains(index));
         if shown.last() != Some(&step.call) || hidden.is_empty() {
@@ -88,10 +92,12 @@ impl Steps<'_> {
         let mut commands = IndexSet::default();
         let texts = hidden.iter().map(|index| self.flows.calls[*index].request_text());
         let examples = texts.filter(|text| commands.insert(text.split(' ').next())).take(MAX_OTHER_COMMANDS);
+
         let mut named: Vec<_> = examples.map(|text| truncate_chars(text, START_CHARS).into_owned()).collect();
         if named.len() < hidden.len() {
             named.push(format!("{} more", hidden.len() - named.len()));
         }
+
         Some(format!("the packet also has: {}", named.join("; ")))
     }
 
@@ -169,6 +175,7 @@ impl Steps<'_> {
         if text.chars().count() <= MAX_RESPONSE_CHARS || !is_list {
             return truncate_chars(text, MAX_RESPONSE_CHARS).into_owned();
         }
+
         let is_followed =
             |value: &&str| self.flows.main_requests().any(|main| request_of(value) == Some(main));
         let id = find_values(text).find(is_followed);
@@ -236,16 +243,19 @@ impl Steps<'_> {
         let call = &calls[index];
         let mut remarks = Vec::new();
         let is_first = !self.list_earlier(index).any(|other| self.calls.contains(&other));
+
         if is_first
             && owners[index].parent.is_none()
             && flows[owners[index].flow].source == Source::Background
         {
             remarks.push("in the background".to_owned());
         }
+
         let skipped = self.list_earlier(index).take_while(|other| !self.calls.contains(other));
         if let count @ 1.. = skipped.filter(|other| self.left_out.contains(other)).count() {
             remarks.push(format!("after {} not shown", format_count(count as u64, "call")));
         }
+
         if let (count @ 2.., Effect::Reads | Effect::Writes) = (self.count_equal_calls(index), call.effect) {
             let is_retry = matches!(call.caller, PacketHost::Client(_)) && call.protocol == Protocol::Http;
             remarks.push(if is_retry {
@@ -254,6 +264,7 @@ impl Steps<'_> {
                 format!("sent {count} times now")
             });
         }
+
         if call.protocol == Protocol::Sql && call.effect != Effect::Prepares {
             remarks.extend(self.describe_transaction(index));
         }

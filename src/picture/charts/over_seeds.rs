@@ -91,14 +91,17 @@ pub(in crate::picture) fn caption(settings: &[SeedValues]) -> String {
     let Some(largest) = settings.iter().max_by_key(|setting| setting.sorted.len()) else {
         return String::new();
     };
+
     let dots = match largest.sorted.len() {
         ..=MAX_DOTS => "one run each".to_owned(),
         runs => format!("{MAX_DOTS} of {runs} runs, from best to worst"),
     };
+
     let median = match largest.interval {
         Some(_) => "Dot with bar: the median and its 95 % confidence interval.",
         None => "Large dot: the median; an error bar needs 6 seeds.",
     };
+
     let marks = match largest.tail_marks().map(|(name, _)| name).collect::<Vec<_>>().as_slice() {
         [] => String::new(),
         names => format!(" Orange marks: {} of the runs are no worse.", names.join(" and ")),
@@ -123,6 +126,7 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
     let x = |value: f64| {
         if value.is_finite() { LEFT / 2 + scale.position(value, RIGHT - 2 * LEFT) } else { RIGHT }
     };
+
     let mut drawing = Drawing::default();
     draw_x_grid(&mut drawing, STRIP_HEIGHT * settings.len() as u32, label_ticks(column, &marks, x));
     for (index, setting) in settings.iter().enumerate() {
@@ -130,14 +134,17 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
         let Quantiles { p50, .. } = setting.quantiles;
         drawing.text(0, top + 12, Anchor::Start, "strong", &shorten_label(&setting.name));
         drawing.text(x(p50), top + 57, Anchor::Middle, "", &format_value(column, p50));
+
         let mut dots = String::new();
         let mut ticks = String::new();
         for (value, jitter) in setting.dots() {
             _ = write!(dots, "M{} {}h0", x(value), 20 + jitter);
         }
+
         for (_, value) in setting.tail_marks() {
             _ = write!(ticks, "M{} 17v18", x(value));
         }
+
         let ends = setting.interval.map(|ends| ends.map(x));
         let bar = ends.map_or(String::new(), |[low, high]| format!("M{low} 35v10m0 -5H{high}m0 -5v10"));
         let (pale, solid) =
@@ -146,6 +153,7 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
         let paths = [(pale, &*dots), ("worst", &ticks), (solid, &bar), ("grid", &divider)];
         drawing.paths(top, STRIP_HEIGHT, &paths);
         drawing.dot(x(p50), top + 40, solid, &setting.tooltip(column), "");
+
         // The labels of the two percentiles extend in opposite directions, so that they do not overlap.
         let is_tail_left = column.unit.is_lower_worse();
         let anchors = if is_tail_left { [Anchor::Start, Anchor::End] } else { [Anchor::End, Anchor::Start] };
@@ -154,6 +162,7 @@ pub(in crate::picture) fn strip_chart(column: &Column, settings: &[SeedValues]) 
             drawing.text(x, top + 14, anchor, "bad", name);
         }
     }
+
     with_axes(&drawing, "", &scale.axis_title(&figure_label(&column.name)))
 }
 
@@ -174,6 +183,7 @@ pub(in crate::picture) fn line_chart(
     let points = || numbers.iter().map(x).zip(settings);
     draw_y_grid(&mut drawing, HEIGHT, label_ticks(column, &marks, y));
     draw_x_grid(&mut drawing, HEIGHT, points().map(|(x, setting)| (x, setting.name.clone())).collect());
+
     let jitter_width = (150 / settings.len() as u32).min(30);
     let mut dots = String::new();
     let mut ticks = String::new();
@@ -183,17 +193,21 @@ pub(in crate::picture) fn line_chart(
         for (value, jitter) in setting.dots() {
             _ = write!(dots, "M{} {}h0", x + 80 + jitter_width * jitter, y(value));
         }
+
         for (_, value) in setting.tail_marks() {
             _ = write!(ticks, "M{} {}h{}", x + 50, y(value), 60 + 10 * jitter_width);
         }
+
         if let Some([low, high]) = setting.interval {
             _ = write!(bars, "M{} {}h100m-50 0V{}m-50 0h100", x - 50, y(low), y(high));
         }
     }
+
     let finite = points().filter(|(_, setting)| setting.quantiles.p50.is_finite());
     let medians = polyline(finite.map(|(x, setting)| (x, y(setting.quantiles.p50))));
     let paths = [("each dots", &*dots), ("worst", &ticks), ("first", &medians), ("first", &bars)];
     drawing.paths(0, HEIGHT, &paths);
+
     for (x, setting) in points() {
         let median = setting.quantiles.p50;
         drawing.dot(x, y(median), "", &setting.tooltip(column), "");
@@ -201,6 +215,7 @@ pub(in crate::picture) fn line_chart(
             drawing.text(x - 70, y(median) - 7, Anchor::End, "name first", &format_value(column, median));
         }
     }
+
     with_axes(&drawing, &scale.axis_title(&figure_label(&column.name)), x_key)
 }
 

@@ -50,9 +50,11 @@ pub(super) fn draw_cited(evidence: &Evidence, run: &Recording) -> Option<Drawing
             bars.push(Bar { operation, role, step: None });
         }
     }
+
     if bars.is_empty() {
         return None;
     }
+
     let mut drawing = Drawing::default();
     draw_bars(&mut drawing, &bars, States::InColumn, run);
     let omitted = evidence.operations.len() - bars.len();
@@ -63,6 +65,7 @@ pub(super) fn draw_cited(evidence: &Evidence, run: &Recording) -> Option<Drawing
             &format!("not shown: {}", format_count(omitted as u64, "request")),
         );
     }
+
     add_paragraph(&mut drawing, "quiet", "A bar lasts from request to answer; not to scale.");
     Some(drawing)
 }
@@ -81,6 +84,7 @@ pub(super) fn draw_order(
         Some(Bar { operation, role: if is_cited { Role::Cited } else { Role::Context }, step })
     };
     let steps = proof.order.iter().map(|step| to_bar(step.operation, Some(step)));
+
     let mut bars = steps.collect::<Option<Vec<_>>>()?;
     for position in (0..proof.operations.len()).filter(|position| *position != proof.misfit) {
         if proof.order.iter().all(|step| step.operation != position) {
@@ -89,6 +93,7 @@ pub(super) fn draw_order(
             bars.insert(next.unwrap_or(bars.len()), bar);
         }
     }
+
     bars.push(Bar { role: Role::Offending, ..to_bar(proof.misfit, None)? });
 
     let mut drawing = Drawing::default();
@@ -97,10 +102,12 @@ pub(super) fn draw_order(
     if !proof.is_of_model || key != "null" {
         title += &format!(" of key {}", truncate_chars(&key, 12));
     }
+
     drawing.text(0, 12, Anchor::Start, "quiet", &title);
     if !proof.is_of_model {
         drawing.text(WIDTH, 12, Anchor::End, "quiet", "its value");
     }
+
     drawing.add_space(2);
     draw_bars(&mut drawing, &bars, if proof.is_of_model { States::InText } else { States::InColumn }, run);
     let state = match proof.order.last().map(|step| step.after.as_str()) {
@@ -109,6 +116,7 @@ pub(super) fn draw_order(
         None | Some("null") => "key does not exist".to_owned(),
         Some(value) => format!("key holds {value}"),
     };
+
     let verdict = format!("✗ fits nowhere: at the end of this order the {state}, and no other order helps.");
     add_paragraph(&mut drawing, "bad", &verdict);
     add_paragraph(
@@ -139,24 +147,29 @@ fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], states: States, run: &Reco
             texts.push((top, "quiet", vec![format!("⋮ {}", format_count(skipped as u64, "more step"))]));
             top += LINE_HEIGHT + 2;
         }
+
         let (row_class, text_class, bar_class, cross) = match role {
             Role::Offending => ("row offending", "bad", "bar bad", " ✗"),
             Role::Cited => ("row", "", "bar", ""),
             Role::Context => ("row", "quiet", "bar context", ""),
         };
         let text = format!("{}: {}{cross}", describe_origin(operation, run), describe_outcome(operation));
+
         let mut lines = wrap(&text, MAX_LINE_CHARS);
         if let Some(step) = step.filter(|step| states == States::InText && step.before != step.after) {
             lines.extend(wrap(&format!("then {}", step.after), MAX_LINE_CHARS));
         }
+
         let height = LINE_HEIGHT * lines.len() as u32 + STRIP_HEIGHT;
         let middle = top + height - STRIP_HEIGHT / 2 - 2;
         let [from, until] = axis.extent(operation);
         draw_row(drawing, top, height, row_class, operation);
+
         let bar_class = if end_of(operation).is_some() { bar_class } else { &format!("{bar_class} open") };
         drawing.band([from, until], middle - BAR_HEIGHT / 2, BAR_HEIGHT, bar_class, "");
         let after_previous = points.last().map_or(0, |(x, _)| x + axis.pitch);
         let point = ((from + axis.pitch * STEPS_AFTER_REQUEST / 2).max(after_previous).min(until), middle);
+
         if let Some(step) = step {
             points.push(point);
             let class = if step.before == step.after { "quiet" } else { "strong" };
@@ -172,9 +185,11 @@ fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], states: States, run: &Reco
         } else if *role == Role::Offending {
             misfit = Some(point);
         }
+
         texts.push((top, text_class, lines));
         top += height;
     }
+
     let dead_end = polyline(points.last().copied().zip(misfit).into_iter().flat_map(<[_; 2]>::from));
     let dots: Vec<String> = points.iter().map(|(x, y)| format!("M{x} {y}h1")).collect();
     let order = polyline(points.into_iter());
@@ -182,6 +197,7 @@ fn draw_bars(drawing: &mut Drawing, bars: &[Bar<'_>], states: States, run: &Reco
     for (top, class, lines) in texts {
         draw_lines(drawing, 0, top, class, &lines);
     }
+
     drawing.add_space(4);
 }
 
@@ -208,6 +224,7 @@ impl OrdinalAxis {
             events.push(((operation.invoked, operation.index), STEPS_AFTER_REQUEST));
             events.push(((end_of(operation).unwrap_or(Time::MAX), operation.index), 1));
         }
+
         // The sort is stable, so a request stays before an answer of the same instant.
         events.sort_by_key(|(event, _)| *event);
         let mut steps = Vec::new();
@@ -216,6 +233,7 @@ impl OrdinalAxis {
             steps.push(position);
             position += distance_to_next;
         }
+
         let pitch = (AXIS[1] - AXIS[0]) / steps.last().map_or(1, |last| (*last).max(1));
         OrdinalAxis { events: events.into_iter().map(|(event, _)| event).collect(), steps, pitch }
     }

@@ -51,10 +51,12 @@ pub(super) fn draw_cycle(proof: &CycleProof, evidence: &Evidence, run: &Recordin
         draw_transaction(drawing, operation, class, &title, &keys);
         Some(())
     };
+
     let mut drawing = Drawing::default();
     let mut arrows = String::new();
     add_paragraph(&mut drawing, "quiet", "Each transaction had to come before the next.");
     let entry = drawing.height() + LINE_HEIGHT;
+
     for (number, edge) in (1..).zip(proof.edges.iter().take(MAX_TRANSACTIONS)) {
         add_box(&mut drawing, edge.from)?;
         let top = drawing.height();
@@ -64,6 +66,7 @@ pub(super) fn draw_cycle(proof: &CycleProof, evidence: &Evidence, run: &Recordin
             drawing.sign(ARROW, bottom - 5, "bad bare", "▼");
         }
     }
+
     if proof.edges.len() > MAX_TRANSACTIONS {
         let more = format_count((proof.edges.len() - MAX_TRANSACTIONS) as u64, "more transaction");
         let top = drawing.height();
@@ -71,6 +74,7 @@ pub(super) fn draw_cycle(proof: &CycleProof, evidence: &Evidence, run: &Recordin
         draw_lines(&mut drawing, REASON_TEXT, top, "quiet", &[text]);
         _ = write!(arrows, "V{}", drawing.height() - 4);
     }
+
     _ = write!(arrows, "H{BACK_ARROW}V{entry}H{}", BOX[0] - 100);
     drawing.paths(0, drawing.height(), &[("worst", &arrows)]);
     drawing.sign(BOX[0] - 100, entry, "bad bare", "▶");
@@ -78,6 +82,7 @@ pub(super) fn draw_cycle(proof: &CycleProof, evidence: &Evidence, run: &Recordin
     for premise in proof.premises.iter().take(MAX_TRANSACTIONS) {
         add_paragraph(&mut drawing, "", premise);
     }
+
     let is_off_cycle = |position: &usize| proof.edges.iter().all(|edge| edge.from != *position);
     for position in (0..proof.operations.len()).filter(is_off_cycle).take(MAX_TRANSACTIONS) {
         add_box(&mut drawing, position)?;
@@ -98,11 +103,13 @@ fn draw_transaction(
         let lines = wrap(&describe_outcome(operation), MAX_LINE_CHARS);
         lines.into_iter().map(|text| Step { text, is_on_cycle: true }).collect()
     });
+
     let title = wrap(title, MAX_LINE_CHARS - 3);
     let top = drawing.height();
     let height = LINE_HEIGHT * (title.len() + steps.len()) as u32 + 10;
     drawing.band(BOX, top, height, "box", "");
     draw_row(drawing, top, height, class, operation);
+
     let mut baseline = draw_lines(drawing, STEP_TEXT, top + 4, "strong bare", &title) - 2;
     for Step { text, is_on_cycle } in steps {
         baseline += LINE_HEIGHT;
@@ -127,6 +134,7 @@ fn draw_reason(drawing: &mut Drawing, edge: &DependencyEdge) -> u32 {
         DependencyKind::Realtime => " (real time)",
         _ => "",
     };
+
     let top = drawing.height() + 5;
     let claim = format!("T{} before T{}{kind}", edge.from + 1, edge.to + 1);
     let top = draw_lines(drawing, REASON_TEXT, top, "bad", &[claim]);
@@ -141,6 +149,7 @@ fn describe_steps(operation: &CitedOperation, keys: &[Json]) -> Option<Vec<Step>
     let steps_in = |body: &Option<Value>| to_json(body.as_ref()?)?.get("txn")?.as_array().cloned();
     let answered = steps_in(&operation.response);
     let has_results = answered.is_some();
+
     let mut steps = Vec::new();
     for step in answered.or_else(|| steps_in(&operation.request))? {
         let [function, key, value] = step.as_array()?.as_slice() else { return None };
@@ -151,11 +160,13 @@ fn describe_steps(operation: &CitedOperation, keys: &[Json]) -> Option<Vec<Step>
             "w" => format!("write key {key} = {value}"),
             _ => step.to_string(),
         };
+
         steps.push(Step {
             text: wrap_row(&text, MAX_LINE_CHARS, 1).concat(),
             is_on_cycle: keys.contains(key),
         });
     }
+
     let count = steps.len();
     if count > MAX_STEPS {
         steps.retain(|step| step.is_on_cycle);

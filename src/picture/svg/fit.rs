@@ -45,6 +45,7 @@ pub(super) fn to_markup(elements: &[SvgElement], width: Option<u32>, height: u32
         collect_boxes(elements, width, 0.0, &mut labels, &mut obstacles);
         place_labels(&labels, &obstacles, [width, height])
     });
+
     let mut offsets = offsets.map(Vec::into_iter);
     let mut markup = String::new();
     write_elements(&mut markup, elements, &mut || {
@@ -95,6 +96,7 @@ fn bounding_box(label: &Label, x: f64, top: f64) -> Rect {
         Anchor::Middle => x - length / 2.0,
         Anchor::End => x - length,
     };
+
     let baseline = top + f64::from(label.baseline);
     Rect { left, right: left + length, top: baseline - height, bottom: baseline + 3.0 }
 }
@@ -130,6 +132,7 @@ fn place_labels(
             let is_taken = || occupied.iter().chain(obstacles).any(|obstacle| rect.overlaps(obstacle));
             !is_outside && !is_taken()
         };
+
         let mut candidates = shifts.iter().map(|dy| (*dy, rect.moved(dx, f64::from(*dy))));
         if let Some((dy, rect)) = candidates.find(|(_, rect)| is_free(rect)) {
             offsets[index] = Some((dx, dy));
@@ -156,6 +159,7 @@ fn write_elements(
                     Anchor::Middle => " text-anchor=\"middle\"",
                     Anchor::End => " text-anchor=\"end\"",
                 };
+
                 let dx = if dx == 0.0 { String::new() } else { format!(" dx=\"{dx:.0}\"") };
                 _ = writeln!(
                     markup,

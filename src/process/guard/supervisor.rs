@@ -54,19 +54,23 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
     for signal in [SIGTERM, SIGHUP, SIGINT] {
         flag::register(signal, Arc::clone(&should_exit))?;
     }
+
     // If SIGTSTP and SIGCONT both arrive before the loop below wakes up, the later one wins.
     flag::register_usize(SIGTSTP, Arc::clone(&target_state), STOPPED)?;
     flag::register_usize(SIGCONT, Arc::clone(&target_state), RUNNING)?;
     for signal in [SIGTERM, SIGHUP, SIGINT, SIGTSTP, SIGCONT, SIGCHLD] {
         low_level::pipe::register(signal, waker.try_clone()?)?;
     }
+
     stop_passing_on_signal_settings()?;
     process::set_child_subreaper(Some(process::getpid()))?;
     process::set_parent_process_death_signal(Some(Signal::TERM))?;
+
     // The runner may have exited before the parent-death signal was set.
     if process::getppid().is_none_or(|parent| parent.as_raw_nonzero().get().unsigned_abs() != runner_pid) {
         return Ok(EXIT_NO_NODE);
     }
+
     let node_pid = match node.process_group(0).spawn() {
         Ok(node) => Pid::from_child(&node),
         Err(error) => {
@@ -74,6 +78,7 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
             return Ok(EXIT_NO_NODE);
         }
     };
+
     // If this fails, the supervisor keeps the node's pipes open, which only delays EOF for the runner.
     _ = close_pipes();
     let mut state = RUNNING;
@@ -84,14 +89,17 @@ pub fn guard(runner_pid: u32, mut node: Command, out: &mut dyn Write) -> io::Res
                 return Ok(exit_with_status(status));
             }
         }
+
         let target_state = target_state.load(Ordering::Relaxed);
         if state != target_state {
             state = target_state;
             signal_all(node_pid, if state == STOPPED { Signal::STOP } else { Signal::CONT });
         }
+
         // Each signal handler writes to this pipe, so this read returns when a signal arrives.
         _ = wakeups.read(&mut [0; 64]);
     }
+
     kill_all(node_pid);
     Ok(EXIT_NO_NODE)
 }
@@ -115,6 +123,7 @@ pub fn stop_then_exec(mut node: Command, out: &mut dyn Write) -> io::Error {
     if let Err(error) = kill_process(process::getpid(), Signal::STOP) {
         return error.into();
     }
+
     // Errors are ignored: the node runs anyway, but its clock, random numbers and memory addresses may not be
     // reproducible.
     #[cfg(target_arch = "x86_64")]

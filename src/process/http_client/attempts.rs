@@ -62,6 +62,7 @@ impl<'a> Transport<'a> {
         loop {
             attempt_count += 1;
             let is_last = attempt_count > self.settings.retries;
+
             // The simulator ends the last attempt, because it gives final requests and probes more time.
             let deadline = (!is_last).then(|| read_clock() + share - backoff);
             let failure = match self.attempt(request, message, deadline) {
@@ -75,6 +76,7 @@ impl<'a> Transport<'a> {
                 }
                 Err(failure) => failure,
             };
+
             may_have_effect |= failure.may_have_effect;
             if is_last {
                 return Err(Failure { may_have_effect, ..failure });
@@ -103,6 +105,7 @@ impl<'a> Transport<'a> {
             && (400..499).contains(&status)
             && status != 408
             && !self.may_answer_duplicate(request, status);
+
         let location = if (300..400).contains(&status) { response.find_header("location") } else { None };
         let cause = Cause::Response {
             objection,
@@ -111,6 +114,7 @@ impl<'a> Transport<'a> {
             location: location.map(str::to_owned),
             body: truncate_chars(response.body.trim(), MAX_ERROR_CHARS).into(),
         };
+
         Failure { cause, may_have_effect: response.is_repeated || !is_declined }
     }
 

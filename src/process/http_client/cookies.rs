@@ -77,6 +77,7 @@ mod tests {
         ] {
             cookies.add(parse_cookie(line).unwrap(), "/auth/login?next=/a/b");
         }
+
         assert_eq!(cookies.to_header("/notes/1", None).unwrap(), "near=\"1\"; s=good");
         assert_eq!(cookies.to_header("/auth/me", None).unwrap(), "s=other; s=good");
         assert_eq!(cookies.to_header("/notes2", Some("a=1; s=own")).unwrap(), "a=1; s=own");

@@ -48,9 +48,11 @@ impl Message {
                 chosen.set(name, value);
             }
         }
+
         for (name, value) in &request.headers {
             chosen.set(name, render(value, request, find_value, Syntax::Header)?);
         }
+
         chosen.0.iter().try_for_each(|(name, value)| validate_header(name, value))?;
 
         let content_type = chosen.get("content-type").unwrap_or(choose_content_type(&request.body));
@@ -68,9 +70,11 @@ impl Message {
         if !body.is_empty() {
             headers.set("Content-Type", content_type.to_owned());
         }
+
         for (name, value) in &chosen.0 {
             headers.set(name, value.clone());
         }
+
         if let Some(cookies) = session.cookies.to_header(&path, chosen.get("cookie")) {
             headers.set("Cookie", cookies);
         }

@@ -49,6 +49,7 @@ impl<'a> Pager<'a> {
         let has = |name| {
             request.is_template && [&request.path, &request.body].iter().any(|text| has_name(text, name))
         };
+
         let paging = if has(NEXT) {
             Paging::Cursor
         } else if COUNTERS.into_iter().any(has) {
@@ -56,6 +57,7 @@ impl<'a> Pager<'a> {
         } else {
             Paging::Links
         };
+
         Pager {
             request,
             layout,
@@ -87,6 +89,7 @@ impl<'a> Pager<'a> {
             (Paging::Cursor, Value::Null) => request.path = without_cursor(&request.path),
             (Paging::Links | Paging::Cursor | Paging::Numbers, _) => {}
         }
+
         let is_typed = self.layout.next.as_ref().is_some_and(Selector::is_json);
         let values = [
             (NEXT, NamedValue { is_typed, ..NamedValue::new(self.next.clone()) }),
@@ -94,6 +97,7 @@ impl<'a> Pager<'a> {
             (PAGE0, NamedValue::new(self.page_count())),
             (OFFSET, NamedValue::new(self.records.iter().map(Vec::len).sum::<usize>())),
         ];
+
         (request, values.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
     }
 
@@ -108,6 +112,7 @@ impl<'a> Pager<'a> {
         if self.paging == Paging::Numbers && self.records.last() == Some(&records) {
             return Turn::End;
         }
+
         self.records.push(records);
         self.byte_count += serde_json::to_string(&page.body).map_or(0, |json| json.len());
 
@@ -124,9 +129,11 @@ impl<'a> Pager<'a> {
                 response
             }
         };
+
         if response.gap.is_none() {
             response.gap = turn.clone().err();
         }
+
         if response.gap.is_some() || response.is_truncated { Turn::End } else { turn.unwrap_or(Turn::End) }
     }
 
@@ -140,16 +147,20 @@ impl<'a> Pager<'a> {
         } else {
             let current = if self.paging == Paging::Links { page.path.clone() } else { to_text(&self.next) };
             let Some(next) = self.find_next(page)? else { return Ok(Turn::End) };
+
             // A feed answers with the same cursor as long as there is nothing new.
             if is_empty && to_text(&next) == current {
                 return Ok(Turn::End);
             }
+
             self.visited.insert(current);
             if self.visited.contains(&to_text(&next)) {
                 return Err(Gap::Cycle);
             }
+
             self.next = next;
         }
+
         if self.page_count() + 1 < MAX_PAGES { Ok(Turn::NextPage) } else { Err(Gap::TooManyPages) }
     }
 
@@ -162,6 +173,7 @@ impl<'a> Pager<'a> {
         if self.paging == Paging::Cursor {
             return Ok(Some(next));
         }
+
         // A bare word would be a valid link, but as a value of `next` it is a cursor.
         let is_link = |text: &&str| self.layout.next.is_none() || text.contains(['/', '?']);
         let path = next.as_str().filter(is_link).and_then(|link| resolve_link(&page.path, link));
@@ -183,10 +195,12 @@ impl<'a> Pager<'a> {
         let has_same_records = self.layout.ids.is_some() && self.records == first.records;
         let byte_count = self.byte_count + first.byte_count;
         let first = first.into_response();
+
         let mut second = self.into_response();
         if has_same_records || (first.body == second.body && first.pages == second.pages) {
             return second;
         }
+
         if byte_count > MAX_LISTING_BYTES {
             second.gap = Some(Gap::TooLong);
         } else {

@@ -90,6 +90,7 @@ impl Response {
             }
             SelectorKind::Json(_) | SelectorKind::Regex(_) => selector.select(&self.body),
         };
+
         values.retain(|value| value != "");
         values
     }
@@ -130,9 +131,11 @@ pub(super) fn read_response(input: &mut dyn BufRead, method: &str) -> io::Result
             bytes.clear();
             read_line(input, &mut bytes)?;
         }
+
         if !bytes.starts_with(b"HTTP/") {
             return Err(malformed("status line", &bytes));
         }
+
         read_until_empty_line(input, &mut bytes)?;
 
         let mut headers = vec![httparse::EMPTY_HEADER; bytes.split(|byte| *byte == b'\n').count()];
@@ -142,6 +145,7 @@ pub(super) fn read_response(input: &mut dyn BufRead, method: &str) -> io::Result
             .allow_obsolete_multiline_headers_in_responses(true)
             .parse_response(&mut head, &bytes)
             .map_err(|_| malformed("head", &bytes))?;
+
         // A status below 200, such as 103 Early Hints, is followed by another response.
         if let Some(status @ 200..) = head.code {
             return read_body(input, method, status, &head);
@@ -159,9 +163,11 @@ fn read_body(
         let header = head.headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
         Some(String::from_utf8_lossy(header.value))
     };
+
     let has = |name, word| {
         find(name).is_some_and(|list| list.split(',').any(|item| item.trim().eq_ignore_ascii_case(word)))
     };
+
     let mut keeps_connection =
         !has("connection", "close") && (head.version == Some(1) || has("connection", "keep-alive"));
 
@@ -181,14 +187,17 @@ fn read_body(
             may_be_cut = true;
         }
     }
+
     let is_incomplete = body.len() > MAX_BODY_BYTES;
     let mut coding = find("content-encoding").map(|coding| coding.to_ascii_lowercase());
     if let Some(decoded) = coding.as_ref().and_then(|coding| decode(coding, &body)) {
         (body, coding) = (decoded, None);
     }
+
     let is_too_long = is_incomplete || body.len() > MAX_BODY_BYTES;
     body.truncate(MAX_BODY_BYTES);
     let mut body = to_lossless_text(&body);
+
     // A byte that is no text has grown to several, and a line of a client has a limit.
     let is_truncated = is_too_long || body.len() > MAX_LISTING_BYTES;
     body.truncate(body.floor_char_boundary(MAX_LISTING_BYTES));
@@ -196,6 +205,7 @@ fn read_body(
     let to_pair = |header: &httparse::Header<'_>| {
         (header.name.to_owned(), String::from_utf8_lossy(header.value).into_owned())
     };
+
     Ok(Response {
         status,
         reason: head.reason.unwrap_or_default().to_owned(),
@@ -241,6 +251,7 @@ fn decode(coding: &str, body: &[u8]) -> Option<Vec<u8>> {
         "deflate" => Box::new(ZlibDecoder::new(body)),
         _ => return None,
     };
+
     let mut decoded = Vec::new();
     decoder.take(MAX_BODY_BYTES as u64 + 1).read_to_end(&mut decoded).ok()?;
     Some(decoded)
@@ -256,6 +267,7 @@ fn read_chunks(input: &mut dyn BufRead, body: &mut Vec<u8>) -> io::Result<()> {
             Ok(httparse::Status::Complete((_, length))) => read_data(input, length, body)?,
             Ok(httparse::Status::Partial) | Err(_) => return Err(malformed("chunk size", &line)),
         }
+
         if body.len() > MAX_BODY_BYTES {
             return Ok(());
         }

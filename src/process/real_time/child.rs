@@ -109,6 +109,7 @@ impl RealTimeProcess {
             let permit = budget.acquire_line(event.text_bytes());
             sender.send(NodeOutput { node, incarnation, event, permit }).is_ok()
         };
+
         // From here on, an early return drops `process`, which kills the program.
         let mut process =
             RealTimeProcess { handle, stdin_queue, stdin_budget: Semaphore::default(), stderr_thread: None };
@@ -188,6 +189,7 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
             if std::mem::take(&mut is_in_oversized_line) {
                 continue;
             }
+
             let event = match limiter.count_line(super::read_clock()) {
                 LineAction::Handle => {
                     guard::parse_spawn_error(&line).map_or(StdoutEvent::Line(line), StdoutEvent::NotStarted)
@@ -195,10 +197,12 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
                 LineAction::ReportFlood => StdoutEvent::Flood,
                 LineAction::Skip => continue,
             };
+
             if !emit(event) {
                 return;
             }
         }
+
         partial_line.extend_from_slice(unsplit_bytes);
         if partial_line.len() > LONGEST_LINE {
             partial_line.clear();
@@ -207,16 +211,19 @@ fn read_stdout(mut stdout: impl Read, emit: impl Fn(StdoutEvent) -> bool) {
                 return;
             }
         }
+
         // Do not report a partial line that is oversized or part of a flood.
         let has_partial_line = !partial_line.is_empty() && !is_in_oversized_line && !limiter.is_exceeded();
         if has_partial_line && !emit(StdoutEvent::PartialLine(line_prefix(&partial_line))) {
             return;
         }
     }
+
     let has_partial_line = !partial_line.is_empty() && !is_in_oversized_line;
     if has_partial_line && !emit(StdoutEvent::PartialLine(line_prefix(&partial_line))) {
         return;
     }
+
     emit(StdoutEvent::Eof);
 }
 

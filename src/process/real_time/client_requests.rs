@@ -101,6 +101,7 @@ impl Runner<'_> {
         if !self.clients.is_open(operation) {
             return self.handle_late_response(node, operation, sent_at, body);
         }
+
         self.counters.answers += 1;
         let answer = match parse_response(self.judge, body) {
             Ok(answer) => answer,
@@ -113,6 +114,7 @@ impl Runner<'_> {
                 return self.continue_session();
             }
         };
+
         // As in Maelstrom, the history records the time at which the node sent the response, without the
         // latency to the client.
         let payload = answer.as_ref().map(|body| body as &dyn Payload);
@@ -140,6 +142,7 @@ impl Runner<'_> {
         let client = self.clients.entry(operation).client;
         self.clients.late += 1;
         self.observer.see(now, &TraceEvent::Late(operation, client, node));
+
         // The node is not to blame if the request was delayed on its way, or if the node was paused or had to
         // wait for a CPU.
         let elapsed = now.since(sent_at);
@@ -148,6 +151,7 @@ impl Runner<'_> {
         {
             return;
         }
+
         let is_disconnected = self.open_requests.is_disconnected(client);
         let (kind, text) = describe_late_reply(client, elapsed, self.timeout, is_disconnected, body);
         self.report_violation(node, kind, text);

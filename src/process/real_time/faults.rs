@@ -35,6 +35,7 @@ impl Runner<'_> {
             if let Some(pulse) = next_pulse(&self.faults[index], transition, BUSY_TIME_SLICE) {
                 insert_transition(&mut self.fault_transitions, pulse);
             }
+
             match transition.kind {
                 TransitionKind::Begin => self.begin_fault(index, now),
                 TransitionKind::End => self.end_fault(index, now)?,
@@ -68,6 +69,7 @@ impl Runner<'_> {
         } else if let Some(cut) = fault.cut(&self.members) {
             self.network.begin_cut(index, cut);
         }
+
         for node in self.targets(index) {
             match self.faults[index].fault {
                 FaultKind::Pause(_) | FaultKind::Busy(_) => self.pause(node, now),
@@ -172,13 +174,16 @@ impl Runner<'_> {
             }
             DiskAfterKill::Kept => {}
         }
+
         if !was_up {
             return;
         }
+
         // Dropping the process kills it.
         (host.process, host.stdout_closed_at) = (None, None);
         host.incarnation += 1;
         self.counters.crashes += 1;
+
         // If a restarted node is killed again before it answers `init`, the inputs buffered for it are lost.
         for input in &self.backlogs.close_queue(node) {
             self.drop_input(input, Cause::Down);
@@ -192,6 +197,7 @@ impl Runner<'_> {
         if host.down_faults > 0 {
             return Ok(());
         }
+
         self.spawn(node)?;
         self.send_init(node);
         if self.host(node).pause_faults > 0 {

@@ -92,6 +92,7 @@ impl Runner<'_> {
         let Some(process) = &host.process else { return WriteOutcome::Refused };
         log_message(self.log_sink.as_deref(), now, LineKind::Received, node, &line);
         host.last_input.set(&line);
+
         match process.write_line(line) {
             Ok(()) => return WriteOutcome::Queued,
             // The node has also closed its stdout, so it is exiting.
@@ -132,10 +133,12 @@ impl Runner<'_> {
         if incarnation != self.host(node).incarnation {
             return Ok(());
         }
+
         let host = &mut self.hosts[node.index()];
         if event.ends_line() {
             host.partial_line = None;
         }
+
         match event {
             StdoutEvent::NotStarted(error) => return Err(error),
             StdoutEvent::PartialLine(text) => host.partial_line = Some(text),
@@ -168,6 +171,7 @@ impl Runner<'_> {
                 |process: &mut RealTimeProcess| process.is_finished() || closed_at.elapsed() >= EXIT_TIMEOUT;
             let Some(mut process) = host.process.take_if(can_reap) else { continue };
             host.stdout_closed_at = None;
+
             let status = process.handle.exit_status();
             let exit_description =
                 status.map_or("closed its stdout".to_owned(), |status| format!("ended ({status})"));
@@ -177,6 +181,7 @@ impl Runner<'_> {
                     let cause = truncate_chars(cause.trim(), MAX_STDERR_CHARS);
                     format!("the node wrote to stderr (--log-stderr shows all): {cause}")
                 });
+
             let at = self.now();
             let last_input = self.host(node).last_input.to_text();
             let end = to_process_end(status);
@@ -187,6 +192,7 @@ impl Runner<'_> {
                 ViolationKind::Ended,
                 format!("{exit_description} during the run; {cause}"),
             );
+
             self.record(TraceEvent::Crash(node));
         }
     }
@@ -255,6 +261,7 @@ impl Runner<'_> {
             cpu_waits.push((usage.max_cpu_wait, node.to_string()));
             cpu_waits.push((usage.runner_cpu_wait, "rumormill".to_owned()));
         }
+
         let (cpu_wait, process_name) = cpu_waits.iter().max_by_key(|(cpu_wait, _)| *cpu_wait)?;
         (cpu_wait.as_nanos() * OVERLOAD_DIVISOR > u128::from(now.as_nanos())).then(|| {
             let cpu_wait = Span::from_millis(cpu_wait.as_millis() as u64);
@@ -272,6 +279,7 @@ impl Runner<'_> {
         let latency = self.now().since(sent_at);
         let cpu_wait = Span::from_nanos((usage.cpu_wait + usage.runner_cpu_wait).as_nanos() as u64);
         let was_starved = latency <= self.timeout + cpu_wait;
+
         if was_starved {
             let text = format!(
                 "answers after {latency}, but the node or rumormill waited for a CPU for {cpu_wait} of that time; this machine is too busy for \
@@ -290,12 +298,15 @@ impl Runner<'_> {
             Ok(message) => message,
             Err((kind, text)) => return self.report_violation(node, kind, text),
         };
+
         for (kind, text) in warnings {
             self.report_violation(node, kind, text);
         }
+
         if let Err((kind, text)) = self.open_requests.check_sender(src, line) {
             return self.report_violation(node, kind, text);
         }
+
         match (src, dest) {
             (_, Address::Client(client)) => self.handle_reply(node, client, &body.text),
             (Address::Node(_), Address::Node(dst)) => {

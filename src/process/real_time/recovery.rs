@@ -34,8 +34,10 @@ impl Runner<'_> {
             has_client_programs: false,
             limit: None,
         };
+
         self.observer.held = Some(HeldEvents::new(&self.members));
         self.is_checking = true;
+
         // The warnings of a run describe what Maelstrom would see.
         let of_run = std::mem::take(&mut self.violations);
         let judge = self.judge;
@@ -83,6 +85,7 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
         for (operation, (at, _)) in operations.clone().zip(targets) {
             runner.schedule(*at, RunnerEvent::Invoke(operation));
         }
+
         runner.timeout = timeout;
         self.result = runner.run_event_loop(self.interrupt);
         if self.result.is_err()
@@ -91,6 +94,7 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
         {
             return None;
         }
+
         Some(operations.map(|operation| runner.clients.entry(operation).clone()).collect())
     }
 }

@@ -60,6 +60,7 @@ impl Runner<'_> {
                 Delivery::Once(self.network.service_due(service, dst, RpcDirection::Response, now))
             }
         };
+
         let src = if let Address::Node(src) = sender { src } else { node };
         let envelope = Envelope { src, dst, sent: now };
         let input = NodeInput::Message(PeerMessage { envelope, sender, body, _permit: Arc::new(permit) });
@@ -152,6 +153,7 @@ impl Runner<'_> {
             NodeInput::Request(operation) => self.clients.entry(*operation).node,
         };
         let has_process = self.host(dst).process.is_some();
+
         // A killed node keeps its backlog until its new process answers `init`.
         // Once that process exists, the limit is that of its stdin.
         let capacity = if has_process { MAX_UNREAD_LINES } else { CAPACITY };
@@ -165,6 +167,7 @@ impl Runner<'_> {
         if !self.backlogs.try_admit(dst) {
             return self.drop_input(&input, Cause::Unread);
         }
+
         match &input {
             NodeInput::Request(operation) => self.write_request(*operation),
             NodeInput::Message(PeerMessage { envelope, sender, body, .. }) => {
@@ -184,6 +187,7 @@ impl Runner<'_> {
             NodeInput::Message(message) => message,
             NodeInput::Request(operation) => return self.drop_request(*operation, cause),
         };
+
         match cause {
             Cause::Loss => self.counters.lost += 1,
             Cause::Cut(_) => self.counters.cut += 1,
@@ -192,6 +196,7 @@ impl Runner<'_> {
             }
             Cause::UnderWay => {}
         }
+
         self.record(TraceEvent::Drop(message.envelope, cause, &message.body));
     }
 
@@ -205,11 +210,13 @@ impl Runner<'_> {
                 messages.push((message.envelope, &message.body));
             }
         }
+
         self.backlogs.for_each(&mut |_, input| {
             if let NodeInput::Message(message) = input {
                 messages.push((message.envelope, &message.body));
             }
         });
+
         messages.sort_by_key(|(envelope, _)| (envelope.sent, envelope.src, envelope.dst));
         for (envelope, body) in messages {
             self.observer.see(now, &TraceEvent::Drop(envelope, Cause::UnderWay, body));

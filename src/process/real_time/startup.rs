@@ -29,8 +29,10 @@ impl Runner<'_> {
         for node in &shuffled_nodes {
             self.spawn(*node)?;
         }
+
         let mut rng = Key::new(self.seed, "start").stream();
         rng.shuffle(&mut shuffled_nodes);
+
         // The last node gets `init` only after all others have answered.
         let (early_nodes, last_node) = shuffled_nodes.split_at(shuffled_nodes.len().saturating_sub(1));
         for nodes in [early_nodes, last_node] {
@@ -41,6 +43,7 @@ impl Runner<'_> {
             }
             self.wait_for_answers(nodes, StartupRound::Init, interrupt)?;
         }
+
         if self.judge.tells_topology() {
             shuffled_nodes.retain(|node| self.host(*node).stage == StartupStage::AwaitsTopology);
             for node in &shuffled_nodes {
@@ -48,10 +51,12 @@ impl Runner<'_> {
             }
             self.wait_for_answers(&shuffled_nodes, StartupRound::Topology, interrupt)?;
         }
+
         self.run_started_at.get_or_init(read_clock);
         for host in &mut self.hosts {
             host.cpu_samples.clear();
         }
+
         for node in &shuffled_nodes {
             self.sample_cpu(*node);
         }
@@ -69,6 +74,7 @@ impl Runner<'_> {
             StartupRound::Init => StartupStage::AwaitsTopology,
             StartupRound::Topology => StartupStage::Ready,
         };
+
         // The time limit for an answer to `init` or `topology` is twice the timeout of a client's request.
         let timeout = self.timeout + self.timeout;
         let limit = Duration::from_nanos(timeout.as_nanos());
@@ -77,15 +83,18 @@ impl Runner<'_> {
             let host = runner.host(node);
             host.stage < next_stage && host.process.is_some() && host.stdout_closed_at.is_none()
         };
+
         let is_waiting = |runner: &Self, (node, timeout): &mut (NodeId, ProcessTimeout)| {
             is_starting(runner, *node) && !runner.has_timed_out(*node, timeout)
         };
+
         while timeouts.iter_mut().any(|entry| is_waiting(self, entry)) {
             if interrupt.load(Ordering::Relaxed) {
                 return Ok(());
             }
             self.handle_events_for(Duration::from_millis(5), interrupt)?;
         }
+
         let (request, kind) = round.request_and_violation();
         for node in nodes.iter().copied() {
             if is_starting(self, node) {
@@ -155,11 +164,13 @@ impl Runner<'_> {
                 self.deliver_input(input);
             }
         }
+
         let stage = check_startup_reply(round, sends_topology, body).unwrap_or_else(|text| {
             self.report_violation(node, ViolationKind::RefusesToStart, text);
             StartupStage::Failed
         });
         self.hosts[node.index()].stage = stage;
+
         // A node that restarts during the run gets `topology` at once.
         if stage == StartupStage::AwaitsTopology && self.run_started_at.get().is_some() {
             self.send_topology(node);

@@ -39,6 +39,7 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
         max_events: setup.max_events,
         ..Setup::new(setup.seed, count, setup.config.clone())
     };
+
     lock(servers).begin_boot();
     let mut sim = Sim::new(boot_setup, ());
     let cancellation = Cancellation::new();
@@ -54,6 +55,7 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
             next_note = 2 * elapsed;
             // This note cannot wait for the end of the run, where all else is masked.
             let state = servers.site.run.secrets.mask(&state);
+
             // A failed write to stderr cannot be reported anywhere.
             _ = writeln!(
                 io::stderr(),
@@ -65,10 +67,12 @@ pub(crate) fn boot(servers: &Mutex<Servers>, setup: Setup<ExternalNode>) -> Begu
                 ))
             );
         }
+
         servers.readiness.stage == Stage::Running
             || servers.site.run.first_violation().is_some()
             || cancellation.check().is_some()
     });
+
     let setup = lock(servers).end_boot(sim.now().since(Time::ZERO), setup);
     (setup, cancellation.check().or(problem))
 }
@@ -85,6 +89,7 @@ impl Servers {
                 disks.end_syncs_of(*node);
             }
         }
+
         self.site.run.boot_time = Some(boot_time);
         if self.readiness.stage != Stage::Running || self.site.run.first_violation().is_some() {
             (self.readiness.stage, self.site.agenda) = (Stage::Failed, Agenda::default());
@@ -93,6 +98,7 @@ impl Servers {
             let deviations = Vec::new();
             return Setup { operations, faults, deviations, end: Time::ZERO, ..setup };
         }
+
         // Otherwise the processes would end with the nodes of this simulation.
         self.booted = std::mem::take(&mut self.site.machines.processes);
         self.site.agenda.move_earlier(boot_time);
@@ -100,6 +106,7 @@ impl Servers {
         for index in 0..self.site.faults.list.len() {
             self.schedule_fault(index);
         }
+
         if let Some(inspection) = &self.site.run.inspection {
             self.site.agenda.add(inspection.at, Event::Timer(inspection.node, Timer::Tick));
         }
@@ -109,6 +116,7 @@ impl Servers {
         if self.clients.kind == ClientKind::Command {
             setup.end = Time::ZERO;
         }
+
         // A client is a process, so a request waits for its client.
         if setup.when_busy == WhenBusy::StandIn {
             setup.when_busy = WhenBusy::Waits;

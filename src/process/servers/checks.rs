@@ -77,6 +77,7 @@ impl Checks {
                 if host == SPARE_HOST { Event::BeginCheck } else { Event::Task(host, Task::Check) },
             );
         }
+
         if hosts.is_empty() {
             self.fail_check(SPARE_HOST, "has no node to run on, because all have exited or are down");
         }
@@ -92,6 +93,7 @@ impl Checks {
         if !self.interrupted_by.is_empty() {
             return CheckProgress::Spoilt;
         }
+
         self.present = None;
         CheckProgress::Ended(self.results.drain(..).filter_map(|(host, end)| Some((host, end?))).collect())
     }
@@ -171,6 +173,7 @@ impl Checks {
                 Err(error) => return self.fail_check(SPARE_HOST, &describe_start_error(error)),
             }
         }
+
         let node = site
             .list_served()
             .first()
@@ -197,9 +200,11 @@ impl Checks {
                 return self.fail_check(SPARE_HOST, &words);
             }
         };
+
         for (receiver, packet) in step.packets {
             clients.schedule_packet(site, SPARE_HOST, receiver, packet, now);
         }
+
         let wake_up = step.wake_up.map(|delay| site.agenda.add(now + delay, Event::WakeCheck));
         if let Some(earlier) = std::mem::replace(&mut self.wake_up, wake_up) {
             site.agenda.withdraw(earlier);

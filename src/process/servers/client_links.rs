@@ -61,6 +61,7 @@ impl Clients {
         let exists = receiver.index() < site.nodes.len()
             || receiver == SPARE_HOST
             || self.find_client(receiver).is_some();
+
         let sent = self.end_of_client_cuts(site, sender, receiver, now);
         if exists
             && sent < Time::MAX
@@ -90,6 +91,7 @@ impl Clients {
             (None, Some(client)) => (client, sender, Direction::Responses),
             (None, None) | (Some(_), Some(_)) => return now,
         };
+
         let find_cut = |at: Time| {
             self.links.cuts.iter().find_map(|index| {
                 let fault = &site.faults.list[*index];
@@ -100,17 +102,20 @@ impl Clients {
                     }
                     _ => return None,
                 };
+
                 let (start, end) = fault.period(site.timeline.storm_end);
                 let is_cut = nodes.contains(node) && [Direction::Both, direction].contains(&cut);
                 (is_cut && (start..end).contains(&at)).then_some((*index, end))
             })
         };
+
         let mut at = now;
         let mut met = Vec::new();
         while let Some((index, end)) = find_cut(at) {
             met.push(index);
             at = end;
         }
+
         site.faults.untouched.retain(|index| !met.contains(index));
         at
     }
@@ -141,6 +146,7 @@ impl Clients {
             }
             self.links.arrived.boot_bytes += packet.text.len();
         }
+
         let Departure { src, sent } = departure;
         self.links.arrived.list.push(HostedPacket {
             src,

@@ -129,6 +129,7 @@ impl Clients {
                 invocation.program.args = vec!["-c".to_owned(), script];
             }
         }
+
         let (node, restart_count) = if site.has_clients_on_nodes() {
             let on_node = self.list.iter().filter(|other| other.node == client.node);
             (client.node, FIRST_START_ON_NODE + on_node.map(|other| other.start_count).sum::<u32>())
@@ -137,6 +138,7 @@ impl Clients {
             // further.
             (client.host(), client.start_count + u32::from(self.kind == ClientKind::Command))
         };
+
         self.list[index].start_count += 1;
         let incarnation = site.machines.incarnation(node, restart_count);
         let disks = if self.has_client_disks(site) { site.machines.disks.as_ref() } else { None };
@@ -146,6 +148,7 @@ impl Clients {
             }
             disks => TracedProcess::spawn(&invocation, incarnation, disks)?,
         };
+
         traced.join_run(site.machines.host.clone(), clocks);
         traced.allow_long_steps();
         Ok(ClientProcess {
@@ -178,10 +181,12 @@ impl Clients {
                 && now >= client.backoff_until
                 && client.survivor.late_until.is_none()
         };
+
         let line = client.request.as_mut().filter(is_due).map(|request| {
             request.is_written = true;
             format!("{}\n", request.body.text)
         });
+
         let name = client.name;
         let host = client.host();
         let (mut process, startup) = match client.process.take() {
@@ -204,12 +209,14 @@ impl Clients {
                 Err(error) => return site.report_start_error(error, ctx),
             },
         };
+
         if line.is_some() {
             let is_final = self.list[index].request.as_ref().is_some_and(|request| request.is_final);
             // The built-in client is not under test, so it never has to show that it has recovered.
             let is_tested = !is_final && site.deployment.clients.http.is_none();
             process.activity.note_request(is_tested.then_some(name), now);
         }
+
         let input = match (&line, packet) {
             (Some(line), _) if kind == ClientKind::Lines => {
                 site.run.log(LineKind::Received, format!("{name}: {line}").as_bytes(), ctx);
@@ -218,9 +225,11 @@ impl Clients {
             (_, Some(packet)) => StepInput::Packet(packet),
             (_, None) => StepInput::Time,
         };
+
         if let Some(processor) = site.run.processor.as_mut().filter(|_| line.is_some()) {
             process.traced.tracer.pin_to(processor.cpu());
         }
+
         if site.has_clients_on_nodes() {
             process.traced.retry_waits();
             process.traced.tracer.set_stall_pace(site.machines.stalls[me.index()].pace_at(now));
@@ -228,17 +237,20 @@ impl Clients {
                 process.traced.tracer.separate_changes();
             }
         }
+
         site.machines.faults.begin_step(&mut process.traced, place, now);
         let clocks = process.to_own_clocks(site.machines.faults.apply_steps(place, now, clocks));
         let result = startup.and_then(|()| process.traced.step(clocks, input));
         site.machines.faults.end_step(&mut process.traced, place, ctx.host_time());
         process.traced.report_splits(Some(name), &site.run.secrets, ctx);
         site.machines.record_gaps(me, &mut process.traced);
+
         // The simulator knows only the disks of nodes.
         if let Some(disks) = site.machines.disks.as_ref().filter(|disks| disks.take_new_syncs(host) > 0) {
             disks.end_syncs_of(host);
             site.agenda.add(now + SYNC_TIME, Event::Client(index));
         }
+
         match result {
             Ok(output) => {
                 process.activity.has_sent_packets |= !output.packets.is_empty();
@@ -247,6 +259,7 @@ impl Clients {
                     &name,
                     &process.traced.process.stderr_log.take_unassigned_text(),
                 );
+
                 self.list[index].process = Some(process);
                 self.apply_client_output(site, index, output, ctx);
             }
@@ -267,6 +280,7 @@ impl Clients {
         {
             self.report_crashed_client(site, index, &words, Vec::new(), ctx);
         }
+
         site.machines.record_caveats_and_stalls(&mut output, ctx);
         if self.kind == ClientKind::Command
             && !site.has_clients_on_nodes()
@@ -274,10 +288,12 @@ impl Clients {
         {
             site.run.command_peers.insert(self.list[index].name, *peer);
         }
+
         self.send_client_packets(site, index, output.packets, now);
         if let Some(id) = self.list[index].wake_up.take() {
             site.agenda.withdraw(id);
         }
+
         self.list[index].wake_up =
             output.wake_up.map(|delay| site.agenda.add(now + delay, Event::Client(index)));
         for line in output.lines {

@@ -140,6 +140,7 @@ impl Clients {
         if let Some(index) = self.list.iter().position(is_idle) {
             return index;
         }
+
         // A worker keeps its number when shrinking removes other workers.
         let served =
             site.deployment.nodes_of(site.deployment.served_role(), &Members::all(site.nodes.len() as u32));
@@ -208,6 +209,7 @@ impl Clients {
             let finding = self.keys.judge_read(site, &read, &result, ctx.host_time());
             return self.continue_write(site, index, finding, ctx);
         }
+
         if request.is_final {
             result = result.or_else(|error| self.keys.accept_absent_key(&request.body, error));
         } else {
@@ -230,6 +232,7 @@ impl Clients {
                 self.repeat_request(site, index, ctx.host_time())
             };
         }
+
         let Some(request) = self.take_request(site, index) else { return };
         if request.is_final && result.is_ok() {
             self.outcomes.final_servers.insert(self.list[index].node);
@@ -240,6 +243,7 @@ impl Clients {
                 self.outcomes.own_final_servers.push(self.list[index].node);
             }
         }
+
         match result {
             Ok(response) => ctx.reply(request.call, response),
             Err(rejection) => ctx.reject(request.call, rejection.code, rejection.text),
@@ -276,6 +280,7 @@ impl Clients {
             }
             None => self.keys.note_request(site, index, &request.body, now),
         }
+
         self.schedule_attempt(site, index, request, now);
     }
 
@@ -293,11 +298,13 @@ impl Clients {
         let Some(request) = self.list[index].request.as_ref().filter(|request| request.is_final) else {
             return false;
         };
+
         // A follower may refuse forever, if another node serves. A request of the user moves on to that node.
         let is_follower = !self.has_own_requests
             && error.is_some_and(ErrorCode::is_definite)
             && self.outcomes.final_servers.iter().any(|node| *node != self.list[index].node)
             && request.retry_count >= QUICK_RETRIES;
+
         now < site.timeline.repeats_until
             && !is_follower
             && !error.is_some_and(describes_state)
@@ -312,6 +319,7 @@ impl Clients {
         if !self.has_own_requests || site.has_clients_on_nodes() || nodes.len() < 2 {
             return self.repeat_request(site, index, now);
         }
+
         let Some(mut request) = self.take_request(site, index) else { return };
         request.is_written = false;
         request.move_count += 1;
@@ -324,6 +332,7 @@ impl Clients {
         let next = self.find_idle_client(site, worker, next_node);
         self.list[next].name = name;
         self.prepare_for_final_requests(site, next, now);
+
         if request.move_count.is_multiple_of(nodes.len()) {
             self.list[next].request = Some(request);
             self.repeat_request(site, next, now);
@@ -399,6 +408,7 @@ impl Clients {
             let still_waiting = self.list_waiting_beside(site, index, ctx.host_time());
             waiting = if still_waiting.len() < waiting.len() { still_waiting } else { Vec::new() };
         }
+
         site.machines.report_disk_use(ctx);
     }
 
@@ -414,6 +424,7 @@ impl Clients {
         let Some(node) = node else {
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "the server has exited");
         };
+
         let is_running =
             |client: &Client| client.node == node && client.process.is_some() && client.request.is_none();
         let chosen = match self.probe_target {
@@ -422,6 +433,7 @@ impl Clients {
             Some(ProbeTarget::Servers) => self.list.iter().position(is_running),
             Some(ProbeTarget::Client(index)) => Some(index),
         };
+
         let index = chosen.unwrap_or_else(|| self.find_idle_client(site, worker.0 % self.workers, node));
         self.list[index].name = name;
         if self.probe_target.is_some() {
@@ -439,9 +451,11 @@ impl Clients {
             overdue: None,
             waiting_write: None,
         };
+
         if !is_final {
             return self.begin_request_of_load(site, index, request, now);
         }
+
         self.schedule_attempt(site, index, request, now);
         if self.probe_target.is_none() {
             self.prepare_for_final_requests(site, index, now);
@@ -502,6 +516,7 @@ impl Clients {
         } else if let Some(request) = self.take_request(site, index) {
             ctx.reject(request.call, ErrorCode::Timeout, "no response");
         }
+
         self.wake_clients_on(site, ctx.me(), now);
     }
 
@@ -522,11 +537,13 @@ impl Clients {
                 [] => format!("printed no response within {} (--timeout)", format_span(self.timeout)),
                 output => format!("printed {} without an end of line", shorten_line(output)),
             };
+
             if self.kind == ClientKind::Command {
                 self.outcomes
                     .logs_of_failure
                     .push((format!("The output of {} ends with", client.name), log.clone()));
             }
+
             self.note_failure(site, index, words, log, now);
             self.handle_silent_process(site, index, now);
         }

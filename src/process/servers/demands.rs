@@ -100,6 +100,7 @@ impl Checks {
                 }
             }
         }
+
         if let Some(failure) = failure {
             return Err(failure);
         }
@@ -111,6 +112,7 @@ impl Checks {
         if let Some((mismatch, nodes)) = others.iter().find_map(|other| first.find_difference(other, check)) {
             return Err(to_failure(site, name, check, Objection::Mismatch(mismatch), nodes));
         }
+
         let words = if others.is_empty() {
             Some("only one node was left, so there was nothing to compare")
         } else {
@@ -131,6 +133,7 @@ impl Checks {
         if let Baseline::Recording(listed) = &site.run.baseline {
             return record_listing(&mut lock(listed), name, check, listing, history).map(|()| None);
         }
+
         if let Some(objection) = listing
             .describe_gap(check)
             .or_else(|| listing.describe_unreadable_page(check))
@@ -138,6 +141,7 @@ impl Checks {
         {
             return Err(objection);
         }
+
         match &check.demand {
             Demand::Nothing => Ok(None),
             Demand::Prints(expected) => {
@@ -165,6 +169,7 @@ impl Checks {
                 return false;
             }
             let Some(read) = first_read else { return true };
+
             // These writes have not had their time to settle: one that has waited for its client, and a final
             // one to another node.
             let is_late = if write.phase == Phase::Final {
@@ -175,6 +180,7 @@ impl Checks {
             let due = if is_late { write.completed.at + site.timeline.settle } else { write.completed.at };
             due <= read.invoked.at
         };
+
         let writes = list_own_writes(site, name, check, listing, history, &is_due);
 
         let writes = &writes[..];
@@ -204,12 +210,14 @@ impl Checks {
             }
             .find_objection()
         };
+
         if let Some(Objection::Mismatch(Mismatch { outlook, .. }) | Objection::Unclear { outlook, .. }) =
             &objection
             && let Some(unclear) = listing.describe_broken_json(check, *outlook)
         {
             return Err(unclear);
         }
+
         match objection {
             Some(Objection::Mismatch(mut mismatch)) => {
                 if let Some(objection) = find_wrong_ids(site, check, listing, writes) {
@@ -242,14 +250,17 @@ impl Checks {
                 )));
             }
         }
+
         if writes.iter().any(|write| write.fate == Fate::Stored) {
             return Ok(None);
         }
+
         if writes.iter().any(|write| write.fate == Fate::Deleted) {
             let words =
                 "all its writes were deleted again, so an empty listing would pass; also send one that stays";
             return Ok(Some(format!("may prove nothing: {words}")));
         }
+
         let entries: Vec<_> = writes.iter().map(|write| &history[write.position]).collect();
         let text = describe_missing_writes(site, &entries);
         if self.may_lack_writes(site, &entries) {
@@ -274,6 +285,7 @@ impl Checks {
             }
             Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => false,
         };
+
         self.is_load_shrunk
             && writes.len() <= MAX_FAILED_WRITES
             && writes.iter().filter(is_early).count() < MIN_EARLY_FAILURES
@@ -293,6 +305,7 @@ fn to_failure(
             if let Some(command) = check.command() {
                 text += &format!(". The check runs `{}`", shorten(&to_one_line(command)));
             }
+
             let problem = Problem::new(ProblemKind::Check.with_detail(&printable(name)), printable(&text));
             Box::new(CheckFailure {
                 problem,
@@ -307,6 +320,7 @@ fn to_failure(
             if !advice.is_empty() {
                 text += &format!(". {}", site.deployment.advise(&format!("checks.{name}"), &advice));
             }
+
             let text = printable(&format!("the check {name} has not passed: {text}"));
             let problem = Problem::new(ViolationKind::UndecidedCheck, text);
             Box::new(CheckFailure {
@@ -344,6 +358,7 @@ fn list_own_writes(
             || shown_kinds.contains(&write.kind)
             || listed.belongs_to(name, &write.kind, write.key.as_ref(), site.deployment)
     });
+
     for write in &mut writes {
         if write.fate == Fate::Deleted && listed.keeps_deleted(name, &write.kind) {
             write.fate = Fate::Unknown;
@@ -362,6 +377,7 @@ fn find_wrong_ids(site: &Site, check: &Check, listing: &Listing, writes: &[Write
     if !has_enough || !finder.count_listed(&pages, Some(ids)).is_empty() {
         return None;
     }
+
     let id = missed.keys().next()?;
     let page = pages.iter().find(|page| page.contains(id))?;
     Some(Objection::Unclear {
@@ -375,6 +391,7 @@ fn describe_missing_writes(site: &Site, writes: &[&Entry<Body, Body>]) -> String
     let Some(first) = writes.first() else {
         return "the run has no write with an `id` for it, so it had nothing to look for".to_owned();
     };
+
     let outcome = match &first.outcome {
         Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
             describe_http_error(site.deployment, &first.request, error)
@@ -382,6 +399,7 @@ fn describe_missing_writes(site: &Site, writes: &[&Entry<Body, Body>]) -> String
         Outcome::Ok(_) => "succeeded too late".to_owned(),
         Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => "timed out".to_owned(),
     };
+
     format!(
         "there is no acknowledged write to look for. The first `{}` {outcome}",
         shorten(&type_tag(&first.request.text))
@@ -400,6 +418,7 @@ fn record_listing(
     if !check.demand.is_about_writes() {
         return Ok(());
     }
+
     let writes = list_writes(history, check.of(), &|_| true);
     let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
     let mut counts = finder.count_listed(&listing.pages(), check.layout.ids.as_ref());
@@ -407,6 +426,7 @@ fn record_listing(
         // A wrong `ids` is an error of this check, and must not hand its writes to another.
         counts = finder.count_listed(&listing.pages(), None);
     }
+
     let mut kinds = ListedKinds::default();
     for write in &writes {
         if write.fate == Fate::Stored {
@@ -419,6 +439,7 @@ fn record_listing(
             }
         }
     }
+
     listed.checks.insert(name.to_owned(), kinds);
     if counts.is_empty() {
         let text = format!("{} has no id", listing.name);

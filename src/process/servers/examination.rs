@@ -96,6 +96,7 @@ impl Examine for Mutex<Servers> {
         if site.run.first_violation().is_some() {
             return None;
         }
+
         history.iter().filter(|entry| entry.phase == Phase::Final).find_map(|entry| {
             let error = find_rejection(entry)?;
             let request = &entry.request.text;
@@ -103,6 +104,7 @@ impl Examine for Mutex<Servers> {
             {
                 return None;
             }
+
             let text = format!(
                 "a check's request is refused even without faults: `{}` {}",
                 shorten(&type_tag(request)),

@@ -72,6 +72,7 @@ impl Exits {
             self.first_error
                 .get_or_insert_with(|| format!("at {}, {node} {}", format_time(now), describe_end(end)));
         }
+
         if has_left {
             return;
         }
@@ -83,6 +84,7 @@ impl Exits {
                 format_time(now),
                 describe_end(end)
             );
+
             let logs =
                 vec![(format!("The log of {node} ends with"), site.nodes[node.index()].log.to_texts())];
             site.report_with_logs(node, now, ViolationKind::ServerEnded, text, logs);
@@ -102,6 +104,7 @@ impl Exits {
         if site.run.boot_time.is_none() || site.nodes[node.index()].running_task_count > 0 {
             return Vec::new();
         }
+
         let (relevant, others): (Vec<_>, Vec<_>) =
             exits.into_iter().partition(|exit| may_explain_failure(site, exit, node));
         let held = &mut self.held_exits[node.index()];
@@ -159,11 +162,13 @@ impl Servers {
         else {
             return false;
         };
+
         let may_leave = may_leave(&self.site, me, end);
         let is_done = (may_leave || role.restart) && end == ProcessEnd::Exited(0);
         let excuse = if is_done { None } else { self.site.machines.find_excuse(me, end) };
         let start_count = self.site.run.startups[me.index()].start_count;
         let server = &mut self.site.nodes[me.index()];
+
         if server.is_stopping {
             self.end_stop(me, end, now);
         } else if role.restart {
@@ -183,11 +188,13 @@ impl Servers {
         } else {
             return false;
         }
+
         if let Some(excuse) = excuse
             && !self.site.nodes[me.index()].is_stopping
         {
             self.site.run.incidents.excused_exits.push((me, excuse.cause.describe()));
         }
+
         if excuse.is_some() || self.checks.is_running_check(me) {
             self.checks.interrupt_check(&mut self.site, me);
         }
@@ -198,10 +205,12 @@ impl Servers {
                 .first_exit
                 .get_or_insert(format!("the server of {me} {}", describe_end(end)));
         }
+
         let log = &mut self.site.machines.processes[&me].process.stderr_log;
         log.flush();
         self.site.nodes[me.index()].log = log.tail();
         self.site.write_remark(&"rumormill", &format!("the server {}", describe_end(end)), ctx);
+
         let is_error =
             end != ProcessEnd::Exited(0) && excuse.is_none() && !self.site.nodes[me.index()].is_stopping;
         if is_error && self.site.run.boot_time.is_some() {
@@ -209,6 +218,7 @@ impl Servers {
         } else if is_done && !self.site.nodes[me.index()].is_stopping {
             self.exits.crashes.note_clean_exit(me, self.site.run.to_scenario_time(now));
         }
+
         self.readiness.advance_stage(&mut self.site, now);
         true
     }
@@ -287,6 +297,7 @@ pub(super) fn report_crashed_child(site: &mut Site, exits: &[ChildExit], node: N
     if exits.iter().filter_map(|exit| exit.status.signal()).any(|signal| MEMORY_SIGNALS.contains(&signal)) {
         site.duplicates.are_possible = false;
     }
+
     let text = format!("at {}, a process of {node} {words}", format_time(site.run.to_scenario_time(now)));
     let logs = vec![(
         format!("The log of {node} ends with"),
@@ -301,14 +312,17 @@ pub(super) fn report_server_failure(site: &mut Site, node: NodeId, now: Time, fa
     if matches!(end, Some(ProcessEnd::Signaled(signal)) if MEMORY_SIGNALS.contains(&signal)) {
         site.duplicates.are_possible = false;
     }
+
     let shell = &mut site.machines.processes[&node];
     let spins = failure == ProcessFailure::Hangs && shell.tracer.may_poll_for_thread();
     let words = end.map_or_else(|| shell.describe_failure(failure), describe_end);
     shell.process.stderr_log.flush();
+
     let log = shell.process.stderr_log.last_lines();
     let server = &site.nodes[node.index()];
     let start_count = site.run.startups[node.index()].start_count;
     let command = site.server_command(node).unwrap_or_default();
+
     let mut advice = end.map(|end| advise_on_end(command, end, &log)).unwrap_or_default();
     if advice.is_empty() && end.is_some() && site.role_of(node).may_exit && site.run.boot_time.is_some() {
         advice = "; `may_exit` covers no error in an upgrade, or of a role's last server".to_owned();
@@ -321,6 +335,7 @@ pub(super) fn report_server_failure(site: &mut Site, node: NodeId, now: Time, fa
     } else if advice.is_empty() && log.is_empty() {
         advice = ", and its log is empty; let it log to stdout, stderr or a file in /var/log".to_owned();
     }
+
     let (kind, text) = if site.run.boot_time.is_none() {
         (ViolationKind::NotReady, format!("the server of {node} {words} before the test began{advice}"))
     } else if spins {
@@ -339,5 +354,6 @@ pub(super) fn report_server_failure(site: &mut Site, node: NodeId, now: Time, fa
         };
         (kind, format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)))
     };
+
     site.report_with_logs(node, now, kind, text, vec![(format!("The log of {node} ends with"), log)]);
 }

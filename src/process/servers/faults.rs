@@ -34,6 +34,7 @@ impl Servers {
                 self.site.agenda.add_urgent(at, Event::Timer(node, timer));
             }
         };
+
         match fault {
             FaultKind::Reset(tcp) | FaultKind::SilentDrop(tcp) if tcp.on.is_none() => {
                 return send_timers(&tcp.nodes, Timer::Tick);
@@ -49,6 +50,7 @@ impl Servers {
             FaultKind::CutClients(_) => self.clients.links.cuts.push(index),
             _ => return,
         }
+
         self.site.faults.untouched.insert(index);
     }
 
@@ -61,6 +63,7 @@ impl Servers {
             self.readiness.upgrades.extend(nodes);
             return self.readiness.continue_upgrade(&mut self.site, now);
         }
+
         for node in nodes {
             self.site.agenda.add(now, Event::Task(node, Task::Action(index)));
         }
@@ -71,12 +74,14 @@ impl Servers {
         if let Some(driver) = &self.site.run.driver {
             lock_driver(driver).see_end_of_action(ctx.me());
         }
+
         let Some((action, Some(command))) = self.site.find_action(index) else { return };
         let name = printable(&action.name);
         let status = end.status;
         for line in &end.stderr {
             self.site.write_remark(&name, line, ctx);
         }
+
         if status == 0 {
             self.site.faults.untouched.remove(&index);
         } else if let Some(advice) = advise_on_shell_status(command, status) {

@@ -65,10 +65,12 @@ fn is_wrong_template(
         && error.is_refusal()
         && HttpRequest::from_json(&entry.request.text).is_some_and(|request| request.listing.is_some())
         && history.iter().any(|other| matches!(other.outcome, Outcome::Ok(_)));
+
     let got_further = |other: &Entry<Body, Body>| {
         count_successes(other) > count_successes(entry)
             && type_tag(&other.request.text) == type_tag(&entry.request.text)
     };
+
     (lacks_value || is_refused_read)
         && !matches!(error.stage, Stage::Login { .. })
         && !history.iter().any(got_further)
@@ -79,12 +81,14 @@ pub(super) fn report_wrong_template(site: &mut Site, history: &[Entry<Body, Body
     if site.deployment.clients.http.is_none() || site.run.first_violation().is_some() {
         return;
     }
+
     let is_early =
         |entry: &&Entry<Body, Body>| site.faults.list.iter().all(|fault| entry.completed.at < fault.at);
     let has_answer = history.iter().any(|entry| {
         matches!(entry.outcome, Outcome::Ok(_))
             || find_error(entry).is_some_and(|(_, error)| error.status().is_some())
     });
+
     let describe = |entry: &Entry<Body, Body>| {
         let (rejection, error) = find_error(entry)?;
         let words = if !has_answer {
@@ -94,9 +98,11 @@ pub(super) fn report_wrong_template(site: &mut Site, history: &[Entry<Body, Body
         } else {
             return None;
         };
+
         let kind = shorten(&type_tag(&entry.request.text));
         Some((entry.node, printable(&format!("no `{kind}` succeeded. The first {words}"))))
     };
+
     if let Some((node, text)) = history.iter().filter(is_early).find_map(describe) {
         site.report_with_logs(node, now, ViolationKind::NoSuccess, text, Vec::new());
     }

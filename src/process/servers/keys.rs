@@ -127,6 +127,7 @@ impl Register {
             } else {
                 is_write(method) && is_own_path && update.id.is_none()
             };
+
             if may_remove {
                 self.updates.push(Update {
                     id: None,
@@ -166,10 +167,12 @@ impl Keys {
                 Demand::OnceIn { .. } => reads.iter().any(|read| read.key.is_some()),
                 Demand::Nothing | Demand::Prints(_) => false,
             };
+
             if has_keys {
                 readers.push(Reader { name, check, reads, registers: IndexMap::default() });
             }
         }
+
         Keys { readers, failure_count: 0, has_timed_out: false, read_count: 0 }
     }
 
@@ -192,6 +195,7 @@ impl Keys {
         if site.run.system.disk.as_ref().is_some_and(|disk| disk.grace.is_some()) {
             return None;
         }
+
         let request = self.parse(request)?;
         let key = to_name(&request.key);
         let incident_count = self.count_incidents(site);
@@ -200,11 +204,13 @@ impl Keys {
             let is_delete = request
                 .steps()
                 .any(|step| step.method == "DELETE" && register.paths.contains(without_query(&step.path)));
+
             matches!(reader.check.demand, Demand::LatestIn { .. })
                 && register.incident_count < incident_count
                 && !(register.may_be_empty() && register.replaced.is_empty())
                 && (is_delete || reader.find_id(site, &request).is_some())
         };
+
         let reader = self.readers.iter().position(is_due)?;
 
         let mut read = self.readers[reader].find_read(&key)?.clone();
@@ -212,6 +218,7 @@ impl Keys {
         if let Some(id) = &mut read.id {
             *id = RequestId::Final(READ_INDICES.start + self.read_count % READ_INDICES.len()).to_string();
         }
+
         let request = Body::new(site.deployment.to_sent_form(read.to_json()));
         Some(EarlyRead { request, reader, key, incident_count })
     }
@@ -235,9 +242,11 @@ impl Keys {
                 Some(_) | None => return Finding::Unreadable,
             },
         };
+
         if !is_right {
             return Finding::Wrong(reader.name);
         }
+
         register.incident_count = read.incident_count;
         Finding::Right
     }
@@ -248,6 +257,7 @@ impl Keys {
         self.release(client);
         let key = to_name(&request.key);
         let incident_count = self.count_incidents(site);
+
         for reader in &mut self.readers {
             let id = reader.find_id(site, &request);
             let to_update =
@@ -266,6 +276,7 @@ impl Keys {
                     register.updates.push(update.clone());
                     register.paths.insert(without_query(&request.path).to_owned());
                 }
+
                 if *own_key == key || key.is_none() {
                     register.add_removal(own_key, &request, update);
                 }
@@ -296,6 +307,7 @@ impl Keys {
                 Err(_) => {}
             }
         }
+
         self.release(client);
     }
 

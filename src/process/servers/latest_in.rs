@@ -60,6 +60,7 @@ impl Registers<'_> {
                 outlook: Outlook::Final,
             });
         };
+
         let ids: IndexSet<_> = writes.iter().map(|write| write.id.as_str()).collect();
         let pages: Vec<_> = part.pages.iter().map(String::as_str).collect();
         let counts = IdFinder::new(ids.clone()).count_listed(&pages, self.check.layout.ids.as_ref());
@@ -79,6 +80,7 @@ impl Registers<'_> {
                     outlook: Outlook::Lagging,
                 });
             }
+
             let cited = vec![find_write(first).position, find_write(second).position];
             let identity = "key has two values";
             return Some(Objection::Mismatch(Mismatch {
@@ -94,6 +96,7 @@ impl Registers<'_> {
         let mut updates: Vec<_> =
             writes.iter().flat_map(|write| self.to_updates(write, intern(&write.id))).collect();
         updates.extend(self.list_removals(key, part, &writes));
+
         let register: Vec<_> = updates.iter().map(|(_, update)| *update).collect();
         if can_be_last_value(&register, found.first().and_then(|id| intern(id))) {
             return None;
@@ -120,6 +123,7 @@ impl Registers<'_> {
                 format!("{} was acknowledged, but {place} has no id", last.unwrap_or_default()),
             ),
         };
+
         let mut cited: Vec<_> = last.map(|(position, _)| *position).into_iter().collect();
         cited.extend(shown.map(|write| write.position).filter(|position| !cited.contains(position)));
         let lost = writes.iter().find(|write| cited.first() == Some(&write.position));
@@ -139,10 +143,12 @@ impl Registers<'_> {
             Fate::Stored if write.is_repeated => vec![certain, possible],
             Fate::Stored => vec![certain],
         };
+
         let is_settled = matches!(write.fate, Fate::Stored | Fate::Deleted) && !write.is_repeated;
         if write.may_be_deleted && !is_settled {
             updates.push(RegisterWrite { value: None, ..possible });
         }
+
         updates.into_iter().map(|update| (write.position, update)).collect()
     }
 
@@ -167,6 +173,7 @@ impl Registers<'_> {
             if request.listing.is_some() || writes.iter().any(|write| write.position == position) {
                 continue;
             }
+
             let has_key = request.key == *key;
             let possible = RegisterWrite { value: None, invoked: entry.invoked, acknowledged: None };
             for (step, effect) in request.steps().zip(list_effects(entry, request.steps().count())) {
@@ -189,6 +196,7 @@ impl Registers<'_> {
                     removals
                         .push((position, RegisterWrite { acknowledged: Some(entry.completed), ..possible }));
                 }
+
                 if !is_certain || entry.phase == Phase::Final || is_repeated(entry) {
                     removals.push((position, possible));
                 }

@@ -13,9 +13,11 @@ pub(super) fn read_log_files(site: &mut Site, node: NodeId) {
     let (Some(disks), Some(shell)) = (&site.machines.disks, site.machines.processes.get_mut(&node)) else {
         return;
     };
+
     if has_ended {
         disks.end_log_lines(node);
     }
+
     let text = disks.take_log_lines(node);
     if text.is_empty() {
         return;
@@ -30,6 +32,7 @@ pub(super) fn read_log_files(site: &mut Site, node: NodeId) {
             }
         }
     };
+
     match &site.log_patterns {
         Some(patterns) => patterns.with_open_line_aside(node, insert),
         None => insert(),

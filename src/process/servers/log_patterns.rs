@@ -103,6 +103,7 @@ impl Matches {
             let is_plain = line.len() <= MAX_LINE_BYTES
                 && !line.ends_with(b" ")
                 && line.iter().all(|byte| matches!(byte, b' '..=b'~'));
+
             if (was_open || !is_plain) && !line.trim_ascii().is_empty() {
                 self.original_lines.push((node, decode_log_line(line)));
             }
@@ -110,6 +111,7 @@ impl Matches {
                 line.clear();
             }
         }
+
         line.drain(..line.len().saturating_sub(MAX_OPEN_BYTES));
     }
 
@@ -118,6 +120,7 @@ impl Matches {
         if self.is_closed {
             return;
         }
+
         let is_match = |pattern: &Pattern| forms.iter().any(|form| pattern.0.is_match(form));
         if self.forbidden.is_none()
             && let Some(pattern) = patterns.never.iter().find(|pattern| is_match(pattern))
@@ -129,6 +132,7 @@ impl Matches {
                 pattern: pattern.0.as_str(),
             });
         }
+
         // Every run has a boot, so its lines show nothing about faults.
         for (is_seen, pattern) in self.seen.iter_mut().zip(patterns.sometimes.values()) {
             *is_seen = *is_seen || (now > Time::ZERO && is_match(pattern));
@@ -148,6 +152,7 @@ impl LogSink for LogPatterns {
             if !std::mem::take(&mut matches.is_continued) {
                 matches.search(self.patterns, &[text], node, now);
             }
+
             for (node, line) in std::mem::take(&mut matches.original_lines) {
                 let colourless =
                     strip_escape_sequences(line.trim_start_matches('\u{feff}').trim_end_matches('\r'));

@@ -75,10 +75,12 @@ impl Comparison<'_> {
             Flaw::Unexpected => format!("{name} was refused, but is in {listing}"),
             Flaw::Returned => format!("{name} was deleted, but is in {listing}"),
         };
+
         let outlook = match flaw {
             Flaw::Lost | Flaw::Returned => Outlook::Lagging,
             Flaw::Repeated | Flaw::Unexpected => Outlook::Final,
         };
+
         let has_flaw = |other: &&Write| find_flaw(other, &counts) == Some(flaw);
         let flawed: Vec<_> = writes.values().filter(has_flaw).collect();
         let peer_fate = if flaw == Flaw::Returned { Fate::Deleted } else { Fate::Stored };
@@ -87,6 +89,7 @@ impl Comparison<'_> {
             .filter(|other| other.kind == write.kind && other.fate == peer_fate && !other.is_final)
             .collect();
         let is_universal = peers.len() >= MIN_IDS_FOR_ADVICE && peers.iter().all(has_flaw);
+
         if is_universal {
             let word = if flaw == Flaw::Returned { "deleted" } else { "acknowledged" };
             text += &format!(". The same holds for every {word} `{}`", shorten(&write.kind));
@@ -104,14 +107,17 @@ impl Comparison<'_> {
                     outlook: Outlook::Final,
                 });
             }
+
             text += &format!(". If these are one record, {advice}");
         }
+
         if flaw == Flaw::Repeated
             && is_universal
             && let Some(ids) = &self.check.layout.ids
         {
             text += &format!(". Make sure that `{ids}` selects one value in each record");
         }
+
         if flaw == Flaw::Lost {
             let listed: Vec<_> = writes.values().filter(|other| counts.contains_key(&*other.id)).collect();
             if !self.has_faults && self.is_first_page(&listed, &flawed) {
@@ -121,6 +127,7 @@ impl Comparison<'_> {
             if !self.has_faults && self.may_lack_page_zero(&listed, &flawed) {
                 return Some(Objection::Unclear { text, advice: PAGE_ZERO_ADVICE.to_owned(), outlook });
             }
+
             text += &self.explain_loss(write, &listed, &peers);
         }
 
@@ -145,6 +152,7 @@ impl Comparison<'_> {
                 merged.insert(&write.id, write.clone());
             }
         }
+
         for entry in self.history {
             if let Some(request) = HttpRequest::from_json(&entry.request.text)
                 && request.method == "DELETE"
@@ -186,6 +194,7 @@ impl Comparison<'_> {
         let Some(ids) = &self.check.layout.ids else { return false };
         let mut sizes = self.outputs.iter().map(|page| ids.select_records(page).len());
         let first_size = sizes.next().unwrap_or_default();
+
         // Only a page that another one follows shows the size of a full one.
         let is_full = sizes.next().is_some_and(|size| size > 0);
         let is_one_page = if is_full {
@@ -209,6 +218,7 @@ impl Comparison<'_> {
         let is_overwritten = |other: &&Write| other.kind == write.kind && other.key == write.key;
         let is_update =
             write.key.is_some() && ["PUT ", "PATCH "].iter().any(|start| write.kind.starts_with(start));
+
         if !is_kind_listed && !self.has_faults && write.kind.contains(KIND_SEPARATOR) {
             ". A flow must leave its id, unless it ends with a DELETE or a POST to a path such as /delete"
                 .to_owned()

@@ -47,6 +47,7 @@ impl Clients {
                 remarks.push(format!("the client {} is {words}", client.name));
             }
         }
+
         for remark in remarks {
             site.write_remark(&"rumormill", &remark, ctx);
         }

@@ -159,6 +159,7 @@ impl Clients {
             words.trim_end_matches('.'),
             self.advise_on_connecting(site, *node)
         );
+
         let node = *node;
         let logs = vec![(format!("The stderr of {client} ends with"), log.clone())];
         site.report_with_logs(node, now, ViolationKind::NoSuccess, text, logs);
@@ -181,6 +182,7 @@ impl Clients {
             let text = format!("a final request to {node} failed: at {}, {text}{advice}", format_time(*at));
             warnings.push((text, Concern::FailedFinalRequest));
         }
+
         for (request_type, (count, FailedRequest { client, at, words, .. })) in failures {
             if *count >= MIN_FAILURES_FOR_WARNING && !successes.contains(request_type) {
                 let text =
@@ -188,21 +190,25 @@ impl Clients {
                 warnings.push((text, Concern::NoSuccess { request_type: request_type.clone() }));
             }
         }
+
         if let Some(response) = &self.outcomes.error_in_success {
             let text = format!(
                 "the response {response} counts as a success. For a failure, print {{\"type\": \"error\", \"code\": 13}}; otherwise give it another `type`"
             );
             warnings.push((text, Concern::ErrorInSuccess));
         }
+
         warnings.extend(self.explain_missing_network(site).map(|text| (text, Concern::NoNetwork)));
         if *exit_count > 0 {
             let text =
                 format!("clients exited during {}, first {first_exit}", format_count(*exit_count, "request"));
             warnings.push((text, Concern::ClientExits));
         }
+
         if let Some((heading, lines)) = log {
             site.run.incidents.add_quote(heading, lines);
         }
+
         warnings.into_iter().map(|(text, concern)| (text, WarningKind::of(&concern))).collect()
     }
 }

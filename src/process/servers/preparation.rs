@@ -59,6 +59,7 @@ impl Preparer<'_> {
         if let Some(lines) = lock(kept).get(&(seed, count, start_date)) {
             return lines.clone();
         }
+
         let variables = Scripts::new(self.deployment, scenario)
             .export_variables(self.deployment.first_node(self.deployment.served_role()));
         let command = format!("{} {seed} {count}", command.trim_end());
@@ -69,10 +70,12 @@ impl Preparer<'_> {
         if cancellation.check().is_some() {
             return lines;
         }
+
         let mut kept = lock(kept);
         if kept.len() == MAX_KEPT_LISTS {
             kept.shift_remove_index(0);
         }
+
         kept.insert((seed, count, start_date), lines.clone());
         lines
     }
@@ -93,6 +96,7 @@ impl Preparer<'_> {
                     format!("{key} has left $RUMORMILL_DATA empty; only that folder is kept, so write there");
                 if disks.has_data(node) { Ok(disks) } else { Err(PreparationError { text, quote: None }) }
             };
+
             // Other runs wait meanwhile, since they need the same disk.
             let cancellation = Cancellation::new();
             let mut known = lock(&self.pool.preparations.disks);
@@ -101,6 +105,7 @@ impl Preparer<'_> {
             if prepared.is_err() && cancellation.check().is_some() {
                 known.shift_remove(&key);
             }
+
             drop(known);
             disks.begin_with_data_of(node, &prepared?);
         }
@@ -119,6 +124,7 @@ impl Preparer<'_> {
             text: format!("{key} {words}"),
             quote: Some(LogQuote { heading: "It printed".to_owned(), lines }),
         };
+
         let cancellation = Cancellation::new();
         let disks = Disks::new(self.disk);
         let mut now = Time::ZERO;
@@ -129,6 +135,7 @@ impl Preparer<'_> {
             SharedHost::default(),
             ClockReading::correct(now),
         );
+
         let mut shell = shell.map_err(|error| to_error(describe_start_error(error), Vec::new()))?;
         let script = format!("{variables}\n{}", Scripts::for_command(command));
         let mut input = StepInput::Script(&script);
@@ -136,6 +143,7 @@ impl Preparer<'_> {
             if cancellation.check().is_some() {
                 return Err(to_error("was interrupted".to_owned(), Vec::new()));
             }
+
             let step =
                 shell.step(ClockReading::correct(now), input).map_err(|words| to_error(words, Vec::new()))?;
             match (step.ended_task, step.wake_up) {

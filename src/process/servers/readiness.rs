@@ -108,6 +108,7 @@ impl Readiness {
         if site.nodes[node.index()].is_stopping {
             site.timeline.healed_at = now;
         }
+
         let is_awaited = is_awaited || self.stage == Stage::Starting;
         let has_failed = last_end.is_some_and(|end| end != ProcessEnd::Exited(0));
         let distrusted_until = if has_failed { now + PROBATION_TIME } else { Time::ZERO };
@@ -121,6 +122,7 @@ impl Readiness {
             max_listener_count: site.nodes[node.index()].max_listener_count,
             ..Server::default()
         };
+
         // An upgrade waits for a node that a fault has restarted, too.
         if is_awaited || (is_upgraded && !self.upgrades.is_empty()) {
             site.nodes[node.index()].is_awaited = true;
@@ -131,6 +133,7 @@ impl Readiness {
     pub(super) fn note_ready(&mut self, site: &mut Site, node: NodeId, now: Time) {
         let server = &mut site.nodes[node.index()];
         (server.is_ready, server.is_awaited, server.last_end) = (true, false, None);
+
         // The first `ready` after a restart runs only when `settle` has ended, so its success says nothing
         // about the time.
         let has_blocked = now > self.recovering_since + PROBE_TIMEOUT;
@@ -139,6 +142,7 @@ impl Readiness {
             site.timeline.late_ready_at = now;
             site.timeline.recovered_at = now;
         }
+
         self.continue_upgrade(site, now);
     }
 
@@ -157,6 +161,7 @@ impl Readiness {
         if now >= site.timeline.recovery_deadline() {
             return;
         }
+
         let nodes = self.list_unready(site);
         if nodes.is_empty() && !has_running_action(site) {
             return self.release_requests(site, now);
@@ -167,6 +172,7 @@ impl Readiness {
             server.is_awaited = true;
             site.agenda.add(now, Event::Probe(node, server.probe_count));
         }
+
         self.stage = Stage::Recovering;
         self.recovering_since = now;
         hold_requests_until(site, site.timeline.recovery_deadline());
@@ -177,6 +183,7 @@ impl Readiness {
         let is_delayed = site.timeline.settled_at() > site.timeline.storm_end + site.timeline.settle;
         site.timeline.requests_wait_until =
             if is_delayed { now.max(site.timeline.settled_at()) } else { now };
+
         // A server that got ready at the last moment may still have to find its leader.
         if site.timeline.repeats_until > Time::ZERO {
             site.timeline.repeats_until = site
@@ -203,6 +210,7 @@ impl Readiness {
             .iter()
             .map(|node| &site.nodes[node.index()])
             .all(|server| server.is_ready && !server.is_awaited);
+
         let next = match self.role_stages[id.0] {
             RoleStage::Waiting if role.after.iter().all(is_done) => {
                 // The simulator starts the nodes that wait for nothing.
@@ -220,6 +228,7 @@ impl Readiness {
                 } else {
                     nodes.len()
                 };
+
                 nodes.truncate(count);
                 await_task(site, Task::Setup, nodes, now);
                 RoleStage::SettingUp
@@ -229,6 +238,7 @@ impl Readiness {
                 return false;
             }
         };
+
         self.role_stages[id.0] = next;
         if next != RoleStage::Done {
             site.agenda.add(now + site.timeline.patience.limit, Event::RoleDeadline(id, next));
@@ -244,6 +254,7 @@ impl Readiness {
             (_, RoleStage::SettingUp) => "is being set up",
             (_, _) => "is not ready yet",
         };
+
         let last_line = site.nodes[node.index()]
             .log
             .to_texts()
@@ -266,6 +277,7 @@ impl Readiness {
         if server.is_awaited {
             server.log = process.process.stderr_log.tail();
         }
+
         if role.run.is_none() && !server.is_ready {
             self.note_ready(site, me, now);
         } else if role.ready.is_none()
@@ -322,6 +334,7 @@ impl Readiness {
         let id = site.roles[node.index()];
         let role = site.role_of(node);
         let server = &mut site.nodes[node.index()];
+
         match (Task::from_code(end.code), status) {
             (Task::Check | Task::Action(_) | Task::Stop, _) => {}
             (Task::Ready, _) if server.is_ready || server.is_stopping => {}
@@ -338,6 +351,7 @@ impl Readiness {
                     let logs = vec![(format!("{key} printed"), output)];
                     return site.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
                 }
+
                 server.failed_probe = Some((status, output));
                 site.agenda
                     .add(now + to_probe_delay(server.probe_count), Event::Probe(node, server.probe_count));
@@ -349,12 +363,14 @@ impl Readiness {
                     ProcessEnd::Exited(status),
                     &output,
                 );
+
                 if advice.is_empty() && role.ready.is_none() && role.run.is_some() {
                     advice = format!(
                         "; if the server was not ready for it yet, add {}",
                         deployment.name_key(id, "ready")
                     );
                 }
+
                 let key = deployment.name_key(id, "setup");
                 let text = format!("{key} exited with status {status} on {node}{advice}");
                 let logs = vec![
@@ -399,10 +415,12 @@ impl Readiness {
             let server = &site.nodes[node.index()];
             site.roles[node.index()] == role && (server.is_awaited || !server.is_ready)
         });
+
         let Some(&node) = nodes.first().filter(|_| self.role_stages[role.0] == stage) else { return };
         if stage == RoleStage::SettingUp {
             return report_unfinished_task(site, &site.deployment.name_key(role, "setup"), node, now);
         }
+
         let (text, logs) = describe_unready(site, &nodes, &site.timeline.patience.name_limit());
         site.report_with_logs(node, now, ViolationKind::NotReady, text, logs);
     }
@@ -411,6 +429,7 @@ impl Readiness {
         if self.stage != stage {
             return;
         }
+
         let nodes = awaited_nodes(site);
         if stage == Stage::Recovering {
             // The deadline moves with the end of each stop and each action.
@@ -420,8 +439,10 @@ impl Readiness {
             if now < site.timeline.recovery_deadline() {
                 return hold_requests_until(site, site.timeline.recovery_deadline());
             }
+
             self.stage = Stage::Running;
         }
+
         let Some(&node) = nodes.first() else { return };
         if stage == Stage::Syncing {
             return report_unfinished_task(site, "sync", node, now);
@@ -443,6 +464,7 @@ impl Readiness {
                 site.run.incidents.add_quote(heading, lines);
             }
         }
+
         if let Some(node) = self.upgrades.front() {
             warnings
                 .push((format!("the upgrade never reached {node}"), WarningKind::of(&"unfinished upgrade")));
@@ -455,8 +477,10 @@ impl Readiness {
         if site.nodes.iter().any(|server| server.is_upgraded && !server.is_ready) {
             return;
         }
+
         self.upgrades = self.upgrades.iter().copied().filter(|node| !site.is_gone(*node)).collect();
         let Some(node) = self.upgrades.pop_front() else { return };
+
         // A node that is down gets no signal, and starts with the new command when its fault ends.
         site.nodes[node.index()].is_upgraded = true;
         site.nodes[node.index()].is_awaited = true;
@@ -484,6 +508,7 @@ pub(super) fn begin_probe(site: &mut Site, node: NodeId, count: u32, now: Time) 
     {
         return None;
     }
+
     server.probe_count += 1;
     site.agenda.add(now + to_probe_delay(count + 1).max(PROBE_TIMEOUT), Event::Probe(node, count + 1));
     Some(begin_task(site, node, Task::Ready))
@@ -515,6 +540,7 @@ pub(super) fn require_ready_again(site: &mut Site, node: NodeId, now: Time) {
     if role.run.is_none() || (role.ready.is_none() && !server.listeners.is_empty()) {
         return;
     }
+
     server.is_ready = false;
     server.is_awaited = true;
     server.ready_at = None;
@@ -522,6 +548,7 @@ pub(super) fn require_ready_again(site: &mut Site, node: NodeId, now: Time) {
     if let Some(shell) = site.machines.processes.get(&node) {
         server.log = shell.process.stderr_log.tail();
     }
+
     site.agenda.add(now, Event::Probe(node, server.probe_count));
 }
 
@@ -562,6 +589,7 @@ pub(super) fn describe_unready(
             )
         }
     };
+
     let output =
         server.failed_probe.clone().map_or_else(|| server.task_output.last_lines(), |(_, output)| output);
     let logs = vec![

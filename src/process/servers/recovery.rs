@@ -97,6 +97,7 @@ pub(super) fn judge(ending: &Ending, baseline: &Baseline) -> Vec<Doubt> {
             doubts.push(Doubt { symptom: Symptom::NeverServed(index), severity: Severity::Unknown, nodes });
             continue;
         }
+
         for (node, severity) in shortfalls {
             let symptom = if severity == Severity::Warning {
                 Symptom::Unproven(index)
@@ -119,6 +120,7 @@ pub(super) fn judge(ending: &Ending, baseline: &Baseline) -> Vec<Doubt> {
             doubt.severity = Severity::Warning;
         }
     }
+
     doubts.sort_by_key(|doubt| std::cmp::Reverse(doubt.severity));
     doubts
 }
@@ -165,6 +167,7 @@ impl Comparison<'_> {
         let last_of = |node: &NodeId| self.requests.find_decisive(*node);
         let lasts: Vec<_> = self.answers.nodes.iter().filter_map(last_of).collect();
         let Some(best) = lasts.iter().map(|last| last.reply).min() else { return Vec::new() };
+
         let mut shortfalls = Vec::new();
 
         if best != Reply::Served {
@@ -177,6 +180,7 @@ impl Comparison<'_> {
         // Any node may refuse what another one serves.
         let mut laggards = lasts;
         laggards.retain(|last| last.reply > best.max(Reply::Refused));
+
         // After a change of the leader other nodes are the followers, so only their number counts.
         laggards.sort_by_key(|last| !matches!(self.habit_of(last.node), Habit::Never(_)));
         let mut followers = self.list_replies_of_followers();
@@ -222,6 +226,7 @@ impl Comparison<'_> {
             let other = self.requests.latest_on(*peer).next();
             other.is_some_and(|other| other.is_served() && other.content == last.content)
         });
+
         let is_usual = self.list_habits().any(|habit| match habit {
             Habit::Deletes => last.reply == Reply::NotFound && !is_served_elsewhere,
             Habit::Flickers => self.requests.has_served_probe(last.node),
@@ -229,6 +234,7 @@ impl Comparison<'_> {
             Habit::RejectsRepeats(reply) => last.reply <= reply && !self.fails_new_requests(last.node),
             Habit::Serves | Habit::Never(_) | Habit::Stops => false,
         });
+
         is_usual || (last.reply.is_decline() && self.may_lack_earlier_write(last.node))
     }
 

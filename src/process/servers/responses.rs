@@ -44,12 +44,14 @@ fn parse_client_line(
             shorten_line(line)
         ));
     };
+
     let body = if fields.contains_key("type") {
         text.to_owned()
     } else {
         let comma = if fields.is_empty() { "" } else { ", " };
         format!("{{\"type\": \"{}_ok\"{comma}{}", type_tag(&request.text), &text[1..])
     };
+
     parse_response(judge, &body).map_err(|(_, text)| text)
 }
 
@@ -73,6 +75,7 @@ impl Clients {
         if line.trim_ascii().is_empty() {
             return;
         }
+
         if site.deployment.clients.http.is_some()
             && let Some(SecretsLine { secrets }) = SecretsLine::parse(line)
         {
@@ -81,9 +84,11 @@ impl Clients {
             }
             return;
         }
+
         if site.deployment.clients.http.is_some() && line == PAGE_LINE.as_bytes() {
             return self.begin_next_page(site, index, ctx.host_time());
         }
+
         let me = ctx.me();
         let now = ctx.host_time();
         let judge = site.run.judge;
@@ -92,10 +97,12 @@ impl Clients {
         if self.stop_awaiting_late_response(site, index, now) {
             return;
         }
+
         let client = &mut self.list[index];
         let log = |client: &Client| {
             client.process.as_ref().map(|process| process.traced.process.stderr_log.last_lines())
         };
+
         let parsed = match client.request.as_ref().filter(|request| request.is_written) {
             Some(request) => parse_client_line(judge, &request.body, line)
                 .map(|result| match result {
@@ -110,6 +117,7 @@ impl Clients {
                 shorten_line(line)
             )),
         };
+
         match parsed {
             Ok((tag, result)) => {
                 self.outcomes.has_response = true;
@@ -124,10 +132,12 @@ impl Clients {
                             let colon = if text.is_empty() { "" } else { ": " };
                             format!("answered with error {}{colon}{text}", rejection.code.number())
                         };
+
                         let log = log(client).unwrap_or_default();
                         if client.request.as_ref().is_some_and(|request| !request.is_final) {
                             client.failure_count = 0;
                         }
+
                         self.note_failure(site, index, words, log, now);
                     }
                     Ok(_) | Err(_) => {
@@ -135,9 +145,11 @@ impl Clients {
                         self.outcomes.add_success(tag);
                     }
                 }
+
                 if result.is_ok() && self.outcomes.error_in_success.is_none() && has_error_key(line) {
                     self.outcomes.error_in_success = Some(shorten_line(line.trim_ascii()));
                 }
+
                 self.note_response(index, result.as_ref().err().map(|rejection| rejection.code), now);
                 self.end_request(site, index, result, ctx);
             }
@@ -188,17 +200,20 @@ impl Clients {
         if let Some(error) = process.traced.process.spawn_error() {
             return site.run.report_spawn_failure(error, ctx);
         }
+
         // A client may answer, and exit at once.
         let output = if failure == ProcessFailure::Ended {
             std::mem::take(&mut process.traced.process.output)
         } else {
             Vec::new()
         };
+
         let description = process.traced.describe_failure(failure);
         let pipes = &mut process.traced.process;
         let end = to_process_end(pipes.handle.exit_status());
         let log = pipes.stderr_log.last_lines();
         let name = self.list[index].name;
+
         // A stack trace would fill a diagram, so observers get only its cause.
         let destination = site.client_destination(ctx);
         let cause = exit_cause(&log).map(|cause| format!(": {}", shorten_line(cause.trim().as_bytes())));
@@ -208,25 +223,30 @@ impl Clients {
             &name,
             &pipes.stderr_log.take_unassigned_text(),
         );
+
         if failure == ProcessFailure::Ended && end != ProcessEnd::Exited(0) {
             let node = site.run.command_peers.get(&name).copied().unwrap_or(me);
             write_to_log(Destination { node, ..destination }, &name, words.as_bytes());
         }
+
         self.list[index].process = Some(process);
         self.kill_client(site, index, now);
         for line in output.split(|byte| *byte == b'\n') {
             self.handle_client_line(site, index, line, ctx);
         }
+
         self.stop_awaiting_late_response(site, index, now);
         if is_fatal(site, end, self.host_of_client(site, index).id) && failure == ProcessFailure::Ended {
             return self.report_crashed_client(site, index, &describe_end(end), log, ctx);
         }
+
         let advice = match end {
             ProcessEnd::Exited(status) => {
                 advise_on_shell_status(site.deployment.clients.run.as_deref().unwrap_or_default(), status)
             }
             ProcessEnd::Signaled(_) | ProcessEnd::ClosedPipes | ProcessEnd::Stopped => None,
         };
+
         if failure != ProcessFailure::Ended || advice.is_some() {
             let words = advice.map_or(description, |advice| describe_end(end) + &advice);
             let text = format!("at {}, the client {name} {words}", format_time(now));
@@ -238,15 +258,18 @@ impl Clients {
                 vec![(format!("The stderr of {name} ends with"), log)],
             );
         }
+
         if self.kind == ClientKind::Command {
             let status = match end {
                 ProcessEnd::Exited(status) => status,
                 ProcessEnd::Signaled(signal) => 128 + signal,
                 ProcessEnd::ClosedPipes | ProcessEnd::Stopped => 1,
             };
+
             if status != 0 {
                 self.outcomes.logs_of_failure.push((format!("The output of {name} ends with"), log));
             }
+
             return self.end_request(
                 site,
                 index,
@@ -254,14 +277,17 @@ impl Clients {
                 ctx,
             );
         }
+
         if !self.list[index].request.as_ref().is_some_and(|request| request.is_written) {
             return;
         }
+
         self.outcomes.add_exit(name, &words, now);
         self.note_failure(site, index, words.clone(), log, now);
         if !self.will_repeat(site, index, Some(ErrorCode::Crash), now) {
             self.back_off(index, now);
         }
+
         self.end_request(
             site,
             index,

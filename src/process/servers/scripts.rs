@@ -117,6 +117,7 @@ impl Scripts {
             // client.
             ClientKind::Command => format!("{} </dev/null >&2; exit $?", in_new_shell(&command)),
         };
+
         format!("{} RUMORMILL_CLIENT=c{number}; {start}", self.export_variables(node))
     }
 
@@ -127,6 +128,7 @@ impl Scripts {
         let list = |role: RoleId, to_word: &dyn Fn(NodeId) -> String| {
             deployment.nodes_of(role, &self.members).into_iter().map(to_word).collect::<Vec<_>>().join(" ")
         };
+
         // Python would keep responses and the last lines of a log in its buffer.
         let mut command = format!(
             "export PYTHONUNBUFFERED=1 RUMORMILL_NODE={node} RUMORMILL_INDEX={} RUMORMILL_ADDRESS={} RUMORMILL_NODES='{}' \
@@ -136,6 +138,7 @@ impl Scripts {
             list(role, &|node| node.to_string()),
             list(role, &|node| self.subnet.address_of(node).to_string())
         );
+
         if deployment.file.is_some() {
             command += &format!(" RUMORMILL_ROLE={}", deployment.role_name(role));
             for role in deployment.role_ids() {
@@ -182,6 +185,7 @@ pub(super) fn advise_on_shell_status(command: &str, status: i32) -> Option<Strin
     {
         return Some(advice);
     }
+
     match status {
         126 => Some("; a program is not executable: use chmod +x".to_owned()),
         127 if !first.contains('/') && Path::new(first).is_file() => {

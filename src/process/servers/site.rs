@@ -95,6 +95,7 @@ impl Site {
             untouched: BTreeSet::new(),
             has_unlisted: is_lossy || !setup.deviations.is_empty(),
         };
+
         Site {
             scripts: Scripts::new(deployment, scenario).with_subnet(machines.host.subnet()),
             run,
@@ -191,11 +192,13 @@ impl Site {
         else {
             return;
         };
+
         let text = format!(
             "at {}, {node} logged a line that matches logs.never: {}",
             format_time(at),
             shorten_line(line.as_bytes())
         );
+
         let log = self.machines.processes.get(&node).map(|shell| shell.process.stderr_log.last_lines());
         let logs = vec![(format!("The log of {node} ends with"), log.unwrap_or_default())];
         self.run.incidents.set_identity(ViolationKind::ForbiddenLine.id(), printable(pattern));
@@ -222,6 +225,7 @@ impl Site {
         if self.run.first_violation().is_some() {
             return;
         }
+
         let is_exit = matches!(
             kind,
             ViolationKind::ServerEnded | ViolationKind::FatalSignal | ViolationKind::BadClient
@@ -230,6 +234,7 @@ impl Site {
             self.duplicates.first_exit.get_or_insert(text);
             return;
         }
+
         let time = self.run.to_scenario_time(time);
         let text =
             if self.run.boot_time.is_none() { text + &self.machines.describe_refusals() } else { text };

@@ -60,6 +60,7 @@ impl Servers {
             FaultKind::Stop(stop) if fault.at == at && stop.nodes.contains(me) => Some((index, stop.grace)),
             _ => None,
         });
+
         if let Some((index, grace)) = found
             && self.site.role_of(me).run.is_some()
             && self.can_stop(me)
@@ -92,6 +93,7 @@ impl Servers {
             &format!("the server gets {}", self.site.role_of(me).stop_signal),
             ctx,
         );
+
         self.signal_processes("$server", ctx);
     }
 
@@ -115,6 +117,7 @@ impl Servers {
                 let is_listed = shutdown.rounds.iter().any(|round| round.contains(&process.id));
                 !process.has_own_parent && !process.sent_signals.contains(&signal) && !is_listed
             });
+
             if orphans.is_empty() {
                 return;
             }
@@ -139,6 +142,7 @@ impl Servers {
                 format_span(grace)
             );
             self.site.write_remark(&"rumormill", &text, ctx);
+
             let at = format_time(ctx.host_time());
             self.warn_once(
                 BadStop::Overdue,
@@ -147,6 +151,7 @@ impl Servers {
                     format_span(grace)
                 ),
             );
+
             self.site.machines.kill(me);
             self.step(StepInput::Time, ctx);
             self.schedule_start_after_stop(me, ctx.host_time());
@@ -165,6 +170,7 @@ impl Servers {
                 format!("at {}, {node} exited with status {status} after {signal}", format_time(now)),
             );
         }
+
         self.schedule_start_after_stop(node, now);
     }
 

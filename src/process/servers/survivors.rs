@@ -117,6 +117,7 @@ impl Clients {
         let suspect = client.survivor.suspect.take();
         let Some(ClientProcess { activity, types, .. }) = &mut client.process else { return };
         activity.error = error.filter(|code| !describes_state(*code));
+
         if let Some(request) = &client.request {
             let record = types.0.entry(type_tag(&request.body.text)).or_default();
             if activity.error.is_none() {
@@ -142,6 +143,7 @@ impl Clients {
         if self.list[index].survivor.late_until.is_some() {
             return;
         }
+
         // A frozen process keeps its connections, which a server may be short of.
         // So without `must_recover` there must be a reason.
         let node = self.list[index].node;
@@ -150,10 +152,12 @@ impl Clients {
                 || ProgramFault::find(&fault.fault)
                     .is_some_and(|facts| facts.timing == FaultTiming::Outage && facts.nodes.contains(node))
         });
+
         let has_reason = site.deployment.clients.must_recover
             || activity.error.is_some()
             || process.types.0.values().any(|record| record.has_failed)
             || has_lost_server;
+
         if has_reason && is_unproven(site, process, now) && self.list[index].survivor.frozen.is_none() {
             let client = &mut self.list[index];
             client.survivor.frozen = client.process.take();
@@ -192,6 +196,7 @@ impl Clients {
         {
             return;
         }
+
         let has_waited = activity.is_some_and(|activity| now.since(activity.asked_at) >= MIN_WAIT);
         let survivor = &mut self.list[index].survivor;
         survivor.failed_final_count += 1;
@@ -213,6 +218,7 @@ impl Clients {
                     .check_warnings
                     .push((text, WarningKind::about(WarningTopic::LeftOut, &"must_recover")));
             }
+
             self.kill_process_of(site, index, process, now);
         }
     }
@@ -223,6 +229,7 @@ impl Clients {
         let is_survivor = activity.name_in_load.is_some()
             && !site.has_clients_on_nodes()
             && site.list_faults_between(Time::ZERO, now).next().is_some();
+
         // A successor may have got its request just before that timed out.
         if now.since(activity.asked_at).as_nanos() >= self.timeout.as_nanos() / 2 {
             self.list[index].survivor.suspect = None;
@@ -230,6 +237,7 @@ impl Clients {
         if is_survivor && site.deployment.clients.must_recover {
             return self.await_late_response(site, index, now + site.timeline.patience.limit);
         }
+
         // A process that has sent packets may only have been waiting for the server.
         let was_delayed = site.list_faults_between(activity.asked_at, now).any(|fault| {
             matches!(
@@ -237,9 +245,11 @@ impl Clients {
                 FaultKind::PauseClients(_) | FaultKind::OneClient(_) | FaultKind::Lookups(_)
             )
         });
+
         if is_survivor && !activity.has_sent_packets && !was_delayed {
             self.suspect_process(index);
         }
+
         self.kill_client(site, index, now);
     }
 
@@ -268,10 +278,12 @@ impl Clients {
         if self.list[index].survivor.late_until.is_none_or(|deadline| now < deadline) {
             return;
         }
+
         let healed = site
             .list_faults_between(Time::ZERO, now)
             .map(|fault| fault.period(site.timeline.storm_end).1)
             .max();
+
         match healed {
             Some(Time::MAX) => {}
             Some(healed) if now < healed + site.timeline.patience.limit => {
@@ -279,6 +291,7 @@ impl Clients {
             }
             Some(_) | None => self.suspect_process(index),
         }
+
         self.kill_client(site, index, now);
         self.stop_awaiting_late_response(site, index, now);
     }

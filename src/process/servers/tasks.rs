@@ -47,8 +47,10 @@ impl TaskOutput {
                     end = TaskEnd { code, status: 1, stdout: Vec::new(), stderr: vec![error] };
                 }
             }
+
             return Some(end);
         }
+
         match &mut self.stderr {
             Some(log) => log.add(&[line, b"\n"].concat()),
             None if line == STDERR_MARK.as_bytes() => self.stderr = Some(StderrLog::default()),

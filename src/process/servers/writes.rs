@@ -68,6 +68,7 @@ fn to_write(
     let fields: Value = serde_json::from_str(&entry.request.text).ok()?;
     let id = fields["id"].as_str().filter(|id| !id.is_empty())?;
     let request = HttpRequest::from_json(&entry.request.text);
+
     // For a client of the user's own, any request with an id is a write.
     let own = vec![(fields["type"].as_str().unwrap_or_default(), "POST")];
     let steps = request.as_ref().map_or(own, HttpRequest::list_planned_steps);
@@ -100,6 +101,7 @@ fn to_write(
     if (fate != Fate::Refused && !is_due(entry)) || (fate == Fate::Deleted && is_repeated) {
         fate = Fate::Unknown;
     }
+
     Some(Write {
         id: id.to_owned(),
         key: fields.get("key").cloned(),
@@ -153,12 +155,14 @@ pub(super) fn list_effects(entry: &Entry<Body, Body>, count: usize) -> Vec<Effec
         Outcome::Info(Reason::Rejected(error)) => HttpError::of(&entry.request.text, error),
         Outcome::Info(_) | Outcome::Open => None,
     };
+
     let (number, effect) = match error.map(|error| error.stage) {
         None | Some(Stage::Page(_) | Stage::AfterRetry(_)) => return vec![Effect::Possible; count],
         Some(Stage::First) => (1, Effect::Possible),
         Some(Stage::InDoubt(number)) => (number, Effect::Possible),
         Some(Stage::Failed(number) | Stage::Login { before: number, .. }) => (number, Effect::Impossible),
     };
+
     let mut effects = vec![Effect::Certain; number.saturating_sub(1).min(count)];
     effects.push(effect);
     effects.resize(count, Effect::Impossible);

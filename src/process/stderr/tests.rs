@@ -106,12 +106,14 @@ fn lines_reach_the_queue_whole_and_bounded() {
     for chunk in startup.as_bytes().chunks(MAX_CHUNK_BYTES) {
         log.add(chunk);
     }
+
     assert!(log.unassigned_text().len() <= MAX_UNASSIGNED_BYTES);
     log.assign_to(Destination { queue: Some(queue.clone()), ..nowhere() });
     assert_eq!(queue.take().last().unwrap().text, "line 199999");
     for chunk in [&b"in \xc3"[..], b"\xa9 parts\n\n", &[b'x'; 3 * MAX_LINE_BYTES], b"\nno newline"] {
         log.add(chunk);
     }
+
     log.end_step();
     let cut = "x".repeat(MAX_LINE_BYTES - CUT_MARK.len()) + CUT_MARK;
     let texts: Vec<String> = queue.take().into_iter().map(|line| line.text).collect();
@@ -126,6 +128,7 @@ fn an_error_is_found_among_the_lines_of_one_step() {
     log.add(b"Traceback (most recent call last):\n  File \"n.py\", line 3\nNameError: x\n");
     assert_eq!(log.take_error().unwrap()[2], "NameError: x");
     assert_eq!(log.take_error(), None, "each error is returned once");
+
     let mut incidents = ProgramIncidents::default();
     let lines = ["Traceback", "NameError: x"].map(str::to_owned);
     let error = |node, stderr| ProgramError { node: NodeId(node), at: None, stderr };

@@ -44,6 +44,7 @@ pub(super) fn aim_final_requests(
         .map(|(_, request)| request.clone())
         .filter(|request| deployment.find_reader(request).is_some())
         .collect();
+
     for other in
         served.iter().filter(|other| **other != node && !down.contains(**other)).take(MAX_FURTHER_READERS)
     {
@@ -195,13 +196,16 @@ impl EndedRun<'_> {
             // A check that cannot decide adds nothing to a failure.
             examination.failures.retain(|timed| is_caused_by_node(&timed.failure.problem));
         }
+
         if !examination.doubts.is_empty() || examination.is_cut_short {
             recovery.withdraw_success();
         }
+
         if examination.is_cut_short {
             recovery.warning =
                 Some(describe_omission("the end of the system's checks, which take too many events"));
         }
+
         self.state.lock().run().check_warnings.extend(examination.doubts);
         self.record_failures(examination.failures, cluster, &mut recovery);
 
@@ -262,6 +266,7 @@ impl EndedRun<'_> {
         let Some(mut unready) = cluster.await_nodes() else {
             return Examination { is_cut_short: true, ..Examination::default() };
         };
+
         // A workload looks only at the role that serves it, and only if it has requests.
         let served: Vec<NodeId> = (cluster.history().iter())
             .filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
@@ -276,6 +281,7 @@ impl EndedRun<'_> {
                 abbreviate_nodes(&unready),
                 Patience::of(deployment, self.scenario).advise_on_recovery()
             );
+
             let failure = CheckFailure {
                 problem: Problem::new(ProblemKind::Silent, text),
                 identity: String::new(),
@@ -284,11 +290,13 @@ impl EndedRun<'_> {
                 nodes: unready,
                 outlook: Outlook::Final,
             };
+
             return Examination {
                 failures: vec![TimedFailure::now(failure, cluster)],
                 ..Examination::default()
             };
         }
+
         self.state.examiner.as_ref().map(|examiner| examiner.examine(self, cluster)).unwrap_or_default()
     }
 
@@ -314,12 +322,14 @@ impl EndedRun<'_> {
         let CheckFailure { problem, identity, wrong_writes, cited, nodes, .. } = timed.failure;
         let history = cluster.history();
         let known_count = history.partition_point(|entry| entry.invoked.at <= timed.at);
+
         let mut evidence = self.judge.cite(&history[..known_count], &cited, nodes, timed.at);
         // Unless a final request shows the problem, anything that has happened before the check may have
         // caused it.
         if !evidence.operations.iter().any(|operation| operation.is_final) {
             evidence.certain_at = timed.at;
         }
+
         let numbers = cluster.operation_indices();
         for operation in &mut evidence.operations {
             operation.index = numbers[operation.index];

@@ -33,6 +33,7 @@ impl<'a> Silence<'a> {
                 first_hung = Some(entry);
             }
         }
+
         let limit = first_hung.map_or(Time::MAX, |entry| entry.invoked.at);
         let successes = entries.filter(|entry| is_ok(entry)).map(|entry| entry.completed.at);
         Silence { first_hung, last_success: successes.filter(|at| *at <= limit).max() }

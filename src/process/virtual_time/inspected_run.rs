@@ -50,6 +50,7 @@ pub(super) fn finish(
         });
         ended = if outcome.has_failed() { sim.now() } else { at };
     }
+
     let mut nodes = state.lock();
     let (run, machines) = nodes.parts();
     if Cancellation::new().check().is_none() {

@@ -45,6 +45,7 @@ pub(super) fn read_again(
                 *read = later;
             }
         }
+
         history.sort_by_key(|entry| entry.invoked);
 
         let (summary, mut warnings) = judge(history.clone());
@@ -52,6 +53,7 @@ pub(super) fn read_again(
             warnings.push(describe_delay(failed, time));
             return Some(LatePass { summary, warnings });
         }
+
         if has_changed {
             retries.note_other_answer(cluster.now());
         } else {

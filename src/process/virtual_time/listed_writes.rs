@@ -124,6 +124,7 @@ impl ListedWrites {
         if self.is_saved(name, kind) {
             return true;
         }
+
         let is_listed = self.checks.values().any(|kinds| kinds.all.contains(kind));
         if is_listed || !self.acknowledged.contains(kind) || !self.is_complete(deployment) {
             return self.checks.get(name).is_some_and(|kinds| kinds.all.contains(kind));
@@ -134,6 +135,7 @@ impl ListedWrites {
         if open.iter().any(|(_, check)| check.names(kind)) {
             return false;
         }
+
         open.retain(|(_, check)| check.of().is_none());
         let mut suited = open.clone();
         suited.retain(|(_, check)| matches!(check.demand, Demand::LatestIn { .. }) == key.is_some());
@@ -161,12 +163,14 @@ pub(super) fn to_baseline_scenario(scenario: &Scenario, deployment: &Deployment,
         "rate": deployment.clients.rate.unwrap_or(DEFAULT_RATE),
         "time_limit": if has_templates { at.since(Time::ZERO + warmup) + INTERVAL } else { deployment.time_limit() },
     });
+
     let mut system = SystemChoices::default();
     if let Some(drawn) = scenario.system {
         system.roles = drawn.roles;
         system.vary = drawn.vary;
         system.settings = drawn.settings;
     }
+
     let minimal = r#"{"name": "baseline", "nodes": 1, "protocol": {"-": {}}, "workload": {"-": {}}}"#;
     let defaults = Document::parse("", minimal).and_then(|document| document.root().read());
     Scenario {

@@ -92,6 +92,7 @@ impl Lockstep {
         let line = format!(
             "{{\"id\":0,\"src\":\"c0\",\"dest\":\"{first_node}\",\"at\":0,\"seed\":0,\"body\":{{{init_fields},\"lockstep\":1,\"msg_id\":1}}}}\n"
         );
+
         self.timeout = INIT_TIMEOUT;
         let result = self.exchange(line.as_bytes(), parse_init_reply);
         self.timeout = STARTUP_TIMEOUT;
@@ -113,6 +114,7 @@ impl Lockstep {
         if text.is_empty() {
             return Some(text);
         }
+
         self.process.stderr_log.reset();
         self.offer_lockstep(members).ok()??;
         let is_newline = |byte: &u8| *byte == b'\n';
@@ -149,6 +151,7 @@ impl Lockstep {
         let mut lines = Vec::new();
         let mut scanned_bytes = 0;
         let mut collected_bytes = 0;
+
         // The loop goes on reading after stdin is closed, because the output may show why the program closed
         // stdin.
         let mut is_stdin_closed = false;
@@ -163,6 +166,7 @@ impl Lockstep {
                     input = &[];
                 }
             }
+
             let buffer = &mut self.process.output;
             let mut line_start = 0;
             while let Some(newline_offset) = buffer[scanned_bytes..].iter().position(|byte| *byte == b'\n') {
@@ -172,10 +176,12 @@ impl Lockstep {
                     buffer.drain(..=line_end);
                     return Ok((lines, terminator));
                 }
+
                 collected_bytes += line.len();
                 lines.push(line.to_vec());
                 (line_start, scanned_bytes) = (line_end + 1, line_end + 1);
             }
+
             buffer.drain(..line_start);
             scanned_bytes = buffer.len();
             let ending = if is_stdin_closed { ProcessFailure::Ended } else { ProcessFailure::Hangs };
@@ -192,6 +198,7 @@ impl Lockstep {
                 self.process.output = lines.join(&b'\n');
                 return Err(failure);
             }
+
             if self.process.output.len() + collected_bytes > MAX_STEP_BYTES || lines.len() > MAX_STEP_LINES {
                 return Err(ProcessFailure::Floods);
             }
@@ -218,6 +225,7 @@ fn parse_init_reply(line: &[u8]) -> Option<InitReply> {
     struct InitLine {
         body: InitBody,
     }
+
     #[derive(Deserialize)]
     struct InitBody {
         r#type: String,
@@ -226,12 +234,14 @@ fn parse_init_reply(line: &[u8]) -> Option<InitReply> {
         #[serde(default)]
         reset: bool,
     }
+
     if let Some(error) = guard::parse_spawn_error(line) {
         return Some(InitReply::SpawnFailed(error));
     }
     if parse_done(line).is_some() {
         return Some(InitReply::Done);
     }
+
     let InitLine { body } = serde_json::from_slice(line).ok()?;
     (body.r#type == "init_ok").then_some(match body.lockstep {
         1 => InitReply::Lockstep { can_reset: body.reset },
@@ -247,6 +257,7 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
         #[serde(borrow)]
         body: &'a RawValue,
     }
+
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
     struct Body {
@@ -260,10 +271,12 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
         #[serde(default)]
         cancel: Vec<u64>,
     }
+
     // Skip the parsing for most lines: a `done` message always contains this word.
     if !line.windows(8).any(|word| word == b"lockstep") {
         return None;
     }
+
     let DoneLine { dest, body } = serde_json::from_slice(line).ok()?;
     (dest == "lockstep").then(|| {
         let invalid_updates = |reason: String| {
@@ -273,6 +286,7 @@ fn parse_done(line: &[u8]) -> Option<TimerUpdates> {
             let error = Some(format!("sent an invalid \"done\" message {excerpt}: {reason}; {advice}"));
             TimerUpdates { error, ..TimerUpdates::default() }
         };
+
         let to_span = |millis: f64| Span::from_nanos((millis * 1e6).round() as u64);
         match serde_json::from_str(body.get()) {
             Ok(Body { timers, cancel, .. }) => match timers.iter().find(|(_, millis)| *millis < 0.0) {
@@ -308,6 +322,7 @@ mod tests {
         let valid = parse(r#"{"type": "done", "timers": [[7, 0.5]], "cancel": [3]}"#);
         assert_eq!(valid.timers, [(Timer::Own(7), Span::from_nanos(500_000))]);
         assert_eq!((valid.cancel, valid.error), (vec![Timer::Own(3)], None));
+
         for (body, reason) in [
             (r#"{"type": "done", "timers": [7]}"#, "invalid type: integer `7`"),
             (r#"{"type": "done", "timer": [[7, 500]]}"#, "unknown field `timer`"),
@@ -316,6 +331,7 @@ mod tests {
             let error = parse(body).error.unwrap();
             assert!(error.contains(reason), "{error}");
         }
+
         assert!(parse_done(br#"{"dest": "n1", "body": {"type": "lockstep"}}"#).is_none());
     }
 }

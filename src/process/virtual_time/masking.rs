@@ -47,6 +47,7 @@ impl SingleRun<'_> {
         {
             log.release(&Secrets::new(&system.secrets));
         }
+
         let sink = log.clone().map(|log| log as Arc<dyn LogSink>);
         let run = SingleRun { extras: Extras { log: sink.as_ref(), ..self.extras }, ..*self };
 
@@ -60,9 +61,11 @@ impl SingleRun<'_> {
             }
             observer => run.run_steps(observer),
         };
+
         if let Some(log) = log {
             log.release(&result.secrets);
         }
+
         mask_summary(&mut result.summary, &|text| result.secrets.mask(text));
         result
     }

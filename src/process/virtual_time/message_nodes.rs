@@ -130,6 +130,7 @@ impl Nodes for MessageNodes {
                 };
                 let Some((request, client)) = node.service_requests.swap_remove(&id) else { return };
                 let body = with_in_reply_to(&Reply::from(&*answer).body(), &request.text);
+
                 match client {
                     Some(client) => self.handle_reply(client, &body, ctx),
                     None => self.send_line(service.name(), &body, ctx),
@@ -177,6 +178,7 @@ impl MessageNodes {
         if self.machines.process(ctx.me()).is_none() {
             return self.step(StepInput::Time, ctx);
         }
+
         let mut lockstep_fields = String::new();
         if self.machines.is_lockstep() {
             // The seed is below 2^53, so that no JSON parser rounds it.
@@ -185,6 +187,7 @@ impl MessageNodes {
             lockstep_fields =
                 format!("\"at\":{}.{:06},\"seed\":{seed},", nanos / 1_000_000, nanos % 1_000_000);
         }
+
         let line = format_line(self.next_line_id, &src, ctx.me(), &lockstep_fields, body);
         self.next_line_id += 1;
         self.step(StepInput::Line(line.as_bytes()), ctx);
@@ -201,14 +204,17 @@ impl MessageNodes {
                 return self.step(StepInput::Time, ctx);
             }
         };
+
         let Some(process) = self.machines.process(me) else { return self.apply(output, ctx) };
         if let Some(stderr) = process.stderr_log.take_error() {
             self.run.incidents.add_error(ProgramError { node: me, at: Some(ctx.host_time()), stderr });
         }
+
         let node = &mut self.nodes[me.index()];
         if node.stage == StartupStage::Ready {
             return self.apply(output, ctx);
         }
+
         node.partial_line.clone_from(&process.output);
         self.apply(output, ctx);
         self.continue_startup(ctx);
@@ -218,6 +224,7 @@ impl MessageNodes {
         for line in lines {
             self.handle_line(&line, ctx);
         }
+
         for (receiver, packet) in packets {
             self.run.record_packet(&packet, ctx);
             // Packets to addresses outside the cluster are dropped.
@@ -225,6 +232,7 @@ impl MessageNodes {
                 ctx.send(receiver, packet);
             }
         }
+
         timer_updates.apply(ctx);
         if let Some(error) = timer_updates.error {
             self.run.report_violation(ViolationKind::WrongTimers, error, ctx);
@@ -239,17 +247,21 @@ impl MessageNodes {
         if let Some(error) = guard::parse_spawn_error(line) {
             return run.report_spawn_failure(error, ctx);
         }
+
         run.log(LineKind::Sent, line, ctx);
         let ParsedMessage { src, dest, body, warnings } = match parse_line(line, me, &run.members) {
             Ok(message) => message,
             Err((kind, text)) => return run.report_violation(kind, text, ctx),
         };
+
         for (kind, text) in warnings {
             run.report_violation(kind, text, ctx);
         }
+
         if let Err((kind, text)) = self.open_requests.check_sender(src, line) {
             return run.report_violation(kind, text, ctx);
         }
+
         run.sent_bytes += message_bytes(&body);
         let node = &mut self.nodes[me.index()];
         match dest {
@@ -259,6 +271,7 @@ impl MessageNodes {
                 if dst != me {
                     return ctx.send(dst, message);
                 }
+
                 // Unlike that of a node in Rust, such a message takes some time.
                 node.last_id += 1;
                 node.self_messages.insert(node.last_id, message);
@@ -293,6 +306,7 @@ impl MessageNodes {
         if !self.machines.is_to_blame(&mut self.run, failure, ctx) {
             return;
         }
+
         let text = self.machines.describe_failure(ctx.me(), failure);
         let Some(process) = self.machines.process(ctx.me()) else { return };
         let (kind, end) = match failure {
@@ -303,12 +317,14 @@ impl MessageNodes {
             }
             ProcessFailure::OutOfMemory => (ViolationKind::TakesMemory, ProcessEnd::Stopped),
         };
+
         process.stderr_log.flush();
         let stderr = process.stderr_log.last_lines();
         let last_input = process.last_input.to_text();
         if failure == ProcessFailure::Ended && self.restart_if_excused(end, ctx) {
             return;
         }
+
         let node = ctx.me();
         let at = ctx.host_time();
         self.run.incidents.failures.push(ProgramFailure { node, at, end, stderr, last_input });

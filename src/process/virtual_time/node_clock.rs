@@ -66,6 +66,7 @@ impl NodeClock {
                 changes.entry(end).or_default().push((index, None));
             }
         }
+
         changes.remove(&Time::MAX);
         let mut active = BTreeMap::new();
         let mut periods = Vec::new();
@@ -76,6 +77,7 @@ impl NodeClock {
                     None => _ = active.remove(&index),
                 }
             }
+
             // Of several faults the last one applies.
             let (wall_nanos, rate) = match active.values().next_back() {
                 Some((since, skew)) => {
@@ -84,6 +86,7 @@ impl NodeClock {
                 }
                 None => (start.as_nanos().cast_signed(), Rate::ONE),
             };
+
             let monotonic_at_start = periods.last().unwrap_or(&Period::CORRECT).monotonic_at(start);
             let wall_offset_nanos = wall_nanos.saturating_sub_unsigned(monotonic_at_start.as_nanos());
             periods.push(Period { start, monotonic_at_start, wall_offset_nanos, rate });
@@ -113,6 +116,7 @@ mod tests {
                 { "at": "0s", "for": "9s", "fault": { "skew": { "nodes": ["n1"], "offset": "7s" } } }]"#,
         )
         .unwrap();
+
         let at = |seconds| Time::ZERO + Span::from_secs(seconds);
         let clock = NodeClock::new(NodeId(0), &faults, at(10));
         let in_seconds = |seconds| {
@@ -120,6 +124,7 @@ mod tests {
             let monotonic = reading.monotonic.as_nanos().cast_signed();
             [monotonic, monotonic + reading.wall_offset_nanos].map(|nanos| nanos / 1_000_000_000)
         };
+
         let expected = [[0, 0], [1, -99], [3, 52], [4, -95], [6, -93], [8, 5], [9, 6]];
         assert_eq!([0, 1, 2, 3, 4, 5, 6].map(in_seconds), expected);
         assert_eq!([4, 5].map(|time| clock.read(at(time)).next_change), [Some(Span::from_secs(2)), None]);

@@ -151,6 +151,7 @@ pub(crate) trait Machines: Send {
             run.report_spawn_failure(error, ctx);
             return false;
         }
+
         if is_excused {
             process.stderr_log.flush();
         }

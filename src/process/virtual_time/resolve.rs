@@ -43,6 +43,7 @@ pub(super) fn resolve(
             deployment.to_scope(&members).draw_faults(&nemesis, scenario.seed, load.time_limit).into_iter();
         scenario.faults.extend(faults.map(|fault| Fault { at: fault.at + scenario.warmup, ..fault }));
     }
+
     if scenario.operations.is_some() {
         if deployment.clients.http.is_some() {
             complete_listed_requests(&mut scenario, &deployment.clients);
@@ -50,6 +51,7 @@ pub(super) fn resolve(
         add_reads_of_checks(&mut scenario, deployment);
         return (scenario, None);
     }
+
     let mut operations = built_in.drawn(&scenario).operations;
     let mut error = None;
     if deployment.clients.has_load() && scenario.workload.name == REQUESTS {
@@ -66,12 +68,14 @@ pub(super) fn resolve(
             Err(cause) => error = Some(cause),
         }
     }
+
     let served = deployment.nodes_of(deployment.served_role(), &members);
     let client_count = scenario.client_count();
     operations.retain(|_| !served.is_empty());
     for operation in &mut operations {
         operation.node = served[(operation.client % client_count) as usize % served.len()];
     }
+
     (Scenario { operations: Some(operations), ..scenario }, error)
 }
 
@@ -122,9 +126,11 @@ fn list_requests(
             (clients.draw_requests(scenario.seed, count as usize).iter().map(to_raw).collect(), Vec::new())
         }
     };
+
     for template in &clients.final_requests {
         finals.extend(clients.expand_final(template, finals.len()).iter().map(to_raw));
     }
+
     if clients.requests.is_some() && (1..count).contains(&(requests.len() as u64)) {
         require_writes(deployment, &requests)?;
     }
@@ -194,12 +200,14 @@ fn parse_requests(
             "printed more than {MAX_REQUESTS} lines; lower `rate` or `time_limit`"
         )));
     }
+
     if lines.is_empty() && count > 0 {
         return Err(to_error("printed no request; print one JSON object on each line of stdout".to_owned()));
     }
     if lines.first().is_some_and(|line| line.starts_with(b"\xff\xfe") || line.starts_with(b"\xfe\xff")) {
         return Err(to_error("printed UTF-16; print UTF-8, or save its file as UTF-8".to_owned()));
     }
+
     let mut requests = Vec::new();
     let mut final_requests = Vec::new();
     for (index, line) in lines.iter().enumerate() {
@@ -220,6 +228,7 @@ fn parse_requests(
                 fields.iter().map(|(key, value)| format!(",{}:{value}", serde_json::json!(key))).collect();
             format!("{{\"type\":{tag}{others}}}")
         };
+
         if is_final { &mut final_requests } else { &mut requests }
             .push(to_saved_form(&request).map_err(|error| reject(&error.text))?);
     }
@@ -236,6 +245,7 @@ fn schedule(requests: Vec<Raw>, scenario: &Scenario, time_limit: Span) -> Vec<Ex
         .collect();
     times.sort_unstable();
     scenario.gather_batches(times.iter_mut());
+
     let clients = (0..scenario.client_count()).cycle();
     let node = crate::base::id::NodeId(0);
     times
@@ -254,14 +264,17 @@ fn check_http_requests(scenario: &Scenario) -> Result<(), ScenarioError> {
             "the built-in HTTP client cannot send the requests of a workload; write a client for `clients.run`",
         ));
     }
+
     let check = |request: &Raw| {
         let request: HttpRequest = serde_json::from_str(&request.0).map_err(|_| "the system file has `clients.http`, so a request needs the texts `type`, `method` and `path`; it may also have `body`, `headers`, `id` and `key`")?;
         request.validate()
     };
+
     for (index, operation) in scenario.operations.iter().flatten().enumerate() {
         check(&operation.request)
             .map_err(|text| ScenarioError::at(format!("operations.{index}.request"), text))?;
     }
+
     for (index, request) in scenario.system.iter().flat_map(|system| &system.final_requests).enumerate() {
         check(request).map_err(|text| ScenarioError::at(format!("system.final_requests.{index}"), text))?;
     }
@@ -279,17 +292,20 @@ pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> 
             "the system file has no clients to send requests; add [clients] with the key `run` or `http`",
         ));
     }
+
     if scenario.workload.name == REQUESTS && scenario.operations.is_none() && deployment.clients.has_load() {
         Load::of(&with_drawn_system(scenario))
             .check_count()
             .map_err(|text| ScenarioError::at("workload.requests.rate", text))?;
     }
+
     if deployment.clients.http.is_some() {
         check_http_requests(scenario)?;
     }
     if deployment.nodes_of(deployment.served_role(), &scenario.members()).is_empty() {
         return Err(ScenarioError::at("absent", "no node is left for the clients; keep one of their role"));
     }
+
     for (index, request) in scenario.system.iter().flat_map(|system| &system.final_requests).enumerate() {
         let has_type = serde_json::from_str::<serde_json::Value>(&request.0)
             .is_ok_and(|request| request["type"].is_string());
@@ -298,6 +314,7 @@ pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> 
             return Err(ScenarioError::at(format!("system.final_requests.{index}"), text));
         }
     }
+
     for (index, fault) in scenario.faults.iter().enumerate() {
         check_clients_of(&fault.fault, scenario, deployment)
             .map_err(|text| ScenarioError::at(format!("faults.{index}"), text))?;
@@ -310,6 +327,7 @@ pub(super) fn check_references(scenario: &Scenario, deployment: &Deployment) -> 
                 .under_key("name")
                 .under_key(&path));
         }
+
         let can_run = |role| {
             listed.map_or(deployment.role(role).upgrade.is_some(), |listed| {
                 deployment.role_of_action(listed) == role

@@ -92,6 +92,7 @@ fn may_delay_nodes(setup: &Setup<ExternalNode>, system: &System) -> bool {
             Pause(_) | Suspend(_) | Busy(_) | Stall(_) | Disk(_) | Aimed(_) | Lookups(_) | KillChild(_)
         )
     };
+
     let has_faults = !setup.faults.is_empty() || !setup.deviations.is_empty();
     (has_faults && system.disk.is_some())
         || setup.faults.iter().any(is_delay)

@@ -74,16 +74,19 @@ impl Protocol for ExternalProtocol {
         if let Some(deployment) = self.pool.system.file() {
             check_references(&scenario, deployment).map_err(|error| document.locate_error(error))?;
         }
+
         check_fault_needs(&scenario, document, |need| is_met(need, &self.pool.system))?;
         match &self.pool.system.disk {
             None => scenario.reject_disks(document)?,
             Some(disk) if disk.grace.is_some() => check_grace(&scenario, &self.pool.system)?,
             Some(_) => {}
         }
+
         if let Some(text) = size_error(&self.judge.value_sizes(&scenario), MAX_READ_BYTES) {
             let path = format!("workload.{}.size", scenario.workload.name);
             return Err(document.locate_error(ScenarioError::at(path, text)));
         }
+
         let to_error =
             |error| ScenarioError::at("", format!("{} {error}", self.pool.name)).with_position("--virtual");
         let launcher =
@@ -92,13 +95,16 @@ impl Protocol for ExternalProtocol {
             let text = "a program that speaks the lockstep protocol is told no date; remove the date, or set it in the program";
             return Err(document.locate_error(ScenarioError::at("start_date", text)));
         }
+
         if launcher.is_lockstep() {
             check_fault_needs(&scenario, document, |need| need != FaultNeed::Tracer)?;
             scenario
                 .reject_stalls(document, "this program speaks the lockstep protocol, so remove the fault")?;
         }
+
         let program = &self.pool.name;
         let workload = &scenario.workload.name;
+
         // In a generated name such as "broadcast-gossip", the program replaces the protocol.
         let is_generated = scenario.name == format!("{workload}-{}", scenario.protocol.name);
         let name = if is_generated { format!("{workload}-{program}") } else { scenario.name.clone() };
@@ -175,6 +181,7 @@ fn check_clients(scenario: &Scenario, system: &System, document: &Document) -> R
             "this needs the commands of a system file; use --system FILE in place of the other programs";
         return Err(document.locate_error(ScenarioError::at("workload", text)));
     }
+
     let is_for_clients =
         |fault: &Fault| matches!(fault.fault, FaultKind::PauseClients(_) | FaultKind::CutClients(_));
     let pause = scenario.faults.iter().position(is_for_clients);
@@ -194,6 +201,7 @@ fn check_clients(scenario: &Scenario, system: &System, document: &Document) -> R
         ),
         (false, ClientKind::Lines) | (true, _) => return Ok(()),
     };
+
     Err(document.locate_error(error))
 }
 
@@ -211,6 +219,7 @@ fn check_grace(scenario: &Scenario, system: &System) -> Result<(), ScenarioError
         "the judge of {name} cannot forgive a lost write; remove the setting, or use a check with `once_in` or one of {}",
         GROWING_WORKLOADS.join(", ")
     );
+
     Err(match file.filter(|file| file.grace.is_some()).and_then(|file| file.file.as_ref()) {
         Some(file) => file.locate(ScenarioError::at("grace", text)),
         None => ScenarioError::at("", text).with_position("--grace"),
@@ -232,11 +241,13 @@ fn check_bounds(
     let Some(name) = valid_bounds(&scenario.expect.bounds).map(|(name, _)| name).find(needs_events) else {
         return Ok(());
     };
+
     let advice = if sized_values::FIGURES.contains(&name) {
         "remove this bound, or give values a `size`, so that messages show them"
     } else {
         "remove this bound, or use another figure"
     };
+
     let text = format!(
         "`{name}` cannot be measured for an external program, because only built-in nodes report the events behind it; {advice}"
     );
@@ -264,10 +275,12 @@ impl ExternalProtocol {
         if !deployment.has_open_listings() || scenario.workload.name != REQUESTS {
             return Baseline::NotNeeded;
         }
+
         let mut listed = self.list_writes(&to_baseline_scenario(scenario, deployment, Span::ZERO));
         if !listed.is_complete(deployment) || listed.has_failed_type {
             listed = self.list_writes(&to_baseline_scenario(scenario, deployment, WARM_UP));
         }
+
         if let Some(system) = &scenario.system
             && !system.covered.is_empty()
         {
@@ -319,12 +332,14 @@ impl ExternalProtocol {
         let run_files = pool.files_per_node * u64::from(scenario.members().present_count() + client_count);
         let template_files = TEMPLATES_PER_NODE * run_files;
         let limit = open_file_limit::raise_to_hard_limit() - rumormill_linux::system::count_spare_files();
+
         // A scenario is observed a second time to compare the runs. Two forks would agree even if the startup
         // of their template is not deterministic, so the second run starts its processes anew.
         // The runs of a search are not compared, and there may be millions of them.
         let is_compared = observer.is_some()
             && extras.steering.is_none()
             && !lock(&pool.observed_scenarios).insert(stable_hash(scenario));
+
         let (spawn_mode, available_files) = match is_compared {
             _ if run_files > limit => (SpawnMode::None, limit),
             false if template_files + run_files <= limit => (SpawnMode::Fork, limit - template_files),
@@ -333,6 +348,7 @@ impl ExternalProtocol {
             }
             _ => (SpawnMode::New, limit),
         };
+
         let permit = pool.file_semaphore.acquire(run_files, available_files);
         let mut observer = observer;
         let borrowed = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
@@ -349,6 +365,7 @@ impl ExternalProtocol {
             let _permit = pool.file_semaphore.acquire(open_file_limit::ALL_FILES, available_files);
             result = run.run(observer);
         }
+
         if let Some(shortage) = result.shortage.take() {
             let error = pool.shortage.get_or_init(|| shortage);
             // The result says nothing about the program, so it must be neither reported nor saved.
@@ -357,6 +374,7 @@ impl ExternalProtocol {
                 error,
             });
         }
+
         let summary = &mut result.summary;
         let inconclusive = summary.problems.iter().filter(|problem| !is_caused_by_node(problem));
         summary.programs.inconclusive_kinds = inconclusive.map(|problem| problem.kind.to_string()).collect();

@@ -51,6 +51,7 @@ impl Secrets {
             if form.len() < MIN_SECRET_BYTES || secret.len() < MIN_SECRET_BYTES {
                 continue;
             }
+
             let piece_length = form.len().min(PIECE_BYTES);
             self.lengths.insert(piece_length);
             self.pieces.extend(form.windows(piece_length).map(hash_of));
@@ -143,6 +144,7 @@ fn list_forms(secret: &str) -> BTreeSet<String> {
         in_ascii_json,
         in_json,
     ]);
+
     // A response is quoted as a string within JSON.
     forms.extend(forms.iter().map(|form| escape(Syntax::Json, form)).collect::<Vec<_>>());
     forms
@@ -160,6 +162,7 @@ fn fill_with_stars(data: &[u8], start: usize, length: usize, masked: &mut [u8]) 
             return;
         }
     }
+
     masked[start..end].fill(b'*');
 }
 

@@ -180,28 +180,33 @@ impl SingleRun<'_> {
             recovery: &recovery,
             has_unfinished_checks: self.is_complete(&run) && incidents.passed_checks.len() < check_count,
         };
+
         warnings.extend(findings.decide(&mut summary, self.scenario));
 
         let explanations = Explanations { incidents, tolerated_violations, warnings, hang, sends_forever };
         let secrets = run.state.lock().run().secrets.clone();
         let too_late = run.guard.cancellation.check_deadline();
+
         let mut summary = self.explain(summary, run, explanations);
         // The deadline may also have ended a run with which this one was compared.
         if let Some(problem) = too_late {
             summary.verdict = Verdict::Unknown;
             summary.problems = vec![problem];
         }
+
         if let Some(driver) = driver
             && summary.verdict == Verdict::Fail
         {
             summary.programs.anchors = Some(lock_driver(&driver).to_log().list_anchors(&summary.faults));
         }
+
         recovery.extend_run(&mut summary, held, reborrow(&mut observer));
         if let Some(hang) = &summary.programs.hang {
             for wait in &hang.waits {
                 observer.see(hang.observed_at, &wait.as_event());
             }
         }
+
         RunResult { summary, injection_points, shortage: shortage::take().or(shortage), secrets }
     }
 
@@ -228,14 +233,17 @@ impl SingleRun<'_> {
                 Recovery::default()
             });
         }
+
         if let Some(problem) = run.abort_reason.clone().or_else(|| run.state.first_violation()) {
             let text =
                 format!("a second run, which this one is compared with, ended early: {}", problem.text);
             own_state.lock().run().check_warnings.push((text, WarningKind::of(&"second run")));
         }
+
         if let Some(shortage) = run.state.finish().shortage {
             own_state.lock().run().shortage.get_or_insert(shortage);
         }
+
         // This run may quote the other.
         own_state.lock().run().secrets.merge(&run.state.lock().run().secrets);
         result.into_inner()
@@ -264,6 +272,7 @@ impl SingleRun<'_> {
             // The digest tells n0..n1 from n0 and n1, but a saved scenario has a name for each.
             setup.faults = setup.faults.into_iter().map(|fault| fault.map_nodes(|node| node)).collect();
         }
+
         let scope = system.file().map(|deployment| deployment.to_scope(&setup.members));
         let steering = self.extras.steering.cloned().unwrap_or_default();
         let mut reactor = Reactor::new(self.scenario.nemesis.as_ref(), &setup, scope);
@@ -275,6 +284,7 @@ impl SingleRun<'_> {
         let mut run = RunState::new(system, judge, &setup, self.spawn_mode, self.extras.log.cloned());
         run.inspection = pool.replace_inspection(None);
         run.baseline = self.extras.baseline.cloned().unwrap_or_default();
+
         let driver = steering.driver.or_else(|| self.new_step_recorder());
         run.driver.clone_from(&driver);
         if reactor.is_some() || has_scripts(driver.as_ref()) {
@@ -283,6 +293,7 @@ impl SingleRun<'_> {
         if let Some(error) = preparation_error.flatten() {
             run.report_preparation_error(error);
         }
+
         let (setup, boot_problem) = match launcher {
             Ok(launcher) => launcher.begin_run(run, setup, self.scenario),
             Err(error) => {
@@ -327,6 +338,7 @@ impl SingleRun<'_> {
         let mut traffic = scenario
             .measures_bytes()
             .then(|| Traffic::new(scenario.nodes, setup.network.regions.clone(), None));
+
         let mut fault_feed = (reactor.is_some() || has_scripts(driver.as_ref()))
             .then_some(FaultFeed { state: &state, planned_count });
         let mut inspection_feed = state.lock().run().inspection.is_some().then_some(InspectionFeed(&state));
@@ -343,6 +355,7 @@ impl SingleRun<'_> {
         if let Some(window) = self.extras.injection_window {
             sim = sim.record_points_in(window.clone());
         }
+
         let mut find_stop = |sim: &Simulation<'_>| guard.find_reason_to_stop(sim);
         let FinishedRun { sim, problem: abort_reason, .. } =
             run_with_guard(sim, scenario.max_events, Some(&mut observers), Some(&mut find_stop));
@@ -380,6 +393,7 @@ impl SingleRun<'_> {
             list_faults(sim, run.planned_count);
         untouched_faults.extend(run.state.lock().list_untouched_faults(&faults));
         untouched_faults.extend(run.state.lock().machines().list_untouched_faults(&faults));
+
         let grace = self.grace(sim, run.storm_end);
         let mut summary = Summary {
             storm_end: run.storm_end,
@@ -399,12 +413,14 @@ impl SingleRun<'_> {
             untouched_faults,
             warning_kinds: run.state.lock().run().violations.warning_kinds(),
         };
+
         evidence.add_to(&mut summary);
 
         let mut warnings = Warnings::new();
         if self.system().has_client_programs() {
             warnings.extend(excuse_refusals(&mut summary));
         }
+
         warnings.extend(run.state.lock().explain_clients(sim.history(), sim.now()));
         (summary, warnings)
     }
@@ -435,6 +451,7 @@ impl SingleRun<'_> {
         if recovery.has_failed() && summary.verdict != Verdict::Fail {
             *warnings = run.state.lock().explain_clients(sim.history(), sim.now());
         }
+
         warnings.append(&mut run.state.lock().run().check_warnings);
         warnings.extend(recovery.warning.take());
         recovery
@@ -453,6 +470,7 @@ impl SingleRun<'_> {
                 return;
             }
         }
+
         let RefusedRead { node, text } = refused;
         run.state.lock().run().violations.add_sentence(node, sim.now(), ViolationKind::UndecidedCheck, text);
     }
@@ -500,6 +518,7 @@ impl SingleRun<'_> {
                 let refusals = excuse_refusals(&mut judged);
                 (judged, refusals.into_iter().collect::<Vec<_>>())
             };
+
             late_pass.set(read_again(cluster, summary, self.scenario, patience, &judge));
             Recovery::default()
         });
@@ -534,6 +553,7 @@ impl SingleRun<'_> {
             let deadline = sim.now().max(run.storm_end + self.scenario.settle) + patience.limit;
             RecoveryLimit { deadline, advice: patience.advise_on_recovery() }
         });
+
         let past = PastFaults {
             members: run.list_served_members(),
             faults: sim.faults().to_vec(),
@@ -543,6 +563,7 @@ impl SingleRun<'_> {
             has_client_programs: self.system().has_client_programs(),
             limit,
         };
+
         let ended = EndedRun {
             inputs: self,
             scenario: self.scenario,
@@ -606,6 +627,7 @@ impl SingleRun<'_> {
         if let Some(copy_counter) = &run.copy_counter {
             copy_counter.add_figures(&mut summary);
         }
+
         let disk_counters = summary.disk;
         set_disk_counters(&mut summary, disk_counters);
         summary.reached = std::mem::take(&mut nodes.run().reached);
@@ -613,6 +635,7 @@ impl SingleRun<'_> {
         if fails_by_silence(&summary) {
             incidents.hang = hang;
         }
+
         incidents.has_client_programs = self.system().has_client_programs();
         incidents.forwarding = find_forwarding(&summary, &run.recording, scenario);
         summary.set_programs(incidents);
@@ -621,6 +644,7 @@ impl SingleRun<'_> {
             .with_traffic(run.traffic, scenario)
             .check_endless_messages(|| sends_forever)
             .with_warnings(newer_warning_count, scenario);
+
         // No figure counts these warnings, because a bound on a figure can be what fails the run.
         if summary.fingerprint(scenario).is_some() {
             nodes.machines().explain_failure(&mut summary, scenario.seed);
@@ -633,6 +657,7 @@ impl SingleRun<'_> {
         let Some(period) = self.system().disk.as_ref().and_then(|disk| disk.grace) else {
             return Grace { period: REPLICATION_GRACE, power_losses: Vec::new() };
         };
+
         let crashes = sim.crashes().iter().filter(|crash| !sim.kills().contains(crash));
         // A node that has been killed does not go down again, but its disk loses power all the same.
         let members = sim.fault_history().members;

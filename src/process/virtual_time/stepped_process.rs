@@ -172,6 +172,7 @@ impl Process {
         let output = Vec::new();
         let stderr_log = StderrLog::default();
         let processor = None;
+
         // If a call below fails, dropping `process` kills it.
         let process = Process {
             handle,
@@ -186,6 +187,7 @@ impl Process {
             log_burst: LogVolume::default(),
             last_input: LastInput::default(),
         };
+
         ioctl_fionbio(&process.stdin, true)?;
         ioctl_fionbio(&process.stdout, true)?;
         ioctl_fionbio(&process.stderr, true)?;
@@ -208,12 +210,14 @@ impl Process {
         if !self.memory_checks.is_multiple_of(MEMORY_CHECK_PERIOD) {
             return Ok(());
         }
+
         let is_too_large = |pid: &i32| {
             let status = read_proc(&format!("{pid}/status"));
             let resident_kib =
                 find_field(&status, "VmRSS:").and_then(|size| size.strip_suffix(" kB")?.parse::<u64>().ok());
             resident_kib > Some(MAX_RESIDENT_KIB)
         };
+
         if list_pids(self).iter().any(is_too_large) { Err(ProcessFailure::OutOfMemory) } else { Ok(()) }
     }
 
@@ -246,12 +250,14 @@ impl Process {
                 result = Err(ProcessFailure::Ended);
                 break;
             }
+
             self.bytes_read += count as u64;
             self.output.extend_from_slice(&chunk[..count]);
             if count < chunk.len() {
                 break;
             }
         }
+
         // Read stderr after stdout, to capture everything that the program logged before its last message.
         while let Some(count @ 1..) = try_read(&mut self.stderr, &mut chunk) {
             self.bytes_read += count as u64;
@@ -276,6 +282,7 @@ impl Process {
                 None => std::thread::sleep(Duration::from_millis(1)),
             }
         }
+
         self.stderr_log.flush();
         // A process closes its files shortly before its exit status is available.
         while self.handle.exit_status().is_none() && !timeout.is_expired(&self.handle) {

@@ -55,17 +55,21 @@ impl MessageStormLimit {
         if sent_bytes - self.measured_at_bytes < BYTES_PER_MEASUREMENT {
             return None;
         }
+
         self.measured_at_bytes = sent_bytes;
         let mut bytes_by_sender = vec![0; sim.members().id_count() as usize];
         for_each_undelivered(sim, &mut |envelope, message| {
             bytes_by_sender[envelope.src.index()] += message_bytes(message);
         });
+
         for (id, bytes) in (0..).map(NodeId).zip(&mut bytes_by_sender) {
             *bytes += sim.node(id).map_or(0, ExternalNode::count_held_bytes);
         }
+
         if bytes_by_sender.iter().sum::<usize>() <= MAX_BYTES_IN_FLIGHT {
             return None;
         }
+
         let (sender, bytes) = (0..).map(NodeId).zip(bytes_by_sender).max_by_key(|(_, bytes)| *bytes)?;
         let text = format!(
             "message storm: at {}, more than {} MiB of messages are in flight or wait for a paused node, which is the limit; {sender} sent {} \
@@ -74,6 +78,7 @@ impl MessageStormLimit {
             MAX_BYTES_IN_FLIGHT >> 20,
             bytes >> 20
         );
+
         Some(Problem::new(ViolationKind::MessageStorm, text))
     }
 
@@ -83,6 +88,7 @@ impl MessageStormLimit {
         if now.since(self.window_start) >= Span::from_secs(1) {
             (self.window_start, self.delivered_before_window) = (now, delivered);
         }
+
         // Messages that wait for a paused node have arrived, and a correct program may send any number of
         // them.
         let in_flight = count_in_flight(sim) as u64;
@@ -95,6 +101,7 @@ impl MessageStormLimit {
         } else {
             return None;
         };
+
         let now = format_time(now);
         let text = format!(
             "message storm: at {now}, {exceeded_limit}, which is the limit for this number of nodes and requests. Look for a message that nodes \

@@ -129,15 +129,18 @@ impl TracedProcess {
         if failure != ProcessFailure::Hangs {
             return self.process.describe_failure(failure);
         }
+
         let output_note = match self.line_count() {
             0 => String::new(),
             lines => format!(" (it printed {lines} lines in that time)"),
         };
+
         let culprit = self
             .tracer
             .name_busy_thread()
             .map(|thread| format!(": {thread} never waits"))
             .unwrap_or_default();
+
         format!(
             "was still busy after {} s of real time{output_note}, which is the limit for one input{culprit}; virtual time stands still while a \
              program computes, so wait with a sleep or a timeout, not with an empty loop",
@@ -171,10 +174,12 @@ impl TracedProcess {
         if self.tracer.wake_synced_threads() | std::mem::take(&mut self.has_waits_to_retry) {
             self.run_until_idle(timeout)?;
         }
+
         self.expire_deadlines(timeout)?;
         self.queue(input);
         let has_input = input != StepInput::Time || std::mem::take(&mut self.has_queued_input);
         let has_new_input = has_input && (self.write_pending_input()? | self.exchange_packets()?);
+
         if has_new_input {
             self.wakeups_in_window = 0;
             self.tracer.on_input();
@@ -183,9 +188,11 @@ impl TracedProcess {
             // `on_input` undid that, so some may be over now.
             self.expire_deadlines(timeout)?;
         }
+
         if self.loop_watch.is_over_limit(&self.tracer, timeout.elapsed(), self.step_timeout) {
             return Err(ProcessFailure::Hangs);
         }
+
         // A change of the clocks may bring the deadline nearer, so the node wakes up just after it.
         let next_change = clocks.next_change.map_or(u64::MAX, |delay| delay.as_nanos() + 1);
         let to_delay =
@@ -194,10 +201,12 @@ impl TracedProcess {
         let StepEvents { packets, caveats, child_exits, stalls, separation_count } =
             self.tracer.take_events();
         python_sources::note_compilation(&self.tracer);
+
         let lines = self.take_lines()?;
         if !lines.is_empty() || !packets.is_empty() {
             self.loop_watch.note_output();
         }
+
         // The end of a stall is no sign of polling.
         self.wakeups_in_window =
             self.wakeups_in_window.saturating_sub(stalls.len() as u32 + separation_count);
@@ -246,6 +255,7 @@ impl TracedProcess {
             if now - self.window_start > Span::from_secs(1).as_nanos() {
                 (self.window_start, self.wakeups_in_window) = (now, 0);
             }
+
             self.wakeups_in_window += 1;
             if self.wakeups_in_window > MAX_WAKEUPS_PER_SECOND {
                 return Err(ProcessFailure::Polls);
@@ -264,11 +274,13 @@ impl TracedProcess {
                 Progress::Idle | Progress::AtForkPoint => return Ok(()),
                 Progress::Ended => return self.process.read_output().and(Err(ProcessFailure::Ended)),
             }
+
             self.process.check_memory_of(|_| self.tracer.pids())?;
             self.check_packet_bytes()?;
             if self.tracer.has_overdue_thread() {
                 self.loop_watch.announce(&self.tracer, timeout.elapsed(), self.step_timeout);
             }
+
             if timeout.is_expired_for_tracee(&self.process.handle)
                 || self.pending_input.len() > MAX_STEP_BYTES
             {

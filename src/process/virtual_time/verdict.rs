@@ -44,6 +44,7 @@ impl Findings<'_> {
             Verdict::Pass if has_unfinished_checks => Verdict::Unknown,
             judged => judged,
         };
+
         recovery.list_findings(summary);
         summary.problems.rotate_right(judged_count);
         list_violations(summary, violations);

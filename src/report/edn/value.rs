@@ -108,10 +108,12 @@ impl JsonToEdn<'_> {
         let mut lookahead = self.chars.clone();
         let has_second_escape = (lookahead.next(), lookahead.next()) == (Some('\\'), Some('u'));
         let is_high_surrogate = (0xd800..0xdc00).contains(&units[0]);
+
         if is_high_surrogate && has_second_escape {
             self.chars = lookahead;
             units.push(self.parse_code_unit());
         }
+
         for c in char::decode_utf16(units) {
             match c {
                 Ok(c) => push_escaped(c, edn),

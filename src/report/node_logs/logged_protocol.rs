@@ -69,9 +69,11 @@ impl LoggedProtocol {
                 hash
             }
         };
+
         if !logged.insert(key) {
             return None;
         }
+
         drop(logged);
         match self.runs {
             LoggedRuns::OneSeed | LoggedRuns::EachChange => self.settings.open(&scenario.members()),

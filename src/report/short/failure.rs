@@ -76,6 +76,7 @@ pub(super) fn describe_problem(summary: &Summary, subject: &str) -> Option<Strin
     } else {
         String::new()
     };
+
     Some(match summary.verdict {
         Verdict::Unknown => format!("This {subject} proves nothing: {text}{more}."),
         // The sentence of a check is the user's.
@@ -150,12 +151,14 @@ impl Report<'_> {
         let is_small = self.is_small_run() || findings.shrunk_from.is_some();
         // A missed bound has no evidence.
         let is_drawn = self.summary.verdict == Verdict::Fail || findings.shrunk_from.is_some();
+
         // A shrunk run has too few values to show how nodes choose their peers.
         let original = findings.shrunk_from.map_or(self.summary, |(_, summary)| summary);
         let causes = forwarding_rows(original).unwrap_or_default();
         let lay_out = |terminal, diagram: &str, quoted_count| {
             self.lay_out(terminal, findings, diagram, &self.quote_program(terminal, quoted_count), &causes)
         };
+
         // The diagram and the quote have the same heights in every terminal.
         let count_lines =
             |diagram: &str, quoted_count| lay_out(Terminal::PIPE, diagram, quoted_count).lines().count();
@@ -169,6 +172,7 @@ impl Report<'_> {
                 true => DiagramStyle::default().lines,
                 false => room_within(LARGE_RUN_LINES),
             };
+
             terminal.draw_diagram_without(
                 &self.quoted_lines(),
                 timeline,
@@ -176,6 +180,7 @@ impl Report<'_> {
                 room.max(MIN_DIAGRAM_LINES),
             )
         });
+
         let fits = |count: &usize| count_lines(&diagram, *count) <= MAX_REPORT_LINES;
         let quoted_count = (MIN_QUOTED_LINES..=MAX_QUOTED_LINES).rfind(fits).unwrap_or(MIN_QUOTED_LINES);
         lay_out(terminal, &diagram, quoted_count)
@@ -191,6 +196,7 @@ impl Report<'_> {
     ) -> String {
         let mut screen = Screen::new(terminal);
         let verdict = self.displayed_verdict();
+
         // Shrinking writes the failure into `expect`, but the user did not expect it.
         let remark = if findings.shrunk_from.is_some() { String::new() } else { self.verdict_remark() };
         let seeds = findings.seeds.filter(|seeds| seeds.requested_runs > 1);
@@ -200,14 +206,17 @@ impl Report<'_> {
             Verdict::Fail => name_problem(self.summary) + &self.name_earlier_faults(),
             Verdict::Pass | Verdict::Unknown => String::new(),
         };
+
         let known = seeds.map_or_else(String::new, |seeds| seeds.results.tally.known.describe_count());
         let heading = join_facts([count, name, known, describe_subject(self.scenario), seed]);
         let sentence = self.describe_crashes().unwrap_or_else(|| self.describe_first_problem());
         screen.verdict_with_sentence(verdict, &remark, &heading, "");
+
         let indent = verdict.to_string().len() + 2;
         for line in self.describe_origin(findings) {
             screen.paragraph(indent, &line);
         }
+
         if diagram.is_empty() && excerpt.is_empty() {
             screen.paragraph(indent, &sentence);
         } else {
@@ -218,14 +227,17 @@ impl Report<'_> {
             screen.blank();
             screen.verdict(verdict, &sentence);
         }
+
         screen.blank();
         for step in steps_of_first_problem(self.summary).iter().take(MAX_STEPS) {
             screen.row("because", &step.text);
         }
+
         screen.add_rows(causes.iter().cloned());
         for text in self.missed_expectations() {
             screen.marked_row(Style::Bad, "expected", &text);
         }
+
         screen.add_rows(self.list_other_problems());
         screen.add_rows(seeds.and_then(|seeds| seeds.other_failures_row()));
         screen.add_rows(super::hang::to_rows(self.summary, findings.run_command.as_deref()));
@@ -238,6 +250,7 @@ impl Report<'_> {
         screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.results.tally.known.to_rows()));
         screen.add_rows(findings.seeds.iter().flat_map(|seeds| seeds.stop_rows).cloned());
         screen.add_rows(findings.remarks.iter().chain(&findings.commands).cloned());
+
         let cost = describe_cost(terminal, findings.elapsed);
         screen.add_rows((!cost.is_empty()).then(|| Row::text("took", &cost)));
         screen.finish()
@@ -281,6 +294,7 @@ impl Report<'_> {
             (Some(seed), losses, Some(shrinking)) => [Some(format!("seed {seed}, {shrinking}")), losses],
             (None, losses, shrinking) => [shrinking, losses],
         };
+
         clauses.into_iter().flatten().map(|clause| capitalized(&clause) + ".").collect()
     }
 
@@ -313,6 +327,7 @@ impl Report<'_> {
                 _ => metric.to_string(),
             }
         };
+
         let mut texts = Vec::new();
         let mut of_digest = None;
         for miss in &self.misses {
@@ -325,10 +340,12 @@ impl Report<'_> {
                 Miss::Digest(_) => of_digest = Some(text),
             }
         }
+
         if texts.len() > MAX_ITEMS + 1 {
             let hidden = texts.drain(MAX_ITEMS..).count();
             texts.push(format!("{hidden} more bounds to hold (--verbose lists them)"));
         }
+
         texts.extend(of_digest);
         texts
     }
@@ -351,13 +368,16 @@ fn describe_shrinking(before: &Scenario, after: &Scenario) -> String {
             to.push(if new_count == 0 { format!("no {noun}") } else { format_count(new_count as u64, noun) });
         }
     }
+
     if before.seed != after.seed {
         from.push(format!("seed {}", before.seed));
         to.push(format!("seed {}", after.seed));
     }
+
     if from.is_empty() {
         return "no request, fault or node was removed".to_owned();
     }
+
     format!("shrunk from {} to {}", from.join(", "), to.join(", "))
 }
 

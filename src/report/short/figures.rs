@@ -30,6 +30,7 @@ impl Report<'_> {
             ("load", shortfall.unwrap_or_default()),
             ("bytes", self.describe_bytes()),
         ];
+
         rows.extend(own_rows);
         rows.extend(durations.map(durations_row));
         rows.push(("requests", self.describe_requests()));
@@ -38,6 +39,7 @@ impl Report<'_> {
         rows.extend(
             maelstrom_goal.filter(|_| self.scenario.profile == Profile::Maelstrom).map(durations_row),
         );
+
         rows.iter().filter(|(_, text)| !text.is_empty()).map(|(label, text)| Row::text(label, text)).collect()
     }
 
@@ -52,6 +54,7 @@ impl Report<'_> {
         let (Some(median), Some(max)) = (quantile("p50"), quantile("max").filter(|max| *max > 0.0)) else {
             return String::new();
         };
+
         let format = |nanos| format_figure(Unit::Span, nanos);
         let mut facts = vec![format!("median {}", format(median))];
         facts.extend(
@@ -59,6 +62,7 @@ impl Report<'_> {
                 .filter(|p99| format(*p99) != format(max))
                 .map(|p99| format!("99 % {}", format(p99))),
         );
+
         facts.push(format!("max {}", format(max)));
         if self.summary.times.first().is_some_and(|times| times.name() == name) {
             let shares = self.shares_within().into_iter().filter(|(_, share)| *share < 1.0);
@@ -118,13 +122,16 @@ impl Report<'_> {
             let describe = |(fault, _): &(&Fault, _)| storm::describe_fault_in_words(fault, self.summary);
             facts.extend(faults.iter().map(describe));
         }
+
         if let count @ 1.. = self.scenario.deviations.len().saturating_sub(self.summary.missed.len()) {
             facts.push(format!("{} at a single message or input", format_count(count as u64, "fault")));
         }
+
         let effects = self.summary.faults.iter().zip(fault_effects(self.summary, self.scenario));
         let idle: Vec<_> = effects.filter(|(_, effect)| *effect != FaultEffect::TookEffect).collect();
         let kinds: IndexSet<&str> =
             idle.iter().map(|(fault, _)| storm::name_in_plural(&fault.fault)).collect();
+
         if !idle.is_empty() {
             facts.push(format!(
                 "{} without effect ({})",
@@ -132,6 +139,7 @@ impl Report<'_> {
                 kinds.into_iter().collect::<Vec<_>>().join(", ")
             ));
         }
+
         self.name_regions(join_facts(facts))
     }
 }

@@ -30,10 +30,12 @@ pub(super) fn forwarding_rows(summary: &Summary) -> Option<Vec<Row>> {
             Some(neighbours) => estimate_loss(&setting, neighbours),
         }
     };
+
     let (peer, share) = match neighbours {
         None => ("random peer", format_percent(loss(fanout, sender)?)),
         Some(_) => ("random neighbour", format!("about {:.0} %", 100.0 * loss(fanout, sender)?)),
     };
+
     let mut rows = vec![Row::text(
         "cause",
         &format!(
@@ -41,6 +43,7 @@ pub(super) fn forwarding_rows(summary: &Summary) -> Option<Vec<Row>> {
             format_count(fanout, peer)
         ),
     )];
+
     if *sent_back > 0 {
         let [sent_back, sent] = [sent_back, sent].map(|count| format_thousands(*count as u64));
         let text = format!(
@@ -49,6 +52,7 @@ pub(super) fn forwarding_rows(summary: &Summary) -> Option<Vec<Row>> {
         );
         rows.push(Row::text("mistake", &text));
     }
+
     let enough =
         (fanout + 1..nodes).find(|fanout| loss(*fanout, sender).is_some_and(|loss| loss <= TOLERATED_LOSS));
     let alternative = enough.map(|fanout| {
@@ -57,6 +61,7 @@ pub(super) fn forwarding_rows(summary: &Summary) -> Option<Vec<Row>> {
             format_percent(TOLERATED_LOSS)
         )
     });
+
     let cure = "repairs: let each node send what it knows to a random peer from time to time";
     rows.push(Row::text("cure", &format!("{cure}{}", alternative.unwrap_or_default())));
     Some(rows)
@@ -72,8 +77,10 @@ fn estimate_loss(setting: &Setting, neighbours: &[Vec<NodeId>]) -> Option<f64> {
         let mut links: Vec<Vec<NodeId>> =
             neighbours.iter().map(|peers| peers.iter().map(renumber).collect()).collect();
         links.rotate_left(origin);
+
         let trials = trials_on_graph(links, setting, TRIAL_COUNT.div_ceil(setting.nodes), origin as u64)?;
         total += 1.0 - trials.atomic_rate.mean;
     }
+
     Some(total / neighbours.len() as f64)
 }

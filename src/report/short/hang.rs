@@ -39,6 +39,7 @@ fn describe(hang: &Hang, max_chars: usize) -> String {
     if hang.waits.is_empty() {
         return text + " its threads seem idle, so the program itself may have dropped or queued the request";
     }
+
     for (index, wait) in hang.waits.iter().enumerate() {
         let time =
             wait.since.filter(|time| last_time.is_none_or(|last| !(last..last + SAME_MOMENT).contains(time)));
@@ -48,9 +49,11 @@ fn describe(hang: &Hang, max_chars: usize) -> String {
         if index > 0 && text.chars().count() + clause.chars().count() > max_chars {
             return text + " ...";
         }
+
         text += &clause;
         last_time = time.or(last_time);
     }
+
     text.trim_end_matches(';').to_owned()
 }
 
@@ -65,6 +68,7 @@ fn offer_command(hang: &Hang, run_command: &str) -> Row {
         }
         None => ("look", format!("{option} 'ls -l $RUMORMILL_DATA'")),
     };
+
     // The command may end with the arguments of the tested program.
     Row::command(label, &run_command.replacen(" run ", &format!(" run {options} "), 1))
 }

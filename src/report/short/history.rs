@@ -76,11 +76,13 @@ impl HistoryReport<'_> {
         let heading = join_facts([name.as_str(), self.name, &self.describe_subject()]);
         let mut rows = self.rows(terminal);
         rows.extend(commands);
+
         let diagram = if is_failure {
             self.draw_diagram(terminal, LARGE_RUN_LINES.saturating_sub(rows.len() + 6))
         } else {
             String::new()
         };
+
         let mut screen = Screen::new(terminal);
         if diagram.is_empty() {
             screen.verdict_with_sentence(summary.verdict, "", &heading, &self.sentence());
@@ -91,6 +93,7 @@ impl HistoryReport<'_> {
             screen.blank();
             screen.verdict(summary.verdict, &self.sentence());
         }
+
         screen.blank();
         screen.add_rows(rows);
         screen.finish()
@@ -106,6 +109,7 @@ impl HistoryReport<'_> {
                 self.history.places_of(operation).map(|place| place.map(|place| place.line));
             CitedLines { operation, invoked, completed }
         };
+
         let json = JsonReport {
             format: FORMAT,
             version: env!("CARGO_PKG_VERSION"),
@@ -123,6 +127,7 @@ impl HistoryReport<'_> {
             nemesis_entries: self.history.nemesis.len(),
             replay: self.command,
         };
+
         serde_json::to_string_pretty(&json).expect("a report can be written as JSON") + "\n"
     }
 
@@ -132,6 +137,7 @@ impl HistoryReport<'_> {
         let mut screen = Screen::new(Terminal::PIPE);
         screen
             .add_rows([self.operations_row()].into_iter().chain(self.places_row()).chain(self.nemesis_row()));
+
         let excerpt =
             self.judgement.drawn_count.map(|count| format!("the page shows only {count} of the operations"));
         ReportSummary {
@@ -161,6 +167,7 @@ impl HistoryReport<'_> {
     fn sentence(&self) -> String {
         let summary = &self.judgement.summary;
         let counts = self.history.count_outcomes();
+
         // The figures of a history are not meaningful, so the workload gets only this count.
         let mut figures = RunFigures::default();
         figures.succeeded = counts.ok;
@@ -204,11 +211,13 @@ impl HistoryReport<'_> {
         } else {
             rows.extend(other_problems_row(summary));
         }
+
         rows.extend(warning_rows(&self.warnings()));
         rows.extend(self.places_row());
         if summary.verdict != Verdict::Fail || terminal.is_verbose() {
             rows.push(self.operations_row());
         }
+
         rows.extend(self.nemesis_row());
         let names = self.describe_names().filter(|_| summary.evidence().is_some());
         rows.extend(self.notes().chain(names).map(|note| Row::text("note", &note)));
@@ -262,6 +271,7 @@ impl HistoryReport<'_> {
             None if nemesis.len() == 1 => "1 entry".to_owned(),
             None => format!("{} entries", nemesis.len()),
         };
+
         (!nemesis.is_empty()).then(|| Row::text("nemesis", &text))
     }
 
@@ -279,6 +289,7 @@ impl HistoryReport<'_> {
                     .map_or(0, |node| node.0),
             );
         }
+
         let mut clauses = Vec::new();
         for client in clients.into_iter().take(if naming.clients.is_empty() { 1 } else { usize::MAX }) {
             let name = naming.clients.get(client as usize);
@@ -290,15 +301,18 @@ impl HistoryReport<'_> {
                 clauses.push(format!("c{client} is process {process}"));
             }
         }
+
         let nodes: IndexSet<NodeId> = self.cited().iter().map(|cited| cited.node).collect();
         for (node, name) in nodes.iter().filter_map(|node| naming.nodes.get_key_value(node)) {
             clauses.push(format!("{node} is {}", truncate_chars(name, MAX_NAME_CHARS)));
         }
+
         match clock {
             Clock::Recorded => {}
             Clock::Lines => clauses.push("second N is line N".to_owned()),
             Clock::Events => clauses.push("second N is the Nth invocation or completion".to_owned()),
         }
+
         (!clauses.is_empty()).then(|| clauses.join("; "))
     }
 }

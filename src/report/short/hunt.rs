@@ -36,6 +36,7 @@ pub(crate) fn format_hunt(
         1 => format!("1 {new}failure in {runs}"),
         count => format!("{count} different {new}failures in {runs}"),
     };
+
     let sentence =
         describe_obstacle(result).map(|cause| format!("This proves nothing: {cause}.")).unwrap_or_default();
     screen.verdict_with_sentence(
@@ -44,16 +45,19 @@ pub(crate) fn format_hunt(
         &join_facts([&outcome, &describe_thinness(result), &known.describe_count(), &result.subject, cost]),
         &sentence,
     );
+
     for (number, finding) in (1..).zip(&result.failures) {
         screen.blank();
         screen.row(&format!("{number}"), &describe_finding(finding));
         screen.row("", &finding.message);
         screen.add_rows(finding.file.as_ref().map(|file| Row::command("", &from_os(file.as_os_str()))));
+
         if number == 1 && !diagram.is_empty() {
             screen.blank();
             screen.verbatim(diagram);
         }
     }
+
     for (number, finding) in (1..).zip(&result.failures) {
         if let Some(entry) = &finding.accept {
             add_entry(&mut screen, &format!("failure {number}"), entry);
@@ -65,15 +69,18 @@ pub(crate) fn format_hunt(
             }
         }
     }
+
     if let Some(divergence) = &result.not_deterministic {
         add_divergence(&mut screen, divergence);
     }
+
     screen.blank();
     screen.add_rows(known.to_rows());
     screen.add_rows(list_warnings(result));
     screen.add_rows(list_rows(result));
     screen.add_rows(commands);
     screen.add_rows(result.failures.first().map(|finding| Row::command("next", &finding.rerun)));
+
     let unfinished = result.failures.iter().find_map(|finding| finding.continue_command.as_ref());
     screen.add_rows(unfinished.map(|command| Row::command("continue", command)));
     screen.finish()
@@ -114,9 +121,11 @@ fn add_divergence(screen: &mut Screen, Divergence { seed, difference, rerun }: &
              a real clock, a static variable, or random numbers that are not from `ctx.rng()`. {ADVICE_ON_DEPENDENCIES}"
         ),
     );
+
     for line in difference.iter().flat_map(|text| text.lines()) {
         screen.verbatim(&format!("  {}\n", printable(line)));
     }
+
     screen.command("rerun", rerun);
 }
 
@@ -163,6 +172,7 @@ fn list_warnings(result: &HuntResult) -> Vec<Row> {
     let is_shrunk = |finding: &Finding| finding.is_minimal || finding.continue_command.is_some();
     let prefix = if result.failures.iter().any(is_shrunk) { "before shrinking, " } else { "" };
     let to_row = |warning| Row::warning(&format!("{prefix}{}", describe_warning(warning, tally)));
+
     let mut rows: Vec<_> = tally.warnings.iter().map(to_row).collect();
     if result.missing_shards > 0 {
         rows.push(Row::warning(&format!("this lacks {}", format_count(result.missing_shards, "shard"))));
@@ -190,6 +200,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         .iter()
         .map(|(group, count)| format!("{count} {}", group.names()[usize::from(**count != 1)]))
         .collect();
+
     let tried =
         format!("{} that took effect: {}", format_count(reach.fault_count(), "fault"), faults.join(", "));
     let seen = reach.seen.iter().filter(|(_, count)| **count > 0);
@@ -204,6 +215,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         let share = format_percent(reach.served as f64 / reach.requests as f64);
         format!("{share} of {} succeeded", format_count(reach.requests, "request"))
     });
+
     let recoveries = (!faults.is_empty()).then(|| count_recoveries(reach));
     let reached = join_facts(served.into_iter().chain(recoveries).chain(changes).chain(seen));
     let unknown = result
@@ -211,6 +223,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         .first_unknown
         .as_ref()
         .map(|cause| format!("{}, first: {cause}", format_count(result.tally.unknown, "run")));
+
     let idle =
         join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
     let mut rows: Vec<_> = (!faults.is_empty()).then(|| Row::text("tried", &tried)).into_iter().collect();
@@ -221,10 +234,12 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
             &format!("{walks} with dense faults, besides the runs that are counted here"),
         ));
     }
+
     rows.extend(list_steps(reach));
     if let Some(count) = result.count_runs_for_steps() {
         rows.push(Row::text("", &format!("all steps of requests and timers need about {count} runs")));
     }
+
     let others = [
         ("no effect", (!idle.is_empty() && result.failures.is_empty()).then_some(idle)),
         ("reached", (!reached.is_empty()).then_some(reached)),
@@ -234,6 +249,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         ("each run", result.settings.as_ref().map(|settings| describe_settings(settings, reach))),
         ("not tried", describe_untried(result)),
     ];
+
     rows.extend(others.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))));
     rows
 }
@@ -246,9 +262,11 @@ fn describe_untried(result: &HuntResult) -> Option<String> {
             by_reason.entry("no run yet").or_default().push(name);
         }
     }
+
     for entry in &result.not_tried {
         by_reason.entry(&entry.why).or_default().push(&entry.what);
     }
+
     let facts = by_reason.iter().map(|(why, names)| printable(&format!("{} ({why})", names.join(", "))));
     (result.verdict() == Verdict::Pass && !by_reason.is_empty()).then(|| join_facts(facts))
 }
@@ -274,6 +292,7 @@ fn list_steps(reach: &Reach) -> Vec<Row> {
     if tasks.len() > lines.len() {
         lines.push(format!("and {} more (--json lists them)", tasks.len() - lines.len()));
     }
+
     lines
         .iter()
         .enumerate()
@@ -292,6 +311,7 @@ fn describe_steps(faults: &TaskCoverage) -> String {
         };
         groups.entry(share).or_default().push(fault.name_in_plural());
     }
+
     let parts: Vec<_> =
         groups.iter().map(|(share, names)| format!("{share} with {}", join_names(names))).collect();
     if parts.is_empty() { "none tried".to_owned() } else { parts.join("; ") }
@@ -323,6 +343,7 @@ pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<St
             facts.push(format!("failure {number} {verb} {}", join_names(&names)));
         }
     }
+
     (!facts.is_empty()).then(|| {
         format!(
             "{}. Maelstrom's nemesis has no such faults; to leave them out, use --nemesis partition,pause",
@@ -340,10 +361,12 @@ fn describe_settings(settings: &Calibrated, reach: &Reach) -> String {
         (None, Some(time)) => format!("no failover, and a restart took {}", format(time)),
         (None, None) => String::new(),
     };
+
     let length = match *time_limits_ns {
         Some([short, long]) if short < long => format!("{} to {}", format(short), format(long)),
         Some(_) | None => format(*time_limit_ns),
     };
+
     join_facts([
         format!("{length}{load}, fault interval {}", format(*unit_ns)),
         cause,

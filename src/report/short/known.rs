@@ -44,13 +44,16 @@ impl KnownTally {
             rows.push(Row::text("known", &join_facts([&entry.describe(), &count, &entry.because])));
             rows.push(Row::text("", &format!("seed {}: {}", first.seed, first.message)));
         }
+
         for entry in self.entries.iter().filter(|entry| entry.runs == 0) {
             rows.push(Row::text("never matched", &format!("[[known]] {}", entry.describe())));
         }
+
         if self.unjudged_runs > 0 {
             let runs = format_count(self.unjudged_runs, "run");
             rows.push(Row::warning(&format!("known failures kept {runs} from being judged in full")));
         }
+
         let names: Vec<_> = self.list_never_judged().into_iter().map(|group| group.names()[1]).collect();
         if !names.is_empty() {
             rows.push(Row::warning(&format!("no run was judged in full after {}", names.join(", "))));

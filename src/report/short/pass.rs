@@ -53,6 +53,7 @@ impl Report<'_> {
             seed,
             describe_cost(terminal, elapsed),
         ]);
+
         let expect = &self.scenario.expect;
         let bounds = match valid_bounds(&expect.bounds).count() + valid_bounds(&expect.storm).count() {
             0 => "",

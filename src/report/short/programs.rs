@@ -53,6 +53,7 @@ impl Report<'_> {
                 }
                 None => screen.paragraph(2, &end),
             }
+
             if !stderr.is_empty() {
                 screen.paragraph(2, "Its stderr ends with:");
                 screen.verbatim(&quote_lines(terminal, stderr, max_lines));
@@ -91,9 +92,11 @@ impl Report<'_> {
             let error = find_error(lines).map(|index| &lines[index]);
             return lines.iter().filter(|line| is_frame(line)).chain(error).cloned().collect();
         }
+
         let Some((first, others)) = self.summary.programs.failures.split_first() else {
             return self.first_survived_error().map_or_else(Vec::new, |error| error.stderr.clone());
         };
+
         let alike = others.iter().filter(|other| is_alike(first, other));
         let errors = alike.filter_map(|other| other.stderr.get(find_error(&other.stderr)?));
         first.stderr.iter().chain(errors).cloned().collect()
@@ -108,14 +111,17 @@ impl Report<'_> {
             .problems
             .first()
             .filter(|problem| ProblemKind::of(problem) == Some(ProblemKind::ProcessEnded))?;
+
         let mut nodes: Vec<NodeId> =
             failures.iter().filter(|other| is_alike(first, other)).map(|other| other.node).collect();
         nodes.sort_unstable();
         nodes.dedup();
+
         let subject = match nodes.len() as u32 {
             count @ 2.. if count == self.summary.nodes => capitalized(&format_all_nodes(count)),
             _ => abbreviate_nodes(&nodes),
         };
+
         let end = describe_end(first.end);
         Some(match find_error(&first.stderr) {
             Some(_) => format!("{subject} exited with this error."),

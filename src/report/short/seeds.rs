@@ -56,6 +56,7 @@ impl SeedResults {
             let effect = NETWORK_EFFECTS.iter().find(|(name, _)| name == figure && count > 0);
             counts.extend(effect.map(|(_, name)| (*name, count)));
         }
+
         counts.sort_by_key(|(_, count)| Reverse(*count));
         let mut facts = Vec::new();
         for kinds in counts.chunk_by(|a, b| a.1 == b.1) {
@@ -66,6 +67,7 @@ impl SeedResults {
                 count => format!("{names} in {count}"),
             });
         }
+
         if self.tally.idle_runs > 0 && !self.tally.has_only_idle_faults() {
             facts.push(format!("none took effect {}", self.in_seeds(self.tally.idle_runs)));
         }
@@ -113,6 +115,7 @@ impl SeedsReport<'_> {
             describe_subject(self.scenario),
             describe_cost(terminal, elapsed),
         ]);
+
         let (verdict, sentence) = if stats.runs < requested_runs {
             (Verdict::Unknown, "No seed failed, but the test is not complete.".to_owned())
         } else if self.results.tally.has_judged_too_little() {
@@ -128,6 +131,7 @@ impl SeedsReport<'_> {
                 format!("A bug that shows in {rate} of the seeds or more would have been found (95 % sure)."),
             )
         };
+
         let mut warnings: Vec<String> = self.results.unreached_conditions().collect();
         warnings.extend(
             self.results
@@ -136,12 +140,14 @@ impl SeedsReport<'_> {
                 .iter()
                 .map(|warning| format!("{}: {}", self.results.in_seeds(warning.runs), warning.text)),
         );
+
         let mut rows: Vec<_> = self
             .scenario
             .shares_random_graph()
             .then(|| Row::text("note", SHARED_GRAPH))
             .into_iter()
             .collect();
+
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
         let untried = describe_untried_paths(self.results.tally.untried_paths.iter().copied());
@@ -152,6 +158,7 @@ impl SeedsReport<'_> {
                 .zip(&stats.values)
                 .filter_map(|(column, values)| self.figure_row(column, values)),
         );
+
         rows.push(Row::text("more", "add --verbose for all figures"));
         let known = &self.results.tally.known;
         let requested = [
@@ -160,6 +167,7 @@ impl SeedsReport<'_> {
             &system::to_rows_of_seeds(self.scenario, known, &stats.reached),
         ]
         .concat();
+
         Pass { verdict, heading, sentence, requested, warnings, rows }.render(terminal)
     }
 
@@ -170,12 +178,14 @@ impl SeedsReport<'_> {
             0 => format!("no verdict in {unknown} of {}", format_count(runs, "seed")),
             _ => format!("{failures} of {}", format_count(runs, "seed")),
         };
+
         if failures > 0 && failures < runs {
             let mut seeds: Vec<String> =
                 self.results.failing_seeds.iter().take(MAX_NAMED_SEEDS).map(u64::to_string).collect();
             seeds.extend((failures > seeds.len() as u64).then(|| "...".to_owned()));
             text += &format!(" ({})", seeds.join(", "));
         }
+
         if runs < self.requested_runs {
             text += &format!(", before the test of {} was interrupted", self.requested_runs);
         }
@@ -189,6 +199,7 @@ impl SeedsReport<'_> {
             1 => format!("{name} in seed {seed}"),
             _ => format!("{name} in {count} seeds (first: {seed})"),
         };
+
         // The other failures of the first failing seed have rows of their own, unless more seeds have them.
         let first_seed = self.results.failing_seeds.first();
         let is_shown =
@@ -202,6 +213,7 @@ impl SeedsReport<'_> {
                 .filter(|_| *failures > 0)
                 .map(|(seed, _)| describe("no verdict", *unknown, *seed)),
         );
+
         (!facts.is_empty()).then(|| Row::text("also", &join_facts(facts)))
     }
 
@@ -229,6 +241,7 @@ impl SeedsReport<'_> {
         if has_maximum || column.name == "attempts" {
             return None;
         }
+
         let plain_label = column.name.replace('_', " ");
         let known = FIGURE_LABELS.iter().find(|(name, ..)| *name == column.name);
         let (label, before, after) =

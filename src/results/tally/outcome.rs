@@ -87,6 +87,7 @@ impl RunOutcome {
             Verdict::Pass if !report.unmet_expectations().is_empty() => Verdict::Fail,
             verdict => verdict,
         };
+
         let cause = match verdict {
             Verdict::Pass => Cause::default(),
             Verdict::Fail => Cause::of_failure(scenario, summary),
@@ -112,6 +113,7 @@ impl RunOutcome {
                 fault_groups.insert(FaultGroup::with_length(fault));
             }
         }
+
         RunOutcome {
             seed: scenario.seed,
             verdict,

@@ -83,6 +83,7 @@ impl VerdictCount {
         if unknown > 0 {
             return format!("No run failed, but {unknown} of {runs} runs prove nothing.");
         }
+
         let percent = 100.0 * self.failure_rate().high;
         // Use enough decimal places for two significant digits, so that a small bound is not printed as 0.
         let decimals = (1.0 - libm::floor(libm::log10(percent))).max(1.0) as usize;

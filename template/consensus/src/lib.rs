@@ -166,6 +166,7 @@ impl MyNode {
             self.phase = Phase::Idle;
             return ctx.cancel_timer(Timer::Round);
         }
+
         // Random timeouts keep two nodes from interrupting each other forever.
         let timeout = ctx.config().timeout;
         let timeout = ctx.rng().span(timeout, timeout + timeout);
@@ -181,11 +182,13 @@ impl MyNode {
         if promises.len() < ctx.nodes().majority() as usize {
             return;
         }
+
         let newest = promises.values().max_by_key(|(accepted, _)| *accepted);
         let (_, mut store) = newest.expect("a majority is not empty").clone();
         for (call, request) in self.requests.drain(..) {
             self.results.push((call, apply(&mut store, request)));
         }
+
         self.phase = Phase::Accepting(BTreeSet::new());
         self.broadcast(Message::Accept { ballot: self.ballot, store }, ctx);
     }
@@ -196,6 +199,7 @@ impl MyNode {
         if acceptors.len() < ctx.nodes().majority() as usize {
             return;
         }
+
         self.committed = self.ballot;
         // Notes appear in reports and pages, and with --log-stderr.
         ctx.note(format_args!("ballot {:?} committed by {acceptors:?}", self.ballot));
@@ -205,6 +209,7 @@ impl MyNode {
                 Err(code) => ctx.reject(call, code, "the key is missing or has another value"),
             }
         }
+
         self.next_round(ctx);
     }
 

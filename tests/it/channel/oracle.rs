@@ -22,6 +22,7 @@ fn draw_sending(id: u32, rng: &mut Stream) -> Sending {
         1..4 => Outcome::Info(Reason::TimedOut),
         _ => Outcome::Ok(Response::SendOk),
     };
+
     let request = Request::Send { message: Message::new(id, 20) };
     Sending {
         client: ClientId(0),
@@ -44,12 +45,14 @@ fn draw_events(rng: &mut Stream) -> Events {
             events.push((Time::from_nanos(at), NodeId(1), Event::Received { message }));
         }
     }
+
     for (event, rarity) in [(Event::Disconnected, 3), (Event::Connected, 2), (Event::Corrupted, 30)] {
         if rng.below(rarity) == 0 {
             let node = if event == Event::Corrupted { NodeId(1) } else { NodeId(rng.below(2) as u32) };
             events.push((Time::from_nanos(100 * rng.below(7) + 50 + rarity), node, event));
         }
     }
+
     events.sort_by_key(|(at, ..)| *at);
     events
 }
@@ -63,6 +66,7 @@ fn apply_rules(config: &Config, history: &[Sending], events: &Events) -> Verdict
             .any(|&(at, node, event)| event == Event::Connected && node == end.1 && at > end.0)
             .then_some(true)
     };
+
     let list_arrivals = |entry: &Sending| {
         let Request::Send { message } = entry.request;
         let own = connection_at(entry.invoked.at);
@@ -78,6 +82,7 @@ fn apply_rules(config: &Config, history: &[Sending], events: &Events) -> Verdict
             let mut possible = history.iter().filter(|entry| !matches!(entry.outcome, Outcome::Fail(_)));
             possible.any(|entry| entry.request == Request::Send { message } && entry.invoked.at <= *at)
         });
+
     for old in history {
         let arrivals = list_arrivals(old);
         is_right &= !config.unique || arrivals.len() <= 1;
@@ -85,6 +90,7 @@ fn apply_rules(config: &Config, history: &[Sending], events: &Events) -> Verdict
         if connection.is_none() || !matches!(old.outcome, Outcome::Ok(_)) {
             continue;
         }
+
         is_right &= !config.complete || !arrivals.is_empty() || connection != connection_at(Time::MAX);
         for new in history.iter().filter(|new| old.completed < new.invoked) {
             if let Some(later) =
@@ -95,6 +101,7 @@ fn apply_rules(config: &Config, history: &[Sending], events: &Events) -> Verdict
             }
         }
     }
+
     match (is_right, history.iter().all(|entry| list_arrivals(entry).is_empty())) {
         (false, _) => Verdict::Fail,
         (true, true) => Verdict::Unknown,
@@ -116,5 +123,6 @@ fn the_judge_follows_the_rules() {
         assert_eq!(verdict, apply_rules(&config, &history, &events), "seed {seed}: {history:?} {events:?}");
         counts[verdict as usize] += 1;
     }
+
     assert!(counts.iter().all(|count| *count > 50), "{counts:?}");
 }

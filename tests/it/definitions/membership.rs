@@ -43,6 +43,7 @@ impl Reader {
         if !self.live.remove(node) {
             return;
         }
+
         // A start that not all observers know of is left out.
         self.open.retain(|(figure, other, _)| other != node || *figure != "join_known");
         self.open.extend(figures.iter().map(|figure| (*figure, node.to_owned(), now)));
@@ -56,12 +57,14 @@ impl Reader {
         if self.left.contains(node) {
             return;
         }
+
         self.live.insert(node.to_owned());
         let mut unnoticed = 0;
         self.open.retain(|(figure, other, _)| {
             unnoticed += u64::from(other == node && *figure == "all_know");
             other != node
         });
+
         *self.counts.entry("unnoticed").or_default() += unnoticed;
         if !self.returning.remove(node) && now > 0 {
             self.open.push(("join_known", node.to_owned(), now));
@@ -86,39 +89,46 @@ impl Reader {
             self.lists.insert(observer.to_owned(), list);
             return;
         }
+
         if kind == "renewed" {
             if !self.removed.remove(observer) {
                 self.count("needless_renewals");
             }
             return;
         }
+
         let node = text(body, "peer");
         if kind == "removed" {
             self.removed.insert(node.to_owned());
         }
+
         let list = self.lists.entry(observer.to_owned()).or_default();
         match kind {
             "joined" => _ = list.insert(node.to_owned()),
             "removed" => _ = list.remove(node),
             _ => {}
         }
+
         if matches!(kind, "joined" | "removed") {
             self.changes.insert(observer.to_owned(), now);
         }
         if !self.live.contains(observer) {
             return;
         }
+
         let first = match kind {
             "suspected" => "first_suspicion",
             "removed" => "first_detection",
             _ => return,
         };
+
         if self.live.contains(node) {
             self.count(if kind == "suspected" { "wrong_suspicions" } else { "false_alarms" });
             if kind == "removed" && !self.paused.contains(observer) && !self.paused.contains(node) {
                 self.count("false_alarms_of_healthy");
             }
         }
+
         self.close_intervals(now, |_, figure, other| figure == first && other == node);
     }
 
@@ -192,32 +202,39 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
             matches!(text(line, "kind"), "start" | "crash" | "wipe" | "pause" | "fault_begins")
         };
         let (faults, others): (Vec<&Value>, Vec<&Value>) = lines.iter().partition(is_fault);
+
         for line in faults.into_iter().chain(others) {
             reader.line(now, line, &all, &received);
             sent += u64::from(matches!(text(line, "kind"), "deliver" | "drop"));
         }
+
         // A pause ends with this instant.
         for line in lines.iter().filter(|line| line["kind"] == "resume") {
             reader.paused.remove(text(line, "node"));
         }
+
         reader.end_of_instant(now);
     }
+
     // What is still open has never ended.
     for (figure, ..) in std::mem::take(&mut reader.open) {
         reader.times.entry(figure).or_default().push(None);
     }
+
     let mut figures = BTreeMap::new();
     if let (Some(falls), true) = (reader.counts.get("falls"), run.scenario["expect"].is_object()) {
         let times = reader.times.get("all_know").into_iter().flatten().flatten();
         let in_time = times.filter(|nanos| **nanos <= 8_000_000_000).count();
         figures.insert("all_know_within_8s".into(), json!(in_time as f64 / *falls as f64));
     }
+
     for figure in ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"] {
         let times = reader.times.remove(figure).unwrap_or_default();
         for (name, thousandths) in [("p50", 500), ("p95", 950), ("p99", 990), ("max", 1_000)] {
             figures.insert(format!("{figure}_{name}"), quantile(&times, thousandths));
         }
     }
+
     for figure in [
         "falls",
         "unnoticed",
@@ -228,6 +245,7 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
     ] {
         figures.insert(figure.into(), json!(reader.counts.get(figure).copied().unwrap_or(0)));
     }
+
     let storm_end = run.scenario["workload"]["membership"]["time_limit"].as_str().unwrap();
     let storm_end = storm_end.trim_end_matches('s').parse::<u64>().unwrap() * 1_000_000_000;
     let changes = reader.changes.iter().filter(|(node, _)| reader.live.contains(*node));
@@ -238,6 +256,7 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
         _ => Value::Null,
     };
     figures.insert("agreed_after".into(), agreed_after);
+
     let seconds = run.ended() as f64 / 1e9;
     figures.insert("msgs_per_node_s".into(), json!(sent as f64 / run.nodes() as f64 / seconds));
     figures
@@ -254,6 +273,7 @@ fn scenario(seed: u64) -> Value {
         2 => json!({ "heartbeat": { "timeout": choices.choose(&["2s", "5s", "10s"]) } }),
         _ => json!({ "heartbeat": { "phi": 4.0 } }),
     };
+
     let mut faults = Vec::new();
     for _ in 0..choices.below(9) {
         let node = json!([format!("n{}", choices.below(nodes))]);
@@ -265,6 +285,7 @@ fn scenario(seed: u64) -> Value {
             8 => json!({ "cut": { "from": node, "to": "rest" } }),
             _ => json!({ "join": node }),
         };
+
         let at = format!("{}ms", 1 + choices.below(time_limit * 1_000 - 1));
         let mut fault = json!({ "at": at, "fault": fault });
         if fault["fault"]["join"].is_null() {
@@ -275,14 +296,17 @@ fn scenario(seed: u64) -> Value {
                 ["crash", "wipe", "pause", "suspend"].iter().any(|kind| !fault["fault"][kind].is_null());
             fault["for"] = json!(if length == "ever" && !can_last { "20s" } else { length });
         }
+
         faults.push(fault);
     }
+
     let mut scenario = json!({
         "name": "drawn", "seed": seed, "nodes": nodes, "protocol": protocol, "settle": "30s", "faults": faults,
         "expect": { "all_know_within_8s": ">=0" },
         "network": { "latency": { "exponential": { "mean": "8ms" } }, "loss": choices.choose(&[0.0, 0.05, 0.3]) },
         "workload": { "membership": { "time_limit": format!("{time_limit}s"), "leaves": choices.below(nodes.min(3)) } }
     });
+
     if choices.below(3) == 0 {
         let absence = choices.choose(&["200ms", "5s", "20s"]);
         scenario["nemesis"] =
@@ -311,6 +335,7 @@ fn false_alarms_count_only_between_live_nodes() {
             "workload": { "membership": { "time_limit": "60s", "leaves": leaves } }
         }))
     };
+
     let heartbeat = || json!({ "heartbeat": {} });
     let left = run(heartbeat(), 1, json!([]));
     assert_eq!(left.figures["false_alarms"], 0, "the node that left removes all others");
@@ -318,6 +343,7 @@ fn false_alarms_count_only_between_live_nodes() {
     let joined = run(heartbeat(), 0, json!([{ "at": "5s", "fault": { "join": ["n3"] } }, pause]));
     assert_eq!(joined.figures["join_known_max"], 0, "all list it from the beginning");
     assert!(joined.figures["false_alarms"].as_u64() >= Some(5), "{:?}", joined.figures);
+
     let crash = json!({ "at": "5s", "for": "100ms", "fault": { "crash": ["n3"] } });
     let returned = run(heartbeat(), 0, json!([crash, pause]));
     assert_eq!(returned.figures["false_alarms"], joined.figures["false_alarms"]);
@@ -331,6 +357,7 @@ fn lists_that_clients_read_too_late_give_no_times() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let scenario = json!({
         "name": "late", "nodes": 3, "protocol": { "swim": {} }, "settle": "10s",
         "workload": { "membership": { "time_limit": "10s", "rate": 0.0 } },
@@ -345,6 +372,7 @@ fn lists_that_clients_read_too_late_give_no_times() {
     for figure in ["all_know_max_ns", "first_detection_max_ns"] {
         assert_eq!(figures[figure], Value::Null, "{figure}: {figures}");
     }
+
     assert_eq!(figures["falls"], 1);
 }
 

@@ -52,6 +52,7 @@ fn bytes(run: &Run, values: usize) -> BTreeMap<String, Value> {
         if !is_delivered && line["kind"] != "drop" {
             continue;
         }
+
         let src = text(line, "src");
         let dst = text(line, "dst");
         let body = text_of_line.split_once(r#""body": "#).unwrap().1.strip_suffix("}}").unwrap();
@@ -61,6 +62,7 @@ fn bytes(run: &Run, values: usize) -> BTreeMap<String, Value> {
         *of_node.entry(src).or_default() += length;
         *of_node.entry(dst).or_default() += if is_delivered { length } else { 0 };
     }
+
     let seconds = run.ended() as f64 / 1e9;
     [
         ("bytes_per_value", sent as f64 / values as f64),
@@ -111,6 +113,7 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
                     if arrivals.contains_key(node) {
                         continue;
                     }
+
                     arrivals.insert(node.to_owned(), (now, up[node]));
                     repaired += u64::from(body["type"] == "repaired");
                     first_deliveries += u64::from(body["hops"] != 0);
@@ -120,6 +123,7 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
             }
         }
     }
+
     let mut figures = bytes(run, requests.len());
     let acknowledged =
         || values.values().filter_map(|value| Some((value, value.acknowledged?, value.asked?)));
@@ -128,11 +132,13 @@ fn figures(run: &Run) -> BTreeMap<String, Value> {
         ("asked_to_all", acknowledged().map(|(value, _, asked)| value.time_to_all(asked, &nodes)).collect()),
         ("elapsed_to_all", acknowledged().map(|(value, at, _)| value.elapsed_to_all(at, &nodes)).collect()),
     ];
+
     for (figure, times) in times {
         for (name, thousandths) in [("p50", 500), ("p95", 950), ("p99", 990), ("p999", 999), ("max", 1_000)] {
             figures.insert(format!("{figure}_{name}"), quantile(&times, thousandths));
         }
     }
+
     let reached = values.values().filter(|value| nodes.iter().all(|node| value.arrivals.contains_key(node)));
     figures.insert("reached_all".into(), json!(reached.count()));
     let answering: Vec<&BTreeSet<String>> =
@@ -160,6 +166,7 @@ fn scenario(seed: u64) -> Value {
         2 => json!({ "plumtree": { "anti_entropy": anti_entropy } }),
         _ => json!({ "push-pull": { "anti_entropy": anti_entropy } }),
     };
+
     let mut faults = Vec::new();
     for _ in 0..choices.below(5) {
         let node = json!([format!("n{}", choices.below(nodes))]);
@@ -168,6 +175,7 @@ fn scenario(seed: u64) -> Value {
         let at = format!("{}ms", 1 + choices.below(9_999));
         faults.push(json!({ "at": at, "for": length, "fault": { kind: node } }));
     }
+
     json!({
         "name": "drawn", "seed": seed, "nodes": nodes, "protocol": protocol, "settle": "10s", "faults": faults, "bytes": true,
         "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": choices.choose(&[0.0, 0.1]), "duplicate": choices.choose(&[0.0, 0.1]) },
@@ -180,10 +188,12 @@ fn figures_of_random_runs_match_their_traces() {
     for seed in 0..few_or_many(8, 300) {
         let run = Run::new(scenario(seed));
         let mut expected = figures(&run);
+
         // Forgiven values have no such times, and the trace does not say which values are forgiven.
         if run.figures["forgiven"] != 0 {
             expected.retain(|figure, _| !figure.contains("_to_all_"));
         }
+
         let differences = run.differences(&expected);
         assert!(differences.is_empty(), "{}\n{}", run.scenario, differences.join("\n"));
     }
@@ -196,6 +206,7 @@ fn values_that_only_reads_show_have_no_time_to_all() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     const PROGRAM: &str = "
 from gossip_node import run
 def setup(node):
@@ -212,6 +223,7 @@ def setup(node):
     node.on('read', lambda msg: node.reply(msg, type='read_ok', value=values))
 run(setup)
 ";
+
     let time_to_all = |encoded: &str, decoded: &str| {
         let library = root().join("contrib/nodes/python/gossip_node.py");
         let workspace = Workspace::with("gossip_node.py", std::fs::read(library).unwrap());
@@ -219,14 +231,17 @@ run(setup)
         let options = "test -w g-set --virtual --node-count 3 --rate 5 --time-limit 5 --latency 20 --json --bin python3 -- node.py";
         let output = workspace.run_verbose(options.split(' '));
         assert_eq!(output.code, 0, "{output:?}");
+
         let figures = &output.json()["figures"];
         assert_eq!(figures["reach"], 1.0, "the final reads show all values");
         ["time_to_all_max_ns", "spread_to_100_ns"].map(|figure| figures[figure].clone())
     };
+
     let data = "msg['body']['data']";
     for time in time_to_all("value", data) {
         assert!((19e6..22e6).contains(&time.as_f64().unwrap()), "{time} ns");
     }
+
     let letters = "''.join(chr(97 + int(digit)) for digit in str(value))";
     let digits = format!("int(''.join(str(ord(letter) - 97) for letter in {data}))");
     assert_eq!(time_to_all(letters, &digits), [Value::Null, Value::Null]);

@@ -96,6 +96,7 @@ fn fail(keys: &Json) -> (Timeline, Focus) {
         "network": { "latency": { "constant": "10ms" } }, "workload": { "lin-kv": { "time_limit": "200s" } },
     });
     scenario.as_object_mut().unwrap().extend(keys.as_object().unwrap().clone());
+
     let scenario = read(of::<Follower>(), "a test's scenario", &scenario.to_string()).unwrap();
     let summary = of::<Follower>().run(&scenario, None, None);
     let focus = Focus::new(summary.evidence(), &summary.problems);
@@ -168,6 +169,7 @@ fn a_message_is_tied_to_its_own_handler_among_several_in_one_instant() {
     let keys = json!({ "nodes": 2, "operations": [write(0), write(1)], "protocol": { "follower": { "breaks_in": 30 } } });
     let (timeline, _) = fail(&keys);
     let steps = timeline.link_steps(rumormill::time::Time::MAX);
+
     for value in ["value 10", "value 11"] {
         let copy =
             steps.iter().find(|step| step.text.starts_with("copy") && step.text.contains(value)).unwrap();

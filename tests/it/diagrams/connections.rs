@@ -47,6 +47,7 @@ fn transcribe(packets: &[(JsonBody, Option<Cause>)]) -> String {
             .map_or(TraceEvent::Deliver(envelope, body), |cause| TraceEvent::Drop(envelope, cause, body));
         transcript.see(Time::ZERO, &event);
     }
+
     transcript.finish().unwrap();
 
     let text = String::from_utf8(text).unwrap();
@@ -68,6 +69,7 @@ fn read_fixture(name: &str, max_bytes: usize) -> String {
             let data = STANDARD.decode(&line[2..]).unwrap();
             packets.extend(data.chunks(max_bytes).map(|part| (connection.packet("tcp", sender, part), None)));
         }
+
         packets.push((connection.packet("tcp_close", SERVER, b""), None));
         text += &format!("{title}\n{}", transcribe(&packets));
     }

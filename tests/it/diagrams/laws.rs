@@ -113,6 +113,7 @@ fn failed_runs() -> Vec<FailedRun> {
         );
         run(of::<Ring>(), &text)
     };
+
     let mut runs: Vec<FailedRun> = (0..few_or_many(9, 90)).filter_map(ring).collect();
     assert!(runs.len() >= 6, "only {} runs fail", runs.len());
     let gossip = include_str!("../../../scenarios/lossy-without-repair.json");
@@ -135,6 +136,7 @@ fn every_selection_has_its_evidence_in_causal_order_and_ends_at_the_violation() 
             for cited in &evidence.operations {
                 assert!(rows.iter().any(|row| row.operation == Some(cited.index)), "{selection:#?}");
             }
+
             let offending: Vec<_> =
                 rows.iter().filter(|row| row.is_offending).map(|row| row.operation).collect();
             assert_eq!(offending, [evidence.offending_operation().map(|cited| cited.index)]);
@@ -142,6 +144,7 @@ fn every_selection_has_its_evidence_in_causal_order_and_ends_at_the_violation() 
             assert!(
                 rows.is_sorted_by_key(|row| row.at) && rows.iter().all(|row| row.at <= evidence.certain_at)
             );
+
             assert!(max_rows > 17 || selection.lanes.len() <= 6.max(evidence.operations.len()));
             let mut places = BTreeMap::new();
             for (chain, place) in rows.iter().filter_map(|row| number(row, "chain").zip(number(row, "place")))
@@ -153,6 +156,7 @@ fn every_selection_has_its_evidence_in_causal_order_and_ends_at_the_violation() 
             }
         }
     }
+
     assert!(causal_pairs > 20, "{causal_pairs}");
 }
 
@@ -167,6 +171,7 @@ fn the_terminal_keeps_to_its_room_and_shows_text_as_text() {
                 width < 80 || text.lines().count() <= lines.max(1 + 2 * evidence.operations.len()),
                 "{text}"
             );
+
             assert!(text.contains('✗') && !text.contains('\x1b'), "{text}");
             let without_colours = ["0", "2", "31", "33"]
                 .iter()
@@ -191,6 +196,7 @@ fn a_wide_terminal_has_the_rows_that_the_page_draws() {
             assert!(line.contains(&row.label.to_string()) && line.contains(&row.remark), "{line}\n{row:?}");
         }
     }
+
     // A run may fail before any message has been sent.
     assert!(10 * with_arrows > 9 * run_count, "{with_arrows} of {run_count} diagrams have arrows");
 }

@@ -88,12 +88,14 @@ fn compare_orders(nodes: u32, item_count: u8, seed: u64) -> Option<[Vec<u8>; 2]>
         let at = format!("{}ms", 200 * u32::from(item));
         json!({ "at": at, "client": 0, "node": "n0", "request": { "type": "update", "update": item } })
     };
+
     let text = json!({
         "name": "late", "seed": seed, "nodes": nodes, "protocol": { "list": {} },
         "network": { "latency": { "exponential": { "mean": "300ms" } } },
         "workload": { "convergence": { "time_limit": "3s" } },
         "operations": (0..item_count).map(append).collect::<Vec<_>>(),
     });
+
     let scenario = read(of::<List>(), "a test's scenario", &text.to_string()).unwrap();
     let mut timeline = Timeline::default();
     let summary = of::<List>().run(&scenario, None, Some(&mut timeline));
@@ -107,6 +109,7 @@ fn compare_orders(nodes: u32, item_count: u8, seed: u64) -> Option<[Vec<u8>; 2]>
         let item = row.label.to_string().strip_prefix("Item number ").and_then(|item| item.parse().ok());
         shown.extend(item.filter(|item| arrives && !shown.contains(item)));
     }
+
     Some([serde_json::from_str(&read.outcome_text).unwrap(), shown])
 }
 

@@ -51,6 +51,7 @@ impl Script {
             "operation": operation, "client": "c0", "node": format!("n{node}"), "final": false, "invoked_ns": self.now.as_nanos(),
             "completed_ns": null, "outcome": "ok", "request_text": text, "outcome_text": outcome,
         }));
+
         let access = if request["type"] == "read" { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
         self.see(TraceEvent::Invoke(
             operation,
@@ -59,6 +60,7 @@ impl Script {
             &JsonBody::new(request.to_string()),
             access,
         ));
+
         self.see(TraceEvent::Request(operation, ClientId(0), NodeId(node)))
     }
 
@@ -111,6 +113,7 @@ fn change_of_leader() -> (Script, Focus) {
     let mut focus = Focus::default();
     let fault: Fault =
         serde_json::from_str(r#"{ "at": "5s", "fault": { "partition": [["n0"], ["rest"]] } }"#).unwrap();
+
     for beat in 1..100 {
         let stamp = format!("2024-01-01 12:00:{:02},{:03}", beat / 5, beat % 5 * 200);
         let heartbeat =
@@ -119,6 +122,7 @@ fn change_of_leader() -> (Script, Focus) {
         if beat == 25 {
             script.see(TraceEvent::FaultBegins(0, &fault));
         }
+
         script.log(0, &format!("{stamp} DEBUG heartbeat {beat}"));
         for peer in [1, 2] {
             _ = if beat < 25 {
@@ -127,10 +131,12 @@ fn change_of_leader() -> (Script, Focus) {
                 script.cut(0, peer, &heartbeat(1))
             };
         }
+
         script.at(beat * 200 + 50);
         if beat == 32 {
             script.log(1, &format!("{stamp} WARN no leader, taking over in term 2"));
         }
+
         if beat >= 32 {
             script.log(1, &format!("{stamp} DEBUG heartbeat {beat}")).cut(1, 0, &heartbeat(2)).deliver(
                 1,
@@ -138,6 +144,7 @@ fn change_of_leader() -> (Script, Focus) {
                 &heartbeat(2),
             );
         }
+
         script.at(beat * 200 + 100);
         if beat == 50 {
             let entry =
@@ -238,10 +245,12 @@ fn a_small_number_is_a_value_only_after_its_write_and_where_values_stand() {
     for offset in 1..9 {
         script.at(offset * offset * 10).deliver(1, 0, &packet(&format!("ACK {offset}")));
     }
+
     script.at(1_000).ask(0, &json!({ "type": "add", "element": 4 }), ["add 4", "ok"]).answer(0);
     script.at(4_000).deliver(0, 1, &packet("*2\r\n$4\r\nSADD\r\n$1\r\n4\r\n"));
     script.at(8_000).deliver(1, 0, &packet("ACK 4"));
     script.at(9_000).ask(1, &json!({ "type": "read" }), ["read", "lacks 4"]).answer(1);
+
     let text = script.draw(&script.focus(), 100, 4);
     assert!(text.contains("SADD 4") && !text.contains("ACK"), "{text}");
 }
@@ -268,6 +277,7 @@ fn a_minute_of_probes_does_not_hide_the_one_packet_that_differs() {
             );
         }
     }
+
     script.at(60_000).read(0).answer(0);
     expect![[r#"
         .
@@ -297,11 +307,13 @@ fn a_long_run_keeps_a_bounded_part_of_its_traffic() {
         }
         script.at(3_000).read(2).log(2, "the last word").answer(2);
     };
+
     let mut first = Script::default();
     fill(&mut first);
     let focus = first.focus();
     let text = first.draw(&first.focus(), 200, 12);
     assert!(!first.timeline.is_complete() && text.contains("too long") && text.contains('✗'), "{text}");
+
     let mut second = Script { timeline: Timeline::focused(&focus), ..Script::default() };
     fill(&mut second);
     let text = second.draw(&focus, 200, 12);
@@ -321,6 +333,7 @@ fn a_rare_line_between_the_cited_operations_outranks_their_routine() {
             script.log(peer, &format!("DEBUG got {step} {peer}"));
         }
     }
+
     script.answer(0).at(5_000).log(1, "compacted up to index 7").at(9_000).read(1).answer(1);
     let text = script.draw(&script.focus(), 100, 10);
     assert!(text.contains("compacted"), "{text}");
@@ -335,6 +348,7 @@ fn of_many_crashes_those_near_the_write_are_shown() {
         "crash",
         Some("9 unsynced bytes of log"),
     );
+
     for index in 2..12 {
         script.at(1_000 + 300 * index as u64).take_down(
             index,
@@ -342,6 +356,7 @@ fn of_many_crashes_those_near_the_write_are_shown() {
             (index % 2 == 0).then_some("the creation of pid"),
         );
     }
+
     script.see(TraceEvent::Crash(NodeId(0))).see(TraceEvent::Pause(NodeId(0)));
     script.see(TraceEvent::Start(NodeId(0), 13)).at(15_000).read(0).answer(0);
     expect![[r#"
@@ -355,6 +370,7 @@ fn of_many_crashes_those_near_the_write_are_shown() {
           15.00 s  ●  read key 0 → null  ✗
     "#]]
     .assert_eq(&script.draw(&script.focus(), 100, 7));
+
     assert!(
         !script.draw(&script.focus(), 100, 60).contains("paused"),
         "a node that is down cannot be paused"
@@ -387,6 +403,7 @@ fn a_node_that_goes_down_during_a_pause_restarts_after_it() {
         .at(2_000)
         .read(0)
         .answer(0);
+
     for width in 70..90 {
         let text = script.draw(&script.focus(), width, 12);
         let loss = text.split_once("crashes").unwrap().1;
@@ -408,6 +425,7 @@ fn what_every_start_of_a_server_logs_is_left_out() {
             script.log(0, line);
         }
     };
+
     let mut script = Script::default();
     log_banner(script.see(TraceEvent::Start(NodeId(0), 0)));
     script.at(1_000).write(0).answer(0);
@@ -448,14 +466,17 @@ fn a_packet_is_without_a_value_only_if_none_of_its_records_has_it() {
             elements.map(|element| format!("{}\n", json!({ "op": "insert", "element": element }))).collect();
         script.at(1).ask(0, &json!({ "type": "add", "element": 79 }), ["add 79", "ok"]).answer(0);
         script.at(100).deliver(0, 1, &json!({ "type": "tcp:80", "text": text, "packet_header": "" }));
+
         // A label shows only the start of a long string.
         script.at(50_000).deliver(
             0,
             2,
             &json!({ "type": "dump", "data": format!("{} 79", "x".repeat(100)) }),
         );
+
         script.draw(&Focus::with_values(None, [Value::from(79)]), 200, 50)
     };
+
     let with = draw(60..90);
     let without = draw(60..79);
     assert!(with.contains("insert 79, part 20 of 30") && !with.contains("without 79"), "{with}");
@@ -478,11 +499,13 @@ fn an_identifier_ties_events_to_their_request() {
             .see(TraceEvent::Request(operation, ClientId(1), NodeId(2)))
             .log(2, &format!("n2.{operation} begins"));
     }
+
     script.at(1_000).write(0).deliver(0, 1, &json!({ "type": "prepare", "id": "n0.40" })).answer(0);
     script.at(1_500).log(1, "forgetting n0.40").at(1_600).log(1, "WARN n2.14 timed out");
     script.at(2_000).read(1).log(1, "kv: got read key=0 from c0").answer(1);
     let text = script.draw(&script.focus(), 100, 4);
     assert!(text.contains("forgetting n0.40") && !text.contains("n2.14"), "{text}");
+
     let text = script.draw(&script.focus(), 100, 6);
     assert!(!text.contains("got read"), "{text}");
 }
@@ -530,6 +553,7 @@ fn a_client_that_resumes_writes_late_in_a_binary_protocol() {
     for beat in 12..30 {
         script.at(beat * 100).deliver(1, 2, &packet("AAECAw=="));
     }
+
     script.at(3_000).see(TraceEvent::FaultEnds(0, &fault));
     // The strings "counter" and "13", each after its length.
     script.at(3_002).deliver(2, 1, &packet("Cgdjb3VudGVyEgIxMxI=")).answer(2).at(4_000).read(1).answer(1);
@@ -552,6 +576,7 @@ fn a_hang_shows_its_first_request_and_the_waiting_threads() {
         ));
         script.see(TraceEvent::TimedOut(operation, ClientId(1), node));
     }
+
     let focus = script.at(4_000).read(1).at(9_000).see(TraceEvent::TimedOut(0, ClientId(0), node)).focus();
     let since = Some(Time::from_nanos(1_001_000_000));
     script.at(9_500).see(TraceEvent::Wait { node, waiter: "2 threads", awaited: "a lock", since });
@@ -592,11 +617,13 @@ fn the_outcome_of_a_flow_follows_all_its_requests() {
         "type": "POST /carts, GET /total", "method": "POST", "path": "/carts", "body": "a long list of things to buy",
         "then": [{ "type": "GET /total", "method": "GET", "path": "/total" }],
     });
+
     script
         .ask(0, &flow, ["POST /carts a long list of things to..", "200 7"])
         .at(5)
         .log(0, "adding up")
         .answer(0);
+
     let text = script.draw(&script.focus(), 200, 12);
     assert!(text.contains("to buy, then GET /total → 200 7"), "{text}");
 }

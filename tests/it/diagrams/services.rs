@@ -137,6 +137,7 @@ impl Run {
                 "invoked_ns": start * 1_000_000, "completed_ns": end * 1_000_000, "request_text": format!("@{start}"), "outcome_text": format!("@{end}"),
             })
         };
+
         let evidence = json!({ "certain_at_ns": 10_000_000_000_u64, "nodes": [], "operations": cited.iter().map(cite).collect::<Vec<_>>() });
         let evidence: Evidence = serde_json::from_str(&evidence.to_string()).unwrap();
         self.observe().select(&Focus::new(Some(&evidence), &[]).with_kind("check: c"), max_rows).rows
@@ -180,6 +181,7 @@ fn a_check_that_cites_nothing_gets_the_two_requests_that_race() {
             ],
         );
     }
+
     run.assert_shows(
         &[],
         &["A: select n from stock → 5", "B: select n from stock → 5", "A: update", "B: update"],
@@ -224,6 +226,7 @@ fn a_job_is_followed_to_its_worker_among_idle_polls() {
             b'I',
         );
     }
+
     run.query(WORKER, 1, [582, 583], ["delete from jobs", ""], b'I');
     run.events.extend([(590, Event::Crash(WORKER)), (600, Event::Restart(WORKER))]);
     run.assert_shows(
@@ -231,6 +234,7 @@ fn a_job_is_followed_to_its_worker_among_idle_polls() {
         &["insert into jobs", "→ 'job7'  (in the background)", "delete from jobs", "n2 crashes", "select id"],
         &["noise"],
     );
+
     assert!(run.select(&[20], 20).len() < 12);
 }
 
@@ -262,6 +266,7 @@ fn a_long_statement_keeps_its_condition_and_its_result() {
             b'I',
         )],
     );
+
     run.assert_shows(&[0], &["SELECT .. FROM shop_item WHERE id = 3 FOR UPDATE → 8"], &[]);
 }
 

@@ -59,6 +59,7 @@ impl Observer for Facts {
             | TraceEvent::RequestUnread(operation, ..) => (Claim::Request(operation), String::new()),
             _ => return,
         };
+
         let sent = match event {
             TraceEvent::Deliver(envelope, _) => Some(envelope.sent),
             _ => None,
@@ -126,6 +127,7 @@ fn check_change(row: &Row, facts: &Facts) -> Result<(), String> {
     let Shape::Arrows(arrows) = &row.shape else { return Ok(()) };
     let label = row.label.to_string();
     let item = label.strip_prefix("Item number ");
+
     let mut gains_count = 0;
     for arrow in arrows.iter().filter(|arrow| !arrow.is_dropped) {
         let has_item = |fact: &&Fact| {
@@ -138,6 +140,7 @@ fn check_change(row: &Row, facts: &Facts) -> Result<(), String> {
                 fact.claim == Claim::Delivered(arrow.src, arrow.dst) && fact.at >= row.at
             }));
     }
+
     match item {
         Some(item) if row.change.ends_with(&format!("state gains {item}")) && gains_count > 0 => Ok(()),
         _ if row.change.is_empty() && gains_count == 0 => Ok(()),
@@ -165,17 +168,20 @@ fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
         let Some(last) = times.get(count - 1) else {
             return Err(format!("{claim:?} happens only {} times", times.len()));
         };
+
         if let Some(until) = until {
             if last.as_nanos() as f64 / 1e9 > until.parse().unwrap() && !is_printed_as(*last, until) {
                 return Err(format!("{claim:?} has happened {count} times only at {last}"));
             }
             has_last |= times.iter().any(|time| is_printed_as(*time, until));
         }
+
         if find_remark("overtaken").is_some()
             && !facts.0.iter().filter(fits).any(|fact| is_overtaken(fact, facts))
         {
             return Err(format!("{claim:?} is not overtaken"));
         }
+
         first_times.push(times[0]);
     }
 
@@ -198,10 +204,12 @@ fn draw_scenario(name: &str, workload: &str, seed: u64) -> Json {
         json!({ "link": { "loss": 0.3, "duplicate": 0.2 } }),
         json!({ "wipe": ["n0"] }),
     ];
+
     let fault = |number: u64| {
         let index = (seed + 3 * number) as usize % faults.len();
         json!({ "at": format!("{}ms", 500 + 1_300 * number), "for": "1100ms", "fault": faults[index] })
     };
+
     json!({
         "name": "truth", "seed": seed, "nodes": ([3, 4, 8][seed as usize % 3]), "protocol": { name: {} },
         "network": { "latency": latency[seed as usize % 2] }, "settle": "6s",
@@ -236,6 +244,7 @@ fn rows_are_true_as_often_as_they_say() {
             }
         }
     }
+
     assert!(folded_count > 100, "only {folded_count} rows repeat");
 }
 
@@ -261,5 +270,6 @@ fn rows_say_what_has_changed() {
             changed_count += usize::from(!row.change.is_empty());
         }
     }
+
     assert!(changed_count > 30, "only {changed_count} rows have changes");
 }

@@ -68,6 +68,7 @@ fn assert_enumerated(setting: &Setting, until: u32) {
     let close = |one: f64, other: f64, what: &str| {
         assert!((one - other).abs() < 1e-12 * other.max(1.0), "{setting:?}: {what} is {one}, not {other}");
     };
+
     let nodes = setting.nodes as usize;
     let end = &seen.informed[until as usize];
     let informed = answer.informed.as_ref().unwrap();
@@ -75,6 +76,7 @@ fn assert_enumerated(setting: &Setting, until: u32) {
     for i in 0..=nodes {
         close(informed[i], end[i], &format!("P({i} informed)"));
     }
+
     let mean = |p: &[f64]| (0..=nodes).map(|i| i as f64 * p[i]).sum::<f64>();
     close(answer.mean_informed, mean(end), "mean");
     let variance = (0..=nodes).map(|i| (i as f64 - mean(end)).powi(2) * end[i]).sum::<f64>();
@@ -83,6 +85,7 @@ fn assert_enumerated(setting: &Setting, until: u32) {
     close(answer.per_node_miss * (nodes - 1) as f64, nodes as f64 - mean(end), "missed");
     close(answer.expected_messages, seen.sent.messages, "messages");
     close(answer.expected_answers, seen.sent.answers, "answers");
+
     let mut reached = 0.0;
     let mut sum = 0.0;
     let mut squares = 0.0;
@@ -95,6 +98,7 @@ fn assert_enumerated(setting: &Setting, until: u32) {
         (reached, sum, squares) =
             (reached + first, sum + f64::from(t) * first, squares + f64::from(t * t) * first);
     }
+
     match answer.rounds_to_all_if_reached {
         None => assert!(reached < 1e-12, "{setting:?}"),
         Some(rounds) => {
@@ -243,6 +247,7 @@ fn settings_that_cost_too_much_are_refused() {
         refused(&setting(mode, 1_000_000_000_000, 3, 30, 0.1));
         refused(&setting(mode, u64::MAX, u64::MAX, u32::MAX, 0.1));
     }
+
     refused(&setting(ONCE, 5_000, 3, 10, 0.0));
     refused(&setting(Mode::Limited { copies: 90 }, 10_000, 3, 100, 0.0));
     let within = answer_within(&setting(Mode::Push, 1_000, 3, 10, 0.0), Work::new(100_000));

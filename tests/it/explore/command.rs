@@ -34,6 +34,7 @@ fn it_reports_the_fewest_deviations_and_saves_the_first_failure() {
         settle          1s after the load
     "#]]
     .assert_eq(&output.stdout[..output.stdout.find("written").unwrap()]);
+
     let again = workspace.run_verbose(output.row("replay").split(' ').skip(1));
     assert!(again.code == 1 && again.contains("deviations: 2 x lose"), "{again:?}");
     let told = workspace.run(["replay", output.row("written")]);
@@ -68,6 +69,7 @@ fn a_pass_says_what_was_left_out() {
                         other requests, latencies, and random numbers of the nodes
     "#]]
     .assert_eq(&output.stdout[output.stdout.find("left out").unwrap()..]);
+
     for more in ["--json", "--json --seeds 0..2"] {
         let output = explore(&workspace, &format!("{options} {more}"));
         let json: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
@@ -86,6 +88,7 @@ fn it_does_not_pass_without_requests_or_possible_deviations() {
     let silent =
         WEAK.replace(r#"{ "at": "0s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }"#, "");
     workspace.write("silent.json", silent);
+
     let silent = workspace.run(["explore", "silent.json", "--deviations", "1", "-v"]);
     for (output, expected) in [
         (&silent, "let clients send more requests"),
@@ -101,6 +104,7 @@ fn it_does_not_pass_without_requests_or_possible_deviations() {
             "{expected}: {output:?}"
         );
     }
+
     // Some shards have no run with a deviation. They still pass.
     let last = explore(&workspace, "--kinds lose --deviations 1 --shard 256/256 --out last");
     assert!(last.code == 0 && last.stdout.starts_with("PASS"), "{last:?}");
@@ -115,8 +119,10 @@ fn it_reports_the_number_of_missing_runs() {
     let runs = next["levels"][2]["runs"].as_u64().unwrap();
     let expected = format!("{runs} runs with 2 deviations; to make them, add --deviations 2");
     assert_eq!((one.code, one.row("missing")), (0, expected.as_str()), "{one:?}");
+
     let cut = explore(&workspace, &format!("{repaired} --budget 0s"));
     assert!(cut.code == 2 && cut.row("missing").contains("was not made; give a longer --budget"), "{cut:?}");
+
     // One of two nodes sends one message, which can be duplicated.
     // It detects that no further deviation is possible.
     let whole = explore(&workspace, "--kinds duplicate --set nodes=2 --deviations 1");
@@ -151,6 +157,7 @@ fn the_result_does_not_depend_on_jobs_and_shards() {
     for shard in 1..=3 {
         explore(&workspace, &format!("{options} --shard {shard}/3 --out part-{shard}"));
     }
+
     let merged = workspace.run(["merge", "part-3", "part-1", "part-2", "--out", "whole", "--json"]);
     let merged = merged.json();
     for key in ["levels", "fewest", "closed", "bounds"] {
@@ -165,17 +172,20 @@ fn an_interrupted_exploration_continues() {
     let options = "--set protocol.gossip.anti_entropy=200ms --kinds lose --deviations 2 --json";
     let cut = explore(&workspace, &format!("{options} --out kept --budget 0s"));
     assert!(cut.code == 2 && cut.json()["levels"][0]["complete"] == false, "{cut:?}");
+
     let whole = explore(&workspace, options);
     assert_eq!(whole.code, 0, "{whole:?}");
     for _ in 0..2 {
         assert_eq!(explore(&workspace, &format!("{options} --out kept")).stdout, whole.stdout);
     }
+
     // A truncated line is written again.
     let bytes = workspace.read("kept/runs.jsonl");
     std::fs::remove_file(workspace.path("kept/runs.jsonl")).unwrap();
     workspace.write("kept/runs.jsonl.part", &bytes[..bytes.len() / 2]);
     assert_eq!(explore(&workspace, &format!("{options} --out kept")).stdout, whole.stdout);
     assert_eq!(workspace.read("kept/runs.jsonl"), bytes);
+
     let other = explore(&workspace, "--kinds crash --out kept");
     assert!(other.code == 64 && other.stderr.contains("this folder holds another sweep"), "{other:?}");
 }
@@ -206,6 +216,7 @@ fn invalid_options_are_refused_with_advice() {
         let output = explore(&workspace, words);
         assert!(output.code == 64 && output.stderr.contains(expected), "{words}: {output:?}");
     }
+
     for (deviation, expected) in [
         (r#"{ "lose": { "from": "n0", "to": "n9", "at": "0s" } }"#, "there is no n9"),
         (r#"{ "lose": { "from": "n0", "to": "n1", "at": "2s" } }"#, "when all faults end"),
@@ -230,6 +241,7 @@ fn an_unused_deviation_is_reported_and_removed_by_shrink() {
     let text = workspace.read(&kept);
     assert!(text.contains(lost), "{text}");
     workspace.write("edited.json", text.replace(lost, &format!("{lost}, {never}")));
+
     let output = workspace.run_verbose(["run", "edited.json"]);
     assert!(
         output.contains(
@@ -237,6 +249,7 @@ fn an_unused_deviation_is_reported_and_removed_by_shrink() {
         ),
         "{output:?}"
     );
+
     let small = workspace.run_verbose(["shrink", "edited.json"]);
     assert!(small.code == 0 && !workspace.read("edited.small.json").contains("1.5s"), "{small:?}");
 }

@@ -76,6 +76,7 @@ fn liars_fail_with_few_deviations_and_the_correct_node_with_none() {
         min_deviations::<FaultyBroadcast>(LOSES_ITS_DISK, broadcast, 1),
         found(1, "broadcast: vanished")
     );
+
     assert_eq!(min_deviations::<FaultySet>(ACKNOWLEDGES_EARLY, add, 2), found(1, "g-set: never arrived"));
     assert_eq!(min_deviations::<FaultySet>(NO_LIE, add, 2), None);
     assert_eq!(

@@ -47,6 +47,7 @@ fn each_key_has_an_effect_or_is_named() {
     ] {
         assert_result(&plain(&[first, second]), "-w lin-kv", code, words);
     }
+
     let tidy = judge(plain(&[r#""op": "write", "value": 4, "error": "", "result": true"#, READ]), "");
     assert!(tidy.code == PASS && !tidy.contains("warning"), "{tidy:?}");
     assert_result(&sequential("0 write 4, :index 0 -> ok"), "", PASS, "the key `index` is ignored");
@@ -56,6 +57,7 @@ fn each_key_has_an_effect_or_is_named() {
         PASS,
         "`key` is ignored in unique-ids",
     );
+
     let with_result = sequential("0 write 4 -> ok; 0 read nil -> ok 4, :result {:revision 9}");
     assert_result(&with_result, "", PASS, "the key `result` is ignored");
 }
@@ -66,6 +68,7 @@ fn the_user_can_name_operations_keys_and_outcomes() {
         {"who": 1, "type": "Store", "value": 6, "code": 500}
         {"who": 1, "type": "List", "value": [6], "code": 200}"#;
     assert_result(history, "", BAD_HISTORY, "--rename type=op");
+
     let names = "--rename who=client,type=op,code=outcome,200=ok,500=info,host=";
     assert_result(history, &format!("-w set {names}"), BAD_HISTORY, "not `store`; --rename");
     let failure = judge(history, &format!("{names} --rename store=add,list=read"));
@@ -73,6 +76,7 @@ fn the_user_can_name_operations_keys_and_outcomes() {
         failure.code == FAIL && failure.contains("value lost") && !failure.contains("ignored"),
         "{failure:?}"
     );
+
     assert!(failure.contains("500=info,host=,store=add,list=read"), "the command repeats the names");
     assert_result(history, "--rename store=insert", 64, "`insert` is unknown");
     assert_result(&plain(&[WRITE, READ]), "--rename wirte=write", PASS, "wirte=write has no effect");
@@ -99,6 +103,7 @@ fn times_decide_the_order_however_little_they_go_back() {
             ("2 ok read 1", read_times[1]),
         ])
     };
+
     let joined = history(["9996", "9997"]);
     assert_result(&joined, "", PASS, "goes back in line 7, so the entries are ordered by time");
     assert_result(&joined, "--rename time=", FAIL, "");
@@ -122,12 +127,14 @@ fn times_may_be_dates() {
             {{"client": 0, "op": "write", "value": 1, "start": {start}, "end": {end}}}"#
         );
         assert_result(&history, "", code, "");
+
         let entries = [
             ("1 invoke read nil", &*format!("#inst \"{read}\"")),
             ("1 ok read nil", "\"2031-03-02T00:00:00Z\""),
             ("0 invoke write 1", start),
             ("0 ok write 1", end),
         ];
+
         assert_result(&timed(&entries), "", code, "");
     }
 }
@@ -139,9 +146,11 @@ fn entries_may_be_in_a_map_in_any_order_or_cut_off() {
         .zip(stale.lines())
         .map(|(index, line)| line.replace('}', &format!(", :index {index}}}\n")))
         .collect();
+
     for order in [[5, 4, 3, 2, 1, 0], [0, 5, 2, 1, 4, 3]] {
         assert_result(&order.map(|index| &*indexed[index]).concat(), "", FAIL, "but 2 had been written");
     }
+
     assert_result(&format!("{{:name \"t\"\n:history [{stale}]}}"), "", FAIL, "line 7 ✗");
     let list = plain(&[WRITE, READ]).trim().replace('\n', ",");
     assert_result(
@@ -150,6 +159,7 @@ fn entries_may_be_in_a_map_in_any_order_or_cut_off() {
         PASS,
         "the key `seed` is ignored",
     );
+
     let two_lists = format!(r#"{{"faults": [{{}}], "ops": [{list}]}}"#);
     assert_result(&two_lists, "", BAD_HISTORY, "each of `faults`, `ops` may have the operations");
     assert_result(&two_lists, "--rename faults=", PASS, "All 2 answers");
@@ -160,6 +170,7 @@ fn entries_may_be_in_a_map_in_any_order_or_cut_off() {
     ] {
         assert_result(&cut, "", PASS, "line 3 was skipped, because the file is cut off");
     }
+
     let nemesis = edn(r#":nemesis info corrupt [#"\d+\"\.log" #<File a.log> #'db/stop!]"#);
     assert_result(&(nemesis + &stale), "", FAIL, "but 2 had been written");
 }
@@ -191,6 +202,7 @@ fn without_marks_the_last_read_of_each_process_is_checked() {
 0\t:invoke\t:read\tnil\n0\t:ok\t:read\t[3]\n"
         )
     };
+
     assert_result(&log("broadcast"), "", FAIL, "the last read of each process counts as final");
     assert_result(&log("add"), "", PASS, "With --strict that of each process does, and the history fails");
     assert_result(&log("add"), "--strict", FAIL, "value lost");
@@ -240,6 +252,7 @@ fn too_many_operations_are_refused_before_they_are_unpacked() {
     flate2::read::GzEncoder::new(lines.as_bytes(), flate2::Compression::fast())
         .read_to_end(&mut packed)
         .unwrap();
+
     let output = Workspace::with("h.gz", packed.repeat(501)).shell("ulimit -d 40000; $RUMORMILL judge h.gz");
     assert!(
         output.code == BAD_HISTORY && output.stderr.contains("at most 5,000,000 operations"),

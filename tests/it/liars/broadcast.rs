@@ -42,10 +42,12 @@ impl FaultyBroadcast {
             if self.lie != LOSES_ITS_DISK {
                 self.disk.insert(value.clone());
             }
+
             let me = ctx.me();
             for peer in ctx.nodes().iter().filter(|peer| *peer != me) {
                 ctx.send(peer, Message::Value { message: value.clone() });
             }
+
             ctx.emit(Event::Delivered { value, hops: 0 });
         }
     }
@@ -86,6 +88,7 @@ impl Node for FaultyBroadcast {
                 if self.lies(INVENTS, ctx) {
                     messages.push(Value::from(-1));
                 }
+
                 assert!(!self.lies(PANICS, ctx), "this node has had enough");
                 ctx.reply(call, Response::ReadOk { messages: messages.into_iter().collect() });
             }

@@ -61,10 +61,12 @@ impl Node for FaultyRetries {
                 self.sent += 1;
                 let me = ctx.me();
                 let number = self.sent;
+
                 for peer in ctx.nodes().iter().filter(|peer| *peer != me) {
                     self.unacknowledged.insert((peer, number), delta);
                     ctx.send(peer, Message::Add { number, delta });
                 }
+
                 ctx.reply(call, Response::AddOk);
             }
             Request::Read => ctx.reply(call, Response::ReadOk { value: self.sum }),

@@ -63,6 +63,7 @@ impl FaultyServiceClient {
             }
             Step::Reread(..) | Step::Read(_) => Ask::Read { key },
         };
+
         self.pending.insert(question, step);
         self.asked += 1;
         let store = if self.lie == ASKS_ANOTHER_STORE { Service::LwwKv } else { Service::SeqKv };

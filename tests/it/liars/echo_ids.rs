@@ -62,6 +62,7 @@ impl Node for FaultyEcho {
             (ECHOES_ANOTHER, Some(previous)) if lies => previous,
             _ => echo,
         };
+
         ctx.reply(call, echo::Response::EchoOk { echo });
     }
 
@@ -95,6 +96,7 @@ impl Node for FaultyIds {
         if self.lie == NEVER_ANSWERS {
             return drop(call);
         }
+
         let me = if self.lie == HAS_NO_NODE_ID { 0 } else { ctx.me().0 };
         self.generated += u64::from(self.lie != FORGETS_TO_COUNT || ctx.rng().below(20) > 0);
         let id = match self.lie {

@@ -52,6 +52,7 @@ impl<W: Workload> Observer for Operations<W> {
             TraceEvent::TimedOut(operation, ..) => (operation, Err(Reason::TimedOut)),
             _ => return,
         };
+
         let (entry, effect) = self.entries.get_mut(&operation).unwrap();
         entry.completed = index;
         entry.outcome = match (result, &entry.outcome) {
@@ -73,6 +74,7 @@ pub(super) fn check<N: Liar>() {
             let scenario = read(of::<N>(), "a liar's storm", &N::scenario(mistake.lie, seed)).unwrap();
             let mut operations = Operations::<N::Workload> { entries: BTreeMap::new(), event_count: 0 };
             let summary = of::<N>().run(&scenario, None, Some(&mut operations));
+
             let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
             for problem in &summary.problems {
                 let count = counts.entry(&problem.kind).or_default();
@@ -80,12 +82,14 @@ pub(super) fn check<N: Liar>() {
                 if *count > 100 {
                     continue;
                 }
+
                 let evidence =
                     summary.evidence_of(problem).unwrap_or_else(|| panic!("no evidence: {problem:?}"));
                 let case = format!("{}, seed {seed}: {problem:?}\n{evidence:#?}", mistake.name);
                 assert!(evidence.certain_at <= summary.ended && !evidence.nodes.is_empty(), "{case}");
                 assert_eq!(evidence.offending.is_none(), problem.kind.starts_with("panic"), "{case}");
                 operations.check_cited(evidence, &case);
+
                 let json = serde_json::to_string(evidence).unwrap();
                 assert_eq!(&serde_json::from_str::<Evidence>(&json).unwrap(), evidence, "{case}");
                 if *count <= REJUDGED_PER_KIND && can_be_rejudged(problem) {
@@ -123,11 +127,13 @@ impl<W: Workload> Operations<W> {
                 (entry.client, entry.node, entry.invoked.at),
                 "{case}"
             );
+
             assert_eq!(cited.completed, Some(entry.completed.at), "{case}");
             assert_eq!(cited.request.as_ref().unwrap().text(), entry.request.body(), "{case}");
             assert_eq!(cited.outcome == OutcomeKind::Ok, matches!(entry.outcome, Outcome::Ok(_)), "{case}");
             assert!(cited.invoked <= evidence.certain_at, "{case}");
         }
+
         match &evidence.proof {
             Some(Proof::Linearizability(proof)) => {
                 assert_eq!(
@@ -156,10 +162,12 @@ impl<W: Workload> Operations<W> {
             if entry.invoked.at > evidence.certain_at || (cited.is_none() && is_query) {
                 continue;
             }
+
             let has_failed = matches!(entry.outcome, Outcome::Fail(_));
             if cited.is_none() && has_failed && entry.completed.at <= evidence.certain_at {
                 continue;
             }
+
             // The proof for a key also relies on other writes having ended.
             let is_known = cited.is_some() || matches!(evidence.proof, Some(Proof::Linearizability(_)));
             if !is_known || entry.completed.at > evidence.certain_at {
@@ -168,8 +176,10 @@ impl<W: Workload> Operations<W> {
             if cited.is_some_and(|cited| cited.is_final) {
                 entry.phase = Phase::Final;
             }
+
             history.push(entry);
         }
+
         history.sort_by_key(|entry| entry.invoked);
         let members = scenario.members();
         let config = scenario.workload_config::<W>();
@@ -188,12 +198,14 @@ fn check_order(proof: &LinearizabilityProof, case: &str) {
         assert!(step.skipped > 0 || step.before == value, "{case}");
         assert_eq!(apply(operation, &step.before).as_ref(), Some(&step.after), "{case}");
         value = &step.after;
+
         for earlier in &proof.order[..position] {
             let has_ended = operation.outcome != OutcomeKind::Info
                 && operation.completed < Some(proof.operations[earlier.operation].invoked);
             assert!(!has_ended && earlier.operation != step.operation, "{case}");
         }
     }
+
     let misfit = &proof.operations[proof.misfit];
     assert_eq!(apply(misfit, value), None, "{case}");
     for (position, operation) in proof.operations.iter().enumerate() {

@@ -170,6 +170,7 @@ fn every_way_to_judge_a_run_requires_the_answers() {
         assert_eq!(protocol.run_without_digest(&scenario).verdict, expected);
         assert_eq!(protocol.run_for(&scenario, &[]).verdict, expected);
         assert_eq!(protocol.trials(&scenario).judge(&[]).verdict, expected);
+
         let mut cluster = Cluster::<Quorum>::new(3).config(&Lie { lie }).start();
         cluster.run_for(secs(1));
         assert_eq!(cluster.judge().verdict, expected);
@@ -187,6 +188,7 @@ fn a_node_without_a_majority_is_excused_and_the_pass_says_so() {
         assert!(summary.warnings[0].starts_with("n2 did not answer the final"), "{:?}", summary.warnings);
         assert_eq!(summary.metric("warnings"), Some(Metric::Count(0)), "saved scenarios bound this figure");
     }
+
     let one_down = run(NO_LIE, &forever(r#"{ "crash": ["n2"] }"#));
     assert_eq!((one_down.verdict, one_down.warnings.len()), (Verdict::Pass, 0));
     let two_down = run(NO_LIE, &forever(r#"{ "crash": ["n0", "n2"] }"#));

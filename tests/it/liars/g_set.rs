@@ -72,11 +72,13 @@ impl Node for FaultySet {
                 ctx.reply(call, Response::AddOk);
             }
         }
+
         let me = ctx.me();
         let elements: Vec<_> = self.disk.iter().cloned().collect();
         for peer in ctx.nodes().iter().filter(|peer| *peer != me) {
             ctx.send(peer, Message::State { elements: elements.clone() });
         }
+
         ctx.set_timer((), Span::from_millis(500));
     }
 

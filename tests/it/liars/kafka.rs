@@ -56,6 +56,7 @@ impl FaultyLog {
                 if lies(WRITES_TWICE) {
                     log.push((offset + 1, msg));
                 }
+
                 *next = offset + 1 + i64::from(lies(WRITES_TWICE));
                 if lies(ANSWERS_ANOTHER) { Response::CommitOffsetsOk } else { Response::SendOk { offset } }
             }
@@ -73,6 +74,7 @@ impl FaultyLog {
                     if lies(INVENTS) {
                         entries.push((1_000, Value::from(-1)));
                     }
+
                     msgs.insert(key, entries);
                 }
                 Response::PollOk { msgs }
@@ -117,6 +119,7 @@ impl Node for FaultyLog {
             let response = self.answer(request, ctx);
             return ctx.reply(call, response);
         }
+
         self.next_call += 1;
         self.forwarded.insert(self.next_call, call);
         ctx.send(NodeId(0), Message::Request { call: self.next_call, request });

@@ -127,6 +127,7 @@ impl Node for FaultyKv {
         {
             return ctx.reply(call, Response::ReadOk { value: value.clone() });
         }
+
         self.next += 1;
         self.calls.insert(self.next, (call, request.key().clone()));
         match ctx.me() {

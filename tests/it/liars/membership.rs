@@ -102,6 +102,7 @@ impl Node for FaultyDetector {
         if !self.left.contains(&ctx.me()) || self.lie == FORGETS_WHO_LEFT {
             Self::send_to_all(&Message::Heartbeat, ctx);
         }
+
         let me = ctx.me();
         for (node, heard) in self.heard.iter().filter(|(node, _)| **node != me) {
             let is_silent = ctx.now().since(*heard) > Span::from_secs(1);
@@ -109,6 +110,7 @@ impl Node for FaultyDetector {
                 ctx.emit(Event::Removed { peer: *node });
             }
         }
+
         ctx.set_timer((), Span::from_millis(200));
     }
 

@@ -134,6 +134,7 @@ fn check_reports<N: Liar>() {
             assert!(summaries.iter().all(|summary| summary.verdict == Verdict::Unknown), "{name}");
             continue;
         }
+
         let failed: Vec<_> = summaries.iter().filter(|summary| summary.verdict == Verdict::Fail).collect();
         for Summary { problems, .. } in &failed {
             assert!(
@@ -141,6 +142,7 @@ fn check_reports<N: Liar>() {
                 "{name}: the judge reports something else: {problems:?}"
             );
         }
+
         let caught = 100 * failed.len() / summaries.len();
         assert!(caught > N::CAUGHT, "{name}: caught with only {caught} % of the seeds");
     }
@@ -152,6 +154,7 @@ fn check_shrinking<N: Liar>() {
     let protocol = of::<N>();
     let read =
         |text: &str| read(protocol, "a liar's storm", text).unwrap_or_else(|misfit| panic!("{misfit}"));
+
     // Some storms crash a node just before clients stop.
     let storm = N::STORM.replace("2999ms", "19999ms");
     let storm = format!(r#""nemesis": {{ "kinds": ["skew"], "interval": "3s" }}, {storm}"#);
@@ -165,6 +168,7 @@ fn check_shrinking<N: Liar>() {
                 .fingerprint(&scenario)
                 .map(|fingerprint| (fingerprint, recorder.finish(&scenario, None), summary))
         };
+
         let (fingerprint, failing, summary) =
             (0..100).find_map(failing).unwrap_or_else(|| panic!("{name}: no seed fails"));
         let shrunk =
@@ -174,6 +178,7 @@ fn check_shrinking<N: Liar>() {
         let smallest = &shrunk.scenario;
         let shown = || format!("{name}, {fingerprint}: {}", smallest.to_concise_json());
         let operations = smallest.operations.as_ref().unwrap().len();
+
         // A lost update takes four requests: a write, the two updates that race, and a read.
         let is_small = smallest.members().present() <= 3 && operations <= 4 && smallest.faults.len() <= 2;
         assert!(is_small, "{}", shown());

@@ -47,6 +47,7 @@ impl Node for Leader {
         if ctx.me() != NodeId(0) || self.lie == IS_DEAD || is_waking {
             return;
         }
+
         assert!(self.lie != PANICS, "the index is missing");
         let key = request.key().to_string();
         match (request, self.disk.1.get(&key).cloned()) {
@@ -122,6 +123,7 @@ fn a_fault_that_lasts_forever_excuses_an_outage_but_no_loss() {
             "{:?}",
             summary.warnings
         );
+
         assert_eq!(run_text::<Leader>(&scenario(FORGETS, &keys)).verdict, Verdict::Fail);
     }
 }

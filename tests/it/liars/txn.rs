@@ -46,6 +46,7 @@ impl<S: Store> FaultyStore<S> {
         if ctx.rng().below(10) == 0 {
             self.old = self.store.clone();
         }
+
         let mut whole = self.store.clone();
         let answer = whole.run(txn);
         match self.lie {
@@ -65,6 +66,7 @@ impl<S: Store> FaultyStore<S> {
             }
             _ => self.store = whole,
         }
+
         match self.lie {
             READS_STALE if lies => self.old.clone().run(txn),
             INVENTS if lies => {
@@ -167,6 +169,7 @@ fn the_report_of_a_pass_says_what_a_model_leaves_out() {
     assert!(
         report("read-atomic --json").json()["warnings"].to_string().contains("only a part of a transaction")
     );
+
     assert!(report("serializable").contains("no forbidden anomaly"));
     assert!(!report("serializable").contains("not checked"));
 }

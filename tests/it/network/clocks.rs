@@ -69,6 +69,7 @@ fn clocks_never_show_a_time_before_the_start() {
             &()
         }
     }
+
     let ask = |at: Time| Operation {
         at,
         client: ClientId(0),
@@ -77,12 +78,14 @@ fn clocks_never_show_a_time_before_the_start() {
         effect: ReadOrWrite::Reads,
         phase: Phase::Storm,
     };
+
     let setup = Setup {
         faults: vec![fault("0s..", json!({ "skew": { "nodes": ["n0"], "offset": "-1h" } }))],
         operations: vec![ask(Time::ZERO), ask(parse("3s"))],
         storm_end: parse("9s"),
         ..Setup::<ClockReader>::new(1, 1, ())
     };
+
     let mut sim = Sim::new(setup, ());
     assert_eq!(sim.run(), RunOutcome::Done);
     let shown: Vec<&Outcome<Time>> = sim.history().iter().map(|entry| &entry.outcome).collect();

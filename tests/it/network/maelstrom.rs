@@ -20,6 +20,7 @@ fn a_request_waits_for_the_message_that_is_being_delivered() {
          1.100s serve c1>n0      # asked at 1.050, behind m1
          1.200s serve c3>n0",
     );
+
     let ideal = Case::new(2).latency("100ms").requests(asks).run();
     assert_eq!(ideal.lines_of("serve@n0")[0], "1.050s serve c1>n0", "in the ideal profile nobody waits");
 }
@@ -102,6 +103,7 @@ fn loss_and_duplicates_are_drawn_before_the_queue() {
         (lost, duplicated, sent),
         (ideal.counters.lost, ideal.counters.duplicated, ideal.counters.sent)
     );
+
     assert_eq!(held.counters.delivered, sent - lost + duplicated, "nothing stays in a queue");
 }
 
@@ -116,6 +118,7 @@ fn messages_are_sent_one_by_one_in_order() {
         assert_eq!(instants.len(), 100, "{link}: something may happen between any two");
         assert!(instants.iter().all(|at| (parse("1.00001s")..parse("1.006s")).contains(at)), "{instants:?}");
     }
+
     let first = ran.arrivals("1s", "n0>n1");
     let then = ran.arrivals("1.001s", "n0>n1");
     assert!(first.last().unwrap().at <= then[0].at, "not even what the next handler sends overtakes");

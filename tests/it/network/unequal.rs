@@ -106,6 +106,7 @@ fn every_protocol_with_values_pays_for_each_copy_and_for_nothing_else() {
             let protocol = json!({ named.name: settings });
             run(&json!({ "name": "x", "nodes": 9, "protocol": protocol, "workload": load, "bytes": true, "network": { "latency": "10ms" } })).0
         };
+
         let short = run_with(None);
         let long = run_with(Some("1MB"));
         assert_eq!(short.digest, long.digest, "{}: without limits, sizes change no event", named.name);
@@ -144,6 +145,7 @@ fn messages_of_several_senders_queue_at_a_downlink() {
     }));
     let (summary, mut log) = run(&star);
     log.deliveries.retain(|(envelope, _)| envelope.dst == NodeId(0));
+
     // A copy takes 401 ms. The fourth would wait for longer than 1 s.
     assert_eq!(arrivals(&log).iter().map(|nanos| nanos / 1_000_000).collect::<Vec<_>>(), [411, 812, 1_213]);
     assert_eq!(figure(&summary, "dropped_by_queue"), 1);
@@ -160,6 +162,7 @@ fn requests_go_to_nodes_by_their_weights() {
             let storm = log.requests.iter().filter(|(time, _)| *time <= summary.storm_end);
             [0, 1, 2].map(|node| storm.clone().filter(|(_, other)| other.0 == node).count())
         };
+
         let only_n0 =
             requests_by_node(json!([{ "nodes": "n0", "clients": 1 }, { "nodes": "rest", "clients": 0 }]));
         assert!(only_n0[0] > 1_800 && only_n0[1..] == [0, 0], "{profile}: {only_n0:?}");
@@ -207,14 +210,17 @@ fn a_pair_keeps_its_latency_in_both_directions() {
         let (_, log) = run(&flood(
             &json!({ "topology": "total", "network": network, "seed": seed, "operations": null, "workload": load }),
         ));
+
         let mut by_pair: BTreeMap<_, Span> = BTreeMap::new();
         for (Envelope { src, dst, sent }, time) in log.deliveries {
             let latency = time.since(sent);
             assert_eq!(*by_pair.entry((src.min(dst), src.max(dst))).or_insert(latency), latency);
             assert!((ms(11)..=ms(151)).contains(&latency));
         }
+
         by_pair.into_values().collect::<Vec<_>>()
     };
+
     let first = latencies(1);
     assert!(first.len() == 55 && first.windows(2).all(|pair| pair[0] != pair[1]));
     assert_ne!(first, latencies(2));
@@ -229,6 +235,7 @@ fn copies_that_share_an_uplink_end_together() {
         log.deliveries.retain(|(envelope, _)| envelope.src == NodeId(0));
         arrivals(&log).iter().map(|nanos| (nanos + 50_000) / 100_000).collect::<Vec<_>>()
     };
+
     // In tenths of a millisecond. One copy takes 8.1 ms.
     assert_eq!(first_hop(false, "10kB"), [181, 262, 343, 424, 505, 586, 667, 748, 829, 910]);
     assert_eq!(first_hop(true, "10kB"), [910; 10]);
@@ -260,24 +267,29 @@ fn no_shared_link_carries_more_than_its_rate() {
             let request = json!({ "type": "broadcast", "message": value(index) });
             json!({ "at": format!("{}ms", 1 + 50 * index), "node": "n0", "request": request })
         };
+
         let mut group = json!({ "nodes": "rest" });
         for limit in limits {
             group[limit] = "80kbit/s".into();
         }
+
         let (protocol, scenario) = parse(&flood(&json!({
             "nodes": 2, "groups": [group], "network": { "latency": "0s", "bandwidth": { "share": true, "queue": queue } },
             "operations": (0..36).map(operation).collect::<Vec<_>>(), "settle": "10s",
         })));
+
         let mut log = Lengths::default();
         let summary = protocol.run(&scenario, None, Some(&mut log));
         log.0.retain(|(_, envelope, _)| envelope.src == NodeId(0));
         assert_eq!(figure(&summary, "dropped_by_queue") > 0, queue == "1s", "{limits:?}");
         assert!(log.0[0].2 < 1_500 && log.0.last().unwrap().2 > 5_000, "{limits:?}: short messages go first");
+
         let mut bytes = 0;
         for (time, _, length) in &log.0 {
             bytes += length;
             assert!(bytes * 100_000 <= time.as_nanos(), "{limits:?}: {bytes} bytes at {time}");
         }
+
         // The link was never idle. The rest of each line has fewer than 80 bytes.
         assert!(log.0.last().unwrap().0.as_nanos() < (bytes + 80 * 36) * 100_000, "{limits:?}");
     }
@@ -293,6 +305,7 @@ fn fifo_links_keep_their_order_through_all_queues() {
             "network": { "order": "fifo", "bandwidth": { "node": "5Mbit/s", "between_regions": "8Mbit/s", "share": share, "queue": "10s" } },
             "workload": { "broadcast": { "rate": 20, "time_limit": "5s", "size": { "exponential": { "mean": "3kB" } } } },
         }));
+
         assert_eq!(summary.verdict, Verdict::Pass);
         let mut last_sent = BTreeMap::new();
         for (Envelope { src, dst, sent }, _) in log.deliveries {
@@ -307,6 +320,7 @@ fn a_message_of_the_longest_size_arrives_and_a_longer_one_does_not() {
         run(&flood(&json!({ "nodes": 2, "workload": sized("10kB"), "network": { "longest": longest } }))).0
     };
     let length = figure(&run_with(Value::Null), "bytes_per_value");
+
     for (longest, dropped, verdict) in [(length, 0, Verdict::Pass), (length - 1, 1, Verdict::Fail)] {
         let summary = run_with(json!(format!("{longest}B")));
         let drops =
@@ -326,6 +340,7 @@ fn phi_8_removes_a_member_after_18_seconds_with_exponential_intervals() {
                 "workload": { "membership": { "rate": 0.1, "time_limit": "240s" } },
                 "faults": [{ "at": "200s", "for": "ever", "fault": { "crash": "n1" } }],
             }));
+
             let last_heartbeat =
                 log.deliveries.iter().rfind(|(envelope, _)| envelope.src == NodeId(1)).unwrap().1;
             let removed_at = 200_000_000_000 + figure(&summary, "first_detection_max");
@@ -374,6 +389,7 @@ fn the_bytes_of_a_run_can_be_computed_from_its_trace() {
     workspace.write("x.json", unequal_cluster().to_string());
     let report: Value =
         serde_json::from_str(&workspace.run("run x.json --json --trace t.jsonl".split(' ')).stdout).unwrap();
+
     let mut total = 0;
     for line in workspace.read("t.jsonl").lines().filter(|line| line.contains("\"sent_ns\"")) {
         let event: Value = serde_json::from_str(line).unwrap();
@@ -382,6 +398,7 @@ fn the_bytes_of_a_run_can_be_computed_from_its_trace() {
             format!(r#"{{"src": {}, "dest": {}, "body": , "msg_id": 1}}"#, event["src"], event["dst"]);
         total += (frame.len() + body.len()) as u64 + event["value_bytes"].as_u64().unwrap_or(0);
     }
+
     let [per_value, values] =
         ["bytes_per_value", "attempts"].map(|name| report["figures"][name].as_f64().unwrap());
     assert!((total as f64 - per_value * values).abs() < 1.0, "{total} and {per_value} x {values}");
@@ -430,6 +447,7 @@ fn a_cluster_in_a_test_has_the_same_settings() {
         .longest(ByteSize::from_bytes(150_000))
         .topology_seed(TopologySeed::Run)
         .start();
+
     cluster.call(0, Request::Broadcast { message: 1.into() }).unwrap();
     let has_value = |cluster: &Cluster<Gossip>| rumormill::node::Node::durable(cluster.node(1)).len() == 1;
     cluster.run_until(secs(1), has_value).unwrap();
@@ -442,6 +460,7 @@ fn programs_get_real_texts_whose_copies_are_counted() {
     if skip_without(&["python3", BASIC_TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     let program = support::root().join("examples/forwards_once.py");
     std::fs::copy(program, workspace.path("node.py")).unwrap();
@@ -449,12 +468,14 @@ fn programs_get_real_texts_whose_copies_are_counted() {
     let output = workspace.run_verbose(format!("{command} --size 10kB --set expect.rmr=3").split(' '));
     let report: Value = serde_json::from_str(&output.stdout).unwrap();
     let figure = |name: &str| report["figures"][name].as_f64().unwrap();
+
     // Each of the 4 nodes sends a value to 3 others, and 3 of these 12 copies are new.
     assert_eq!((figure("rmr"), figure("redundant")), (3.0, 9.0 * figure("attempts")));
     assert!(
         (120_000.0..122_000.0).contains(&figure("bytes_per_value")) && report["as_expected"] == true,
         "{report}"
     );
+
     let too_large = workspace.run_verbose(format!("{command} --size 2MB").split(' ')).stderr;
     assert!(too_large.contains("--size") && too_large.contains("at most 1MB"), "{too_large}");
 }

@@ -52,11 +52,13 @@ fn lines_have_the_time_at_which_they_were_written() {
         4.000000s  n1            log           last words
     "#]]
     .assert_eq(&lines);
+
     run(&workspace, "run talk.json --trace trace.jsonl --logs logs", "");
     let stored = workspace.run(["replay", "trace.jsonl", "--node", "n1"]);
     assert_eq!(events(&stored, &["start", "request", "log", "ok"]), lines);
     let window = workspace.run(["replay", "trace.jsonl", "--from", "1.1s", "--until", "1.9s"]);
     assert!(events(&window, &["log"]).trim_end().ends_with("awake"), "{window:?}");
+
     let bytes = std::fs::read(workspace.path("logs/n1.log")).unwrap();
     assert!(
         bytes.ends_with(b"\x1b[31mred\x1b[0m\t\xff\x07<b>;\n\nno newlinegot exit\nlast words"),
@@ -78,6 +80,7 @@ fn reading_the_logs_does_not_change_a_run() {
         assert_eq!(digest(&ALL_OPTIONS.join(" ")), plain, "{options} {argument}");
         assert_eq!(digest("--trace trace.jsonl"), plain, "{options} {argument}");
         assert_eq!(workspace.read("logs/n0.log"), "starts\nready\n");
+
         let trace = workspace.read("trace.jsonl");
         assert!(
             trace.contains("[2001 lines left out]") && trace.contains("\"line 11999\""),
@@ -133,6 +136,7 @@ fn in_real_time_lines_lie_between_their_request_and_the_end_of_the_run() {
         output.stderr.starts_with("0.000s n0: starts\n") && output.stderr.contains("s n0: got "),
         "{output:?}"
     );
+
     let mut last_time = 0;
     let mut requests = 0;
     let mut logged = 0;
@@ -144,5 +148,6 @@ fn in_real_time_lines_lie_between_their_request_and_the_end_of_the_run() {
         assert!(time >= last_time && logged <= requests, "{line}");
         last_time = time;
     }
+
     assert!(logged > 0 && logged == requests);
 }

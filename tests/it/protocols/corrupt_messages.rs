@@ -77,18 +77,21 @@ fn run_with_corrupt_messages<N: Node<Workload: Workload>>(name: &str, settings: 
             in_flight.extend(sends(*id, node.started()));
             in_flight.extend(sends(*id, &node.topology(&peers)));
         }
+
         for operation in setup.operations.iter().take(30) {
             let id = operation.node;
             let node = &mut nodes[operation.node.index()];
             if stream.below(15) == 0 {
                 in_flight.extend(sends(id, node.crash_and_restart()));
             }
+
             in_flight.extend(sends(id, &node.request(operation.request.clone())));
             for (id, node) in ids.iter().zip(&mut nodes) {
                 for (_, effects) in node.elapse(Span::from_millis(300)) {
                     in_flight.extend(sends(*id, &effects));
                 }
             }
+
             // A corrupt count of hops may keep a message travelling.
             for _ in 0..200 {
                 let Some((from, to, mut message)) = in_flight.pop_front() else { break };
@@ -103,10 +106,12 @@ fn run_with_corrupt_messages<N: Node<Workload: Workload>>(name: &str, settings: 
                     }
                     _ => {}
                 }
+
                 in_flight.extend(sends(to, &nodes[to.index()].message(from, message)));
             }
         }
     }
+
     assert!(corrupted > 50, "{name}: {corrupted}");
 }
 

@@ -39,6 +39,7 @@ impl Options {
                 lines.extend(self::lines(name, own()));
             }
         }
+
         let understood = |ways: Vec<String>| ways.into_iter().find(|line| self.refusal(line).is_none());
         lines.into_iter().filter_map(understood).collect()
     }
@@ -89,12 +90,14 @@ fn lines<'a>(name: &str, arguments: impl Iterator<Item = &'a Arg>) -> Vec<Vec<St
             }
             continue;
         }
+
         let several = usize::from(argument.get_num_args().is_some_and(|number| number.max_values() > 1));
         if argument.is_last_set() {
             add("--", 1 + several)
         } else {
             add("", before + 1 + several)
         }
+
         before += 1;
     }
     lines
@@ -113,6 +116,7 @@ fn values(argument: &Arg) -> Vec<Vec<String>> {
     if !argument.get_action().takes_values() {
         return vec![vec![String::new()]];
     }
+
     let known = argument.get_possible_values();
     if !known.is_empty() {
         return known
@@ -121,6 +125,7 @@ fn values(argument: &Arg) -> Vec<Vec<String>> {
             .map(|name| vec![name.to_owned()])
             .collect();
     }
+
     let named =
         CHECKED.iter().filter(|(name, _)| argument.get_id() == *name).map(|(_, value)| (*value).to_owned());
     let default = argument.get_default_values().iter().map(|value| value.to_string_lossy().into_owned());

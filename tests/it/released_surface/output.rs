@@ -48,16 +48,20 @@ pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
             .unwrap()
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .collect();
+
         for name in &names {
             workspace.write(name, std::fs::read(folder.join(name)).unwrap());
         }
+
         workspace.shell("PATH=${RUMORMILL%/*}:$PATH sh script.sh");
         if workspace.path("merge-hunts.json").exists() {
             workspace.shell(HUNT_WITH_WARNING);
         }
+
         for name in &names {
             std::fs::remove_file(workspace.path(name)).unwrap();
         }
+
         list_files(&workspace.path(""), "", &mut found);
     }
     found
@@ -72,6 +76,7 @@ fn list_files(folder: &Path, prefix: &str, found: &mut BTreeSet<String>) {
             list_files(&path, &format!("{name}/"), found);
             continue;
         }
+
         let text = || std::fs::read_to_string(&path).unwrap();
         match name.rsplit('.').next().unwrap() {
             "codes" => found.extend(text().lines().map(|line| format!("exit {}", line.trim()))),
@@ -128,6 +133,7 @@ fn list_keys(value: &Value, path: &str, found: &mut BTreeSet<String>) {
             "object"
         }
     };
+
     found.insert(format!("{path} {kind}"));
 }
 
@@ -156,6 +162,7 @@ pub(super) fn refusal(entry: &str, found: &BTreeSet<String>) -> Option<String> {
     if found.contains(entry) {
         return None;
     }
+
     let (begin, end) = entry.rsplit_once(' ').unwrap();
     let now = match entry.strip_prefix("exit ").and_then(|rest| rest.split_once(' ')) {
         Some((_, line)) => {
@@ -164,6 +171,7 @@ pub(super) fn refusal(entry: &str, found: &BTreeSet<String>) -> Option<String> {
         }
         None => entries_with_prefix(found, &format!("{begin} ")),
     };
+
     if now.is_empty() {
         Some("there is nothing of this name".to_owned())
     } else {

@@ -31,11 +31,13 @@ pub(super) fn entries(scenarios: &Scenarios, read: &[String]) -> Vec<String> {
         lines.push(format!("serve {protocol}"));
         lines.push(format!("{TEST} {workload} --protocol {protocol}"));
     }
+
     for given in read.iter().map(|given| serde_json::from_str::<Value>(given).unwrap()) {
         let words =
             WORDS.iter().filter_map(|(place, option)| Some((option, given.pointer(place)?.as_str()?)));
         lines.extend(words.map(|(option, word)| format!("{TEST} {option} {word}")));
     }
+
     let refused = refused(&lines);
     lines.retain(|line| !refused.iter().any(|(refused, _)| refused == line));
     lines
@@ -53,11 +55,13 @@ pub(super) fn refused(lines: &[String]) -> Vec<(String, String)> {
         let output = workspace.run(line.split(' '));
         (output.code >= 64).then(|| output.stderr.lines().next().unwrap_or_default().to_owned())
     };
+
     let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for line in lines {
         let (begin, name) = line.rsplit_once(' ').unwrap();
         groups.entry(begin).or_default().push(name);
     }
+
     let mut refused = Vec::new();
     for (begin, names) in groups {
         let takes_several = SEVERAL.iter().any(|option| begin.ends_with(option));

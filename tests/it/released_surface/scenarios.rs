@@ -27,11 +27,13 @@ impl Scenarios {
         let mut whole =
             json!({ "name": "s", "nodes": 5, "protocol": { "gossip": {} }, "workload": { "broadcast": {} } });
         whole.as_object_mut().unwrap().extend(given);
+
         let document = Document::parse("", &whole.to_string()).unwrap();
         let read = Scenario::read(&document).and_then(|scenario| {
             let named = self.0.find(&scenario.protocol.name);
             named.map(|named| named.protocol.in_full(&scenario, &document)).transpose()
         });
+
         match read {
             Ok(Some(_)) => None,
             Ok(None) => Some("no such protocol".to_owned()),
@@ -103,6 +105,7 @@ fn samples(key: &str, part: &Value, schema: &Value) -> Vec<Value> {
     if let Some(words) = part["enum"].as_array() {
         return words.clone();
     }
+
     if let Some(ways) = part["oneOf"].as_array().or(part["anyOf"].as_array()) {
         // Bounds on figures have entries of their own.
         if ways.iter().any(|way| way["pattern"].as_str().is_some_and(|it| it.starts_with(BOUND))) {
@@ -110,6 +113,7 @@ fn samples(key: &str, part: &Value, schema: &Value) -> Vec<Value> {
         }
         return ways.iter().flat_map(|way| samples(key, way, schema)).collect();
     }
+
     let types = part["type"].as_array().cloned().unwrap_or_else(|| vec![part["type"].clone()]);
     types.iter().flat_map(|kind| samples_of_type(kind.as_str().unwrap(), key, part, schema)).collect()
 }
@@ -141,6 +145,7 @@ fn samples_of_type(kind: &str, key: &str, part: &Value, schema: &Value) -> Vec<V
 fn objects(part: &Value, schema: &Value) -> Vec<Value> {
     let none = Map::new();
     let properties = part["properties"].as_object().unwrap_or(&none);
+
     // Links and clocks that do not change are refused.
     let change = if properties.contains_key("from") { "loss" } else { "offset" };
     let change = Some(change).filter(|change| properties.contains_key(*change));
@@ -152,6 +157,7 @@ fn objects(part: &Value, schema: &Value) -> Vec<Value> {
         object.insert(key.clone(), value);
         Value::Object(object)
     };
+
     let one_key = properties
         .iter()
         .flat_map(|(key, part)| samples(key, part, schema).into_iter().map(move |value| (key, value)));

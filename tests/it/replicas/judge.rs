@@ -56,6 +56,7 @@ fn equal_states_prove_nothing_without_updates_that_show_or_without_a_second_repl
         assert_eq!(summary.verdict, Verdict::Unknown);
         assert!(summary.problems[0].text.starts_with(reason), "{:?}", summary.problems);
     }
+
     let message = failure_of(|| assert_seeds_pass::<OrSet<RIGHT>>(&storm_with(Flaw::IgnoresUpdates), 0..4));
     assert!(message.contains("4 seeds have no verdict") && message.contains("proves nothing"), "{message}");
 }
@@ -83,6 +84,7 @@ fn describe(states: &[Json]) -> String {
         let request = Request::Read;
         Entry { client, node, request, phase: Phase::Final, invoked, completed: invoked, outcome }
     };
+
     let history: Vec<_> = (0..).zip(states).map(entry).collect();
     let members = Members::all(states.len() as u32);
     let judged = Convergence::<Edit, Json>::judge(&history, &(), &RunContext::new(&members));
@@ -102,6 +104,7 @@ fn long_states_are_described_by_their_first_difference() {
         describe(&[json!({ "a": text, "b": list }), json!({ "a": text, "b": reversed })]),
         describe(&[json!({ "a": text, "b": 1 }), json!({ "a": text })]),
     ];
+
     expect_test::expect![[r#"
         n1 has "\u001b\u{202e}", but n0, n2 have "ab"
         n0 has 1, but n2, n3 have 3; there are 3 different states

@@ -58,6 +58,7 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
         FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6]. Nodes had `settle` (10 s) and another 120 s.
     "#]]
     .assert_eq(explanation);
+
     assert!(message.contains("rumormill::run::assert_fixed::<OrSet<1>>(r#"), "{message}");
     let scenario = printed_scenario(&message);
     assert!(failure_of(|| assert_fixed::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(&scenario)).ends_with(explanation));
@@ -159,6 +160,7 @@ fn the_printed_command_fails_until_the_fix() {
         fixed_command(env!("CARGO_BIN_EXE_rumormill")).arg(command).arg(path).output().unwrap().status.code()
     };
     assert_eq!(exit_code(path.trim_matches('\'').as_ref()), Some(1), "{message}");
+
     let view = between(&message, "see it  cargo run -- ", "\n");
     assert_eq!(support::Workspace::new().shell(&format!("$RUMORMILL {view}")).code, 0, "{view}");
     let folder = tempfile::tempdir().unwrap();

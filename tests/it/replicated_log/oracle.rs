@@ -25,6 +25,7 @@ fn draw_history(rng: &mut Stream) -> Vec<EntryOf<ReplicatedLog>> {
             1..8 => Outcome::Info(Reason::TimedOut),
             _ => Outcome::Ok(Response::ProposeOk { index: draw_index(value, rng) }),
         };
+
         let phase = if value == VALUE_COUNT { Phase::Final } else { Phase::Storm };
         let request = Request::Propose { value };
         EntryOf::<ReplicatedLog> {
@@ -52,6 +53,7 @@ fn draw_events(rng: &mut Stream) -> Events {
                 7 => Event::Committed { index, value: Some(value + 1) },
                 _ => Event::Committed { index, value: Some(value) },
             };
+
             events.push((Time::from_nanos(10 * value + 5), node, event));
         }
     }
@@ -69,6 +71,7 @@ fn apply_rules(history: &[EntryOf<ReplicatedLog>], events: &Events) -> Verdict {
             last_index = if entry.phase == Phase::Final { *index } else { 0 };
         }
     }
+
     let has_acknowledged = !claims.is_empty();
     for (at, _, event) in events {
         if let Event::Committed { index, value } = *event {
@@ -80,6 +83,7 @@ fn apply_rules(history: &[EntryOf<ReplicatedLog>], events: &Events) -> Verdict {
         let mut possible = history.iter().filter(|entry| !matches!(entry.outcome, Outcome::Fail(_)));
         possible.any(|entry| entry.request == Request::Propose { value } && entry.invoked.at <= at)
     };
+
     let has_index = |node, wanted| {
         events.iter().filter(|event| event.1 == NodeId(node)).any(|(.., event)| match *event {
             Event::Committed { index, .. } => index == wanted,
@@ -87,11 +91,13 @@ fn apply_rules(history: &[EntryOf<ReplicatedLog>], events: &Events) -> Verdict {
             _ => false,
         })
     };
+
     let is_right = claims.iter().all(|&(at, index, value)| {
         let is_everywhere = index > last_index || (has_index(0, index) && has_index(1, index));
         claims.iter().all(|other| other.1 != index || other.2 == value)
             && value.is_none_or(|value| is_proposed(at, value) && is_everywhere)
     });
+
     match (is_right, has_acknowledged) {
         (false, _) => Verdict::Fail,
         (true, false) => Verdict::Unknown,
@@ -111,5 +117,6 @@ fn the_judge_follows_the_rules() {
         assert_eq!(verdict, apply_rules(&history, &events), "seed {seed}: {history:?} {events:?}");
         counts[verdict as usize] += 1;
     }
+
     assert!(counts.iter().all(|count| *count > 50), "{counts:?}");
 }

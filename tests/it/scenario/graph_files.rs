@@ -56,6 +56,7 @@ fn named_nodes_with_latencies_are_read_alike_from_every_format() {
     ] {
         assert_eq!(read(text), expected, "{text}");
     }
+
     assert_eq!(read(NAMED.chars().map(|c| c as u8).collect::<Vec<_>>()), expected, "Latin-1");
     assert_eq!(read(NAMED.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()), expected, "UTF-16");
 }
@@ -85,6 +86,7 @@ fn numbered_nodes_keep_their_numbers() {
         assert_eq!(read(text), json!([3, null, edges]), "{text:?}");
         assert_eq!(json!(parse_csv(text, 4).unwrap()), edges, "{text:?}");
     }
+
     assert_eq!(read("a b\n10.0.0.1 10.0.0.2\n10.0.0.2 db\n")[1], json!(["10.0.0.1", "10.0.0.2", "db"]));
     assert_eq!(read("30 10\n10 9\n"), json!([3, ["9", "10", "30"], [["n2", "n1"], ["n1", "n0"]]]));
 }
@@ -216,6 +218,7 @@ fn a_graph_of_the_command_line_replaces_the_number_of_nodes() {
         workspace.run(["check", "quickstart", "--set", "edges=graph", "--set", "faults=null"]).json()["nodes"],
         3
     );
+
     let fewer = workspace.run(["check", "s.json", "--set", "nodes=2"]);
     assert!(
         fewer.code == 65 && fewer.stderr.contains("the graph has 3 nodes, but `nodes` is 2"),
@@ -230,17 +233,20 @@ fn names_stand_for_nodes_and_outlive_their_file() {
     let cut = r#"faults=[{"at":"0s","for":"ever","fault":{"crash":["São Paulo"]}}]"#;
     let failure = workspace.run(["run", "s.json", "--set", cut]);
     assert!(failure.code == 1 && failure.contains("n2 Lima"), "{failure:?}");
+
     let digest =
         workspace.run(["run", "s.json", "--set", cut, "--seed", "0", "--json"]).json()["digest"].clone();
     assert_eq!(
         workspace.run(["sweep", "s.json", "--set", cut, "--seeds", "0..2", "--out", "stored"]).code,
         1
     );
+
     assert_eq!(workspace.run(["shrink", "s.json", "--set", cut, "--out", "small.json"]).code, 0);
     std::fs::remove_file(workspace.path("graph")).unwrap();
     let saved = workspace.run(["run", "failures/s-seed-0.json", "--json"]).json();
     assert_eq!((&saved["digest"], &saved["names"][2]), (&digest, &json!("Lima")));
     assert_eq!(workspace.run(["merge", "stored", "--out", "merged"]).code, 1);
+
     let small = workspace.run(["run", "small.json", "--json"]);
     assert_eq!((small.code, &small.json()["verdict"]), (0, &json!("fail")), "{small:?}");
     assert_eq!(small.json()["names"][0], "Oslo");

@@ -324,12 +324,14 @@ fn invalid_json_is_reported_with_its_position() {
         (b"{\"about\": \"nmae\",\n\"n\\u006dae\": 1}", "2:1: nmae: ", &["did you mean `name`?"]),
         (b"{\"name\": \"\\ud800\"}", "1:10: name: ", &[]),
     ];
+
     let deep = [deep(63), deep(65), deep(100_000)];
     let deep = [
         check_error(&deep[0], "63 levels", "1:2: about: ", &["a string"]),
         check_error(&deep[1], "65 levels", "1:", &["nested deeper than 64 levels"]),
         check_error(&deep[2], "100000 levels", "1:", &["nested deeper than 64 levels"]),
     ];
+
     let files = cases
         .iter()
         .map(|(bytes, begins, parts)| check_error(bytes, &String::from_utf8_lossy(bytes), begins, parts));

@@ -191,6 +191,7 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
     let right = &text[offset + 1..end];
     let wrong = format!("{}{right}", &right[..1]);
     workspace.write("s.json", format!("{}{wrong}{}", &text[..offset + 1], &text[end..]));
+
     let output = workspace.run(["check", "s.json"]);
 
     let before = &text[..*offset];
@@ -204,13 +205,16 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
         // The message names the key whose value contains the word, or the index in a list.
         Location::Word(_) => format!("error: s.json:{line}:"),
     };
+
     let path = match spot {
         Location::Key(_) => String::new(),
         Location::Word(path) => format!(": {path}: unknown word "),
     };
+
     let allowed = output.stderr.lines().find_map(|line| line.trim().strip_prefix("allowed: "));
     let allowed: BTreeSet<&str> = allowed.unwrap_or_default().split(", ").collect();
     let there_are = siblings(schema, pointer);
+
     // Only the workload that the protocol serves is allowed, and only the figures of that workload.
     let is_workload = enclosing_schema(pointer) == "/properties/workload";
     let all_allowed = if pointer.contains("/Expect/") || is_workload {
@@ -218,12 +222,14 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
     } else {
         allowed == there_are
     };
+
     let fine = output.code == 65
         && output.stdout.is_empty()
         && output.stderr.starts_with(&begins)
         && output.stderr.contains(&path)
         && output.stderr.contains(&format!("; did you mean `{right}`?"))
         && all_allowed;
+
     (!fine).then(|| {
         format!(
             "{spot:?} as `{wrong}`: exit {}, expected `{begins}`, and not\n{}",
@@ -238,6 +244,7 @@ fn sites(schema: &Value) -> BTreeMap<String, Site> {
         assert!(EVERYTHING.contains(word), "{word} is in everything.json");
         EVERYTHING.replace(word, other)
     });
+
     let mut sites = BTreeMap::new();
     for text in std::iter::once(EVERYTHING.to_owned()).chain(turns).chain(OTHERS.map(with_overrides)) {
         let value: Value = serde_json::from_str(&text).expect("the text is JSON");
@@ -245,6 +252,7 @@ fn sites(schema: &Value) -> BTreeMap<String, Site> {
         spots.value("");
         let mut uses = Vec::new();
         walk(schema, "", &value, "", &mut uses);
+
         for (pointer, spot) in uses {
             let offset = spots.offsets[&spot];
             sites.entry(pointer).or_insert_with(|| Site { text: text.clone(), spot, offset });
@@ -319,10 +327,12 @@ impl<'a> Locator<'a> {
                         self.offsets.insert(Location::Key(below(&key)), begin);
                         self.skip(b':');
                     }
+
                     self.value(&below(&key));
                     self.skip(b',');
                     place += 1;
                 }
+
                 self.at += 1;
             }
             _ => self.at += self.text[self.at..].find([',', '}', ']', '\n', ' ']).expect("an object ends"),
@@ -359,6 +369,7 @@ fn all_words(schema: &Value) -> Vec<String> {
             }
         }
     }
+
     let mut words = Vec::new();
     collect(schema, "", &mut words);
     words
@@ -383,6 +394,7 @@ fn walk(root: &Value, pointer: &str, value: &Value, path: &str, uses: &mut Vec<(
     if let Some(at) = schema["enum"].as_array().and_then(|all| all.iter().position(|word| word == value)) {
         uses.push((format!("{pointer}/enum/{at}"), Location::Word(path.to_owned())));
     }
+
     for (key, _) in schema["properties"].as_object().into_iter().flatten() {
         if let Some(part) = value.get(key) {
             let pointer = format!("{pointer}/properties/{key}");
@@ -390,11 +402,13 @@ fn walk(root: &Value, pointer: &str, value: &Value, path: &str, uses: &mut Vec<(
             uses.push((pointer, Location::Key(below(key))));
         }
     }
+
     if schema.get("items").is_some() {
         for (at, part) in value.as_array().into_iter().flatten().enumerate() {
             walk(root, &format!("{pointer}/items"), part, &below(&at.to_string()), uses);
         }
     }
+
     for choice in ["oneOf", "anyOf"] {
         for at in 0..schema[choice].as_array().map_or(0, Vec::len) {
             let pointer = format!("{pointer}/{choice}/{at}");
@@ -416,6 +430,7 @@ fn fits(root: &Value, pointer: &str, value: &Value) -> bool {
         Some("null") => value.is_null(),
         Some(_) | None => value.is_number(),
     };
+
     let choices = schema["oneOf"].as_array().or(schema["anyOf"].as_array());
     let word = if schema.get("oneOf").is_some() { "oneOf" } else { "anyOf" };
     schema
@@ -439,6 +454,7 @@ fn siblings<'a>(root: &'a Value, pointer: &str) -> BTreeSet<&'a str> {
         let words = schema["enum"].as_array().into_iter().flatten().chain(schema.get("const"));
         keys.chain(words.filter_map(Value::as_str)).collect::<Vec<&str>>()
     };
+
     let holder = enclosing_schema(pointer);
     let above = parent(holder);
     match root.pointer(above).and_then(Value::as_array) {

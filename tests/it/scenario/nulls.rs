@@ -24,9 +24,11 @@ fn each_key_that_can_be_left_out_can_be_null() {
         let (parent, key) = pointer.rsplit_once('/').unwrap();
         let mut file: Value = serde_json::from_str(&text).unwrap();
         file.pointer_mut(parent).unwrap().as_object_mut().unwrap().remove(key);
+
         let Ok(without) = in_full(&file.to_string(), &[]) else { continue };
         file.pointer_mut(parent).unwrap()[key] = Value::Null;
         let with_null = in_full(&file.to_string(), &[]).unwrap_or_else(|error| panic!("{path}: {error}"));
+
         // A setting such as `anti_entropy` is on by default, and is off if it is null or zero.
         let is_off =
             with_null.pointer(&pointer).is_some_and(|value| value.is_null() || *value == 0 || *value == "0s");
@@ -35,6 +37,7 @@ fn each_key_that_can_be_left_out_can_be_null() {
         assert!(schema.pointer(&in_schema).unwrap().to_string().contains(r#""null""#), "{in_schema}");
         count += 1;
     }
+
     assert!(count > 200, "{count} keys");
 }
 

@@ -28,6 +28,7 @@ fn matrices_are_read_alike_in_every_form() {
     };
     let expected = report(MATRIX);
     assert_eq!(expected["figures"]["time_to_all_max_ns"], 100_000_000);
+
     for text in [
         "Ping, May\r\n\r\nfrom \\ to;EU;US;Asia\r\nEU;-;75,5 ms;200 ms\r\nUS;;-;150 ms\r\nAsia;;;-\r\n",
         "us eu asia\nus NA 75.5 150\neu 75.5 NA 200\nasia 150 200 NA\n",
@@ -80,10 +81,12 @@ fn each_place_becomes_a_region_and_a_summary_does_not() {
     let regions = |text: &str| check(text).json()["regions"]["nodes"].as_object().unwrap().len();
     assert_eq!(regions(",10.1.1.12,10.1.11.2\n10.1.1.12,1,40\n10.1.11.2,40,1\n"), 2);
     let pair = ",a,b\na,1,40\nb,40,1\n";
+
     for text in [&format!("{pair}Total,41,41\n"), ",a,b,Mean\na,2,40,21\nb,40,2,21\nMean,21,21,21\n"] {
         assert_eq!(regions(text), 2, "{text}");
         assert!(check(text).stderr.contains("is left out as a summary"), "{text}");
     }
+
     let unclear = check(&format!("{pair}Gesamt,41,41\n"));
     assert!(unclear.code == 65 && unclear.stderr.contains("`Gesamt` has only a row"), "{unclear:?}");
     assert_eq!(regions(",a,b\nb,40\nc,50,60\n"), 3, "a triangle needs no diagonal");
@@ -104,11 +107,13 @@ fn places_choose_rows_and_the_scenario_then_needs_no_file() {
         checked.json()["regions"]["round_trips"],
         json!({ "a": { "a": "4ms", "b": "340ms" }, "b": { "a": "342ms" } })
     );
+
     let report = workspace.run(["run", "s.json", "--json"]).json();
     assert_eq!(
         (&report["figures"]["time_to_all_max_ns"], &report["estimates"]),
         (&json!(171_000_000), &Value::Null)
     );
+
     assert!(workspace.run(["run", "s.json"]).contains("340 ms to 342 ms, measured"));
     workspace.write("saved.json", &checked.stdout);
     assert!(
@@ -117,6 +122,7 @@ fn places_choose_rows_and_the_scenario_then_needs_no_file() {
             .stderr
             .contains("does not change")
     );
+
     std::fs::remove_file(workspace.path("matrix")).unwrap();
     assert_eq!(workspace.run(["run", "saved.json", "--json"]).json()["digest"], report["digest"]);
 }
@@ -136,6 +142,7 @@ fn estimates_are_called_so() {
         assert_eq!(output.code, 0, "{output:?}");
         assert!(output.contains("ms, estimated from distance") && output.contains("3.9 times"), "{output:?}");
     }
+
     let measured = workspace.run(["run", "s.json", "--set", "regions.round_trips.a.b=341ms"]);
     assert_eq!((measured.code, measured.row("round trips")), (0, "341 ms, measured"), "{measured:?}");
 }

@@ -97,6 +97,7 @@ fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
     let first = protocol.runs.lock().unwrap()[0].clone();
     assert_eq!(request_count(&first), evidence.operations.len());
     assert!(protocol.run(&first, None, None).settled <= evidence.certain_at + Span::from_millis(1));
+
     // Only candidates end early.
     assert_eq!((shrunk.end, shrunk.scenario.settle), (End::Stopped, failing.settle));
 }
@@ -114,6 +115,7 @@ fn no_candidate_or_control_runs_twice_and_threads_do_not_change_the_result() {
         assert_eq!((shrunk.end, request_count(&shrunk.scenario)), (End::FixedPoint, 1));
         (shrunk.scenario.to_concise_json(), shrunk.candidate_count)
     });
+
     assert!(results.iter().all(|result| *result == results[0]), "{results:#?}");
 }
 
@@ -138,6 +140,7 @@ fn the_search_turns_back_from_a_scenario_that_a_correct_node_fails() {
         FaultyDetector::scenario(NEVER_REMOVES, 0).replace(r#""time_limit": "3s""#, r#""time_limit": "10s""#);
     let failing = read(liar, "a liar", &text).unwrap();
     let reference = Reference::new(swim, "swim", &failing).unwrap();
+
     // A failure detector needs time, which the search takes away if nothing stops it.
     assert!(!reference.passes(&shrink(Search::new(liar), &failing, usize::MAX).scenario));
     let shrunk =
@@ -186,6 +189,7 @@ fn a_search_that_stops_after_every_few_runs_gets_as_far_as_one_that_does_not() {
         let Some(position) = part.position else { break };
         start = Some(position.to_string().parse().unwrap());
     }
+
     assert_eq!(scenario.to_concise_json(), whole.scenario.to_concise_json());
 }
 
@@ -196,15 +200,18 @@ fn a_budget_of_runs_gives_one_result_with_any_number_of_jobs() {
     let shrink = |options: &str| {
         workspace.shell(&format!("\"$RUMORMILL\" shrink lossy-without-repair --out a.json {options}"))
     };
+
     let [one, many] = [1, 7]
         .map(|jobs| (shrink(&format!("--budget 5runs --jobs {jobs}")).stdout, workspace.read("a.json")));
     assert!(
         one == many && one.0.contains("after 5 scenarios") && one.0.contains("--resume"),
         "{one:?}\n{many:?}"
     );
+
     assert_eq!(
         ["--budget 5", "--budget 1.5runs", "--resume 1.2"].map(|options| shrink(options).code),
         [64; 3]
     );
+
     assert_eq!(shrink("--resume 4000000000.4000000000.4000000000.1.0.0").code, 0);
 }

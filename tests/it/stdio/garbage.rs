@@ -146,6 +146,7 @@ impl Model {
             self.answers.extend(answer);
             given
         };
+
         let affects = match effect {
             Effect::Passed | Effect::Changed => Affects::Yes,
             Effect::Taken => Affects::No,
@@ -161,6 +162,7 @@ impl Model {
                 Affects::Yes
             }
         };
+
         if was_waiting && !self.names.is_empty() {
             for line in std::mem::take(&mut self.waiting) {
                 self.text(&line);
@@ -202,6 +204,7 @@ impl Model {
         let Some(tag) = incoming.tag.as_deref() else {
             return if incoming.is_reply { Effect::Skipped } else { Effect::Refused(12) };
         };
+
         let is_peer = incoming.src != self.me && self.names.contains(&incoming.src);
         match tag {
             "rumor" | "digest" | "differ" | "repair" if is_peer => match self.peer_message(tag, incoming) {
@@ -289,6 +292,7 @@ impl Model {
         let broadcasts = self.broadcasts;
         let each = if broadcasts == 0 { 0.0 } else { rumors as f64 / broadcasts as f64 };
         let known = self.values.len();
+
         // Rust prints floats in the shortest form that parses to the same value, and whole ones without a
         // fraction.
         format!(
@@ -458,6 +462,7 @@ fn mutations() -> impl Strategy<Value = Vec<Mutation>> {
         1 => (at(), byte()).prop_map(|(at, byte)| Mutation::Insert(at, byte)),
         1 => (at(), at()).prop_map(|(from, to)| Mutation::Splice(from, to)),
     ];
+
     prop::collection::vec(mutation, 0..4)
 }
 
@@ -490,6 +495,7 @@ fn mutated(mut pieces: Pieces, mutations: &[Mutation]) -> Vec<u8> {
         else {
             continue;
         };
+
         let Some((pairs, at)) = pieces.find(at) else { continue };
         match mutation {
             Mutation::Delete(_) => drop(pairs.remove(at)),
@@ -499,11 +505,13 @@ fn mutated(mut pieces: Pieces, mutations: &[Mutation]) -> Vec<u8> {
             _ => unreachable!("the others are for bytes"),
         }
     }
+
     for mutation in mutations {
         if let Mutation::Add(key, odd) = mutation {
             pieces.body.push((format!("{key:?}"), ODD[odd.index(ODD.len())].clone()));
         }
     }
+
     let mut line = pieces.write().into_bytes();
     for mutation in mutations {
         let length = line.len().max(1);
@@ -518,6 +526,7 @@ fn mutated(mut pieces: Pieces, mutations: &[Mutation]) -> Vec<u8> {
             _ => {}
         }
     }
+
     // A mutation must not add lines.
     line.retain(|byte| *byte != b'\n');
     line
@@ -544,6 +553,7 @@ fn check(host: &mut Stdio, model: &mut Model, line: &[u8], now: Time) -> Affects
             (sent.src, sent.dest, sent.in_reply_to.expect("it is an answer"), what)
         })
         .collect();
+
     assert_eq!(answers, model.answers[first..], "{shown}");
     assert_eq!(host.skipped(), model.skipped, "{shown}");
     assert_eq!(sends.iter().filter(|sent| sent.tag == "rumor").count(), model.rumors - rumors, "{shown}");
@@ -564,6 +574,7 @@ fn probe(host: &mut Stdio, now: Time) -> Vec<(String, String)> {
     lines.push(pieces("n2", &[("type", "\"differ\""), ("of", "1"), ("buckets", "[0]"), ("have", "[]")]));
     lines.push(pieces("c9", &[("type", "\"gossip_stats\""), ("msg_id", "2")]));
     lines.push(pieces("c9", &[("type", "\"read\""), ("msg_id", "3")]));
+
     let said = lines.iter().flat_map(|line| send_line(host, line.write(), now));
     said.map(|sent| (sent.dest, sent.content)).collect()
 }
@@ -605,14 +616,17 @@ fn mutated_lines_are_partly_valid() {
     let lines = lines.new_tree(&mut runner).unwrap().current();
     let mut model = Model::default();
     model.line(init().write().as_bytes());
+
     for Garbage(line) in lines {
         let known = model.values.len();
         model.line(&line);
         changed += model.values.len() - known;
     }
+
     for (_, _, _, what) in &model.answers {
         if what.starts_with("error") { refused += 1 } else { answered += 1 }
     }
+
     skipped += model.skipped;
     assert!(
         changed > 20 && answered > 200 && refused > 200 && skipped > 200,

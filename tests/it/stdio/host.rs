@@ -149,6 +149,7 @@ fn a_topology_is_answered_before_the_node_starts_and_has_no_duplicates() {
     let out = bodies(send_line(&mut host, topology(r#"["n3", "n1", "n3", "n2"]"#), Time::ZERO));
     let ok = r#"c1 {"type": "topology_ok", "in_reply_to": 1"#;
     assert_eq!(out, [ok, &format!("n2 {HELLO}"), &format!("n3 {HELLO}")]);
+
     for (mine, numbers) in [(r#"["n3"]"#, "[2]"), ("[]", "[]"), (r#"["n3", "n1", "n3", "n2"]"#, "[1, 2]")] {
         send_line(&mut host, topology(mine), Time::ZERO);
         send_line(&mut host, topology(r#"["n2", "n4"]"#), Time::ZERO);
@@ -197,6 +198,7 @@ fn a_timer_fires_once_at_the_last_time_set() {
     host.fire(seconds(11));
     assert_eq!(take(&mut host), [], "it has moved");
     host.fire(seconds(12));
+
     let answers: Vec<_> = take(&mut host).iter().map(|sent| sent.in_reply_to).collect();
     assert_eq!((answers, host.next_timer()), (vec![Some(5), Some(5)], None));
 
@@ -213,6 +215,7 @@ fn a_periodic_timer_neither_drifts_nor_catches_up() {
     let mut host = Stdio::new::<Gossip>(config, 7);
     send_line(&mut host, INIT, Time::ZERO);
     send_line(&mut host, from_c1(READ), Time::ZERO);
+
     let period = Span::from_millis(100);
     let mut due = host.next_timer().expect("it compares notes");
     for late in [0, 3, 99] {
@@ -220,6 +223,7 @@ fn a_periodic_timer_neither_drifts_nor_catches_up() {
         assert_eq!(host.next_timer(), Some(due + period), "{late} ms late");
         due = due + period;
     }
+
     for late in [100, 5_000] {
         let now = due + Span::from_millis(late);
         host.fire(now);

@@ -33,6 +33,7 @@ fn round_trip<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(pay
         write_line(&mut bytes, envelope, &encoded(payload).expect("it is flat"));
         let text = String::from_utf8(bytes).expect("JSON is UTF-8");
         super::Sent::read(text.strip_suffix('\n').expect("a line has an end"));
+
         let line = Line::parse(&text).expect(&text);
         assert_eq!((&*line.src, &*line.dest), ("n\"1", ""));
         assert_eq!((line.msg_id, line.is_reply), (Some(3), in_reply_to.is_some()));
@@ -63,6 +64,7 @@ fn messages() -> impl Strategy<Value = Message> {
     let _ = |message| match message {
         Message::Rumor { .. } | Message::Digest { .. } | Message::Differ(_) | Message::Repair(_) => {}
     };
+
     let numbers = || vec_of(any::<u64>());
     let differ =
         (any::<u64>(), numbers(), numbers()).prop_map(|(of, buckets, have)| Differ { of, buckets, have });
@@ -81,6 +83,7 @@ fn flood_messages() -> impl Strategy<Value = flood::Message> {
     let _ = |message| match message {
         Message::Tell { .. } | Message::Ack { .. } | Message::Hello { .. } | Message::Welcome { .. } => {}
     };
+
     let told = (values(), any::<Option<u32>>()).prop_map(|(message, hops)| Told { message, hops });
     let receipt = (any::<u64>(), vec_of(any::<u64>()))
         .prop_map(|(disk, numbers)| Receipt { disk, numbers: numbers.into() });
@@ -108,12 +111,14 @@ fn responses() -> impl Strategy<Value = Response> {
     let _ = |response| match response {
         Response::BroadcastOk | Response::ReadOk { .. } | Response::GossipStatsOk { .. } => {}
     };
+
     let stats = |(broadcasts_received, gossip_messages_sent, unique_messages)| Response::GossipStatsOk {
         broadcasts_received,
         gossip_messages_sent,
         messages_per_op: Quotient::from_fraction(gossip_messages_sent, broadcasts_received),
         unique_messages,
     };
+
     prop_oneof![
         Just(Response::BroadcastOk),
         vec_of(values()).prop_map(|messages| Response::ReadOk { messages: messages.into_iter().collect() }),
@@ -174,6 +179,7 @@ fn all() -> [Typed; 19] {
         typed::<push_pull::PushPull>("push-pull"),
         typed::<protocol::gossipsub::GossipSub>("gossipsub"),
     ];
+
     assert!(
         all.iter().map(|it| it.name).eq(protocol::all()
             .iter()
@@ -211,6 +217,7 @@ fn types_of<T: DeserializeOwned>() -> Vec<Type> {
         let mut variants: &'static [&'static str] = &[];
         let mut fields: &'static [&'static str] = &[];
         let probe = Probe { at: types.len(), variants: &mut variants, fields: &mut fields };
+
         // The result does not matter, only the names that were requested.
         _ = T::deserialize(probe);
         match variants.get(types.len()) {
@@ -312,11 +319,13 @@ impl<N: Node> Observer for Serializer<N> {
         let mut bytes = Vec::new();
         let envelope = Envelope { src: "n0", dest: "n1", in_reply_to: None, msg_id: 1 };
         write_line(&mut bytes, envelope, &message.body());
+
         let text = String::from_utf8(bytes).expect("JSON is UTF-8");
         let line = Line::parse(&text).expect(&text);
         let tag = line.tag.expect(&text).into_owned();
         let read = decode::<N::Message>(&tag, line.body).unwrap_or_else(|error| panic!("{text}: {error}"));
         assert_eq!(format!("{read:?}"), format!("{message:?}"), "{text}");
+
         let keys: serde_json::Map<String, serde_json::Value> = serde_json::from_str(line.body).expect(&text);
         self.seen.insert(format!("{tag} {:?}", keys.keys().collect::<Vec<_>>()));
     }
@@ -330,6 +339,7 @@ fn storm<N: Node<Workload: Workload>>(name: &str) -> BTreeSet<String> {
               "nemesis": {{ "kinds": ["partition", "crash", "wipe"], "interval": "2s" }} }}"#,
         N::Workload::NAME
     );
+
     let protocol = of::<N>();
     let mut wire = Serializer::<N> { seen: BTreeSet::new(), node: PhantomData };
     protocol.run(&read(protocol, "a storm", &text).unwrap(), None, Some(&mut wire));
@@ -349,6 +359,7 @@ fn each_message_of_a_storm_can_be_serialized() {
             _ if name.starts_with("txn-") => 2,
             _ => 3,
         };
+
         assert!(if silent { seen.is_empty() } else { seen.len() >= fewest }, "{name}: {seen:?}");
     }
 }

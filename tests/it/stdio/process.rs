@@ -132,6 +132,7 @@ fn lines_above_the_maximum_length_are_skipped() {
         let empty = from_c1(r#"{"type": "broadcast", "message": "", "msg_id": 2}"#);
         empty.replace("\"\"", &format!("\"{}\"", "x".repeat(length - empty.len())))
     };
+
     let read = from_c1(r#"{"type": "read", "msg_id": 3}"#);
     for (length, answers) in [(LONGEST_LINE, 3), (LONGEST_LINE + 1, 2), (10_000_000, 2)] {
         let output = serve(&["--set", "fanout=0"], format!("{INIT}\n{}\n{read}\n", line(length)));
@@ -140,6 +141,7 @@ fn lines_above_the_maximum_length_are_skipped() {
         assert_eq!(output.stderr.is_empty(), answers == 3);
         assert_eq!(output.status.code(), Some(0));
     }
+
     let unended = serve(&["--set", "fanout=0"], format!("{INIT}\n{}", line(10_000_000)));
     assert_eq!((unended.status.code(), text(unended.stdout).lines().count()), (Some(0), 1));
 }
@@ -151,6 +153,7 @@ fn the_process_survives_invalid_input() {
     input.extend(format!("{}\n", "{\"a\":".repeat(5_000)).bytes());
     input.extend(format!("{}\r\n", from_c1(r#"{"type": "read", "msg_id": 2}"#)).bytes());
     input.extend(from_c1(r#"{"type": "read", "msg_id": 3}"#).bytes());
+
     let output = serve(&["--set", "anti_entropy=null"], input);
     let lines = text(output.stdout);
     let answered: Vec<_> = lines.lines().map(|line| Sent::read(line).in_reply_to).collect();
@@ -196,11 +199,13 @@ fn no_output_is_lost_while_the_pipe_is_full() {
             writeln!(stdin, "{echo}").expect("the program reads in the end");
         }
     });
+
     // Both pipes are full by now, and the node waits.
     std::thread::sleep(Duration::from_millis(300));
     assert!(!asking.is_finished(), "the node holds back who asks it, and keeps no more than it must");
     let output = child.wait_with_output().expect("it ends with its input");
     asking.join().expect("all is asked");
+
     let answered = text(output.stdout).lines().map(|line| Sent::read(line).in_reply_to).collect::<Vec<_>>();
     assert!(answered == (1..ASKED + 2).map(Some).collect::<Vec<_>>(), "{} answers in order", answered.len());
 }
@@ -219,9 +224,11 @@ fn timers_fire_during_a_flood_of_input() {
                 stdin.write_all(reads.as_bytes()).expect("the program reads");
                 asked += 100;
             }
+
             drop(stdin);
             asked
         });
+
         let mut answers = 0;
         let mut digests = 0;
         for tag in read_tags(&mut child) {
@@ -229,9 +236,11 @@ fn timers_fire_during_a_flood_of_input() {
             digests += usize::from(tag == "digest" && answers > 0);
             has_enough.store(digests > 10, Ordering::Relaxed);
         }
+
         assert_eq!(answers, asking.join().expect("all is asked"));
         assert!(digests > 10, "{digests} digests among {answers} answers");
     });
+
     child.wait().expect("it ends with its input");
 }
 
@@ -241,6 +250,7 @@ fn a_closed_stdout_ends_the_process_without_an_error() {
     for period in ["5ms", "null"] {
         let mut child = spawn(&["--set", &format!("anti_entropy={period}")], &format!("{INIT}\n{read}"));
         drop(child.stdout.take());
+
         // The process only notices a closed stdout when it writes. Its stdin stays open.
         let mut stdin = child.stdin.take().expect("it is piped");
         let began = Instant::now();
@@ -252,6 +262,7 @@ fn a_closed_stdout_ends_the_process_without_an_error() {
             std::thread::sleep(Duration::from_millis(5));
             child.try_wait().expect("it is ours").is_some()
         });
+
         drop(stdin);
         let output = child.wait_with_output().expect("it ends with its input");
         assert_eq!((output.status.code(), &*text(output.stderr)), (Some(0), ""));
@@ -275,6 +286,7 @@ fn an_invalid_command_line_gets_advice() {
         assert_eq!((output.status.code(), &*output.stdout), (Some(64), &b""[..]), "{args:?}");
         writeln!(said, "$ serve {}\n{}", args.join(" "), text(output.stderr)).unwrap();
     }
+
     expect![[r#"
         $ serve nope
         error: serve: unknown protocol `nope`; to use a node from your own crate, start the program of that crate: `cargo run` in its folder

@@ -63,6 +63,7 @@ fn after_an_invalid_init_the_node_accepts_a_valid_one() {
         from_c1(r#"{"type": "init"}"#),
         from_c1(r#"{"type": "read", "msg_id": 5}"#),
     ];
+
     expect![[r#"
         < {"src": "c1", "dest": "n1", "body": {"type": "init", "msg_id": 1}}
         > {"src": "n1", "dest": "c1", "body": {"type": "error", "code": 12, "text": "missing field `node_id`", "in_reply_to": 1, "msg_id": 0}}
@@ -122,6 +123,7 @@ fn invalid_messages_are_skipped_and_counted() {
         from_c1(r#"["read", 1, null]"#).into_bytes(),
         br#"["c1", "n1", ["read", 1, null]]"#.to_vec(),
     ];
+
     for (at, line) in garbage.iter().enumerate() {
         host.line(line, Time::ZERO);
         let out = host.take_output();
@@ -129,9 +131,11 @@ fn invalid_messages_are_skipped_and_counted() {
         assert_eq!(String::from_utf8_lossy(&out.lines).lines().next(), None, "{line}");
         assert_eq!((out.log.len(), host.skipped()), (1, at as u64 + 1), "{line}");
     }
+
     for blank in ["", " ", "\r\n", "\t \n"] {
         assert_eq!(send_line(&mut host, blank, Time::ZERO), []);
     }
+
     assert_eq!(host.skipped(), garbage.len() as u64, "an empty line is nothing at all");
     let read = from_c1(r#"{"type": "read", "msg_id": 2}"#) + "\r\n";
     assert_eq!(
@@ -167,6 +171,7 @@ fn invalid_requests_are_refused_with_a_reason() {
         line("n2", r#"{"type": "broadcast_ok", "msg_id": 11}"#),
         from_c1(r#"{"type": "read", "msg_id": 12}"#),
     ];
+
     expect![[r#"
         < {"src": "c0", "dest": "n1", "body": {"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1", "n2", "n3"]}}
         > {"src": "n1", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1, "msg_id": 0}}
@@ -225,6 +230,7 @@ fn values_above_the_maximum_depth_are_refused() {
             assert_eq!(send_line(&mut host, line, Time::ZERO)[0].code(), code, "{depth} times {open}");
         }
     }
+
     let read = send_line(&mut host, from_c1(r#"{"type": "read", "msg_id": 1}"#), Time::ZERO);
     assert!(serde_json::from_str::<serde_json::Value>(&read[0].line).is_ok(), "what goes out can be read");
 }
@@ -236,9 +242,11 @@ fn a_msg_id_is_an_integer_below_two_to_the_63() {
         let line = from_c1(&format!(r#"{{"type": "read", "msg_id": {msg_id}}}"#));
         send_line(&mut host, line, Time::ZERO).first().map(|sent| sent.in_reply_to)
     };
+
     for msg_id in ["0", "9223372036854775807"] {
         assert_eq!(read(msg_id), Some(msg_id.parse().ok()));
     }
+
     for msg_id in ["9223372036854775808", "18446744073709551616", "-1", "1.5", "1e400", "\"1\"", "null", "[]"]
     {
         assert_eq!(read(msg_id), None, "{msg_id}");
@@ -265,6 +273,7 @@ fn errors_and_answers_are_never_answered() {
             assert_eq!(host.skipped(), counted + 1, "{src}: {body}");
         }
     }
+
     assert_eq!(host.node::<Gossip>(), started_host().node::<Gossip>());
 }
 
@@ -283,6 +292,7 @@ fn a_topology_contains_this_node_and_only_known_nodes() {
         topology(r#"{"n1": ["n1", "n2", "n2"], "n7": ["n8"]}"#),
         topology(r#"{"n1": []}"#),
     ];
+
     expect![[r#"
         < {"src": "c0", "dest": "n1", "body": {"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1", "n2", "n3"]}}
         > {"src": "n1", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1, "msg_id": 0}}
@@ -332,6 +342,7 @@ fn values_keep_their_notation_and_equal_ones_are_stored_once() {
             1
         );
     }
+
     let read = send_line(&mut host, from_c1(r#"{"type": "read", "msg_id": 1, "message": 7}"#), Time::ZERO);
     expect![[r#"{"type": "read_ok", "messages": [null, true, 0, 1e400, 18446744073709551616, 0.1000, "", "a\u0041\n", "é\ud83d", [1, 2], {"b": {"z": []}, "a": null}, {"type": "read", "msg_id": 9}], "in_reply_to": 1"#]].assert_eq(&read[0].content);
 }
@@ -349,10 +360,12 @@ fn nodes_can_have_any_names_and_agree_on_the_ids() {
         let init =
             format!(r#"{{"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": [{}]}}"#, ids.join(", "));
         assert_eq!(send_line(&mut host, from_c1(&init), Time::ZERO)[0].tag, "init_ok");
+
         let out =
             send_line(&mut host, from_c1(r#"{"type": "broadcast", "message": 1, "msg_id": 1}"#), Time::ZERO);
         picks.push(out.into_iter().map(|sent| sent.dest).collect::<Vec<_>>());
     }
+
     assert!(picks.windows(2).all(|pair| pair[0] == pair[1]), "{picks:?}");
 
     for name in names {
@@ -372,15 +385,18 @@ fn the_number_of_lines_that_wait_for_init_is_limited() {
     let rumor = |value: &str| {
         line("n2", &format!(r#"{{"type": "rumor", "message": {value}, "hops": 1, "msg_id": 1}}"#))
     };
+
     let known = |host: &mut Stdio| {
         host.line(INIT.as_bytes(), Time::ZERO);
         let read = send_line(host, from_c1(r#"{"type": "read", "msg_id": 1}"#), Time::ZERO);
         read.last().unwrap().content.matches(", ").count() - 1
     };
+
     let mut host = gossip_without_repair();
     for value in 0..5_000 {
         host.line(rumor(&value.to_string()).as_bytes(), Time::ZERO);
     }
+
     assert_eq!(host.skipped(), 5_000 - MAX_QUEUED_LINES as u64);
     assert_eq!(known(&mut host), MAX_QUEUED_LINES);
 
@@ -389,6 +405,7 @@ fn the_number_of_lines_that_wait_for_init_is_limited() {
     for value in 0..100 {
         host.line(rumor(&format!("\"{value} {long}\"")).as_bytes(), Time::ZERO);
     }
+
     assert_eq!(known(&mut host), MAX_QUEUED_BYTES / rumor(&format!("\"99 {long}\"")).len());
 
     // A line that can never fit is dropped alone.
@@ -418,6 +435,7 @@ fn the_node_starts_when_its_peers_can_be_expected_to_run() {
         ] {
             host.line(nothing.as_bytes(), Time::ZERO);
         }
+
         take(&mut host);
         let now = Time::ZERO + Span::from_millis(999);
         host.fire(now);
@@ -444,6 +462,7 @@ fn log_lines_have_no_control_characters() {
     {
         host.line(line(strange, &body.replace("STRANGE", strange)).as_bytes(), Time::ZERO);
     }
+
     let log = host.take_output().log;
     assert_eq!(log.len(), 4);
     assert!(log.iter().all(|line| !line.contains(char::is_control)), "{log:?}");

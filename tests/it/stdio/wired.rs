@@ -25,6 +25,7 @@ impl Pair {
             delivered: 0,
             longest: 0,
         };
+
         for name in ["n1", "n2"] {
             let init = format!(
                 r#"{{"src": "c0", "dest": "{name}", "body": {{"type": "init", "msg_id": 1, "node_id": "{name}", "node_ids": ["n1", "n2"]}}}}"#
@@ -40,6 +41,7 @@ impl Pair {
         let mut in_flight = VecDeque::new();
         let to = usize::from(line.contains(r#""dest": "n2""#));
         in_flight.push_back((to, line));
+
         while let Some((to, line)) = in_flight.pop_front() {
             for sent in send_line(&mut self.hosts[to], &line, self.now) {
                 match &*sent.dest {
@@ -49,6 +51,7 @@ impl Pair {
                     _ => to_clients.push(sent),
                 }
             }
+
             self.delivered += 1;
             self.longest = self.longest.max(line.len());
             assert!(self.delivered < 10_000, "two nodes talk for ever");
@@ -88,25 +91,31 @@ fn two_served_nodes_gossip_and_repair_losses() {
     pair.ask_with_loss("n1", r#"{"type": "broadcast", "message": {"a": 1e400}, "msg_id": 3}"#, |sent| {
         sent.tag == "rumor"
     });
+
     pair.ask_with_loss("n2", r#"{"type": "broadcast", "message": null, "msg_id": 3}"#, |sent| {
         sent.tag == "rumor"
     });
+
     assert_eq!(pair.ask("n2", READ), r#"{"type": "read_ok", "messages": ["told", null], "in_reply_to": 9"#);
     while pair.now < Time::ZERO + Span::from_secs(1) {
         pair.tick();
     }
+
     assert_eq!(
         pair.ask("n1", READ),
         r#"{"type": "read_ok", "messages": ["told", {"a": 1e400}, null], "in_reply_to": 9"#
     );
+
     assert_eq!(
         pair.ask("n2", READ),
         r#"{"type": "read_ok", "messages": ["told", null, {"a": 1e400}], "in_reply_to": 9"#
     );
+
     let delivered = pair.delivered;
     for _ in 0..10 {
         pair.tick();
     }
+
     assert_eq!(pair.delivered - delivered, 10, "equal nodes have nothing to say but their sums");
 }
 
@@ -133,6 +142,7 @@ fn errors_between_nodes_are_not_answered() {
             let line = format!(r#"{{"src": "{src}", "dest": "{dest}", "body": {body}}}"#);
             assert_eq!(pair.deliver(line, |_| false), [], "{body}");
         }
+
         assert!(pair.delivered - delivered <= 2 * 4, "{body} makes {} lines", pair.delivered - delivered);
     }
 }
@@ -145,10 +155,12 @@ fn large_differences_are_sent_in_lines_of_valid_length() {
         let value = format!("\"{number}{}\"", "x".repeat(LONGEST_LINE / 2));
         pair.ask("n1", &format!(r#"{{"type": "broadcast", "message": {value}, "msg_id": 2}}"#));
     }
+
     pair.ask("n2", READ);
     for _ in 0..20 {
         pair.tick();
     }
+
     assert!(pair.longest <= LONGEST_LINE, "a line of {} bytes", pair.longest);
     assert_eq!(pair.ask("n1", READ), pair.ask("n2", READ));
 }

@@ -25,6 +25,7 @@ fn the_terminal_begins_with_the_heading_of_the_page_and_fits_80_columns() {
             ),
         );
     }
+
     for command in [
         "run quickstart -v",
         "run small.json --seed 1 -v",
@@ -41,6 +42,7 @@ fn the_terminal_begins_with_the_heading_of_the_page_and_fits_80_columns() {
             heading.ends_with('.') && words(&output.stdout).starts_with(&heading),
             "{heading}: {output:?}"
         );
+
         let fits = |line: &str| line.chars().count() <= 80 || line.starts_with("replay");
         assert!(output.stdout.lines().all(fits), "{output:?}");
     }
@@ -77,6 +79,7 @@ fn the_exported_command_makes_the_same_files_again() {
             assert_eq!(workspace.read(&format!("first/{file}")), workspace.read(&format!("second/{file}")));
         }
     }
+
     assert!(workspace.read("alone.csv").contains("\n,msgs_per_value,8,0,0,1,same,"));
     assert_eq!(run(&workspace, "compare kept kept --export-csv kept/runs.jsonl").code, 64);
 }
@@ -99,10 +102,12 @@ fn the_short_form_of_a_protocol_equals_its_json() {
         digest(format!("run small.json --set protocol={short}")),
         digest(format!("run small.json --set protocol={json}"))
     );
+
     assert_eq!(
         digest(format!("test -w broadcast -p {short}")),
         digest(format!("test -w broadcast --set protocol={json}"))
     );
+
     let vary = |protocol| sweep(&workspace, &format!("--seeds 0..2 --vary protocol={protocol},flood")).stdout;
     assert!(vary(short).contains(short) && vary(short) == vary(json));
     for command in [

@@ -36,6 +36,7 @@ fn the_table_marks_the_choice_and_its_commands_work() {
           failure  seed 0 with fanout 1: n1 acknowledged value 0, but n0 never got it
           rerun    rumormill run failures/small-seed-0.json
     "#]].assert_eq(&shown(&workspace, command));
+
     let stdout = run(&workspace, command).stdout;
     let confirm = command_in(&stdout, "confirm").replace("0..300", "0..20");
     assert!(run(&workspace, &confirm).stdout.starts_with("PASS  20 of 20 seeds"));

@@ -63,11 +63,13 @@ fn a_repeatedly_killed_sweep_stores_the_same_bytes() {
         assert!(now > kept, "nothing finished is lost: {kept} runs were kept, and now {now} are");
         kept = now;
     }
+
     let output = run(&workspace, LONG);
     assert!(
         output.stderr.contains(&format!("kept: {kept} of 200 runs are stored; continuing")),
         "{output:?}"
     );
+
     assert_eq!((workspace.read("kept/runs.jsonl"), output.stdout), *UNDISTURBED);
     assert!(!workspace.path("kept/runs.jsonl.part").exists());
     let again = run(&workspace, LONG);
@@ -85,11 +87,13 @@ fn an_interrupted_sweep_prints_how_to_continue() {
         let stdout = String::from_utf8(output.stdout).unwrap();
         let stderr = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(130), "{stdout}{stderr}");
+
         let kept = runs(&workspace);
         let expected = format!(
             "interrupted: {kept} of 200 runs are stored in kept; the same command continues after them"
         );
         assert!(stderr.contains(&expected), "{stderr}");
+
         let missing = format!("0..200; interrupted, {} of 200 runs missing", 200 - kept);
         assert!(stdout.starts_with("UNKNOWN  The sweep is not complete: ") && stdout.contains(&missing));
         assert!(stdout.contains(&format!("of {kept} runs failed")), "{stdout}");
@@ -111,6 +115,7 @@ fn a_truncated_line_is_written_again() {
             .map(|length| bytes.as_bytes()[..length].to_vec())
             .to_vec();
     found.extend([garbage(line), garbage(bytes.len()), [bytes.as_bytes(), b"more"].concat()]);
+
     for part in found {
         std::fs::rename(workspace.path("kept/runs.jsonl"), workspace.path("kept/runs.jsonl.part")).unwrap();
         workspace.write("kept/runs.jsonl.part", &part);
@@ -129,12 +134,14 @@ fn another_build_does_not_continue_a_sweep() {
     let runs = workspace.read("kept/runs.jsonl");
     let last = runs.lines().nth(3).unwrap();
     let digest = &last[last.find("\"digest\":\"").unwrap() + 10..][..16];
+
     // Another build would have written this line.
     let (fields, _) = last.rsplit_once(",\"sum\"").unwrap();
     let other = with_checksum(&(fields.replace(digest, "0123456789abcdef") + "}"));
     let part = runs.lines().take(3).map(|line| line.to_owned() + "\n").collect::<String>() + &other;
     std::fs::remove_file(workspace.path("kept/runs.jsonl")).unwrap();
     workspace.write("kept/runs.jsonl.part", part);
+
     let output = sweep(&workspace, "--seeds 0..5 --out kept");
     let expected = format!(
         "kept: seed 3 has another result than the stored run (stored digest 0123456789abcdef, new digest {digest}): \

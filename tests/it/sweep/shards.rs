@@ -37,6 +37,7 @@ fn merged_shards_equal_the_whole_sweep() {
                 assert_eq!(merged, workspace.read(&format!("alone/{file}")));
             }
         }
+
         let unsharded = sweep(&workspace, &format!("--seeds 10..35 {options}"));
         assert_eq!(unsharded.stdout, alone.stdout, "the same summary");
     }
@@ -50,6 +51,7 @@ fn a_truncated_merge_continues_and_a_complete_one_is_kept() {
     let bytes = workspace.read("merged/runs.jsonl");
     std::fs::remove_file(workspace.path("merged/runs.jsonl")).unwrap();
     workspace.write("merged/runs.jsonl.part", &bytes[..bytes.len() / 2]);
+
     for _ in 0..2 {
         let again = run(&workspace, merge);
         assert_eq!(
@@ -88,12 +90,14 @@ fn shards_of_different_sweeps_are_refused() {
     std::fs::rename(workspace.path("half-done/runs.jsonl"), workspace.path("half-done/runs.jsonl.part"))
         .unwrap();
     small("--seeds 10..35 --shard 2/4 --out other-program");
+
     let manifest = workspace.read("other-program/manifest.json");
     let mut manifest: serde_json::Value = serde_json::from_str(&manifest).unwrap();
     manifest.as_object_mut().unwrap().remove("sum");
     (manifest["protocol"], manifest["id"]) = ("./node.py".into(), "another".into());
     workspace.write("other-program/manifest.json", manifest.to_string());
     std::fs::create_dir(workspace.path("empty")).unwrap();
+
     for (parts, expected) in [
         (
             "part-1 part-3 part-4",
@@ -130,11 +134,13 @@ fn shards_of_different_sweeps_are_refused() {
         }
         assert!(!workspace.path("merged").exists(), "{parts}");
     }
+
     let output = run(&workspace, "merge part-1 part-2 part-3 part-4 --out part-1");
     assert!(
         output.code == 64 && output.stderr.contains("shard: 1/4 there, the whole sweep here"),
         "{output:?}"
     );
+
     assert_eq!(run(&workspace, "merge --out merged").code, 64);
 }
 
@@ -144,6 +150,7 @@ fn a_resubmitted_slurm_task_keeps_its_shard() {
     if skip_without(&["bash"]) {
         return;
     }
+
     let workspace = workspace();
     let contrib = support::root().join("contrib");
     let task = format!(
@@ -154,6 +161,7 @@ fn a_resubmitted_slurm_task_keeps_its_shard() {
     let output = workspace.shell(&task);
     assert!(output.code == 0 && output.contains("shard 3/4: 22..28"), "{output:?}");
     assert_eq!(workspace.read("part-3/runs.jsonl").lines().count(), 12);
+
     for script in ["slurm.sh", "parallel.sh"] {
         let output = workspace.shell(&format!("bash -n '{}/{script}'", contrib.display()));
         assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{script}");

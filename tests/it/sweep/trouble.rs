@@ -28,17 +28,20 @@ fn a_full_disk_keeps_completed_runs() {
     let full = workspace.shell(&format!("trap '' XFSZ; ulimit -f 50; exec \"$RUMORMILL\" {words} kept"));
     let expected = "kept/runs.jsonl.part: cannot write the run of seed ";
     assert!(full.code == 74 && full.stderr.contains(expected), "{full:?}");
+
     let kept = workspace.read("kept/runs.jsonl.part");
     assert!(kept.ends_with('\n'), "no line is left half");
     let count = kept.lines().count();
     assert!(full.stderr.contains(&format!(
         "({count} runs are saved; free some disk space, and repeat the command to continue"
     )));
+
     let output = run(&workspace, &format!("{words} kept"));
     assert!(
         output.stderr.contains(&format!("kept: {count} of 100 runs are stored; continuing")),
         "{output:?}"
     );
+
     run(&workspace, &format!("{words} other"));
     assert_eq!(workspace.read("kept/runs.jsonl"), workspace.read("other/runs.jsonl"));
 }
@@ -62,6 +65,7 @@ fn another_sweep_in_the_same_folder_is_refused_with_the_difference() {
     let begun = "--seeds 0..10 --vary network.loss=0,0.1 --out kept";
     let first = sweep(&workspace, begun);
     let bytes = workspace.read("kept/runs.jsonl");
+
     for (words, expected) in [
         ("--seeds 0..11 --vary network.loss=0,0.1", "seeds: 0..10 there, 0..11 here"),
         (
@@ -85,6 +89,7 @@ fn another_sweep_in_the_same_folder_is_refused_with_the_difference() {
         assert!(output.stderr.contains("kept: this folder holds another sweep"), "{output:?}");
         assert!(output.stderr.contains("choose another --out DIR"), "{output:?}");
     }
+
     // Options that do not affect runs may differ.
     let same = "--set name=other --set seed=9 --set expect.verdict=fail --jobs 1";
     assert_eq!(sweep(&workspace, &format!("{begun} {same}")).code, first.code);
@@ -102,6 +107,7 @@ fn a_folder_with_other_files_is_not_changed() {
             && output.stderr.contains("other/manifest.json:1:1: this is not the manifest of a sweep"),
         "{output:?}"
     );
+
     std::fs::create_dir(workspace.path("runs")).unwrap();
     workspace.write("runs/runs.jsonl", "{}");
     let output = sweep(&workspace, "--seeds 0..5 --out runs");
@@ -109,6 +115,7 @@ fn a_folder_with_other_files_is_not_changed() {
         output.code == 64 && output.stderr.contains("runs: this folder has runs but no manifest.json"),
         "{output:?}"
     );
+
     assert!(!workspace.path("other/runs.jsonl.part").exists());
     workspace.write("other/manifest.json", "{ \"format\": 3 }");
     let output = sweep(&workspace, "--seeds 0..5 --out other");
@@ -138,6 +145,7 @@ fn runs_after_a_damaged_line_are_repeated() {
         damaged.map(|(at, line)| if at == 4 { change_a_digit(line) } else { line.to_owned() } + "\n");
     workspace.write("kept/runs.jsonl.part", damaged.collect::<String>());
     std::fs::remove_file(workspace.path("kept/runs.jsonl")).unwrap();
+
     let output = sweep(&workspace, "--seeds 0..20 --out kept");
     let expected = "kept: run 5 is damaged; it is repeated, and so are the 10 complete runs after it\nkept: 4 of 20 runs are stored";
     assert!(output.stderr.starts_with(expected), "{output:?}");
@@ -178,6 +186,7 @@ fn a_changed_complete_file_is_refused() {
             let output = run(&workspace, words);
             assert!(output.code == 74 && output.stderr.contains(expected), "{words}: {output:?}");
         }
+
         std::fs::remove_dir_all(workspace.path("merged")).unwrap();
     }
 }

@@ -10,6 +10,7 @@ fn the_nodes_around_libraries_pass_their_tests() {
     if skip_without(&["cargo"]) {
         return;
     }
+
     let mut cargo = cargo_in(&root());
     cargo.args(["test", "--locked", "--manifest-path", "examples/libraries/Cargo.toml"]);
     cargo.args([
@@ -24,6 +25,7 @@ fn the_nodes_around_libraries_pass_their_tests() {
         "-p",
         "lease",
     ]);
+
     run_checked(cargo.env("RUSTFLAGS", "-D warnings"));
 }
 

@@ -50,6 +50,7 @@ impl SharedFolder {
         run_checked(
             fixed_command(program()).current_dir(&self.path).args(["new", "--crate", name]).args(options),
         );
+
         run_checked(self.cargo(name).args(["fmt", "--all", "--check"]));
         run_checked(self.cargo(name).arg("test"));
 
@@ -59,6 +60,7 @@ impl SharedFolder {
             messages.any(|message| message["target"]["name"] == "rumormill_core" && message["fresh"] == true),
             "`cargo build` after `cargo test` builds the simulator again"
         );
+
         let tree = run_checked(self.cargo(name).args(["tree", "--edges", "normal", "--package", name]));
         assert!(!tree.contains("rumormill-core"), "the library depends on the simulator:\n{tree}");
 
@@ -71,6 +73,7 @@ fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
     if skip_without(&["cargo", "rustfmt", "python3", TRACING]) {
         return;
     }
+
     let folder = SharedFolder::lock();
     folder.assert_crate_works("my-node", &[]);
 
@@ -78,6 +81,7 @@ fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
     let scenarios = run_checked(in_repository("find").args(["scenarios", "-name", "*.json"]));
     let mut commands: Vec<_> = scenarios.lines().map(|scenario| vec!["run", scenario]).collect();
     assert!(commands.len() > 5, "{scenarios}");
+
     // Here each build also runs inside the simulation, as the HTTP client.
     commands.push(vec!["test", "--system", "template/system", "--start-date", "2030-01-01"]);
     for arguments in commands {

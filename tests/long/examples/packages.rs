@@ -38,8 +38,10 @@ fn the_wheel_and_the_archive_install_and_run_without_rust() {
     if skip_without(&["python3", "cargo"]) {
         return;
     }
+
     let workspace = Workspace::new();
     let folder = workspace.path("dist");
+
     // The scripts keep the user's variables, which may say where pip gets packages.
     let script = |name: &str| std::process::Command::new(root().join("xtask/packages").join(name));
     run_checked(
@@ -50,5 +52,6 @@ fn the_wheel_and_the_archive_install_and_run_without_rust() {
             .arg("--out")
             .arg(&folder),
     );
+
     run_checked(script("check.py").current_dir(root()).arg(&folder));
 }

@@ -25,6 +25,7 @@ fn the_rust_tutorial_works() {
     if skip_without(&["bash", "cargo", "cc"]) {
         return;
     }
+
     let folder = SharedFolder::lock();
     let settings = PLAIN_BUILD.map(|(name, value)| format!("{name}={value}")).join(" ");
     let session =

@@ -11,6 +11,7 @@ fn the_shards_of_the_guide_to_ci_are_merged() {
     if skip_without(&["bash"]) {
         return;
     }
+
     // A built-in protocol stands in for the service, since eight hunts of servers would take long.
     let find_commands =
         |language| find_listing(PAGE, language).replace("rumormill hunt", "rumormill hunt -p gossip");

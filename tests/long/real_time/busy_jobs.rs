@@ -39,6 +39,7 @@ fn a_hunt_has_the_same_result_with_any_number_of_jobs() {
         assert_eq!(workspace.shell("rm -r failures").code, 0);
         (result, small)
     });
+
     assert_eq!(one, many);
 }
 
@@ -115,11 +116,13 @@ fn a_note_says_if_python_compiles_many_modules_at_each_start() {
         return;
     }
     let Some(workspace) = system("python3 -S main.py") else { return };
+
     let mut imports = String::new();
     for number in 0..50 {
         workspace.write(&format!("part{number}.py"), "");
         imports += &format!("import part{number}\n");
     }
+
     workspace.write("main.py", imports);
 
     let test = "unset RUMORMILL_TEST_MODE; \"$RUMORMILL\" test --time-limit 1";

@@ -13,6 +13,7 @@ fn list_challenges() -> Vec<String> {
         if !options.contains("--bin examples/glomers/") || options.contains("--seeds") {
             continue;
         }
+
         let mut words: Vec<&str> = options.split(' ').collect();
         for index in 1..words.len() {
             words[index] = match (words[index - 1], words[index]) {
@@ -22,6 +23,7 @@ fn list_challenges() -> Vec<String> {
                 (_, word) => word,
             };
         }
+
         challenges.push(words.join(" ").replace("--bin ", "--bin $REPOSITORY/"));
     }
     challenges

@@ -43,6 +43,7 @@ fn a_correct_program_passes_in_real_time() {
         output.contains("digest          none: a run in real time cannot be repeated exactly"),
         "{output:?}"
     );
+
     assert!(
         output.contains("--seed 0 -- --sin none\n"),
         "the line to paste keeps the program's arguments: {output:?}"
@@ -135,6 +136,7 @@ fn a_node_that_does_not_read_is_reported_and_delays_no_others() {
         assert!([1, 2].contains(&output.code), "{output:?}");
         output.json()["problems"].to_string()
     };
+
     let is_reported = |problems: &str| problems.contains("does not read: 10000 lines or 8 MiB are queued");
     assert!(["8", "20", "45"].into_iter().any(|seconds| is_reported(&run(seconds))));
 }
@@ -162,6 +164,7 @@ fn peak_memory(mistake: &str) -> u64 {
         .stdout(Stdio::null())
         .spawn()
         .unwrap();
+
     let mut peak = 0;
     while runner.try_wait().unwrap().is_none() {
         // The process may end while its files are read.
@@ -233,6 +236,7 @@ fn stderr_of_nodes_is_saved_to_the_given_folder() {
         workspace.run(test.into_iter().chain(["--timeout", "0.2", "--logs", "logs", "--", "--sin", "exit"]));
     assert_eq!(kept.code, 1, "{kept:?}");
     assert_eq!(std::fs::read_to_string(workspace.path("logs/n0.log")).unwrap(), "this node has had enough\n");
+
     let shown =
         workspace.run(test.into_iter().chain(["--timeout", "0.2", "--log-stderr", "--", "--sin", "exit"]));
     assert!(shown.stderr.contains("n0: this node has had enough"), "{shown:?}");
@@ -246,6 +250,7 @@ fn runs_in_virtual_time_respect_the_limit_of_open_files() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let run = |limit: u32| {
         let workspace =
             Workspace::with("node.py", "import sys\nsys.path[0] = sys.argv[1]\nimport unique_ids\n");
@@ -256,6 +261,7 @@ fn runs_in_virtual_time_respect_the_limit_of_open_files() {
             library.display()
         ))
     };
+
     let output = run(128);
     assert!(output.code == 0 && output.contains("6 of 6 seeds"), "{output:?}");
     let output = run(80);
@@ -274,6 +280,7 @@ fn programs_that_cannot_run_are_reported() {
         workspace.write(name, text);
         std::fs::set_permissions(workspace.path(name), Permissions::from_mode(mode)).unwrap();
     }
+
     for (args, code, expected) in [
         (
             vec!["--bin", "no/such/program"],
@@ -315,10 +322,12 @@ fn built_in_protocols_pass_as_processes_with_partitions_and_pauses() {
             "--settle",
             "3",
         ];
+
         let storm =
             ["--latency", "20", "--nemesis", "partition,pause", "--nemesis-interval", "0.5", "--json"];
         let output = Workspace::new().run(test.into_iter().chain(storm).chain(["--", "serve", protocol]));
         assert_eq!(output.code, 0, "{workload}: {output:?}");
+
         let report: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
         assert!(report["faults"].as_array().is_some_and(|faults| faults.len() > 1), "{report}");
     }
@@ -335,6 +344,7 @@ fn kinds(trace: &str) -> BTreeMap<String, Vec<String>> {
         fields.into_keys().filter(|key| key != "down").collect()
     };
     kinds.insert("header".to_owned(), keys(lines.next().unwrap()));
+
     for line in lines {
         let record: serde_json::Value = serde_json::from_str(line).unwrap();
         let time = record["at_ns"].as_u64().unwrap();
@@ -373,6 +383,7 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
         "--settle",
         "2",
     ];
+
     let storm = [
         "--latency",
         "20",
@@ -384,6 +395,7 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
         "0.1",
         "--trace",
     ];
+
     let run = |more: &[&str]| {
         workspace.run_verbose(test.iter().chain(&storm).chain(more).copied());
         std::fs::read_to_string(workspace.path(more[0])).unwrap()
@@ -393,8 +405,10 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
         real.contains("\"why\": \"down\"") && !real.contains("\"why\": \"absent\""),
         "who was killed is down"
     );
+
     let real = kinds(&real);
     let simulated = kinds(&run(&["simulated.jsonl", "-p", "gossip"]));
+
     // These events depend on the timing of a run, and so on the load of the machine.
     let depends_on_timing = |kind: &str| ["timeout", "late", "drop_request down"].contains(&kind);
     for (kind, keys) in &real {
@@ -406,9 +420,11 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
             simulated.get(kind).or_else(|| simulated.get(kind.starts_with("drop ").then_some("drop loss")?));
         assert_eq!(Some(keys), alike, "{kind}");
     }
+
     // Events inside of a node are not visible from outside.
     let within = ["event", "timer"];
     let unseen: Vec<&String> = simulated.keys().filter(|kind| !real.contains_key(*kind)).collect();
+
     // Not every storm has all reasons for dropped messages.
     let may_lack =
         |kind: &str| within.contains(&kind) || depends_on_timing(kind) || kind.starts_with("drop ");
@@ -420,6 +436,7 @@ fn a_value_lost_with_its_only_node_is_forgiven() {
     let test = ["test", "-w", "broadcast", "--bin", RUMORMILL, "--node-count", "2", "--rate", "50"];
     let storm =
         ["--time-limit", "2", "--settle", "5", "--nemesis", "wipe", "--nemesis-interval", "0.3", "--json"];
+
     // For half a second only the node that acknowledged it has the value.
     let rest = ["--latency", "500", "--", "serve", "gossip"];
     let run = |grace: &str, seed: &str| {
@@ -430,6 +447,7 @@ fn a_value_lost_with_its_only_node_is_forgiven() {
         let figure = |name: &str| report["figures"][name].as_u64().unwrap();
         (output.code, figure("lost"), figure("forgiven"))
     };
+
     let (lenient, strict) = std::thread::scope(|scope| {
         // In real time the value may be sent just in time, so there are several runs.
         let strict = ["0", "1", "2", "3"].map(|seed| scope.spawn(move || run("0", seed)));
@@ -440,8 +458,10 @@ fn a_value_lost_with_its_only_node_is_forgiven() {
                 lenient.push(run("100", seed));
             }
         }
+
         (lenient, strict.map(|strict| strict.join().unwrap()))
     });
+
     assert!(lenient.iter().all(|(code, lost, _)| *code != 1 && *lost == 0), "{lenient:?}");
     assert!(lenient.iter().any(|(_, _, forgiven)| *forgiven > 0), "{lenient:?}");
     assert!(strict.iter().all(|(_, _, forgiven)| *forgiven == 0), "{strict:?}");
@@ -464,13 +484,16 @@ fn requests_wait_behind_messages_in_the_profile_maelstrom() {
             "--settle",
             "1",
         ];
+
         let rest =
             ["--latency", "50", "--topology", "line", "--profile", profile, "--json", "--", "serve", "flood"];
         let output = Workspace::new().run_verbose(test.into_iter().chain(rest));
         assert_eq!(output.code, 0, "{output:?}");
+
         let report: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
         report["figures"]["stable_latency_p50_ns"].as_u64().unwrap()
     };
+
     let ideal = median("ideal");
     let maelstrom = median("maelstrom");
     assert!(maelstrom < ideal, "{maelstrom} < {ideal}: what waits behind a message sees it");
@@ -485,6 +508,7 @@ fn both_profiles_apply_latency_and_partitions() {
         let cuts = ["--nemesis", "partition", "--nemesis-interval", "0.3", "--trace", "trace.jsonl"];
         let rest = ["--profile", profile, "--", "serve", "gossip"];
         workspace.run_verbose(test.iter().chain(&storm).chain(&cuts).chain(&rest).copied());
+
         let trace = workspace.read("trace.jsonl");
         let lines = trace.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
         let under_way = lines
@@ -513,6 +537,7 @@ fn time_in_a_pause_does_not_count_as_delay() {
         "0",
         "--json",
     ];
+
     let output = run_faulty_with("none", &pauses);
     assert!(output.json()["figures"]["pauses"].as_u64().unwrap() > 0, "{output:?}");
     assert_eq!(output.json()["problems"], serde_json::json!([]), "{output:?}");
@@ -552,6 +577,7 @@ fn no_process_outlives_an_interrupted_run() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
     let all = if cfg!(target_os = "linux") { 11 } else { 6 };
     assert!(wait_until(|| count_processes(&word) == all), "five nodes, their guards, and who runs them");
     std::thread::sleep(Duration::from_millis(500));
@@ -573,6 +599,7 @@ fn child_processes_end_with_their_node() {
     } else {
         format!("sleep {word} & cat > /dev/null")
     };
+
     let test =
         ["test", "-w", "echo", "--node-count", "2", "--time-limit", "1", "--timeout", "0.2", "--settle", "0"];
     let output = Workspace::new().run_verbose(test.into_iter().chain(["--bin", "sh", "--", "-c", &script]));
@@ -604,6 +631,7 @@ fn no_process_outlives_a_killed_run() {
         wait_until(|| count_processes(&word) == 5),
         "a node with two children and a guard, and who runs it"
     );
+
     runner.kill().unwrap();
     runner.wait().unwrap();
     assert!(
@@ -637,6 +665,7 @@ fn a_pause_stops_child_processes_too() {
         });
         processes.collect::<Vec<char>>()
     };
+
     let count = |wanted| states().into_iter().filter(|state| *state == wanted).count();
     assert!(wait_until(|| count('T') == 3), "{:?}: a node and its two children stand still", states());
     assert!(wait_until(|| count('S') == 3), "{:?}: all go on", states());
@@ -656,12 +685,14 @@ fn the_exit_status_of_a_node_is_reported() {
         // A daemon that keeps stdout open does not hide the end of the node.
         ("sleep 9 & exit 3", "ended (exit status: 3) during the run"),
     ];
+
     let check = |(end, expected): (&str, &str)| {
         let script = format!("{INIT_OK}; {end}");
         let rest = ["--settle", "0", "--bin", "bash", "--", "-c", &script];
         let output = Workspace::new().run_verbose(test.into_iter().chain(rest));
         assert!(output.code != 0 && output.contains(expected), "{end}: {output:?}");
     };
+
     std::thread::scope(|scope| {
         for end in ends {
             scope.spawn(move || check(end));

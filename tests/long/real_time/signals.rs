@@ -25,19 +25,23 @@ fn interrupt(launcher: &str, keys: &str, signal: Signal) -> CommandOutput {
         "--nemesis",
         "kill-all",
     ]);
+
     let mut child = command
         .current_dir(workspace.path(""))
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
     while !workspace.path("shared/began").exists() && child.try_wait().unwrap().is_none() {
         std::thread::sleep(Duration::from_millis(5));
     }
+
     send_signal(&child, signal);
     if launcher == "nohup" {
         workspace.write("shared/end", "");
     }
+
     CommandOutput::new(child.wait_with_output().unwrap())
 }
 

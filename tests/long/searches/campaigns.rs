@@ -39,6 +39,7 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
     let Some(workspace) = system("checks.ok = 'true'\nlogs.never = ['corrupt']\nvary.LEAKS = [0, 1]") else {
         return;
     };
+
     workspace
         .write("load.sh", r#"seq -f '{"type": "put", "n": %g}' $2; seq -f '{"type": "drop", "n": %g}' 12"#);
     workspace.write(
@@ -49,6 +50,7 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
             *) echo {};;
         esac; done"#,
     );
+
     // The calibration has seed 0, and must not leak.
     let drawn = run(&workspace, "test");
     if drawn.row("settings") == "LEAKS=1" {
@@ -63,6 +65,7 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
         for key in ["verdict", "runs", "unknown"] {
             assert_eq!(test.json()[key], hunt.json()[key], "{variable}: {key}");
         }
+
         // The texts have the times of requests, which a hunt may move.
         let [of_test, of_hunt] = [&test, &hunt].map(|output| {
             let warnings = output.json()["warnings"].as_array().cloned().unwrap_or_default();
@@ -71,16 +74,19 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
                 .map(|warning| [warning["kind"].clone(), warning["runs"].clone()])
                 .collect::<Vec<_>>()
         });
+
         assert_eq!(of_test, of_hunt, "{variable}");
         if variable == "MODE=refuses" {
             assert_says(&hunt, 0, &["no `drop` succeeded"]);
         }
     }
+
     assert_says(
         &run(&workspace, &format!("hunt {SHORT} --seed 0 --env MODE=refuses")),
         0,
         &["no `drop` succeeded"],
     );
+
     workspace.write("s.json", r#"{"name": "s"}"#);
     assert_says(
         &run(&workspace, "sweep s.json --seeds 0..2 --env MODE=refuses"),
@@ -95,6 +101,7 @@ fn a_hunt_that_is_killed_has_saved_each_failure_and_can_be_started_again() {
     else {
         return;
     };
+
     let hunt = format!("hunt {SHORT} --shard 1/2 --out part");
     let mut child = fixed_command(program())
         .args(hunt.split(' '))
@@ -102,15 +109,18 @@ fn a_hunt_that_is_killed_has_saved_each_failure_and_can_be_started_again() {
         .stdout(Stdio::null())
         .spawn()
         .unwrap();
+
     let count_stored = || {
         let stored: Value =
             serde_json::from_slice(&std::fs::read(workspace.path("part/hunt.json")).ok()?).unwrap();
         Some(stored["failures"].as_array()?.len())
     };
+
     let deadline = Instant::now() + TIMEOUT / 3;
     while count_stored() < Some(2) && Instant::now() < deadline {
         std::thread::sleep(Duration::from_millis(20));
     }
+
     child.kill().unwrap();
     child.wait().unwrap();
 
@@ -121,6 +131,7 @@ fn a_hunt_that_is_killed_has_saved_each_failure_and_can_be_started_again() {
             if failure["message"].as_str().unwrap().contains("corrupt") { "corrupt" } else { "negative" };
         assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 1, &[&format!("LINE={line}")]);
     }
+
     assert_says(&run(&workspace, &format!("{hunt} --seed 5000 --fail-fast")), 1, &["2 different failures"]);
     assert_says(&run(&workspace, &hunt), 64, &["has a hunt already"]);
 }
@@ -200,6 +211,7 @@ fn a_hunt_keeps_the_nodes_and_the_load_of_a_scenario_file() {
         1,
         &["mine · gossip · broadcast · 3 nodes", "value lost", "4 s, 7 requests/s", "ignores `expect`"],
     );
+
     assert_says(&workspace.shell(found.row("next")), 0, &["value lost"]);
     assert_says(
         &run(&workspace, "hunt s.json --seeds 0..6 -p gossip --settle 20 --rate 9"),
@@ -213,6 +225,7 @@ fn reactive_faults_cut_the_links_of_clients_and_repeat_when_saved() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     run(&workspace, "new --system");
     for seed in [0, 1] {
@@ -223,6 +236,7 @@ fn reactive_faults_cut_the_links_of_clients_and_repeat_when_saved() {
             report["faults"].to_string().contains("cut_clients") && report["warnings"] == json!([]),
             "{report}"
         );
+
         assert_eq!(run(&workspace, "run s.json --json").json()["digest"], report["digest"]);
     }
 }
@@ -270,6 +284,7 @@ fn a_hunt_of_a_scenario_has_room_for_its_faults_and_for_a_failover() {
         0,
         &["5 s to 20 s, 5 requests/s"],
     );
+
     let late = json!({ "name": "late", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": {} },
         "faults": [{ "at": "15s", "for": "1s", "fault": { "pause": ["n0"] } }] });
     workspace.write("late.json", late.to_string());

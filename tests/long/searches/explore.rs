@@ -19,6 +19,7 @@ fn a_crash_keeps_a_truncation_but_not_the_new_content() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let program = root().join("tests/fixtures/regress/file_set.py");
     let explore = |bug: &str, count: u32| {
         let client = format!("'python3 -S -B \"{}\" {bug}'", program.display());

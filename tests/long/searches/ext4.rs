@@ -14,9 +14,11 @@ fn each_state_of_ext4_is_a_state_of_the_model() {
     if skip_without(&["python3", "cc", TRACING, LOOP_DEVICE]) {
         return;
     }
+
     let script = format!("python3 '{}'", root().join("tests/fixtures/disks/ext4.py").display());
     let record = format!("unshare --mount {script} record");
     let search = format!("{script} check ordered {MAX_CRASHES}");
+
     // A busy machine can write or commit at any time, and a search can be unlucky.
     // So only a sequence that is missed twice fails.
     let output = Workspace::new().shell(&format!(
@@ -29,5 +31,6 @@ fn each_state_of_ext4_is_a_state_of_the_model() {
          {record} - < sequences > states
          {search} < states"
     ));
+
     assert_eq!(output.code, 0, "{}{}", output.stdout, output.stderr);
 }

@@ -47,6 +47,7 @@ fn reactive_faults_are_plain_faults_of_the_listed_kinds() {
             let summary = caspaxos.run(&scenario, None, None);
             let listed = explicit(caspaxos, &scenario);
             assert_eq!((&listed.faults, &listed.nemesis), (&summary.faults, &None));
+
             let listed = read(caspaxos, "saved", &listed.to_concise_json()).unwrap();
             assert_eq!(caspaxos.run(&listed, None, None).digest, summary.digest, "seed {seed}");
             for fault in &summary.faults {
@@ -55,8 +56,10 @@ fn reactive_faults_are_plain_faults_of_the_listed_kinds() {
                 names.insert(fault.fault.name());
             }
         }
+
         assert!(names.contains(allowed[0]) && names.iter().all(|name| allowed.contains(name)), "{names:?}");
     }
+
     let error = read(caspaxos, "s", &reactive_scenario(0, &json!(["reactive", "slow"]))).unwrap_err();
     assert!(error.to_string().contains("no fault to react with"), "{error}");
 }
@@ -74,9 +77,11 @@ fn with_a_limit_on_faults_most_seeds_have_far_fewer() {
                 summary.faults.len()
             })
             .collect();
+
         counts.sort_unstable();
         counts[7]
     };
+
     let chains = median_count(&|seed| text(seed).replace(r#""delay""#, r#""max_faults":16,"delay""#));
     assert!(chains >= 4 && 2 * chains < median_count(&text), "{chains}");
 }
@@ -111,6 +116,7 @@ fn other_commands_take_a_scenario_with_faults_that_react() {
         "nemesis": { "kinds": ["reactive", "partition"], "interval": "500ms" }
     });
     let workspace = Workspace::with("s.json", scenario.to_string());
+
     for (command, code) in
         [("run", 1), ("why", 0), ("shrink", 0), ("regress", 1), ("explore", 1), ("sweep --seeds 0..4", 1)]
     {
@@ -134,6 +140,7 @@ fn a_right_protocol_passes_and_the_same_seeds_repeat_the_hunt() {
     let hunt = "hunt -w lin-kv --node-count 3 --jobs 2";
     let output = run(&workspace, &format!("{hunt} --seeds 0..8"));
     assert_says(&output, 0, &["no failure in", "that took effect", "the others served"]);
+
     // Only the command that goes on names the jobs.
     let repeated = workspace.shell(&format!("{} --jobs 1", output.row("repeat")));
     assert_eq!(repeated.stdout.replace("--jobs 1", "--jobs 2"), output.stdout);
@@ -158,6 +165,7 @@ fn one_kind_of_problem_is_two_failures_if_either_of_two_faults_causes_it() {
         (1, vec![r#"["crash"]"#.to_owned(), r#"["cut"]"#.to_owned()]),
         "{result:?}"
     );
+
     assert_eq!(workspace.read("junit.xml").matches("<failure").count(), 2);
     for failure in failures {
         assert_says(&workspace.shell(failure["rerun"].as_str().unwrap()), 0, &["FAIL", "value lost"]);
@@ -171,6 +179,7 @@ fn shards_add_up_to_the_whole_hunt() {
     for shard in 1..=2 {
         assert_eq!(run(&workspace, &format!("{hunt} --shard {shard}/2 --out part-{shard}")).code, 1);
     }
+
     assert_says(&run(&workspace, &format!("{hunt} --out part-1")), 64, &["has a hunt already"]);
     let whole = run(&workspace, &hunt).json();
     assert_eq!(workspace.shell("rm -r failures && mv part-2 moved").code, 0);
@@ -202,6 +211,7 @@ fn a_hunt_alone_finds_the_missing_sync_of_the_first_system() {
             .code,
         0
     );
+
     let output = run(&workspace, "hunt --fail-fast --budget 0s --rate 4");
     assert_says(&output, 1, &["check: nothing-lost", "crashes", "not fully shrunk", "a restart took"]);
     assert_says(&workspace.shell(output.row("next")), 1, &["was acknowledged, but is not in"]);
@@ -248,10 +258,12 @@ fn a_failure_that_cannot_be_saved_is_still_reported() {
 fn a_setting_with_which_a_server_does_not_start_is_a_failure() {
     let text = "settle = '1s'\n[roles.db]\nrun = 'test $MODE != $BAD && sleep 1000'\nready = 'true'\n[vary]\nMODE = [1, 2, 3]";
     let Some(workspace) = system(text) else { return };
+
     // The calibration has seed 0, and its own setting must work.
     let codes = [1, 2, 3].map(|bad| {
         run(&workspace, &format!("hunt --seeds 0..9 --nemesis pause --budget 0s --env BAD={bad}"))
     });
+
     assert_eq!(
         codes.iter().filter(|output| output.code == 1 && output.contains("in 9 runs")).count(),
         2,
@@ -279,6 +291,7 @@ fn if_a_failover_is_slow_every_other_run_begins_with_one() {
     )) else {
         return;
     };
+
     // The outage lasts from 3 s for an interval of 14 s. All other faults end before 16 s.
     let starts_late = |seed: u64| {
         let options = format!("--seed {seed} --start-date 2030-01-01 --nemesis kill --time-limit 20");
@@ -297,11 +310,13 @@ for line in sys.stdin:
         print("{}", flush=True)
     except OSError:
         print('{"type": "error", "code": 11}', flush=True)"#;
+
     let server = r#"import socket, time
 time.sleep(2)
 listener = socket.create_server(("", 80))
 while True:
     listener.accept()[0].close()"#;
+
     let Some(workspace) = system(
         r#"settle = '3s'
         [roles.idle]
@@ -318,6 +333,7 @@ while True:
     ) else {
         return;
     };
+
     workspace.write("client.py", client);
     workspace.write("server.py", server);
     let result = run(&workspace, "hunt --seed 0 --nemesis kill --time-limit 1 --json").json();
@@ -350,9 +366,11 @@ fn some_seeds_are_stress_runs_unless_the_load_is_given() {
     ) else {
         return;
     };
+
     let hunt = |seed: u64, options: &str| {
         run(&workspace, &format!("hunt --nemesis pause --budget 0s --seed {seed} {options}"))
     };
+
     let (seed, stressed) =
         find_seed(expect!["4"], &["only stress runs had a verdict"], |seed| hunt(seed, "--env MOST=1000000"));
     assert_eq!(stressed.code, 2, "{stressed:?}");

@@ -67,10 +67,12 @@ fn a_response_is_reset_even_if_an_earlier_fault_has_closed_its_connection() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let text = r#"roles.db.run = 'python3 -S kept.py server'
         clients = { run = 'python3 -S kept.py client', count = 3, requests = 'yes {} | head -40 #' }"#;
     let workspace = Workspace::with("rumormill.toml", text);
     workspace.write("kept.py", include_str!("../../fixtures/kept_connection.py"));
+
     for seed in [0, 100, 200] {
         let output =
             hunt(&workspace, &format!("--seed {seed} --nemesis reset,kill,crash --nemesis-interval 1"));
@@ -125,11 +127,13 @@ fn the_steps_of_shards_add_up() {
         let output = hunt(&workspace, &format!("{SERVICE} --seed {seed} --nemesis kill --out part-{seed}"));
         assert_says(&output, 0, &[" of 8 steps with kills", "all steps of requests and timers need about"]);
     }
+
     assert_says(
         &workspace.shell("$RUMORMILL merge part-0 part-100 --out all --junit all.xml"),
         0,
         &["add: all 8 steps with kills", "not tried", "full-disk"],
     );
+
     assert!(workspace.read("all.xml").contains("full-disk"));
     let stored: Value = serde_json::from_str(&workspace.read("all/hunt.json")).unwrap();
     assert!(
@@ -138,6 +142,7 @@ fn the_steps_of_shards_add_up() {
             .unwrap()
             .contains(&json!({"what": "full-disk", "why": "--nemesis all"}))
     );
+
     assert_eq!(stored["reached"]["steps"]["add"]["kill"]["db ends a sync #1"], true);
 }
 
@@ -207,6 +212,7 @@ fn a_client_that_works_under_a_lease_is_paused_until_that_has_expired() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("rumormill.toml", include_str!("../../fixtures/lease/rumormill.toml"));
     workspace.write("lease.py", include_str!("../../fixtures/lease/lease.py"));
     let (seed, fenced) = hunt_with(&workspace, "client pauses", expect!["3"], "");
@@ -268,6 +274,7 @@ fn a_run_that_outlasts_the_time_of_a_hunt_is_abandoned() {
         requests = '''f() { seq -f '{"type": "put", "n": %g}' $2; }; f'''"#;
     let Some(workspace) = system(":", clients) else { return };
     let result = hunt(&workspace, "--seed 1 --for 2s --nemesis kill --jobs 2 --json").json();
+
     // On a busy machine, the time can end before seed 1 does.
     let expected = if result["runs"] == 0 { "unknown" } else { "pass" };
     assert!(result["runs"].as_u64() < Some(2) && result["verdict"] == expected, "{result}");
@@ -281,6 +288,7 @@ fn merge_lists_a_failure_once_if_one_shard_needs_fewer_faults_for_it() {
     for shard in 1..=2 {
         hunt(&workspace, &format!("{flood} --shard {shard}/2 --out part-{shard}"));
     }
+
     let mut stored: Value = serde_json::from_str(&workspace.read("part-1/hunt.json")).unwrap();
     stored["failures"][0]["faults"] = json!(["cut", "pause"]);
     workspace.write("part-1/hunt.json", stored.to_string());
@@ -315,6 +323,7 @@ fn a_kind_can_be_excluded_unless_none_is_left() {
     assert!(
         faults.contains_key("kill") && !faults.contains_key("crash") && !faults.contains_key("wrong_clock")
     );
+
     assert!(result["not_tried"].as_array().unwrap().contains(&json!({"what": "crash", "why": "excluded"})));
 
     assert_says(
@@ -322,6 +331,7 @@ fn a_kind_can_be_excluded_unless_none_is_left() {
         64,
         &["exclude fewer kinds"],
     );
+
     assert!(hunt(&workspace, &format!("{options} --nemesis all,-crahs")).stderr.contains("mean `crash`"));
 }
 

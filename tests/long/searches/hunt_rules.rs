@@ -18,6 +18,7 @@ fn assert_found(program: &str, bug: &str, strategy: &str, max_runs: u64) {
     let options = format!("--system {program}.toml --budget 0s --json");
     let broken = hunt(&workspace, &format!("{options} --env BUG={bug} --seeds 0..{max_runs} --fail-fast"));
     assert_says(&broken, 1, &[]);
+
     let failure = &broken.json()["failures"][0];
     assert_eq!(failure["strategy"], strategy);
 
@@ -106,6 +107,7 @@ fn a_control_that_outlasts_the_hunt_leaves_its_seed_without_a_verdict() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     // After the first restart a run ends at once. Without one, its check starts programs for hours of virtual
     // time, except in the short run of the calibration.
     let system = r#"patience = '24h'
@@ -114,9 +116,11 @@ fn a_control_that_outlasts_the_hunt_leaves_its_seed_without_a_verdict() {
         checks.slow = 'test $(wc -l <$RUMORMILL_HISTORY) -lt 42 || while sleep 0.001; do :; done'
         logs.never = ['again']
         known = [{ failure = 'forbidden log line', needs = ['kill'], because = 'It is planted.' }]"#;
+
     let workspace = Workspace::with("rumormill.toml", system);
     let output = hunt(&workspace, "--nemesis kill --nemesis-interval 1 --for 2s --budget 0s --json");
     assert_says(&output, 2, &[]);
+
     // On a busy machine, the time can end before the first seed does.
     let result = output.json();
     assert!(result["runs"] == 0 || output.contains("the time of the hunt was over"), "{result}");

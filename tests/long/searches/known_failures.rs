@@ -240,6 +240,7 @@ fn a_printed_entry_accepts_no_other_role_and_no_other_line() {
         let server = |name| {
             if name == role { format!("sleep 0.5; echo {line}; sleep 99") } else { "sleep 99".to_owned() }
         };
+
         let [db, cache] = ["db", "cache"]
             .map(|name| format!("roles.{name} = {{ run = '{}', ready = 'true' }}", server(name)));
         workspace.write(
@@ -247,8 +248,10 @@ fn a_printed_entry_accepts_no_other_role_and_no_other_line() {
             format!("logs.never = ['ERROR']\n{db}\n{cache}\n{FILE}{entry}")
                 .replace("http = 80", "http = 80, talk_to = 'app'"),
         );
+
         run(&workspace, "test --time-limit 1 --json")
     };
+
     let entry = to_entry(&test("", "db", "ERROR page 7 is torn"));
     assert_eq!(test(&entry, "db", "ERROR page 8 is torn").json()["known_runs"], 1, "{entry}");
     for (role, line) in [("cache", "ERROR page 7 is torn"), ("db", "ERROR out of memory")] {
@@ -274,6 +277,7 @@ fn a_known_failure_gets_no_advice_on_settle_and_its_calibration_counts_once() {
         let output = hunt(&workspace, "never-well", &options);
         assert!(output.code == 0 && !output.contains("still failed"), "{output:?}");
     }
+
     assert_says(&run(&workspace, "merge part-1 part-2 --out whole"), 0, &["in 4 runs and 1 calibration run"]);
     let output = test_crash(&workspace, "never-well", "");
     assert!(output.code == 0 && !output.contains("still failed"), "{output:?}");
@@ -347,6 +351,7 @@ fn a_wrong_entry_gets_an_error_with_its_line() {
             &[&format!("rumormill.toml:{line}:"), words],
         );
     }
+
     for name in ["check: jobs", "value lost", "never shown", "lost update", "forbidden log line"] {
         set_entries(&workspace, &format!("[[known]]\nfailure = '{name}'\nneeds = ['cut']\nbecause = 'x'"));
         assert_says(&run(&workspace, "check rumormill.toml"), 0, &[]);
@@ -360,6 +365,7 @@ fn every_failing_check_of_a_run_is_a_finding_and_is_shrunk_by_itself() {
     let output = test_crash(&workspace, "unsynced,never-well", "--save s.json --junit junit.xml");
     assert_says(&output, 1, &["FAIL check: jobs", "also check: health: "]);
     assert_eq!(workspace.read("junit.xml").matches("<failure").count(), 2);
+
     let repeated = run(&workspace, "run s.json --env BUGS=unsynced,never-well --json").json();
     assert_eq!(pluck(&repeated["findings"], "kind"), both);
 
@@ -383,6 +389,7 @@ fn a_second_bug_never_removes_the_first_one_from_the_report() {
             .map(|found| found["identity"].to_string())
             .collect::<BTreeSet<_>>()
     };
+
     for (first, second) in [("unsynced", "sick"), ("unsynced", "never-well"), ("buffered", "sick")] {
         let together = list_failures(&format!("{first},{second}"));
         for bug in [first, second] {
@@ -431,6 +438,7 @@ fn shards_that_were_not_shrunk_have_one_failure_for_one_bug() {
             run(&workspace, &format!("hunt {SHORT} {options} --shard {number}/2 --out part-{number}"));
         faults.insert(output.json()["failures"][0]["faults"].to_string());
     }
+
     assert_eq!(faults.len(), 2, "the shards must differ in their faults: {faults:?}");
     assert_says(&run(&workspace, "merge part-1 part-2 --out whole"), 1, &["FAIL 1 failure in"]);
 }

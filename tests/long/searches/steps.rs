@@ -80,10 +80,12 @@ fn with_all_kinds_some_runs_have_the_strict_disk_and_a_failure_says_that_it_need
         "hunt --nemesis all,{others} --nemesis-interval 1 --time-limit 3 --env MISTAKE=skips-folder \
          --budget 40runs"
     );
+
     let parts = ["BUG: a listed file is missing", "the strict disk"];
     let (seed, drawn) =
         find_seed(expect!["0"], &parts, |seed| run(&workspace, &format!("{arguments} --seed {seed}")));
     assert_says(&drawn, 1, &[]);
+
     let shrunk = workspace.shell(drawn.row("next"));
     assert_says(&shrunk, 0, &["FAIL (as expected)", "BUG: a listed file is missing"]);
     assert_says(&run(&workspace, &format!("{arguments} --seed {seed} --disk=ordered")), 0, &[]);
@@ -112,6 +114,7 @@ fn regress_finds_the_step_of_a_saved_fault_after_the_program_has_changed() {
         "changed.c",
         source.replace("    enum Outcome outcome;", &format!("enum Outcome outcome; {trips}")),
     );
+
     assert_says(&workspace.shell("cc -o service changed.c"), 0, &[]);
     for limit in ["", "--neighbours 1"] {
         let output = run(&workspace, &format!("regress small.json {options} {limit}"));

@@ -123,6 +123,7 @@ fn system(behaviour: &str, affected: &str, node_count: u32, load: &str) -> Optio
     if skip_without(&["cc", TRACING]) {
         return None;
     }
+
     // A file that this process has open for writing may be busy in a child that another test forks, so a
     // shell copies it.
     let workspace = Workspace::with("bytes", &*PROGRAM);
@@ -136,6 +137,7 @@ fn system(behaviour: &str, affected: &str, node_count: u32, load: &str) -> Optio
          [roles.app]\nrun = './system server'\ncount = {node_count}\nrestart = true\n\
          [clients]\n{client}\ntalk_to = 'app'\ncount = {node_count}\nrate = 15\n{load}\n"
     );
+
     workspace.write("rumormill.toml", file);
     Some(workspace)
 }
@@ -165,6 +167,7 @@ fn list_cells(behaviour: &'static str, nature: Nature) -> Vec<Cell> {
     let has_place =
         !["healthy", "rejects-duplicates", "dies-of-duplicates", "only-leader-answers"].contains(&behaviour);
     cells.retain(|cell| cell.place == Place::All || (has_place && cell.node_count > 1));
+
     // The judge of a set demands that each node serves or refuses its final read.
     cells.retain(|cell| behaviour != "only-leader-answers" || !cell.load.contains("g-set"));
     cells
@@ -178,6 +181,7 @@ impl Cell {
             Place::Last => (self.node_count - 1).to_string(),
             Place::All => "0 1 2 3 4".to_owned(),
         };
+
         let run = |seed: u64| {
             let workspace = system(self.behaviour, &affected, self.node_count, self.load)?;
             Some(workspace.shell(&format!("FAULTS='{FAULTS}' SEED={seed}; {}", self.command)))
@@ -186,6 +190,7 @@ impl Cell {
 
         let is_broken =
             self.nature == Nature::Broken || (self.nature == Nature::Follower && self.place == Place::All);
+
         // So short a load may draw no write while a server is up. The next seed must then do better.
         if output.code == 2 && output.contains("no value from a client was acknowledged") {
             output = run(seed + 1)?;
@@ -233,6 +238,7 @@ fn assert_verdicts_with(load: &str) {
         wrong_reports
             .extend(cells[stream.below(cells.len() as u64) as usize].find_wrong_report(stream.below(1000)));
     }
+
     assert!(wrong_reports.is_empty(), "{}", wrong_reports.join("\n"));
 }
 

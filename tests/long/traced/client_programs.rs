@@ -37,6 +37,7 @@ fn requests_begin_after_ready_and_setup_and_runs_repeat() {
         0,
         &["n0: setup: n0 of n0 n1 at 10.0.0.1 10.0.1.1, 02", "n1: recovering", "n1: c1: starting"],
     );
+
     assert_eq!((first.stderr.matches("setup:").count(), first.digest()), (1, second.digest()));
 }
 
@@ -59,6 +60,7 @@ fn a_failure_is_saved_with_its_commands_which_the_file_does_not_run() {
         &format!("{SHORT_TEST} {FORGETFUL_SERVER} {CLIENT} {}", fault("kill", "1.5s", "10ms")),
     );
     assert_says(&output, 1, &["FAIL", "value", "n0 is killed"]);
+
     let file = output.row("saved");
     assert_says(&run(&workspace, &format!("run {file}")), 64, &[&format!("add {FORGETFUL_SERVER} {CLIENT}")]);
     let again = run(&workspace, &format!("run {file} --check-determinism {FORGETFUL_SERVER} {CLIENT}"));
@@ -73,6 +75,7 @@ fn after_faults_the_final_read_has_a_new_client_process() {
         "        print(json.dumps(ask(connection, request",
         "        if time.monotonic() - started > 1.9:\n            time.sleep(100)\n        print(json.dumps(ask(connection, request",
     ).replace("PORT = 7000", "PORT, started = 7000, time.monotonic()"));
+
     let test = |faults: &str| run(&workspace, &format!("{SHORT_TEST} {SERVER} {CLIENT} {faults}"));
     let count_starts = |output: CommandOutput| {
         assert_says(&output, 0, &["PASS"]);
@@ -83,6 +86,7 @@ fn after_faults_the_final_read_has_a_new_client_process() {
             .map(str::to_owned)
             .collect::<Vec<_>>()
     };
+
     // Without faults, the new process comes only after the timeout.
     assert!(count_starts(test("--log-stderr"))[1].trim_start().starts_with("7."));
     assert!(
@@ -100,6 +104,7 @@ fn final_reads_wait_for_a_restarted_server_and_are_repeated() {
     let options = format!("{SHORT_TEST} {requests} {} {CLIENT}", fault("crash", "1s", "10ms"));
     let output = run(&workspace, &format!("{options} --server 'python3 -S set.py server slow'"));
     assert_says(&output, 0, &["PASS"]);
+
     // This server counts as ready before it listens, so the first attempts are refused.
     let requests = requests.replace("0s", "1s");
     let crash = fault("crash", "1.9s", "90ms");
@@ -117,11 +122,13 @@ fn a_client_is_started_again_after_a_timeout_and_can_be_paused() {
         let requests = [0, 1_000, 1_900].map(|at| {
             format!(r#"{{"at": "{at}ms", "node": "n0", "request": {{"type": "add", "element": {at}}}}}"#)
         });
+
         let options = format!(
             "--timeout 0.3 --set 'operations=[{}]' {}",
             requests.join(","),
             fault(kind, "0.5s", "1s")
         );
+
         let output =
             run(&workspace, &format!("{SHORT_TEST} {options} {FORGETFUL_SERVER} {CLIENT} --log-stderr"));
         assert_says(&output, 0, &["All 2 values", "1 with an unknown outcome"]);
@@ -158,6 +165,7 @@ fn a_server_that_does_not_start_is_an_error_and_no_failure_to_save() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     for options in ["--shrink", "--seeds 0..3 --shrink", "--json"] {
         let output = workspace.shell(&format!(
@@ -198,6 +206,7 @@ fn grace_forgives_only_the_writes_just_before_a_power_loss() {
         run(&workspace, &format!("{SHORT_TEST} --rate 30 {crash} --client 'python3 -S lazy.py' {options}"))
     };
     assert_says(&test("--grace 1s -- 0.6"), 0, &["forgiven"]);
+
     let while_down = r#"--set 'faults=[{"at": "1.9s", "for": "20ms", "fault": {"kill": ["n0"]}},
         {"at": "1.91s", "for": "1ms", "fault": {"crash": ["n0"]}}]'"#;
     assert_says(&test(&format!("{while_down} --grace 1s -- 0.6")), 0, &["forgiven"]);
@@ -247,11 +256,13 @@ fn the_exit_status_of_a_command_decides() {
             &format!("test -w command --node-count 1 {server} {client} {}", fault("kill", "0.6s", "10ms")),
         )
     };
+
     let passed = test(SERVER);
     assert_says(&passed, 0, &["The command exited with status 0"]);
     assert!(!passed.contains("acknowledged"), "{passed:?}");
     assert_says(&test(FORGETFUL_SERVER), 1, &["AssertionError: 1 is lost", "c0 exited with status 1"]);
     assert_says(&run(&workspace, "test -w command --client 'sleep 99' --timeout 1"), 1, &["had not ended"]);
+
     let writes = "test -w command --server 'sleep 99' --ready true --client 'test ! -e out && echo 1 > out && sync' --seeds 0..2";
     assert_says(&run(&workspace, writes), 0, &["2 of 2 seeds"]);
     assert_says(&run(&workspace, "test -w command"), 64, &["add --client"]);
@@ -274,17 +285,20 @@ for request in map(json.loads, sys.stdin):
         print(json.dumps({"value": list(map(int, file))} if request["type"] == "read" else {}))
 "#,
     );
+
     let test = format!(
         "{SHORT_TEST} --concurrency 2 {} --client 'python3 -S file.py'",
         fault("crash", "1.5s", "10ms")
     );
     assert_says(&run(&workspace, &format!("{test} -- sync")), 0, &["PASS"]);
+
     // Both clients want the lock at once, and each holds it for a slow sync.
     let add = |client| {
         format!(
             r#"{{"at": "0s", "client": {client}, "node": "n0", "request": {{"type": "add", "element": {client}}}}}"#
         )
     };
+
     let contended =
         format!("{test} --set disk.sync=100ms --set 'operations=[{}, {}]' -- sync", add(0), add(1));
     assert_says(&run(&workspace, &contended), 0, &["All 2 values"]);
@@ -302,6 +316,7 @@ fn commands_get_only_the_variables_that_they_mention_with_the_same_lengths_in_ev
         assert_says(&output, 0, &["n0: yes "]);
         output.stderr
     };
+
     assert_eq!(test("a", "WANTED=yes"), test(&"b".repeat(70), "WANTED=yes UNRELATED=1"));
 }
 

@@ -47,11 +47,13 @@ fn parse_rows(report: &str) -> Vec<PrintedRow> {
             rows.last_mut().unwrap().text += &format!(" {}", text.trim());
             continue;
         }
+
         let time: String = chars[..first_column].iter().collect();
         let seconds = time.trim().trim_end_matches(" s").parse().ok().or(rows.last().map(|row| row.seconds));
         let signs = lanes
             .iter()
             .map(|(host, column)| (*host, [*column - 1, *column, *column + 1].map(|column| chars[column])));
+
         rows.push(PrintedRow {
             seconds: seconds.unwrap(),
             signs: signs.collect(),
@@ -107,6 +109,7 @@ impl PrintedRow {
                 && starts_with(&event["call"], call)
                 && self.text.contains(event["path"].as_str().unwrap())
         };
+
         let later: Vec<_> =
             trace.iter().filter(is_alike).skip_while(|event| !is_at(&event["at_ns"], self.seconds)).collect();
         let size = self.find_number_after("writes ");
@@ -123,6 +126,7 @@ impl PrintedRow {
                 ends.any(|end| end["fault"] == begin["fault"] && is_at(&end["at_ns"], until))
             })
         };
+
         trace.iter().any(|event| {
             starts_with(&event["kind"], "fault_")
                 && is_at(&event["at_ns"], self.seconds)
@@ -158,6 +162,7 @@ fn calls_file_operations_and_faults_are_in_the_trace() {
         let report = workspace.shell(&run).stdout;
         let trace = workspace.read("t.jsonl");
         let trace: Vec<_> = trace.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+
         for row in parse_rows(&report) {
             if let Some((subject, is_true)) = row.check(&trace) {
                 assert!(is_true, "{row:?}\n{report}");
@@ -165,5 +170,6 @@ fn calls_file_operations_and_faults_are_in_the_trace() {
             }
         }
     }
+
     assert!(counts.len() == 3 && counts.values().all(|count| *count >= 3), "{counts:?}");
 }

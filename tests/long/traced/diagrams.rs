@@ -22,10 +22,12 @@ fn check(workspace: &Workspace, command: &str, shown: &[&str], hidden: &[&str]) 
     let diagram = report.split("\n\n").nth(1).unwrap_or_default();
     let text =
         diagram.split_whitespace().filter(|word| !["│", "┊"].contains(word)).collect::<Vec<_>>().join(" ");
+
     let mut rest = text.as_str();
     for row in shown {
         rest = rest.split_once(row).unwrap_or_else(|| panic!("`{row}` is missing or too early:\n{report}")).1;
     }
+
     for row in hidden {
         assert!(!text.contains(row), "`{row}` is shown:\n{report}");
     }
@@ -266,6 +268,7 @@ fn two_threads_take_two_locks_in_opposite_orders() {
     if skip_without(&["python3", "cc", TRACING]) {
         return;
     }
+
     let program = "--server ./server --client 'python3 -SB FIXTURES/set_server.py client'";
     let case = Case::new("g-set", 1, program).adds(&[100, 200, 300]);
     let workspace = Workspace::with("case.json", case.scenario.to_string());
@@ -275,6 +278,7 @@ fn two_threads_take_two_locks_in_opposite_orders() {
         "in serve waiting for the lock set_lock (held in serve)",
         "1 thread in serve waiting for the lock log_lock (held in flush)",
     ];
+
     let output =
         check(&workspace, &command, &["add 12", "1 thread in flush", waits[0], "since 0.2", waits[1]], &[]);
     assert_says(&output, 1, &["n0 hangs since `add 12` at 0.200 s: 1 thread in flush", &waits.join("; ")]);
@@ -322,6 +326,7 @@ fn a_client_prints_its_error_above_a_long_stack_trace_and_does_not_hang() {
         "case.json",
         Case::new("g-set", 1, "").adds(&[100]).take_down(500, "kill").scenario.to_string(),
     );
+
     let command = "\"$RUMORMILL\" run case.json --html page.html --client FIXTURES/failures/deep_trace.sh";
     let output = check(&workspace, command, &["n0 is killed", "IO Error: the lock is held"], &["store.so"]);
     assert!(
@@ -329,6 +334,7 @@ fn a_client_prints_its_error_above_a_long_stack_trace_and_does_not_hang() {
         "{}",
         output.stdout
     );
+
     assert!(workspace.read("page.html").contains("warnings</summary>"), "the page folds its warnings");
 }
 
@@ -342,6 +348,7 @@ fn an_application_warns_after_a_kill_of_its_cache() {
     let case = Case::new("unique-ids", 2, "").request(100, "app", &generate).request(2_000, "app", &generate);
     workspace
         .write("case.json", case.fault(1_000, "100ms", &json!({ "kill": ["cache"] })).scenario.to_string());
+
     let shown = ["cache is killed", "the counter went back", "generate → 1 ✗"];
     check(
         &workspace,
@@ -397,6 +404,7 @@ else touch "$RUMORMILL_DATA/pid"; python3 -S FIXTURES/failures/cached_ids.py cac
 sleep 1000'''
 [checks]
 c = 'false'"#;
+
     let Some(workspace) = system(role) else { return };
     let output = check(&workspace, &test_with("kill", "db"), &["db is killed", "check: c ✗"], &[]);
     assert_says(&output, 1, &["a child of db (sh) exited with status 3 at 1.50 s", "stale pid file"]);
@@ -418,12 +426,14 @@ fn a_request_is_followed_through_three_tiers_and_its_retry() {
         "GET /names",
         "✗",
     ];
+
     check(
         &workspace,
         "cp FIXTURES/tiers/* .; \"$RUMORMILL\" run kill.json --trace trace.jsonl",
         &shown,
         &["save /", "background"],
     );
+
     let events = workspace.run(["replay", "trace.jsonl"]);
     let is_of_client =
         |line: &str| ["c0 -> ", " packet ", "tcp:80 PUT /id00007"].iter().all(|part| line.contains(part));
@@ -459,6 +469,7 @@ fn a_call_that_hangs_stands_where_it_is_sent() {
     let command = format!(
         "cp FIXTURES/tiers/* .; sed -i s/1s/2s/ rumormill.toml; \"$RUMORMILL\" run kill.json --set 'faults={faults}'"
     );
+
     check(
         &workspace,
         &command,
@@ -477,6 +488,7 @@ run = 'while read line; do echo {}; done'
 requests = '''echo '{"type": "submit"}' '''
 [checks]
 done = { on = 'db', run = 'echo the job never ran; echo cite 0; exit 1' }"#;
+
     let Some(workspace) = system(tables) else { return };
     let operations = r#" --set 'operations=[{"at": "100ms", "node": "db", "request": {"type": "submit"}}]'"#;
     let command = test_with("kill", "db") + operations;
@@ -508,6 +520,7 @@ sleep 0.5; echo panic at last >> server.log; sleep 100'''"#;
         &["to data/orders.log", "✗"],
         &["to data/server.log"],
     );
+
     assert_says(&output, 1, &["matches logs.never: panic at last"]);
     assert_eq!(workspace.read("trace.jsonl").matches(r#""text": "WARN twice""#).count(), 1);
 }
@@ -538,6 +551,7 @@ for name in a b c d version w x y z; do echo 1 > $name; done; sleep 100""""#;
     let Some(workspace) = system(tables) else { return };
     let faults = json!([{ "at": "0.5s", "for": "100ms", "fault": { "crash": ["db"] } }]);
     workspace.write("crash.json", json!({ "name": "crash", "seed": 1, "faults": faults }).to_string());
+
     let shown = ["of data/version", "other changes", "tries to read data/version", "no version"];
     let output = check(&workspace, "\"$RUMORMILL\" run crash.json --html page.html", &shown, &[]);
     assert!(workspace.read("page.html").contains(r#""line":"no version""#));

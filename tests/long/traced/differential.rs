@@ -33,6 +33,7 @@ fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
     if skip_without(&[if is_c { "cc" } else { "python3" }, TRACING]) {
         return Vec::new();
     }
+
     let workspace = Workspace::new();
     let source = root().join("tests/fixtures/differential").join(file);
     let (program, arguments) = if is_c {
@@ -42,16 +43,19 @@ fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
     } else {
         ("python3", format!("-B \"{}\"", source.display()))
     };
+
     let isolation = if file == IPV6 { "unshare -rn" } else { "" };
     let native =
         workspace.shell(&format!("{GIVE_FILES}; {isolation} {program} {arguments} --native < /dev/null"));
     assert!(native.code == 0 && native.stderr.ends_with("end\n"), "natively: {}", native.stderr);
+
     let mut lines_on_purpose = Vec::new();
     for options in options_of_runs {
         let output = workspace.shell(&format!(
             "rm -rf logs; {GIVE_FILES}; \"$RUMORMILL\" test -w echo --virtual --node-count 1 --rate 0.1 --time-limit {VIRTUAL_SECONDS} --logs logs \
              {options} --bin {program} -- {arguments}"
         ));
+
         let simulated = std::fs::read_to_string(workspace.path("logs/n0.log")).unwrap_or_default();
         let differences = list_differences(&native.stderr, &simulated);
         assert!(
@@ -60,6 +64,7 @@ fn assert_like_linux(file: &str, options_of_runs: &[&str]) -> Vec<Vec<String>> {
             output.stdout,
             output.stderr
         );
+
         let marked = simulated.lines().filter_map(|line| line.strip_prefix(ON_PURPOSE));
         lines_on_purpose.push(marked.map(str::to_owned).collect());
     }
@@ -73,6 +78,7 @@ fn assert_fault_like_linux(file: &str, fault: &str, mock: &str) {
     if skip_without(&["cc", "mount", TRACING, NAMESPACES]) {
         return;
     }
+
     let workspace = Workspace::new();
     let source = root().join("tests/fixtures/differential").join(file);
     workspace.write("native.sh", format!("top=$PWD\n{mock}\nexec \"$top/program\" --native"));
@@ -86,6 +92,7 @@ fn assert_fault_like_linux(file: &str, fault: &str, mock: &str) {
         "\"$RUMORMILL\" test -w echo --virtual --disk --sockets --node-count 1 --rate 0.1 --logs logs \
          --set 'faults=[{{\"at\": \"0s\", \"fault\": {fault}}}]' --bin ./program"
     ));
+
     let simulated = std::fs::read_to_string(workspace.path("logs/n0.log")).unwrap_or_default();
     let differences = list_differences(&native.stderr, &simulated);
     assert!(differences.is_empty(), "{differences}\n{output:?}");

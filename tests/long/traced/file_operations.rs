@@ -9,11 +9,13 @@ fn run_with_power_loss(mistake: &str) -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;
     }
+
     let add = |element| {
         format!(
             r#"{{"at": "{element}00ms", "node": "n0", "request": {{"type": "add", "element": {element}}}}}"#
         )
     };
+
     let scenario = format!(
         r#"{{"name": "files", "nodes": 1, "workload": {{"g-set": {{"time_limit": "1s"}}}}, "settle": "100ms", "seed": 1,
              "operations": [{}], "faults": [{{"at": "500ms", "for": "100ms", "fault": {{"crash": ["n0"]}}}}]}}"#,

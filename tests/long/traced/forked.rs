@@ -75,11 +75,13 @@ fn assert_forks_are_like_new_processes(program: &[&'static str]) {
     if skip_without(&[TRACING]) {
         return;
     }
+
     assert_eq!(output.code, 0, "{output:?}");
     // This compares forks with processes that are started anew.
     let alone = ["run", "small.json", "--seed", "2", "--check-determinism"];
     let alone = workspace.run_verbose(alone.into_iter().chain(program()));
     assert_eq!(alone.code, 0, "{alone:?}");
+
     let runs = workspace.read("runs/runs.jsonl");
     let digests = runs.lines().map(|line| line.split_once(r#""digest":""#).expect("a run has a digest").1);
     let digests: Vec<&str> = digests.map(|rest| &rest[..16]).collect();
@@ -89,6 +91,7 @@ fn assert_forks_are_like_new_processes(program: &[&'static str]) {
         "{program:?}: {digests:?}, {alone:?}",
         program = program().last()
     );
+
     assert!(digests[0] != digests[1] && digests[1] != digests[2], "{digests:?}");
 }
 
@@ -130,6 +133,7 @@ fn a_fork_reads_and_writes_files_like_a_started_process() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let appends = COUNTS_STARTS.replace("for line", "open('starts', 'a').write('x')\nfor line");
     for program in [COUNTS_STARTS, &appends] {
         let workspace = Workspace::with("node.py", program);
@@ -138,6 +142,7 @@ fn a_fork_reads_and_writes_files_like_a_started_process() {
             "\"$RUMORMILL\" test -w echo --virtual --node-count 1 --time-limit 1 --seeds 0..4 --jobs 1 --bin python3 -- node.py",
         );
         assert_eq!((output.code, workspace.read("count").as_str()), (0, "4"), "{output:?}");
+
         // One more process is started to probe the program.
         assert!(program == COUNTS_STARTS || workspace.read("starts") == "xxxxx");
     }

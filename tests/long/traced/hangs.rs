@@ -12,6 +12,7 @@ fn workspace(tool: &str, nodes: u32, faults: &[Value]) -> Option<Workspace> {
     if skip_without(&["python3", tool, TRACING]) {
         return None;
     }
+
     let add = |element| json!({ "at": format!("{element}00ms"), "node": "n0", "request": { "type": "add", "element": element } });
     let scenario = json!({
         "name": "hang", "nodes": nodes, "workload": { "g-set": { "time_limit": "2s" } }, "settle": "100ms",
@@ -97,6 +98,7 @@ fn a_command_reaches_other_nodes_and_keeps_its_streams_apart() {
         output.code == 1 && output.stdout.contains('3') && output.stdout.ends_with("}\nend"),
         "{output:?}"
     );
+
     expect![[r#"
         starting
         oops
@@ -115,6 +117,7 @@ fn a_command_on_the_node_of_a_program_sees_its_disk_and_changes_no_real_file() {
         &[],
         options,
     );
+
     let output = workspace.shell(&command);
     assert_eq!((output.code, &*output.stdout), (0, "hello\n"), "{output:?}");
     assert!(!workspace.path("stray").exists());

@@ -68,6 +68,7 @@ fn only_new_runs_with_sockets_begin_at_the_coming_midnight() {
     assert!((before..=now() + 86_400).contains(&date.as_unix_seconds()), "{date}");
     assert_eq!(log, format!("{date} 00:00\n"));
     workspace.write("old.json", saved.to_string());
+
     let rerun =
         workspace.shell("\"$RUMORMILL\" run old.json --virtual --sockets --bin python3 -- node.py date");
     assert_eq!((rerun.code, workspace.read("date.txt").as_str()), (0, "2037-01-01 00:00"));
@@ -121,6 +122,7 @@ fn a_node_that_does_not_flush_keeps_the_variable_that_it_relies_on() {
             ))
         };
         assert!(test("", "lazy.py").contains("flush stdout"), "{options}");
+
         for (node, is_kept) in [("node.py", false), ("lazy.py", true)] {
             // At this date the answers are wrong.
             let failure = test("PYTHONUNBUFFERED=1", node);
@@ -138,6 +140,7 @@ fn a_run_that_differs_from_the_saved_one_names_the_changed_variables() {
         body = {'type': m['body']['type'] + '_ok', 'in_reply_to': m['body']['msg_id']}\n    \
         if 'echo' in m['body']: body['echo'] = os.environ.get('NEW', 'wrong')\n    \
         print(json.dumps({'src': m['dest'], 'dest': m['src'], 'body': body}), flush=True)\n";
+
     let Some(workspace) = workspace() else { return };
     workspace.write("echo.py", node);
     let program = "--virtual --bin python3 -- echo.py";
@@ -145,6 +148,7 @@ fn a_run_that_differs_from_the_saved_one_names_the_changed_variables() {
     let saved = workspace.shell(&format!("OLD=secret {TEST} --shrink {program}")).row("saved").to_owned();
     assert_eq!(saved, large.replace(".json", ".small.json"), "other variables make no other failure");
     assert!(["OLD", "secret", "HOME"].iter().all(|word| !workspace.read(&saved).contains(word)));
+
     let rerun = |variables: &str| {
         workspace.shell(&format!("{variables} \"$RUMORMILL\" run {saved} {program}")).stderr
     };
@@ -152,6 +156,7 @@ fn a_run_that_differs_from_the_saved_one_names_the_changed_variables() {
     for (variables, advice) in [("OLD=changed NEW=other", "`env -u NEW`"), ("NEW=other", "--clean-env")] {
         assert!(rerun(variables).contains(advice), "{variables}: {}", rerun(variables));
     }
+
     // Earlier releases saved the names.
     let mut scenario: Value = serde_json::from_str(&workspace.read(&saved)).unwrap();
     scenario["tested_program"]["variables"] = "PATH".into();
@@ -169,10 +174,12 @@ fn a_clean_environment_gives_a_go_program_the_same_heap_in_every_shell() {
             run(&workspace, &format!("{shell} {TEST} --logs logs --virtual --bin ./heap {options}"));
         (output.in_one_line(), log)
     };
+
     let shells = ["A=1", "A=2 UNRELATED=variable", "env -i A=3 HOME=/home/somebody PATH=/bin"];
     let inherited = shells.map(|shell| test(shell, ""));
     assert_ne!(inherited[0].1.lines().next(), inherited[2].1.lines().next());
     assert!(inherited[0].0.contains("with --clean-env it repeats"), "{}", inherited[0].0);
+
     let clean = shells.map(|shell| test(shell, "--clean-env --env A --env 'B=b c'"));
     let heap = clean[0].1.lines().next().unwrap();
     for (index, (report, log)) in clean.iter().enumerate() {
@@ -201,6 +208,7 @@ fn a_run_removes_the_shared_objects_that_its_nodes_have_created_and_no_others() 
         let rows = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
         rows.map(|words| (words[0].to_owned(), words[1].to_owned())).collect()
     };
+
     let made = workspace.shell("ipcmk -M 4096").stdout;
     let old_id = made.split_whitespace().last().unwrap();
     let (key, _) = list("shm").into_iter().find(|(_, id)| id == old_id).unwrap();
@@ -208,10 +216,12 @@ fn a_run_removes_the_shared_objects_that_its_nodes_have_created_and_no_others() 
     let files = [format!("{name}-old"), format!("{name}-new"), format!("sem.{name}")];
     let files = files.map(|file| Path::new("/dev/shm").join(file));
     std::fs::write(&files[0], "").unwrap();
+
     let (_, log) = run(&workspace, &format!("{TEST} {NODE} leftovers {key} {name}"));
     let has_kept_segment = workspace.shell(&format!("ipcrm -m {old_id}")).code == 0;
     assert_eq!(files.map(|file| std::fs::remove_file(file).is_ok()), [true, false, false]);
     assert!(has_kept_segment);
+
     let ids: Vec<u32> = log.split_whitespace().map(|id| id.parse().unwrap()).collect();
     for (index, table) in ["shm", "sem", "msg"].into_iter().enumerate() {
         assert!(list(table).iter().all(|(_, id)| *id != ids[index].to_string()), "{table}");
@@ -226,12 +236,14 @@ fn only_a_failing_report_names_gaps_and_written_files() {
         passing.code == 0 && !passing.contains("inotify") && !passing.contains("state.db"),
         "{passing:?}"
     );
+
     let report = run(&workspace, &format!("{TEST} --start-date {PAST} {NODE} gaps")).0.in_one_line();
     assert!(
         report.contains("refuses: clock_settime")
             && report.contains("does not simulate: inotify, io_uring, system call 600"),
         "{report}"
     );
+
     assert!(
         report.contains("n0 wrote ./state.db; files outlive a run") && report.contains("--disk"),
         "{report}"

@@ -14,6 +14,7 @@ fn system(keys: &str, script: &str) -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;
     }
+
     let workspace = Workspace::with("calls.c", include_str!("../../fixtures/machine_calls.c"));
     assert_says(&workspace.shell("cc -o calls calls.c -lrt"), 0, &[]);
     workspace.write("node.sh", format!("{script}\n: > /run/ready; exec sleep 1000"));
@@ -69,10 +70,12 @@ fn all_sources_agree_on_the_number_of_processors() {
     let script =
         "echo counts $(nproc; nproc --all; getconf _NPROCESSORS_ONLN; grep -c ^processor /proc/cpuinfo
                   grep -c '^cpu[0-9]' /proc/stat; cd /sys/devices/system/cpu; ls -d cpu[0-9]* | wc -l)";
+
     for (key, counts) in [("", "counts 1 1 1 1 1 1"), ("processors = 40", "counts 40 40 40 40 40 40")] {
         let Some(workspace) = system(key, script) else { return };
         assert_says(&workspace.shell(TEST), 0, &[counts]);
     }
+
     let Some(workspace) = system("processors = 0", script) else { return };
     assert!(workspace.shell(TEST).stderr.contains("write a number from 1 to 64"));
     let Some(workspace) = program_disks::workspace() else { return };
@@ -97,6 +100,7 @@ fn a_saved_failure_has_the_same_digest_with_other_cores_and_another_resolver() {
          printf 'nameserver 127.0.0.9\\nsearch a.test b.test\\n' | mock 4 /etc/resolv.conf
          repeat mocked.json"
     );
+
     let Some(output) = in_namespaces(&workspace, &outer) else { return };
     assert_says(&output, 0, &["db0: sent"]);
     let [plain, mocked] = ["plain.json", "mocked.json"]
@@ -133,6 +137,7 @@ fn a_node_without_a_disk_cannot_replace_the_hosts_of_the_machine() {
         &[],
         "--sockets",
     );
+
     let outer = format!(
         "mount -t tmpfs none /etc; echo mock > /etc/hosts; {command}; grep -x mock /etc/hosts; cat logs/n0.log"
     );
@@ -186,6 +191,7 @@ fn nginx_and_haproxy_serve_with_their_stock_configurations() {
     if skip_without(&[OTHER_USERS, "nginx", "haproxy", "curl", TRACING]) {
         return;
     }
+
     let system = r#"
         time_limit = "1s"
         settle = "0s"
@@ -200,6 +206,7 @@ fn nginx_and_haproxy_serve_with_their_stock_configurations() {
         [checks]
         page = { on = "proxy", run = "curl -fsSI proxy:8080" }
     "#;
+
     let workspace = Workspace::with("rumormill.toml", system);
     // The stock file has no site, and a node has no syslog.
     workspace.write("site.cfg", "global\nno log\nlisten site\nno log\nbind :8080\nserver web web:80\n");

@@ -36,10 +36,12 @@ fn a_client_of_several_lines_fails_again_with_the_printed_commands() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     let client = "echo 'one\tline' >&2\nexit 7\n";
     let first = workspace.run(["test", "-w", "command", "--client", client]);
     assert!(first.code == 1 && first.contains("status 7"), "{first:?}");
+
     for label in ["rerun", "in CI"] {
         let again = workspace.shell(first.row(label));
         assert!(again.code == 1 && again.contains("status 7"), "{label}: {again:?}");
@@ -60,6 +62,7 @@ fn every_command_in_a_report_runs() {
     let workspace = Workspace::new();
     let history = support::root().join("examples/stale-read.jsonl");
     workspace.write("history.jsonl", std::fs::read(history).unwrap());
+
     for line in [
         "new mine --nodes 4".to_owned(),
         "run mine.json".to_owned(),
@@ -93,11 +96,13 @@ fn every_command_in_help_pages_and_next_steps_parses() {
         text += &command.get_after_help().map(ToString::to_string).unwrap_or_default();
         text += "\n";
     }
+
     text += &workspace.run(["new", "--crate", "mine"]).stdout.replace("cargo run --", "rumormill");
     text += &workspace
         .run(["new", "--examples", "demo"])
         .stdout
         .replace(program().to_str().unwrap(), "rumormill");
+
     let text = text.replace("\\\n", " ");
     let commands = find_commands(&text, "  rumormill ");
     assert!(commands.len() > 40, "{commands:?}");
@@ -130,6 +135,7 @@ fn a_script_without_an_interpreter_gets_the_command_that_runs_it() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("main.py", "print(1 +\n");
     for mode in ["-x", "+x"] {
         for (options, hint) in [

@@ -36,6 +36,7 @@ fn a_private_file_stays_private_by_each_route() {
          ln -s {var} to-var; ln -s {real}/a {var}/absolute; ln -s ../../..{real}/b {var}/relative"
     );
     assert_eq!(workspace.shell(&setup).code, 0);
+
     let before = [describe(&workspace, "real"), describe(&workspace, &var.to_string())];
     let script = format!(
         "echo 1 >> /usr/..{var}/f; echo 2 >> {real}/to-var/f; echo 3 >> /proc/self/root{var}/f
@@ -46,6 +47,7 @@ fn a_private_file_stays_private_by_each_route() {
          touch $(dirname $(real/d/readlink /proc/self/exe))/new; ls real/d/new
          echo 6 > real/d/pipe & cat real/d/pipe"
     );
+
     assert_eq!(run_script(&workspace, &script, &[], "--disk"), "old 1 2 3 4\nold 4\nold 5\nreal/d/new\n6\n");
     assert_eq!([describe(&workspace, "real"), describe(&workspace, &var.to_string())], before);
 }
@@ -62,6 +64,7 @@ fn no_link_can_replace_a_folder_of_the_disk() {
          echo new > /tmp/only-in-this-test; sync; echo started",
         real.display()
     );
+
     let log = run_script(&workspace, &script, &[fault(1, "crash")], "--disk");
     assert_eq!(describe(&workspace, "real"), before);
     assert_eq!(log.matches("started").count(), 2, "{log}");
@@ -88,6 +91,7 @@ fn a_node_reaches_no_unix_socket_of_the_machine() {
     };
     let listeners = addresses("stream").map(|address| UnixListener::bind_addr(&address).unwrap());
     let receivers = addresses("datagrams").map(|address| UnixDatagram::bind_addr(&address).unwrap());
+
     for (options, errors) in [
         ("--sockets", "ECONNREFUSED"),
         ("--disk", "ECONNREFUSED ENOENT"),
@@ -96,6 +100,7 @@ fn a_node_reaches_no_unix_socket_of_the_machine() {
         let log = run_script(&workspace, &format!("python3 -S unix_sockets.py others {home}"), &[], options);
         assert_eq!(log, format!("{errors} 1\n"), "{options}");
     }
+
     for (listener, receiver) in listeners.iter().zip(&receivers) {
         listener.set_nonblocking(true).and(receiver.set_nonblocking(true)).unwrap();
         assert!(listener.accept().is_err() && receiver.recv(&mut [0]).is_err());
@@ -156,6 +161,7 @@ fn test_system(workspace: &Workspace, node: &str, client: &str) -> CommandOutput
         "real_paths = ['shared']\n[roles.a]\ncount = 2\nrun = 'sh -e node.sh'\nready = 'true'\n\
          [clients]\nrun = 'sh -e client.sh'\nworkload = 'command'\n",
     );
+
     let output = workspace.run(["test"]);
     assert_eq!(output.code, 0, "{output:?}");
     output

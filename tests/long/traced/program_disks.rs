@@ -58,6 +58,7 @@ fn a_power_loss_leaves_only_states_that_the_model_allows() {
     let oracle = |options: &str, arguments: &str| {
         test(&workspace, &format!("-w echo {options} {CRASHES} oracle.py notes=\"$PWD\" {arguments}"))
     };
+
     for (model, arguments) in [("ordered", ""), ("strict", "posix")] {
         let seeds = few_or_many(4, 40);
         let output = oracle(&format!("--disk={model} --seeds 0..{seeds} --logs {model}"), arguments);
@@ -65,6 +66,7 @@ fn a_power_loss_leaves_only_states_that_the_model_allows() {
         let logs = workspace.shell(&format!("cat {model}/*/n0.log")).stdout;
         assert!(logs.contains("older tree"), "{model}: {logs}");
     }
+
     for (model, arguments) in [("ordered", "naive"), ("strict", "")] {
         let output = oracle(&format!("--disk={model} {UNTIL_A_FAILURE}"), arguments);
         assert!(output.code == 1 && output.contains("oracle: "), "{output:?}");
@@ -164,6 +166,7 @@ fn a_kill_keeps_all_a_crash_what_is_synced_and_a_wipe_the_initial_content() {
     workspace.shell("mkdir first; echo given > first/initial");
     let script = "cd $RUMORMILL_DATA; echo $(ls) $(ls /dev/shm/volatile 2> /dev/null) $(cat initial); \
                   test -e synced || { touch synced; sync; touch /dev/shm/volatile; echo changed > initial; }";
+
     // The crash comes while the node is down. It loses all in half of the seeds.
     let killed = json!({ "at": "2s", "for": "1s", "fault": { "kill": ["n0"] } });
     let crash = json!({ "at": "2500ms", "for": "100ms", "fault": { "crash": ["n0"] } });
@@ -173,6 +176,7 @@ fn a_kill_keeps_all_a_crash_what_is_synced_and_a_wipe_the_initial_content() {
             run_script(&workspace, script, &faults, &format!("--disk --disk-from first --seed {seed}"))
         })
         .collect();
+
     let expected =
         "initial given\ninitial synced /dev/shm/volatile changed\ninitial synced given\ninitial given\n";
     assert!(logs.iter().any(|log| log == expected), "{logs:#?}");
@@ -188,6 +192,7 @@ fn a_node_may_exit_after_a_failed_sync_but_not_ignore_or_retry_it() {
         "name": "disks", "nodes": 1, "protocol": { "g-set": {} }, "workload": { "g-set": { "rate": 50, "time_limit": "1s" } }, "timeout": "50ms", "faults": failing,
     });
     workspace.write("eio.json", scenario.to_string());
+
     for (style, code) in [("fsync", 0), ("ignores-errors", 1), ("retries", 1)] {
         let run = |seed| {
             workspace.shell(&format!("\"$RUMORMILL\" run eio.json --seed {seed} --virtual --disk --bin python3 -- -S styles.py style={style}"))
@@ -223,6 +228,7 @@ fn nodes_see_the_same_in_every_run_and_leave_nothing_behind() {
         log.contains(&format!("\n/simdisk/data/{name}/tool\n")) && !log.contains("rumormill-disk"),
         "{log}"
     );
+
     for folder in [".", "/tmp", "/var/tmp", "/dev/shm"] {
         assert!(!workspace.path(folder).join(&name).exists(), "{folder}");
     }
@@ -239,6 +245,7 @@ fn each_node_has_its_own_system_v_keys() {
             "-w echo --virtual --disk --node-count 2 --time-limit 2 --nemesis crash --nemesis-interval 0.3 --bin python3 -- -c '{create}'"
         ),
     );
+
     assert_eq!(output.code, 0, "{output:?}");
 }
 
@@ -260,15 +267,18 @@ fn a_failure_says_what_was_lost_and_repeats_with_its_disk() {
         output.code == 1 && output.contains("of data/set") && output.contains("are in kept/seed-0"),
         "{output:?}"
     );
+
     assert_eq!(workspace.path("kept/seed-0/n0/data/set").metadata().unwrap().len(), 512 * 256);
     assert!(workspace.read("page.html").contains("data/set"));
     assert!(workspace.run(["view", "trace.jsonl", "--format", "mermaid"]).contains("of data/set"));
     let saved = output.row("saved");
     let refusal = workspace.run(["run", saved]).stderr;
     assert!(refusal.contains("--virtual --disk=strict --disk-size=5MB --"), "{refusal}");
+
     let other_disk = workspace.shell(&format!(
         "\"$RUMORMILL\" run {saved} --virtual --disk --bin python3 -- -S styles.py style=none"
     ));
+
     assert!(
         other_disk.stderr.contains("saved from a run with --disk=strict --disk-size=5MB"),
         "{other_disk:?}"
@@ -283,19 +293,23 @@ fn the_folders_of_a_killed_simulator_are_removed() {
         "cp /bin/cat cat; ./cat /proc/self/maps | grep -o -m 1 '/.*/rumormill-disk-[^/]*' > {}; while sleep 0.001; do :; done",
         workspace.path("home").display()
     );
+
     let command = format!(
         "exec {}",
         script_command(&workspace, &script, &[], "--disk --set workload.echo.time_limit=1000s")
     );
+
     let mut shell = fixed_command("sh");
     shell.args(["-c", &command]).env("RUMORMILL", program());
     let mut simulator = shell.current_dir(workspace.path(".")).stdout(Stdio::null()).spawn().unwrap();
     workspace.shell("for _ in $(seq 600); do test -s home && break; sleep 0.1; done");
+
     let was_there = workspace.shell("test -d \"$(cat home)\"").code == 0;
     simulator.kill().unwrap();
     simulator.wait().unwrap();
     assert!(was_there);
     workspace.shell("while test -d $(cat home); do sleep 0.05; done");
+
     // Without its cleaner, the next simulator removes a folder.
     workspace.shell("mkdir -p $(cat home)/stale");
     run_script(&workspace, "", &[], "--disk");
@@ -310,11 +324,13 @@ fn calls_on_files_stop_only_programs_with_a_disk() {
             "python3 -S -c 'import os\nfd = os.open(\"a\", os.O_CREAT | os.O_RDWR)\nfor _ in range({rounds}):\n \
              os.write(fd, b\"x\"); os.ftruncate(fd, 0); os.rename(\"a\", \"a\"); os.getcwd(); os.chmod(\"a\", 0o600)'"
         );
+
         let output =
             workspace.shell(&script_command(&workspace, &script, &[], &format!("--count-stops {options}")));
         let counts: Value = serde_json::from_str(output.stderr.lines().last().unwrap()).unwrap();
         counts["stops"].as_i64().unwrap()
     };
+
     let [without, with] = ["", "--disk"].map(|options| count_stops(options, 500) - count_stops(options, 0));
     assert!(without < 100 && (3_500..4_500).contains(&with), "{without} and {with}");
 }

@@ -129,6 +129,7 @@ fn a_failed_check_changes_no_figure_and_is_drawn_and_shrunk() {
     let forgetful = report("forgets");
     assert_eq!((&right["verdict"], &forgetful["verdict"]), (&"pass".into(), &"fail".into()));
     assert!(right["figures"].is_object() && right["figures"] == forgetful["figures"], "{right}\n{forgetful}");
+
     let shrunk = test_restart(&workspace, "lin-kv", "forgets", "--shrink");
     assert_says(&shrunk, 1, &["to 1 request", "read key 0", "error 20"]);
 }
@@ -160,6 +161,7 @@ fn a_program_that_is_dead_after_its_restart_fails_although_its_peers_serve() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", PROXY);
     let test = |argument: &str| {
         workspace.shell(&format!(
@@ -167,6 +169,7 @@ fn a_program_that_is_dead_after_its_restart_fails_although_its_peers_serve() {
             LAST_CRASH.replace("crash", "kill")
         ))
     };
+
     assert_says(&test(""), 0, &["PASS"]);
     assert_says(&test("dead"), 1, &["n0 did not answer `read key 0`"]);
 }
@@ -176,6 +179,7 @@ fn in_real_time_a_program_that_forgets_all_at_the_end_fails() {
     if skip_without(&["python3"]) {
         return;
     }
+
     let script = r#"
 import itertools, json, sys
 ids = itertools.count()
@@ -185,11 +189,13 @@ for message in map(json.loads, sys.stdin):
         body["id"] = next(ids)
     print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
 "#;
+
     let output = Workspace::with("node.py", script).shell(&format!(
         r#""$RUMORMILL" test -w unique-ids --time-limit 1 --node-count 1 {} --json --bin python3 \
            --set 'operations=[{{"at": "0s", "node": "n0", "request": {{"type": "generate"}}}}]' -- -S node.py"#,
         LAST_CRASH.replace("crash", "kill")
     ));
+
     // On a busy machine the verdict is unknown, but the problem is still listed.
     assert!(output.code != 0 && output.contains("repeated"), "{output:?}");
 }

@@ -20,6 +20,7 @@ fn run_repeatedly(server: &str) -> String {
         digests.insert(output.digest().to_owned());
         log = output.stderr;
     }
+
     assert_eq!(digests.len(), 1, "{log}");
     log
 }
@@ -73,6 +74,7 @@ fn a_server_that_ends_is_named_with_its_status_and_its_last_lines() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("adapter.py", REJECTS);
     for (command, end) in [("exit 3", "exited with status 3"), ("exit 0", "exited with status 0")] {
         let output = workspace.shell(&format!(
@@ -107,11 +109,13 @@ fn no_id_reaches_a_process_outside_the_node() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let mut stranger = std::process::Command::new("sleep").arg("300").process_group(0).spawn().unwrap();
     let output = Workspace::with("node.py", SIGNALS_A_STRANGER).shell(&format!(
         "\"$RUMORMILL\" test -w echo --virtual --node-count 1 --time-limit 1 --log-stderr --bin python3 -- node.py {}",
         stranger.id()
     ));
+
     let has_survived = stranger.try_wait().unwrap().is_none();
     stranger.kill().unwrap();
     stranger.wait().unwrap();

@@ -31,12 +31,14 @@ fn a_disk_does_not_take_the_last_memory_of_the_machine_or_of_a_container() {
     if skip_without(&[TRACING, WITHOUT_PROC]) {
         return;
     }
+
     let workspace = Workspace::with("meminfo", format_meminfo(300));
     // Of 4,000 MiB, 3,900 are used, and 200 of those by cached files.
     let group = "mount -t tmpfs none /sys/fs/cgroup; mkdir /sys/fs/cgroup/memory; (cd /sys/fs/cgroup; \
         echo 4194304000 | tee memory.max > memory/memory.limit_in_bytes; \
         echo 4089446400 | tee memory.current > memory/memory.usage_in_bytes; \
         echo inactive_file 209715200 > memory.stat; echo total_inactive_file 209715200 > memory/memory.stat)";
+
     for (mounts, words) in [("mount --bind meminfo /proc/meminfo", "this machine"), (group, "this container")]
     {
         let allocate =
@@ -86,6 +88,7 @@ fn a_node_that_the_system_kills_for_lack_of_memory_has_not_failed() {
     if skip_without(&[TRACING, WITHOUT_PROC]) {
         return;
     }
+
     let workspace = Workspace::with("vmstat", "oom_kill 0\n");
     let output = test_node(
         &workspace,

@@ -25,15 +25,18 @@ fn calls_give_the_results_of_real_sockets() {
     if skip_without(&["cc", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     let real =
         workspace.shell(&format!("cc -w \"{ROOT}/tests/fixtures/socket_calls.c\" && ./a.out < /dev/null"));
     assert!(real.code == 0 && real.stderr.lines().count() > 50, "{real:?}");
     workspace.shell(&format!("{TEST} -w echo --node-count 1 --time-limit 1 --logs logs --bin ./a.out"));
+
     let simulated = workspace.read("logs/n0.log");
     for (real, simulated) in real.stderr.lines().zip(simulated.lines()) {
         assert_eq!(real, simulated);
     }
+
     assert_eq!(real.stderr, simulated);
 }
 
@@ -99,11 +102,13 @@ fn watch_peer(case: &str, seconds: u32, faults: &str) -> Option<(Vec<String>, Co
     if skip_without(&["python3", TRACING]) {
         return None;
     }
+
     let workspace = Workspace::new();
     let output = workspace.shell(&format!(
         "{TEST} -w echo --node-count 2 --rate 0.01 --time-limit {seconds} --latency 10 --logs logs --log-net-send \
          --set 'faults=[{faults}]' --bin python3 -- \"{ROOT}/tests/fixtures/dead_peers.py\" {case}"
     ));
+
     let mut lines: Vec<_> = workspace.shell("cat logs/n0*.log").stdout.lines().map(str::to_owned).collect();
     lines.sort();
     Some((lines, output))
@@ -121,6 +126,7 @@ fn connections_to_a_silent_peer_time_out_as_their_options_say() {
         "two SYN retries: ETIMEDOUT at 9 s",
         "user timeout: ETIMEDOUT at 5 s",
     ];
+
     assert_eq!(lines, expected);
 }
 
@@ -196,11 +202,13 @@ fn datagrams_to_groups_reach_servers_and_clients_over_their_links() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let program = format!("python3 -S {ROOT}/tests/fixtures/group_node.py");
     let output = Workspace::new().shell(&format!(
         r#""$RUMORMILL" test -w command --node-count 3 --time-limit 8 --log-stderr --server '{program}' --ready 'sleep 2' \
            --client '{program} client' --set 'faults=[{{"at": "0s", "for": "8s", "fault": {{"partition": [["n0", "n2"], ["n1"]]}}}}]'"#
     ));
+
     let expected = [
         // The servers boot before the partition.
         ("n1 got n0 > 239.1.2.3 early", true),
@@ -216,6 +224,7 @@ fn datagrams_to_groups_reach_servers_and_clients_over_their_links() {
         ("n0 got n0 > 239.1.2.3", true),
         ("n1 got n1 > 239.1.2.3", false),
     ];
+
     // The last `ready` runs after the partition has ended.
     let is_in_partition =
         |line: &&str| line.split_once('.').is_some_and(|(seconds, _)| seconds.parse().unwrap_or(0) < 8);
@@ -235,12 +244,14 @@ fn only_a_failing_run_names_the_options_that_are_not_simulated() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let [passing, failing] = ["", "exit"].map(|argument| {
         Workspace::new().shell(&format!(
             "COLUMNS=200 \"$RUMORMILL\" test --virtual --sockets -w echo --node-count 1 --time-limit 2 \
              --bin python3 -- \"{ROOT}/tests/fixtures/socket_cases.py\" gaps {argument}"
         ))
     });
+
     assert!(passing.code == 0 && !passing.contains("simulate"), "{passing:?}");
     assert_eq!(
         failing.stdout.matches("does not simulate: TCP_CORK, TCP_THIN_LINEAR_TIMEOUTS, SO_RCVLOWAT").count(),
@@ -270,6 +281,7 @@ fn runs_are_the_same_in_a_namespace_without_interfaces() {
     if skip_without(&["python3", TRACING, WITHOUT_NETWORK]) {
         return;
     }
+
     for node in ["udp.py", "web.py"] {
         let test = format!("{TEST} {STORM} --loss 0.1 --bin python3 -- \"{ROOT}/examples/sockets/{node}\"");
         let runs = ["", "unshare -rn"].map(|prefix| workspace.shell(&format!("{prefix} {test}")));
@@ -283,18 +295,22 @@ fn a_lost_datagram_is_shrunk_drawn_and_replayed() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     let output = workspace.shell(&format!(
         "{TEST} -w broadcast --node-count 2 --time-limit 2 --settle 0 --rate 2 --latency 20 --nemesis partition --nemesis-interval 1 \
          --shrink --bin python3 -- \"{ROOT}/tests/fixtures/udp_once.py\""
     ));
+
     let line = |output: &CommandOutput, word| {
         output.stdout.lines().rfind(|line| line.contains(word)).unwrap().to_owned()
     };
+
     assert!(
         line(&output, "operations").ends_with("-> 1") && line(&output, "faults").ends_with("-> 1"),
         "{output:?}"
     );
+
     let value = line(&output, "→ lacks").split_whitespace().nth_back(1).unwrap().to_owned();
     assert!(line(&output, "╳").contains(&format!("udp:7000 {value}")), "{output:?}");
     let replayed = workspace.shell_verbose(output.row("replay"));
@@ -306,9 +322,11 @@ fn replicas_of_redis_return_stale_values_and_the_primary_does_not() {
     if skip_without(&["python3", "redis-server", TRACING]) {
         return;
     }
+
     let test = format!(
         "{TEST} -w lin-kv --node-count 3 --time-limit 6 --settle 0 --rate 20 --latency 20 --nemesis partition --nemesis-interval 2"
     );
+
     let run = |reads| {
         Workspace::new()
             .shell(&format!("{test} --bin python3 -- \"{ROOT}/examples/sockets/redis_adapter.py\" {reads}"))

@@ -40,6 +40,7 @@ fn a_lost_update_is_found_shown_shrunk_and_repeated() {
     assert!(rerun.contains("stalls for"), "{rerun:?}");
     let compared = workspace.shell(&format!("{run} --check-determinism"));
     assert!(compared.code == 0 && !failure.contains("not repeatable"), "{compared:?}");
+
     let stored = workspace.run(["replay", "run.jsonl"]);
     assert!(stored.contains("before write"), "{stored:?}");
 }
@@ -65,6 +66,7 @@ fn a_run_with_stalls_repeats_and_has_further_stops_only_during_the_fault() {
         let counts: serde_json::Value = serde_json::from_str(output.stderr.lines().last().unwrap()).unwrap();
         (counts["stops"].as_f64().unwrap(), output.json()["digest"].clone())
     };
+
     let [none, short, long, again] = [None, Some("1us"), Some("1s"), Some("1s")].map(run);
     assert!(short.0 < 1.1 * none.0 && long.0 > 1.5 * none.0, "{none:?}, {short:?}, {long:?}");
     assert_eq!(long.1, again.1);
@@ -83,6 +85,7 @@ fn a_process_waits_in_virtual_time_for_a_lock_whose_holder_stalls() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let client = root().join("tests/fixtures/regress/file_set.py");
     let stall = r#"{"at":"0s","for":"1s","fault":{"stall":{"nodes":["n0"],"one_in":2,"longest":"20ms"}}}"#;
     let command = format!(

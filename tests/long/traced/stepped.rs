@@ -103,6 +103,7 @@ fn a_failure_runs_once_more_and_once_without_faults_even_if_it_is_too_long_for_o
             (1, run_count),
             "{options}: {output:?}"
         );
+
         assert!(
             padding == "1" || (output.contains("note_100") && !output.contains("too long")),
             "{output:?}"
@@ -163,6 +164,7 @@ fn a_program_without_support_for_virtual_time_is_traced() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     assert_eq!(runs[0].code, 0, "{:?}", runs[0]);
     let report = |output: &CommandOutput| serde_json::from_str::<serde_json::Value>(&output.stdout).unwrap();
     assert_eq!(report(&runs[0])["digest"], report(&runs[1])["digest"]);
@@ -181,6 +183,7 @@ fn run_replying_with(workload: &str, fields: &str) -> Option<CommandOutput> {
                 "$me" "$src" "$type" "$id" {fields}
         done"#
     );
+
     let test =
         ["test", "-w", workload, "--node-count", "2", "--rate", "5", "--time-limit", "4", "--settle", "0"];
     let program = ["--virtual", "--bin", "bash", "--", "-c", &node];
@@ -300,6 +303,7 @@ fn each_init_lists_the_whole_cluster() {
         "sh",
         "",
     ]));
+
     assert_eq!(output.code, 0, "{output:?}");
 }
 
@@ -355,9 +359,11 @@ fn unusual_messages_of_nodes_are_reported() {
             "node.py",
             way,
         ]);
+
         if skip_without(&[TRACING]) {
             return;
         }
+
         assert!(output.code == code && output.contains(named), "{way}: {output:?}");
     }
 }
@@ -371,6 +377,7 @@ fn runs_wait_until_enough_files_can_be_opened() {
     let run = |limit: u32| workspace.shell(&format!("ulimit -n {limit}; $RUMORMILL {test} --bin sh node.sh"));
     let output = run(128);
     assert!(output.code == 0 && output.contains("6 of 6 seeds"), "{output:?}");
+
     let output = run(80);
     assert!(
         output.code == 74 && output.stderr.contains("raise the limit (ulimit -n), or run fewer nodes"),
@@ -384,12 +391,14 @@ fn a_failed_fork_is_no_failure_of_the_node() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     const LIBRARY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/contrib/nodes/python/broadcast.py");
     let script = format!(
         ": > begun.$$; set -- begun.*; [ $# -lt 5 ] || {{ printf '\\0cannot be started: 11\\n'; exit 1; }}; exec python3 '{LIBRARY}'"
     );
     let workspace = Workspace::with("node.sh", &script);
     let test = "test -w broadcast --node-count 5 --time-limit 1 --settle 0 --virtual --bin sh node.sh";
+
     for seeds in ["", "--seeds 0..2"] {
         let output = workspace.shell(&format!("rm -f begun.*; $RUMORMILL {test} {seeds}"));
         assert!(output.code == 74 && output.stdout.is_empty(), "{output:?}");
@@ -401,6 +410,7 @@ fn a_failed_fork_is_no_failure_of_the_node() {
 fn stderr_of_nodes_is_shown_and_saved_in_virtual_time() {
     let workspace = Workspace::new();
     let output = echo(&workspace, &["--log-stderr"], "dies");
+
     // The run is repeated to check whether it is deterministic, but logged once.
     assert_eq!(output.stderr.matches("n0: out of ideas\n").count(), 1, "{output:?}");
     let output = echo(&workspace, &["--logs", "logs", "--seeds", "3..5"], "dies");
@@ -417,17 +427,20 @@ fn long_lines_are_read_completely() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let operation = |number: u32| {
         let message = format!("{number}{}", "x".repeat(200_000));
         format!(
             r#"{{ "at": "{number}ms", "node": "n0", "request": {{ "type": "broadcast", "message": "{message}" }} }}"#
         )
     };
+
     let operations = (0..12).map(operation).collect::<Vec<_>>().join(", ");
     let scenario = format!(
         r#"{{ "name": "long", "nodes": 1, "settle": "1s", "protocol": {{ "gossip": {{}} }},
             "workload": {{ "broadcast": {{ "time_limit": "1s" }} }}, "operations": [{operations}] }}"#
     );
+
     let workspace = Workspace::with("node.py", UNUSUAL);
     workspace.write("long.json", scenario);
     let run = ["run", "long.json", "--virtual", "--bin", "python3", "--", "node.py", "as_all_do"];
@@ -435,6 +448,7 @@ fn long_lines_are_read_completely() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     assert_eq!(runs[0].code, 0, "{:.2000?}", runs[0]);
     assert_eq!(runs[0].digest(), runs[1].digest());
 }
@@ -483,6 +497,7 @@ fn a_forked_process_behaves_like_a_new_one() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", DESCRIBES_ITSELF);
     let program = |own| ["--virtual", "--bin", "python3", "--", "node.py", own];
     let many = |own, more: &[&'static str]| {
@@ -494,15 +509,18 @@ fn a_forked_process_behaves_like_a_new_one() {
     if skip_without(&[TRACING]) {
         return;
     }
+
     assert!(output.contains("repeatable      yes"), "{output:?}");
     let digest = |output: &CommandOutput| {
         output.stdout.lines().find(|line| line.starts_with("digest")).map(str::to_owned)
     };
+
     // Most processes of the many runs were forked, but none of these.
     let small = "failures/broadcast-python3-seed-0.small.json";
     let alone = workspace.run_verbose(["run", small].into_iter().chain(program("nothing")));
     assert!(alone.code == 0 && digest(&alone).is_some(), "{alone:?}");
     assert_eq!(digest(&output), digest(&alone), "{output:?} {alone:?}");
+
     // Output that all forked processes have in common is not mistaken for constant output.
     let output = many("pipe", &[]);
     assert!(output.contains("repeatable      no") && output.contains("a process ID"), "{output:?}");
@@ -515,12 +533,15 @@ fn forked_processes_survive_the_replacement_of_their_parent() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let opens = format!("import select\nselect.epoll().close()\n{UNUSUAL}");
     let workspace = Workspace::with("node.py", &opens);
     let test = ["test", "-w", "broadcast", "--node-count", "3", "--topology", "total", "--time-limit", "20"];
+
     // Without the packages of this machine, which may open files before the node does.
     let program = ["--virtual", "--bin", "python3", "--", "-S", "node.py", "as_all_do"];
     let output = workspace.run_verbose(test.into_iter().chain(program));
+
     // The node does not send values to others, but all nodes run to the end.
     assert!(skip_without(&[TRACING]) || !output.contains("ended (signal"), "{output:?}");
     assert!(skip_without(&[TRACING]) || output.contains("acknowledged value "), "{output:?}");
@@ -532,6 +553,7 @@ fn a_program_may_poll_stdin_from_its_start_on() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     let node = r#"
 import json, os, select, time
@@ -552,6 +574,7 @@ while True:
         body["type"] += "_ok"
         print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
 "#;
+
     workspace.write("poll.py", node);
     let test = "test -w echo --node-count 1 --time-limit 1 --virtual --bin python3 -- poll.py";
     let output = workspace.run(test.split(' '));

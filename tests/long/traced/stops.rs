@@ -19,6 +19,7 @@ fn run(launcher: &str, seconds: u32, arguments: &str) -> Run {
         node.display()
     ));
     assert_eq!(output.code, 0, "{output:?}");
+
     let report = output.json();
     let counts = output.stderr.lines().last().unwrap();
     let counts: serde_json::Value = serde_json::from_str(counts).unwrap();
@@ -51,6 +52,7 @@ fn copies_of_files_save_futile_stops_and_do_not_change_the_run() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     // The launcher is the same, so that the programs get the same environment.
     let launcher =
         |call| format!("python3 \"{}\" {call}", root().join("tests/fixtures/without_call.py").display());

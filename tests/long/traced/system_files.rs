@@ -82,6 +82,7 @@ fn the_first_system_passes_until_its_sync_is_removed_and_its_failure_needs_no_op
     assert_says(&run(&workspace, "new --system"), 74, &["rumormill.toml: this file exists already"]);
     std::fs::remove_file(workspace.path("rumormill.toml")).unwrap();
     assert_says(&run(&workspace, "new --system"), 0, &["Next steps"]);
+
     let file = workspace.read("rumormill.toml");
     assert!(!file.contains("\nsettle") && !file.contains("\npatience"), "these keys shorten our waits");
     assert_eq!(workspace.read("rumormill.schema.json"), run(&workspace, "check --system-schema").stdout);
@@ -99,6 +100,7 @@ fn the_first_system_passes_until_its_sync_is_removed_and_its_failure_needs_no_op
         1,
         &["check: nothing-lost", "store crashes", "GET /names", "was acknowledged, but is not in"],
     );
+
     assert!(failure.row("in CI").ends_with(&format!(" regress {}", failure.row("saved"))), "{failure:?}");
     assert_says(&run(&workspace, "regress failures"), 1, &["but is not in"]);
     workspace.write("server.py", right);
@@ -112,6 +114,7 @@ fn commands_run_in_the_folder_of_the_file_and_change_only_its_real_paths() {
     for folder in &[&outside, &shared] {
         std::fs::create_dir_all(folder).unwrap();
     }
+
     workspace.write("sub/input", "found\n");
     let touch =
         |name: &str| format!("touch {0}/{name} shared/{name} own && test -e {0}/{name}", outside.display());
@@ -124,6 +127,7 @@ fn commands_run_in_the_folder_of_the_file_and_change_only_its_real_paths() {
              [clients]\nrun = '{client} && while read -r _; do echo {{}}; done'\nrequests = '{requests} && echo {{}} #'\n[checks]\nc = '{check}'"
         ),
     );
+
     assert_says(&run(&workspace, "test --system sub --log-stderr"), 0, &["db: found"]);
     let count = |folder| std::fs::read_dir(folder).unwrap().count();
     assert_eq!((count(&outside), count(&shared), workspace.path("sub/own").exists()), (0, 5, false));

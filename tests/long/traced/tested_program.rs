@@ -51,6 +51,7 @@ fn each_form_of_a_command_runs_the_given_program() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = workspace();
     let told = |output: &CommandOutput| output.stdout.contains("tell");
     for command in [
@@ -64,6 +65,7 @@ fn each_form_of_a_command_runs_the_given_program() {
         let output = run(&workspace, &format!("{command} {LAZY}"));
         assert!(told(&output), "{command}: {output:?}");
     }
+
     for command in
         ["run line.json", "view line.json --format csv", "why line.json", "sweep line.json --seeds 0..2"]
     {
@@ -77,29 +79,35 @@ fn a_saved_failure_asks_for_its_program() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = workspace();
     let swept = run(&workspace, &format!("sweep line.json --seeds 0..2 --out kept {LAZY}"));
     assert!(swept.code == 1 && swept.row("replay").ends_with(LAZY), "{swept:?}");
     let saved = swept.row("saved");
+
     for command in ["run", "replay", "view --format csv", "why", "shrink", "explore", "sweep --seeds 0..2"] {
         let output = run(&workspace, &format!("{command} {saved}"));
         assert!(output.code == 64 && output.stderr.contains(LAZY), "{command}: {output:?}");
     }
+
     assert_eq!(
         run(&workspace, &format!("run {saved} --set protocol=null")).code,
         64,
         "null names no protocol"
     );
+
     assert!(run(&workspace, &format!("run {saved} {LAZY}")).contains("seed 0"));
     assert_eq!(run(&workspace, &format!("check {saved}")).code, 0, "nothing is run");
     let built_in = run(&workspace, &format!("run {saved} --set protocol={{\"gossip\":{{}}}}"));
     assert!(built_in.code == 0 && built_in.contains("gossip under broadcast"), "{built_in:?}");
+
     // A merged sweep names the program, and does not run the built-in protocol.
     let merged = run(&workspace, "merge kept --out merged");
     assert!(
         merged.contains("line: python3 under broadcast") && merged.row("replay").ends_with(LAZY),
         "{merged:?}"
     );
+
     assert_eq!(merged.row("saved"), saved, "the same scenario");
 }
 
@@ -108,6 +116,7 @@ fn a_correct_program_passes_the_smaller_scenario() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = workspace();
     let output = run(&workspace, &format!("shrink line.json --out small.json {LAZY}"));
     assert!(output.code == 0 && output.contains("operations      7 -> 1"), "{output:?}");
@@ -124,11 +133,13 @@ fn every_saved_scenario_has_its_program_as_data() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = workspace();
     let swept = run(&workspace, &format!("sweep line.json --seeds 0..1 {LAZY} it's;"));
     let saved = swept.row("saved");
     run(&workspace, &format!("shrink {saved} --budget 3runs --out small.json {LAZY} it's;"));
     workspace.write("checked.json", run(&workspace, &format!("check {saved}")).stdout);
+
     for file in [saved, "small.json", "checked.json"] {
         let mut scenario: Value = serde_json::from_str(&workspace.read(file)).unwrap();
         scenario["tested_program"].as_object_mut().unwrap().remove("variables");
@@ -154,6 +165,7 @@ fn a_file_starts_no_program_and_its_words_stay_words_in_a_shell() {
     let workspace = Workspace::with("s.json", line_with("tested_program", program));
     let output = run(&workspace, "run s.json");
     assert_eq!(output.code, 64, "{output:?}");
+
     let (_, options) = output.stderr.lines().next().unwrap().split_once("; add ").unwrap();
     let echoed = workspace.shell(&format!("printf '%s|' {options}")).stdout;
     assert_eq!(echoed, format!("--bin|{}|--virtual|--sockets|--|{}|", words[0], words[1..].join("|")));
@@ -181,6 +193,7 @@ fn the_sentence_of_released_versions_becomes_data() {
         let workspace = Workspace::with("s.json", line_with("about", about.into()));
         let checked = run(&workspace, "check s.json").json();
         assert_eq!((&checked["about"], &checked["tested_program"]), (&json!("Mine."), &expected));
+
         let output = run(&workspace, "run s.json");
         assert!(output.code == 64 && !output.stderr.contains("text"), "{output:?}");
         assert!(expected["bin"] == "PROGRAM" || output.stderr.contains(options), "{output:?}");
@@ -196,12 +209,15 @@ fn a_program_needs_no_protocol() {
         assert!(output.code == 65 && output.stderr.contains("--bin PROGRAM --virtual"), "{output:?}");
         assert!(output.stderr.contains(r#"add "protocol": {"gossip":{}}"#), "{output:?}");
     }
+
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     for command in ["run", "replay", "view", "sweep --seeds 0..1 --out kept", "explore --deviations 0"] {
         let output = run(&workspace, &format!("{command} s.json --bin python3 --virtual -- node.py"));
         assert!(output.code == 0 && output.contains("python3"), "{command}: {output:?}");
     }
+
     assert_eq!(run(&workspace, "view kept").code, 0);
 }

@@ -100,18 +100,21 @@ fn forbidden_system_calls_are_reported() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", ANSWERS_ADDRESS);
     let test = "\"$RUMORMILL\" test --verbose -w echo --virtual --node-count 1 --rate 5 --time-limit 1 --settle 0 --bin python3 -- node.py";
     let output = workspace.shell(test);
     if skip_without(&[TRACING]) {
         return;
     }
+
     assert!(output.contains("repeatable yes") && !output.contains("random addresses"), "{output:?}");
     let output = workspace.shell(&format!("python3 \"{FIXTURES}\"/like_a_container.py {test}"));
     assert!(
         output.contains("has its memory at random addresses") && output.contains("repeatable no"),
         "{output:?}"
     );
+
     assert!(
         output.contains("that a warning of this run names") && !output.contains("looks like a random number"),
         "{output:?}"

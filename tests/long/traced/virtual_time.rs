@@ -21,17 +21,20 @@ fn virtual_time_ignores_cpu_time() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let sent = |case: &str| {
         let output = broadcast("--log-net-send", &format!("reads_clock.py {case}"));
         assert_eq!(output.code, 0, "{output:?}");
         let lines = output.stderr.lines().filter(|line| line.contains("\"tell\"")).map(str::to_owned);
         lines.collect::<Vec<_>>()
     };
+
     let computes = sent("computes");
     assert!(
         !computes.is_empty() && computes.iter().all(|line| line.contains("e-06, \"now\"")),
         "{computes:?}"
     );
+
     let waits = sent("waits");
     assert!(!waits.is_empty() && waits.iter().all(|line| line.contains("\"took\": 0.02")), "{waits:?}");
     assert_eq!(waits, sent("waits"));
@@ -80,12 +83,14 @@ fn run_bursts(pause: &str, bursts: &str) -> CommandOutput {
     let operation = |index: u32| {
         format!(r#"{{ "at": "{index}00ms", "node": "n0", "request": {{ "type": "echo", "echo": "a" }} }}"#)
     };
+
     let scenario = format!(
         r#"{{ "name": "bursts", "nodes": 2, "protocol": {{ "echo": {{}} }}, "network": {{ "latency": "10ms" }}, "settle": "0s",
               "workload": {{ "echo": {{ "time_limit": "1s" }} }}, "operations": [{}],
               "faults": [{{ "at": "50ms", "for": "{pause}", "fault": {{ "pause": ["n1"] }} }}] }}"#,
         (1..10).map(operation).collect::<Vec<_>>().join(", ")
     );
+
     Workspace::with("s.json", scenario).shell(&format!(
         "\"$RUMORMILL\" run --verbose s.json --virtual --bin python3 -- \"{FIXTURES}\"/bursts.py {bursts}"
     ))
@@ -126,6 +131,7 @@ fn the_random_device_of_cpp_and_the_time_stamp_counter_are_virtual() {
     if skip_without(&["c++", TRACING]) {
         return;
     }
+
     let source = r#"#include <cstdio>
         #include <random>
         int main(int count, char **) {
@@ -134,6 +140,7 @@ fn the_random_device_of_cpp_and_the_time_stamp_counter_are_virtual() {
             fprintf(stderr, "%u %llu\n", number, __builtin_ia32_rdtsc());
             while (getchar() != EOF) {}
         }"#;
+
     let workspace = Workspace::with("node.cpp", source);
     assert_eq!(workspace.shell("c++ -mrdrnd node.cpp").code, 0);
     let test = "\"$RUMORMILL\" test --verbose -w echo --node-count 1 --time-limit 1 --virtual --log-stderr --bin ./a.out --seed";
@@ -173,6 +180,7 @@ fn a_thread_does_not_spin_while_another_sleeps_for_its_reads_of_the_clock() {
           for (; reads < 3000; polls++) sched_yield();
           printf("%d", polls);
         }"#;
+
     let Some(workspace) = workspace().filter(|_| !skip_without(&["cc"])) else { return };
     workspace.write("poll.c", PROGRAM);
     workspace.shell("cc -pthread -o poll poll.c");
@@ -200,6 +208,7 @@ fn a_thread_that_spins_on_the_clock_does_not_starve_another() {
           pthread_create(&worker, NULL, work, NULL);
           return pthread_join(worker, NULL);
         }"#;
+
     workspace.write("spin.c", program);
     workspace.shell("cc -pthread -o spin spin.c");
     assert_eq!(run_script(&workspace, "./spin", &[], ""), "0\n");

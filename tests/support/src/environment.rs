@@ -69,6 +69,7 @@ pub fn search_path() -> &'static OsString {
     static PATH: LazyLock<OsString> = LazyLock::new(|| {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
         let Some(python) = python_interpreter(&inherited) else { return inherited };
+
         // Each interpreter has its own folder, because another test run may use another one meanwhile.
         let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(&python);
         let folder = target_folder().join(format!("tmp/python-{hash:016x}"));
@@ -78,6 +79,7 @@ pub fn search_path() -> &'static OsString {
             // The link may exist already.
             _ = std::os::unix::fs::symlink(python, folder.join("python3"));
         }
+
         std::env::join_paths([folder].into_iter().chain(std::env::split_paths(&inherited)))
             .unwrap_or(inherited)
     });

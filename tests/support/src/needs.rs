@@ -95,6 +95,7 @@ fn probe(need: &str) -> Result<(), Lack> {
     if cfg!(not(unix)) {
         return Err(Lack { reason: "tests use that only on Unix".to_owned(), remedy: "use WSL2" });
     }
+
     match need {
         #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
         BASIC_TRACING => tracing::trace_child(),
@@ -150,6 +151,7 @@ fn try_script(script: &str, remedy: &'static str) -> Result<(), Lack> {
         }
         Err(error) => error.to_string(),
     };
+
     Err(Lack { reason: format!("`{script}` fails ({error})"), remedy })
 }
 

@@ -41,11 +41,13 @@ pub fn program() -> &'static Path {
         if cfg!(not(unix)) || !built.to_string_lossy().contains(' ') {
             return built;
         }
+
         let mut hasher = DefaultHasher::new();
         built.hash(&mut hasher);
         let folder = std::env::temp_dir().join(format!("rumormill-tests-{:016x}", hasher.finish()));
         let link = folder.join("rumormill");
         std::fs::create_dir_all(&folder).expect("there is room for temporary files");
+
         #[cfg(unix)]
         if !link.exists() {
             // Another test run may have been faster.

@@ -53,6 +53,7 @@ fn run_tests_in(folder: &Path) -> Outcome {
             .args(launcher.split(' '));
         launch
     };
+
     let works = |launcher: &&str| {
         let mut probe = launch(launcher);
         output(
@@ -64,6 +65,7 @@ fn run_tests_in(folder: &Path) -> Outcome {
         )
         .is_ok()
     };
+
     let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
     let mut results = String::new();
     for target in ["it", "long"] {
@@ -77,6 +79,7 @@ fn run_tests_in(folder: &Path) -> Outcome {
                 .args(["--test-threads=8", "--include-ignored", "--exact"])
                 .args(chosen),
         )?;
+
         results += &format!(
             "{target}, with `{launcher}`: {}\n",
             report.trim_end().lines().last().unwrap_or_default()
@@ -113,6 +116,7 @@ pub(super) fn find_test_program(target: &str) -> Result<PathBuf, String> {
         "--message-format",
         "json",
     ]))?;
+
     let mut messages =
         messages.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     let artifact =

@@ -52,6 +52,7 @@ fn run_confined(profile: Profile, program: &Path, tests: &[&str]) -> Outcome {
         .env_remove("CARGO")
         .args(["--include-ignored", "--exact"])
         .args(tests);
+
     let output = run.output().map_err(|error| format!("{}: {error}", program.display()))?;
     let [report, notices] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     if !output.status.success() {
@@ -62,6 +63,7 @@ fn run_confined(profile: Profile, program: &Path, tests: &[&str]) -> Outcome {
     if skipped == 0 {
         return Err(format!("no test has skipped itself, so the profile {profile:?} has no effect"));
     }
+
     Ok(format!("{} tests passed, and {skipped} were skipped wholly or in part", tests.len() - skipped))
 }
 

@@ -23,6 +23,7 @@ pub(super) fn check_rendered_docs() -> Outcome {
     for name in INNER_CRATES {
         std::fs::create_dir_all(folder.join(name)).map_err(|error| error.to_string())?;
     }
+
     let arguments = ["doc", "--no-deps", "--locked", "--all-features", "--lib", "-p", "rumormill"];
     output(command("cargo").args(arguments).env("RUSTDOCFLAGS", "-D warnings"))?;
 
@@ -38,6 +39,7 @@ pub(super) fn check_rendered_docs() -> Outcome {
             }
         }
     }
+
     if problems.is_empty() { Ok(String::new()) } else { Err(problems.into_iter().collect()) }
 }
 
@@ -67,6 +69,7 @@ fn dead_links(folder: &Path, pages: &Pages) -> BTreeSet<String> {
             if file.is_empty() || file.contains("://") {
                 continue;
             }
+
             let target = without_parent_steps(&page.with_file_name(file));
             let is_alive = match pages.get(&target) {
                 Some(text) => anchor.is_empty() || has_id(text, anchor),
@@ -74,11 +77,13 @@ fn dead_links(folder: &Path, pages: &Pages) -> BTreeSet<String> {
                 None if target.strip_prefix("src").is_ok_and(is_of_inner_crate) => true,
                 None => !is_of_inner_crate(&target) && folder.join(&target).exists(),
             };
+
             if !is_alive {
                 problems
                     .insert(format!("{}: the link {link} leads to no page of rumormill\n", page.display()));
             }
         }
+
         // Rustdoc leaves a link as text if its item has no page at all.
         for (name, _) in text.split("[<code>").skip(1).filter_map(|rest| rest.split_once("</code>]")) {
             problems.insert(format!("{}: the link to {name} is not resolved\n", page.display()));
@@ -125,11 +130,13 @@ fn add_paths<'a>(prefix: &str, text: &'a str, paths: &mut Vec<String>) -> &'a st
         paths.push(path.trim_end_matches(':').trim_end_matches("::self").to_owned());
         return rest;
     }
+
     while rest.starts_with(['{', ',']) {
         rest = add_paths(&path, rest[1..].trim_start(), paths);
         // Skips `as name`.
         rest = rest.trim_start_matches(|c| c != ',' && c != '}');
     }
+
     rest.strip_prefix('}').unwrap_or(rest)
 }
 
@@ -142,6 +149,7 @@ fn has_page(pages: &Pages, path: &str) -> bool {
             folder.push(name);
             continue;
         }
+
         let kinds = ["struct", "enum", "trait", "type", "fn", "constant"];
         let Some(page) = kinds.iter().find_map(|kind| pages.get(&folder.join(format!("{kind}.{name}.html"))))
         else {
@@ -149,6 +157,7 @@ fn has_page(pages: &Pages, path: &str) -> bool {
             let index = pages.get(&folder.join("index.html"));
             return index.is_some_and(|index| has_id(index, &format!("reexport.{name}")));
         };
+
         let kinds = ["method", "tymethod", "variant", "structfield", "associatedconstant", "associatedtype"];
         return names
             .next()

@@ -82,6 +82,7 @@ pub(super) fn check_new_files() -> Outcome {
     if let Some(gone) = exempt.iter().find(|name| !all.iter().any(|file| file == *name)) {
         return Err(format!("{EXEMPT} names {gone}, which does not exist: correct or remove the line"));
     }
+
     // The tools take the files of one folder as one package.
     let mut packages: BTreeMap<(Language, Option<&Path>), Vec<&str>> = BTreeMap::new();
     for file in all.iter().filter(|file| !exempt.contains(&file.as_str())) {
@@ -89,6 +90,7 @@ pub(super) fn check_new_files() -> Outcome {
             packages.entry((language, Path::new(file).parent())).or_default().push(file);
         }
     }
+
     let mut checked = String::new();
     for ((language, folder), files) in packages {
         // Go cannot check a part of a package.
@@ -97,10 +99,12 @@ pub(super) fn check_new_files() -> Outcome {
             language.linter(),
             &if language == Language::Go { vec![package.as_str()] } else { files.clone() },
         )?;
+
         let sources: Vec<&str> = files.iter().copied().filter(|file| !is_test(file)).collect();
         if let Some(checker) = language.type_checker().filter(|_| !sources.is_empty()) {
             run_tool(checker, &sources)?;
         }
+
         checked += &format!("{language:?}: {}\n", files.join(" "));
     }
     Ok(checked)

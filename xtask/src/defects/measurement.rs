@@ -66,6 +66,7 @@ impl Cell<'_> {
         if self.folder.exists() {
             std::fs::remove_dir_all(&self.folder)?;
         }
+
         std::fs::create_dir_all(&self.folder)?;
         succeed(Command::new("cp").arg("-R").arg(root().join("examples/servers/.")).arg(&self.folder))?;
 
@@ -84,6 +85,7 @@ impl Cell<'_> {
             "{} \"$0\" hunt --system {} {} {}",
             variant.variables, row.system, suite.options, variant.options
         );
+
         let mut result = Measurement::default();
         for step in first_step..=FAIL_FAST_COMMANDS {
             let stop = if step < FAIL_FAST_COMMANDS { "--fail-fast" } else { "" };
@@ -94,6 +96,7 @@ impl Cell<'_> {
             result.cpu_seconds += seconds;
             result.runs += report["runs"].as_u64().unwrap_or(0);
             result.unknown += report["unknown"].as_u64().unwrap_or(0);
+
             for failure in report["failures"].as_array().into_iter().flatten() {
                 let kind = failure["kind"].as_str().unwrap_or_default();
                 result.problems.insert(kind.to_owned());
@@ -107,6 +110,7 @@ impl Cell<'_> {
                     }
                 }
             }
+
             if result.cpu_seconds >= suite.cpu_seconds || result.file.is_some() {
                 break;
             }
@@ -124,6 +128,7 @@ impl Cell<'_> {
             scenario = scenario.replace("\"crash\"", "\"kill\"");
             options = "";
         }
+
         std::fs::write(self.folder.join("failure.json"), scenario)?;
 
         let line =
@@ -140,6 +145,7 @@ impl Cell<'_> {
         let mut shell = Command::new("sh");
         shell.args(["-c", &format!("exec env {line}")]).arg(program);
         shell.env("SERVERS", self.servers).current_dir(&self.folder).stdout(File::create(&json)?);
+
         let seconds = run_with_cpu_limit(&mut shell, limit_seconds)?;
 
         let report: Value = serde_json::from_slice(&std::fs::read(json)?).unwrap_or_default();

@@ -23,6 +23,7 @@ pub(crate) fn run_with_cpu_limit(command: &mut Command, limit_seconds: f64) -> R
             is_interrupted = true;
         }
     }
+
     while wait(WaitOptions::empty()).is_ok() {}
     Ok(count_cpu_seconds()? - before)
 }
@@ -46,5 +47,6 @@ fn count_cpu_seconds() -> Result<f64> {
             parents.push(child.pid);
         }
     }
+
     Ok(ticks / procfs::ticks_per_second() as f64)
 }

@@ -21,12 +21,14 @@ pub(super) fn format(suite: &Suite, read: impl Fn(usize) -> Option<Measurement>)
             Kind::Reported => "reported",
             Kind::Documented => "documented",
         };
+
         let hunt = read(number).map_or(NOT_MEASURED.to_owned(), |it| format_search(row, &it));
         let control_name = control.as_ref().map_or("none", |it| it.name);
         results += &format!(
             "| {number} | [{title}]({source}) | {kind} | {} | {hunt} | {control_name} |\n",
             failing.name
         );
+
         let [failing, control] =
             [Some(failing), control.as_ref()].map(|it| it.map(format_variant).unwrap_or_default());
         inputs += &format!("| {number} | `{system}` | {failing} | {control} | {knowledge} |\n");
@@ -40,12 +42,14 @@ fn format_search(row: &Row, measurement: &Measurement) -> String {
         Some(_) => format!("{cpu_seconds:.0} s, run {runs}"),
         None => format!("**missed** in {}", format_runs(measurement)),
     };
+
     if let Some(strategy) = strategy {
         text += &format!(", by {strategy}");
     }
     if *rejected > 0 {
         text += &format!("; {rejected} rejected");
     }
+
     let others: Vec<_> = problems.iter().map(String::as_str).filter(|it| !row.is_published(it)).collect();
     if !others.is_empty() {
         text += &format!("; other: {}", others.join(", "));

@@ -36,9 +36,11 @@ fn draw_packets(stream: &mut Stream, fixture: &str) -> Vec<(usize, JsonBody)> {
                 _ => data[offset] = *one(stream, TELLING_BYTES),
             }
         }
+
         let parts = data.chunks(*one(stream, &[3, 40, 9_000, 9_000]));
         segments.extend(parts.map(|part| (usize::from(line.starts_with('<')), "tcp", part.to_vec())));
     }
+
     segments.push((1, *one(stream, &["tcp_close", "tcp_reset"]), Vec::new()));
 
     let addresses = ["10.0.0.1:40000", "10.0.1.1:7"];
@@ -53,12 +55,14 @@ fn draw_packets(stream: &mut Stream, fixture: &str) -> Vec<(usize, JsonBody)> {
             next_seq[side],
             next_seq[1 - side] + 1
         );
+
         let body = format!(
             r#"{{"type":"{kind}:7","base64":"{}","packet_header":"{header}"}}"#,
             STANDARD.encode(data)
         );
         packets.push((side, JsonBody::new(body)));
     }
+
     if stream.below(4) == 0 {
         let [from, to] = [(); 2].map(|()| stream.below(packets.len() as u64) as usize);
         packets.swap(from, to);
@@ -78,6 +82,7 @@ pub(super) fn read_damaged(fixture: &str, seed: u64) -> Input {
     let request = JsonBody::new("{}".to_owned());
     observers.see(now, &TraceEvent::Invoke(0, ClientId(0), NodeId(0), &request, ReadOrWrite::Changes));
     let hosts = [PacketHost::Client(ClientId(0)), PacketHost::Node(NodeId(0))];
+
     for (side, body) in draw_packets(&mut stream, fixture) {
         let sent = now;
         now = now + Span::from_millis(1);
@@ -92,6 +97,7 @@ pub(super) fn read_damaged(fixture: &str, seed: u64) -> Input {
         DiagramStyle::default(),
     );
     assert_eq!(text.chars().chain(diagram.chars()).find(|c| c.is_control() && *c != '\n'), None);
+
     if text.lines().any(|line| line.contains("tcp:7 ") && !line.contains("tcp:7 (sent")) {
         Input::Taken
     } else {

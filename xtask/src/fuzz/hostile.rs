@@ -87,6 +87,7 @@ pub(crate) fn value(stream: &mut Stream, depth: u32) -> String {
                     value(stream, depth - 1)
                 )
             };
+
             let fields: Vec<String> = (0..parts(stream)).map(|_| field(stream)).collect();
             format!("{{{}}}", fields.join(","))
         }

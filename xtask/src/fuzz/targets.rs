@@ -72,21 +72,25 @@ fn wire(seed: u64) -> Input {
     if stream.below(8) > 0 {
         host.line(LINES[8].as_bytes(), now);
     }
+
     let mut said = 0;
     for _ in 0..20 {
         now = now + Span::from_millis(stream.below(300));
         if host.next_timer().is_some_and(|due| due <= now) {
             host.fire(now);
         }
+
         let valid = *one(&mut stream, &LINES);
         let line = mutated(&mut stream, valid);
         host.line(line.replace('\n', " ").as_bytes(), now);
         let output = host.take_output();
+
         for line in output.lines.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
             said += 1;
             serde_json::from_slice::<&serde_json::value::RawValue>(line).expect("a node says JSON");
         }
     }
+
     if said > 1 { Input::Taken } else { Input::Refused }
 }
 
@@ -108,26 +112,31 @@ fn scenarios(seed: u64) -> Input {
         Ok(document) => document,
         Err(misfit) => return refused(&misfit.to_string()),
     };
+
     let scenario = match Scenario::read(&document) {
         Ok(scenario) => scenario,
         Err(misfit) => return refused(&misfit.to_string()),
     };
+
     let protocols: Protocols = all();
     let Some(named) = protocols.find(&scenario.protocol.name) else { return Input::Refused };
     let scenario = match named.protocol.in_full(&scenario, &document) {
         Ok(scenario) => scenario,
         Err(misfit) => return refused(&misfit.to_string()),
     };
+
     // What would take minutes is not what is looked for here.
     let load = |key: &str| document.get::<f64>(&format!("workload.{}.{key}", scenario.workload.name));
     let rate = load("rate").and_then(Result::ok).unwrap_or(5.0);
     if scenario.nodes > 100 || rate > 100.0 || scenario.drawn_faults(Span::from_secs(1)).len() > 100 {
         return Input::Refused;
     }
+
     let limit = document.get::<Span>(&format!("workload.{}.time_limit", scenario.workload.name));
     if limit.and_then(Result::ok).is_some_and(|limit| limit > Span::from_secs(100)) {
         return Input::Refused;
     }
+
     print_all(named.protocol, &Scenario { max_events: scenario.max_events.min(5_000), ..scenario });
     Input::Taken
 }
@@ -151,12 +160,14 @@ fn printers(seed: u64) -> Input {
             ("echo", "echo", "echo", "echo"),
         ],
     );
+
     let operations: Vec<String> = (0..6)
         .map(|at| {
             let value = value(&mut stream, 3);
             format!(r#"{{ "at": "{at}s", "client": {}, "node": "n{}", "request": {{ "type": "{request}", "{key}": {value} }} }}"#, at % 3, at % 3)
         })
         .collect();
+
     let knobs = if ["gossip", "g-set"].contains(&protocol) { r#""anti_entropy": null"# } else { "" };
     let text = format!(
         r#"{{ "name": "x", "seed": {seed}, "nodes": 3, "protocol": {{ "{protocol}": {{ {knobs} }} }},
@@ -165,6 +176,7 @@ fn printers(seed: u64) -> Input {
               "operations": [{}], "settle": "1s" }}"#,
         operations.join(", ")
     );
+
     let protocols = all();
     let protocol = protocols.find(protocol).expect("it is there").protocol;
     match read(protocol, "fuzz.json", &text) {
@@ -193,6 +205,7 @@ fn drawn(scenario: &Scenario, summary: &Summary, recording: &Recording) {
         note: &scenario.about,
         at: None,
     };
+
     let page =
         page(&RunView { run: recording, members: &members, spread: &spread, stretch, why: &[] }, &about);
     assert_eq!(page.matches("<script").count(), 19, "{}", scenario.name);
@@ -212,11 +225,13 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
         nodes: scenario.nodes,
         protocol: "x",
     };
+
     let mut tracer = Tracer::new(Vec::new(), &header);
     let mut recorder = Recorder::new(Window::ALL);
     let summary =
         run_with_stories(protocol, scenario, Some(&mut MultiObserver(vec![&mut tracer, &mut recorder])));
     drawn(scenario, &summary, &recorder.finish());
+
     let trace = tracer.finish().expect("memory takes all");
     let mut again = Tracer::new(Vec::new(), &header);
     trace_reader::replay_trace(&trace[..], &mut again).unwrap_or_else(|error| panic!("{error}"));
@@ -227,10 +242,12 @@ fn print_all(protocol: &dyn Protocol, scenario: &Scenario) {
         let steers = text.chars().find(|c| c.is_control() && *c != '\n');
         assert_eq!(steers, None, "nothing steers a terminal: {text:?}");
     }
+
     let json = report.json(None);
     serde_json::from_str::<&serde_json::value::RawValue>(&json).expect("a report is JSON");
     let mut transcript = rumormill::packets::new_transcript(Vec::new(), Window::ALL);
     trace_reader::replay_trace(&trace[..], &mut transcript).unwrap_or_else(|error| panic!("{error}"));
+
     let written = serde_json::to_string(&explicit(protocol, scenario)).expect("a scenario can be written");
     read(protocol, "explicit", &written).unwrap_or_else(|misfit| panic!("{misfit}\n{written}"));
 }

@@ -75,6 +75,7 @@ fn held(printed: &str, ours: Estimate, trials: u64) -> Held {
     let rounding = 0.5 / libm::pow(10.0, decimals as f64);
     let error = ours.standard_error.expect("there are many trials");
     let of_a_hundred = error * (trials as f64 / 100.0).sqrt();
+
     // As many digits as let two of the error be seen.
     let digits = (1.0 - libm::floor(libm::log10(error))).clamp(0.0, 12.0) as usize;
     Held {
@@ -89,6 +90,7 @@ fn tell(table: &Table, scale: Scale, page: &mut String) -> usize {
     _ = writeln!(page, "\n## {name}\n");
     _ = writeln!(page, "| k | s: paper | ours | off | m: paper | ours | off | t_last: paper | ours | off |");
     _ = writeln!(page, "|---|---|---|---|---|---|---|---|---|---|");
+
     let mut missed = 0;
     for (k, printed) in (1..).zip(rows) {
         let k = NonZeroU16::new(k).expect("it begins at 1");
@@ -96,12 +98,14 @@ fn tell(table: &Table, scale: Scale, page: &mut String) -> usize {
         let mongering = Mongering { sites: SITES, direction, interest, removal, k };
         let ours = mongering.trials(trials, 1987).expect("there are trials");
         _ = write!(page, "| {k} |");
+
         for (printed, ours) in printed.iter().zip([ours.residue, ours.traffic, ours.last]) {
             let Held { ours, off } = held(printed, ours, trials);
             let mark = if off > 3.0 { " **too far**" } else { "" };
             missed += usize::from(off > 3.0);
             _ = write!(page, " {printed} | {ours} | {off:.1}{mark} |");
         }
+
         page.push('\n');
     }
     missed
@@ -118,6 +122,7 @@ fn serf(scale: Scale, page: &mut String) {
         let steepness = fanout as f64 / 2.0;
         1.0 / (1.0 + (nodes + 1) as f64 * libm::exp(-steepness * f64::from(round)))
     };
+
     let first = |share: &dyn Fn(u32) -> f64| (0..).find(|round| share(*round) >= 0.9999).unwrap_or(0);
     _ = write!(
         page,
@@ -134,6 +139,7 @@ reaches that after {}.
         first(&curve),
         first(&|round| played.share_after(round)),
     );
+
     for round in 0..=9 {
         _ = writeln!(page, "| {round} | {:.5} | {:.5} |", curve(round), played.share_after(round));
     }
@@ -162,6 +168,7 @@ the paper's text, so it is **not met**; its 13 values are not quoted here. The p
 partners chosen by distance, are not simulated.
 "
     );
+
     let missed: usize = TABLES.iter().map(|table| tell(table, scale, &mut page)).sum();
     serf(scale, &mut page);
     Generated { missed_goals: missed, ..Generated::new("measurements/demers.md", page) }

@@ -40,6 +40,7 @@ fn of_protocols(scale: Scale) -> String {
         let cells = [3, 4, 5].map(|nodes| cell(&explored(nodes)));
         format!("| {} | {words} | {} |", subject.name, cells.join(" | "))
     };
+
     let head =
         "| protocol | what goes wrong | 3 nodes | 4 nodes | 5 nodes |\n|---|---|---|---|---|".to_owned();
     let rows: Vec<String> = rows.into_par_iter().map(row).collect();
@@ -52,6 +53,7 @@ fn cell(found: &ExploreResults) -> String {
     let runs: u64 = found.0.range(..=closed.unwrap_or(0)).map(|(_, level)| level.runs).sum();
     let gone = found.fewest(Class::NoDiskLeft).filter(|(fewest, _)| closed >= Some(*fewest));
     let gone = gone.map_or(String::new(), |(fewest, _)| format!("; {fewest} leave no disk"));
+
     match (found.fewest(Class::Broken), closed) {
         (Some((0, _)), _) => "**it fails by itself**".to_owned(),
         (Some((1, _)), _) => "**1 is enough**".to_owned(),
@@ -79,10 +81,12 @@ fn against_random(subjects: &[Subject], scale: Scale) -> (String, Vec<String>) {
             (None, None, Some(closed)) => format!("more than {closed}"),
             (None, ..) => "-".to_owned(),
         };
+
         let row =
             format!("| {name} | {fewest} | {} | {} |", runs.join(" | "), at_random(*protocol, &text, scale));
         (row, not_found)
     };
+
     let (rows, not_found): (Vec<String>, Vec<Option<String>>) = subjects.par_iter().map(row).unzip();
     let head = "| node | fewest | lineage first | earliest first | random storms |\n|---|---|---|---|---|"
         .to_owned();

@@ -69,6 +69,7 @@ fn tutorial() -> Vec<Row> {
         theirs: Theirs { msgs_per_op, latencies },
         goal: Goal { msgs_per_op: msgs_per_op.map(|_| Percent(3.0)), body, most },
     };
+
     let exponential = r#"{ "exponential": { "mean": "100ms" } }"#;
     vec![
         row(
@@ -126,6 +127,7 @@ fn today() -> Vec<Row> {
             },
         }
     };
+
     vec![
         row("grid, T = 0", "{}", None, [456.0, 687.0, 773.0, 804.0]),
         row("tree4, T = 0", r#"{ "overlay": { "tree": 4 } }"#, None, [355.0, 481.0, 498.0, 505.0]),
@@ -181,6 +183,7 @@ impl Row {
             let Some(Metric::Number(msgs_per_op)) = summary.metric("msgs_per_op") else {
                 unreachable!("every run has messages per operation")
             };
+
             ours.msgs_per_op.push(msgs_per_op);
             for (latencies, at) in ours.latencies.iter_mut().zip(["p50", "p95", "p99", "max"]) {
                 let Some(Metric::Span(span)) = summary.metric(&format!("stable_latency_{at}")) else {
@@ -246,12 +249,14 @@ fn told(row: &Row, ours: &Ours, page: &mut String) -> u32 {
     {
         missed.push("msgs-per-op");
     }
+
     for (at, what) in ["0.5", "0.95", "0.99", "1"].into_iter().enumerate() {
         let within = if at == 3 { goal.most } else { goal.body };
         if !within.holds(theirs.latencies[at], &ours.latencies[at]) {
             missed.push(what);
         }
     }
+
     let (least, most) = ends(&ours.latencies[3]);
     _ = writeln!(
         page,
@@ -292,6 +297,7 @@ fn write_points_without_goals(scale: Scale, page: &mut String) {
          The blind flood again, in two runs of Maelstrom 0.2.5, whose clients take turns:\n\n\
          | row | 0.5 / 0.95 / 0.99 / 1 ms: first run | second run | ours | ours minus the mean of both |\n|---|---|---|---|---|\n",
     );
+
     for (row, [first, second]) in tutorial().into_iter().zip(REPEATED_TUTORIAL) {
         let row = Row { workers: "rotating", ..row };
         let ours = row.ours("maelstrom", scale).latencies.map(|latencies| mean(&latencies));
@@ -299,6 +305,7 @@ fn write_points_without_goals(scale: Scale, page: &mut String) {
         let cells = [first, second, ours, difference].map(|latencies| format_latencies(&latencies));
         _ = writeln!(page, "| {} | {} |", row.name, cells.join(" | "));
     }
+
     page.push_str("\nThe other points of the tutorial:\n\n| point | theirs | ours |\n|---|---|---|\n");
     let rows = tutorial();
     let line = rows[0];
@@ -308,6 +315,7 @@ fn write_points_without_goals(scale: Scale, page: &mut String) {
             (0..scale.seeds(SEEDS)).map(|seed| row.run("maelstrom", seed)).collect();
         seeded_runs::mean(&summaries, name)
     };
+
     let slow_grid = Row { latency: r#"{ "constant": "1s" }"#, ..grid };
     let small_grid = Row { nodes: 5, latency: r#"{ "constant": "0s" }"#, ..grid };
     let least = rows.iter().map(|row| 1e3 * figure(*row, "stable_latency_p0")).collect::<Vec<_>>();
@@ -319,6 +327,7 @@ fn write_points_without_goals(scale: Scale, page: &mut String) {
     ] {
         _ = writeln!(page, "| {point} | {theirs} | {ours:.2} |");
     }
+
     page.push_str(
         "\nNot compared: the tutorial's first flood, which also sends a value back to its sender (5.01 msgs-per-op with 5 nodes), and its\n\
          single runs with partitions.\n",
@@ -339,6 +348,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          A node sends each new value to all its neighbours except the one that it came from. Clients are chosen at random, as\n\
          Maelstrom did then.\n\n"
     );
+
     let mut missed = table(&tutorial(), scale, &mut page);
     page.push_str(
         "\n### An acknowledged flood: Maelstrom 0.2.5\n\n\
@@ -346,6 +356,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          The latency is 100 ms, and clients take turns as in that version. At T = 0 the number of messages depends on how\n\
          fast a process answers, so it is left out.\n\n",
     );
+
     let rows = today();
     missed += table(&rows, scale, &mut page);
     if let Some(row) = rows.iter().find(|row| row.name == HUB_380) {
@@ -361,6 +372,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
             if more >= 25.0 { "met" } else { "MISSED" }
         );
     }
+
     write_points_without_goals(scale, &mut page);
     let page = section::replace(&committed("measurements/fidelity.md"), "fidelity", &page);
     Generated { missed_goals: missed as usize, ..Generated::new("measurements/fidelity.md", page) }

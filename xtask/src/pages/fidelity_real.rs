@@ -116,6 +116,7 @@ impl Row {
                   "workload": {{ "{workload}": {{ "rate": 100, "time_limit": "{time_limit}" }} }}, "faults": {faults}, "settle": "{settle}" }}"#,
             knobs.join(", ")
         );
+
         read(self.named().protocol, "a row", &text).expect("it is a scenario")
     }
 
@@ -131,6 +132,7 @@ impl Row {
         args.extend(
             self.knobs.iter().flat_map(|(key, value)| ["--set".to_owned(), format!("{key}={value}")]),
         );
+
         let logs = Logs::Nowhere;
         let guard = Guard::Nobody;
         let wire = Wire::default();
@@ -142,6 +144,7 @@ impl Row {
             let ended = ended.expect("the program can be started");
             judge.judged(&scenario, ended.seen, ended.problems, Span::ZERO)
         };
+
         (0..scale.seeds(REAL_RUNS)).map(one).collect()
     }
 }
@@ -175,6 +178,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          | result | *met*: the two means differ by at most three times the range of the real runs. *close*: they differ by more, but by at most 3 % for messages and 5 % for latencies |\n\n\
          | row | figure | simulated | real | result |\n|---|---|---|---|---|"
     );
+
     for row in scale.choose(&ROWS[..], &ROWS[..1]) {
         let simulated = row.simulated(scale);
         let real = row.real(&program, scale);
@@ -189,12 +193,14 @@ pub(super) fn generate(scale: Scale) -> Generated {
             real.iter().filter(|it| it.verdict == Verdict::Pass).count(),
             real.len()
         );
+
         for name in FIGURES {
             let ours = figures(&simulated, name);
             let theirs = figures(&real, name);
             if ours.is_empty() || theirs.is_empty() {
                 continue;
             }
+
             let (least, most) =
                 theirs.iter().fold((f64::MAX, f64::MIN), |(a, b), it| (a.min(*it), b.max(*it)));
             let share = if name == "msgs_per_op" { 0.03 } else { 0.05 };
@@ -205,6 +211,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
                 _ => "MISSED",
             };
             missed += u32::from(word == "MISSED");
+
             let mut told = String::new();
             let ends = ours.iter().fold((f64::MAX, f64::MIN), |(a, b), it| (a.min(*it), b.max(*it)));
             _ = write!(
@@ -214,14 +221,17 @@ pub(super) fn generate(scale: Scale) -> Generated {
                 ends.0,
                 ends.1
             );
+
             _ = writeln!(page, "{told} {word} |");
         }
     }
+
     _ = writeln!(
         page,
         "\nReal messages take a few tenths of a millisecond more, for two pipes, two threads and JSON. So a value that passes seven or eight\n\
          nodes arrives 2 to 4 ms later, and later still on a busy machine."
     );
+
     let page = section::replace(&committed("measurements/fidelity.md"), "fidelity-real", &page);
     Generated { missed_goals: missed as usize, ..Generated::new("measurements/fidelity.md", page) }
 }

@@ -29,6 +29,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          adds to the 2,000, because nodes here open none.",
         &simsub(scale.seeds(20)),
     );
+
     write_section(
         &mut page,
         "Large values in Waku",
@@ -39,6 +40,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          would be 1,095 and 2,726 ms. Not compared: the quartiles, which the source only draws.",
         &WAKU_SIZES.into_iter().flat_map(|size| waku(size, scale.seeds(5), scale)).collect::<Vec<_>>(),
     );
+
     write_section(
         &mut page,
         "Unequal nodes, and IDONTWANT",
@@ -54,6 +56,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          IWANT, its 13 other settings (up to 12,000 nodes, 1.8MB and 125 publishers), and three proposed protocols.",
         &vac(scale.seeds(3), scale),
     );
+
     write_section(
         &mut page,
         "Hops and long latencies",
@@ -66,6 +69,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          program lost values.",
         &whiteblock(scale.seeds(10)),
     );
+
     write_section(
         &mut page,
         "The mesh in Ethereum",
@@ -74,6 +78,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          within seconds there. Here no node leaves, and there are no peer scores.",
         &ethereum(scale.seeds(5), scale),
     );
+
     Generated::new("measurements/gossipsub-figures.md", page)
 }
 
@@ -83,6 +88,7 @@ fn write_section(page: &mut String, title: &str, setup: &str, comparisons: &[Com
         page,
         "| figure | published | here | difference | tolerance | met |\n|---|---|---|---|---|---|"
     );
+
     for comparison in comparisons {
         let Comparison { figure, published, tolerance, samples } = comparison;
         let mean = comparison.mean();

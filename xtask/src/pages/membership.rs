@@ -23,6 +23,7 @@ fn swim_scales(scale: Scale, page: &mut String) {
          | members | messages per member and period | | first suspicion, in periods | |\n|---|---|---|---|---|\n\
          | | paper | here | paper | here |\n",
     );
+
     for nodes in [10, 25, 55] {
         let text = |seed| {
             format!(
@@ -33,11 +34,13 @@ fn swim_scales(scale: Scale, page: &mut String) {
                 &shuffled(nodes, seed)[..1]
             )
         };
+
         let summaries = runs::<Swim>(scale.seeds(200), text);
         let messages = 2.0 * mean(&summaries, "msgs_per_node_s");
         let suspicion = mean(&summaries, "first_suspicion_max") / 2.0;
         _ = writeln!(page, "| {nodes} | 2.0 | {messages:.2} | 1.58 | {suspicion:.2} |");
     }
+
     page.push_str(
         "\nThe paper counts whole periods that all nodes begin at the same time. Here each node has its own, and suspects a member at the end of \
          the period in which it probed the member. So the published mean is **not met**: a suspicion begins about 0.4 periods later.\n",
@@ -63,6 +66,7 @@ fn wrong_probes(scale: Scale, page: &mut String) {
                 probes.fold((0, 0), |(all, missed), (more, other)| (all + more, missed + other))
             })
             .collect();
+
         let (all, missed) = measured.iter().fold((0, 0), |(all, missed), (a, m)| (all + a, missed + m));
         let q: f64 = 1.0 - loss;
         let expected = (1.0 - q.powi(2)) * (1.0 - q.powi(4)).powi(helpers as i32);
@@ -80,9 +84,11 @@ fn joins_under_loss(scale: Scale, page: &mut String) {
          stay out. Here they learn of it and return, so the table has the removals of live members, over 50 seeds.\n\n\
          | | members in the end: paper | removals of live members per run: here |\n|---|---|---|\n",
     );
+
     let joins: Vec<String> = (1..17)
         .map(|node| format!(r#"{{ "at": "{}s", "fault": {{ "join": ["n{node}"] }} }}"#, node * 10))
         .collect();
+
     for (name, paper, config) in [
         ("gossip and suspicion", 12, r#""helpers": 1"#),
         ("gossip", 4, r#""helpers": 1, "suspicion": 0"#),
@@ -95,6 +101,7 @@ fn joins_under_loss(scale: Scale, page: &mut String) {
                  "faults": [{}] }}"#,
             joins.join(", ")
         );
+
         let alarms = mean(&runs::<Swim>(scale.seeds(50), |_| text.clone()), "false_alarms");
         _ = writeln!(page, "| {name} | {paper} | {alarms:.1} |");
     }
@@ -109,6 +116,7 @@ fn lifeguard(scale: Scale, page: &mut String) {
          parts of Lifeguard.\n\n\
          | slow nodes | SWIM | with Lifeguard | |\n|---|---|---|---|\n",
     );
+
     for slow in scale.choose(vec![1, 4, 16, 32], vec![1]) {
         let alarms = |config: &str| {
             let text = |seed| {
@@ -123,6 +131,7 @@ fn lifeguard(scale: Scale, page: &mut String) {
             };
             mean(&runs::<Swim>(scale.seeds(10), text), "false_alarms_of_healthy")
         };
+
         let plain = alarms("");
         let guarded = alarms(r#""slowdown": 8, "confirmations": 3, "warns": true"#);
         let factor = match plain / guarded {
@@ -132,6 +141,7 @@ fn lifeguard(scale: Scale, page: &mut String) {
         };
         _ = writeln!(page, "| {slow} | {plain:.1} | {guarded:.1} | {factor} |");
     }
+
     page.push_str(
         "\nIf a third of the members are slow, Lifeguard helps little here: three of them suffice to confirm a wrong suspicion, and many probes have \
          only slow helpers.\n",
@@ -147,6 +157,7 @@ fn phi(scale: Scale, page: &mut String) {
          | φ | heartbeats after which a live member is removed | | a failure is noticed after | |\n|---|---|---|---|---|\n\
          | | paper | here | here | Cassandra |\n",
     );
+
     for (phi, paper) in [(1, "10 %"), (2, "1 %"), (3, "0.1 %"), (8, "0.000001 %")] {
         let healthy = runs::<Heartbeat>(scale.seeds(200), |seed| two_nodes(phi, 2_000, false, seed));
         let share = mean(&healthy, "false_alarms") / 4_000.0;
@@ -159,6 +170,7 @@ fn phi(scale: Scale, page: &mut String) {
             100.0 * share
         );
     }
+
     page.push_str(
         "\nThe shares of the paper are **not met**: they hold for a node that computes φ at each instant. Here a node computes it once in each period, when it sends its own \
          heartbeat, so most late heartbeats arrive before it looks. With φ = 1 it notices a failure late if it had just removed the node by mistake: then the fixed \
@@ -188,6 +200,7 @@ fn spread(scale: Scale, page: &mut String) {
                 &shuffled(nodes, seed)[..1]
             )
         };
+
         let summaries = runs::<Heartbeat>(scale.seeds(100), text);
         let all = summaries.iter().filter_map(|summary| match summary.metric("join_known_max") {
             Some(Metric::Span(span)) => Some(span),
@@ -212,8 +225,10 @@ pub(super) fn generate(scale: Scale) -> Generated {
          sizes of groups, and the time that its news takes; Lifeguard's counts for each number of slow members and for each of its parts, its \
          detection times and its messages; the φ detector's measurements on an intercontinental link; and any other sizes in ScaleCube's wiki.\n",
     );
+
     for part in [swim_scales, wrong_probes, joins_under_loss, lifeguard, phi, spread] {
         part(scale, &mut page);
     }
+
     Generated::new("measurements/failure-detectors.md", page)
 }

@@ -32,14 +32,17 @@ fn redundancy(scale: Scale, page: &mut String) {
          for flat gossip with fanout f, and 0 for a stable tree. Both are exact. The last hop is the greatest number of messages on the way of a value.\n\n\
          | | RMR, published | RMR, here | last hop | share of the nodes reached |\n|---|---|---|---|---|\n",
     );
+
     let flat = runs::<Gossip>(scale.seeds(2), |_| {
         scenario(r#""gossip": { "fanout": 4, "anti_entropy": null }"#, "", 10, scale)
     });
+
     let row = |name: &str, published: &str, rmr: f64, summaries: &[Summary]| {
         let [hop, reach] = ["last_hop", "reach"].map(|figure| mean(summaries, figure));
         format!("| {name} | {published} | {rmr:.4} | {hop:.0} | {:.2} % |\n", 100.0 * reach)
     };
     page.push_str(&row("flat gossip, fanout 4", "3", mean(&flat, "rmr"), &flat));
+
     // The first values build the tree. What counts is what later values add.
     for (name, protocol, topology) in [
         (
@@ -64,6 +67,7 @@ fn mass_failures(scale: Scale, page: &mut String) {
          live nodes that a value reaches, by the time between the failure and the first value.\n\n\
          | failed | paper, about | 1 s | 10 s | 40 s | the paper's share is reached |\n|---|---|---|---|---|---|\n",
     );
+
     for (percent, paper) in [(80, 100), (90, 90), (95, 90)] {
         let waits = [1, 10, 40];
         let reach = waits.map(|wait| {
@@ -72,14 +76,17 @@ fn mass_failures(scale: Scale, page: &mut String) {
             });
             100.0 * mean(&summaries, "reach")
         });
+
         let is_met = |reach: &f64| *reach > f64::from(paper) - 0.5;
         let met = match reach.iter().position(is_met) {
             Some(first) => format!("after {} s", waits[first]),
             None => "**never**".to_owned(),
         };
+
         let reach = reach.map(|reach| format!("{reach:.1} %")).join(" | ");
         _ = writeln!(page, "| {percent} % | {paper} % | {reach} | {met} |");
     }
+
     page.push_str(
         "\nThe paper sends values at once, and its nodes notice each failure at once, by a broken TCP connection. Here a neighbour counts as failed after three \
          silent seconds, and a replacement if it has not answered within a second. Until the overlay is repaired, fewer nodes are reached than in the paper. A node \
@@ -137,12 +144,14 @@ fn regions(scale: Scale, page: &mut String) {
         "us-east-2",
         "us-west-2",
     ];
+
     let count = scale.nodes(2_000) as usize;
     let nodes: Vec<String> = PLACES
         .iter()
         .enumerate()
         .map(|(at, place)| format!(r#""{place}": ["n{}..n{}"]"#, at * count / 19, (at + 1) * count / 19 - 1))
         .collect();
+
     let places: Vec<String> = PLACES.iter().map(|place| format!(r#""{place}": "{place}""#)).collect();
     let text = format!(
         r#"{{ "name": "regions", "nodes": {count}, "protocol": {{ "gossip": {{ "fanout": 4, "anti_entropy": "1s" }} }},
@@ -151,6 +160,7 @@ fn regions(scale: Scale, page: &mut String) {
         nodes.join(", "),
         places.join(", ")
     );
+
     let summaries = runs::<Gossip>(scale.seeds(4), |_| text.clone());
     let [reach, half, most] =
         ["reach", "time_to_all_p50", "time_to_all_max"].map(|figure| mean(&summaries, figure));
@@ -174,6 +184,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
          the overlay, and other protocols. These points were not read from their charts and tables, so nothing is known about whether they are met. \
          Karp et al. prove bounds, and give no measurements.\n",
     );
+
     redundancy(scale, &mut page);
     mass_failures(scale, &mut page);
     push_pull(scale, &mut page);

@@ -38,17 +38,20 @@ pub(super) fn generate(scale: Scale) -> Generated {
         Scale::Full => failures.extend(failures::in_python()),
         Scale::Tiny => failures.truncate(2),
     }
+
     let rows: Vec<Row> = failures.iter().map(shrink).collect();
     let mut table = HEADER.to_owned();
     for (failure, Row { before, after, runs, events }) in failures.iter().zip(&rows) {
         let sizes = format_sizes(*before, *after);
         _ = writeln!(table, "| {} | {sizes} | {runs} | {} |", failure.name, grouped(*events));
     }
+
     let medians = |size: fn(&Row) -> Size| [0, 1, 2, 3].map(|column| median(&rows, |row| size(row)[column]));
     let sizes = format_sizes(medians(|row| row.before), medians(|row| row.after));
     let runs = median(&rows, |row| row.runs);
     let events = grouped(median(&rows, |row| row.events));
     _ = writeln!(table, "| **median** | {sizes} | {runs} | {events} |");
+
     let total = |count: fn(&Row) -> u64| grouped(rows.iter().map(count).sum());
     _ = writeln!(table, "| **total** | | | | | {} | {} |", total(|row| row.runs), total(|row| row.events));
     let file = "measurements/shrinking.md";

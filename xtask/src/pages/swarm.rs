@@ -25,6 +25,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
         reactive(&["reactive"]),
         reactive(&["reactive", "swarm"]),
     ];
+
     let row = |bug| nemeses.each_ref().map(|nemesis| run_seeds(bug, nemesis, scale.seeds(1_000)));
 
     let mut table = HEADER.to_owned();
@@ -37,6 +38,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
         });
         _ = writeln!(table, "| {description} | {} |", cells.join(" | "));
     }
+
     let correct =
         row(None).map(|verdicts| (count(&verdicts, Verdict::Fail), count(&verdicts, Verdict::Unknown)));
     let cells = correct.map(|(failed, unknown)| format!("{failed} fail, {unknown} unknown"));
@@ -63,6 +65,7 @@ fn run_seeds(bug: Option<Bug>, nemesis: &Value, seeds: u64) -> Vec<Verdict> {
         "nemesis": nemesis,
         "settle": "1s"
     });
+
     let scenario = read(of::<Raft>(), "the scenario", &scenario.to_string()).expect("the scenario is valid");
     let run = |seed| {
         let mut scenario = scenario.clone();

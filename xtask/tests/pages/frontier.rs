@@ -62,6 +62,7 @@ fn a_few_runs_are_within_the_ranges_of_the_file() {
             let rounded: f64 = number(figure).parse().unwrap();
             assert!((spread.min..=spread.max).contains(&rounded), "{name}: {rounded} is not in {spread}");
         }
+
         assert!(outcome.is_valid && outcome.is_strict, "{name}, seed {seed}: {outcome:?}");
         assert_eq!(outcome.load.is_some(), record.load.is_some(), "{name}");
         if let Some((ours, mean)) = outcome.load.zip(record.load) {

@@ -29,6 +29,7 @@ fn copies_and_redundancy_follow_from_the_size_of_the_mesh() {
         answers > 0 && (1_200..1_800).contains(&mesh_ends),
         "{answers} answers, {mesh_ends} ends of links"
     );
+
     // A node that gets a value on request spares no mesh neighbour.
     let unspared = run.figure("repaired") as u64;
     assert_eq!(run.counts.copies, 10 * (mesh_ends - 200 + 1) + answers + unspared);
@@ -53,6 +54,7 @@ fn idontwant_saves_copies_only_if_forwarding_takes_time() {
         scenario["network"] = json!({ "pair_latency": { "uniform": { "min": "10ms", "max": "150ms" } } });
         run(&scenario, 3, Some("2kB")).counts.copies
     };
+
     assert_eq!(copies(Some("1kB"), "0s"), copies(None, "0s"));
     assert!(copies(Some("1kB"), "50ms") * 10 < copies(None, "50ms") * 9);
     assert_eq!(copies(Some("3kB"), "50ms"), copies(None, "50ms"), "the values are too short");
@@ -70,10 +72,12 @@ fn the_mesh_around_a_hub_comes_to_rest_only_with_a_backoff() {
             scenario["settle"] = settle.into();
             run(&scenario, 0, None).counts
         };
+
         let before = counts_after("10s");
         let after = counts_after("1010s");
         [after.grafts - before.grafts, after.prunes - before.prunes].map(|count| count as f64 / 1_000.0)
     };
+
     assert!(per_second("0s").iter().all(|rate| (rate - 7.0).abs() < 0.01), "{:?}", per_second("0s"));
     assert!(per_second("60s").iter().all(|rate| (0.11..0.125).contains(rate)), "{:?}", per_second("60s"));
 }
@@ -86,6 +90,7 @@ fn the_last_of_k_copies_arrives_after_k_transmissions() {
         &json!({ "flood_publish": true, "d": 0, "d_lazy": 0, "gossip_factor": 0 }),
     );
     scenario["network"] = json!({ "latency": "10ms", "bandwidth": { "node": "10Mbit/s" } });
+
     let run = run(&scenario, 1, Some("10kB"));
     assert_eq!(run.counts.copies, 10);
     let expected_ms = 10.0 + 8.0 * run.figure("bytes_per_value") / 1e4;
@@ -105,6 +110,7 @@ fn an_announcer_that_hears_no_request_does_not_hide_another_one() {
         scenario["operations"] =
             json!([{ "at": "2s", "node": "n1", "request": { "type": "broadcast", "message": 5 } }]);
         scenario["faults"] = json!([{ "at": "0s", "fault": { "cut": { "from": "n0", "to": "n1" } } }]);
+
         let summary =
             protocol.run(&rumormill::run::read(protocol, "x", &scenario.to_string()).unwrap(), None, None);
         assert!(summary.problems.is_empty(), "seed {seed}: {:?}", summary.problems);

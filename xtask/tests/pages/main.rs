@@ -34,6 +34,7 @@ fn every_generator_runs_at_a_tiny_size() {
         let mut xtask = Command::new(env!("CARGO_BIN_EXE_xtask"));
         let output = xtask.args(["page", name.get_name(), "--tiny"]).output().unwrap();
         assert!(output.status.success(), "{page:?}: {}", String::from_utf8_lossy(&output.stderr));
+
         let text = String::from_utf8(output.stdout).unwrap();
         assert!(
             text.starts_with("# ") && text.contains("\n|---|"),

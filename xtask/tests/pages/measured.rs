@@ -22,6 +22,7 @@ fn coverage_after_random_failures_matches_the_docs() {
         let [_, _, _, _, measured, ..] = row(page, &format!("{percent} %"))[..] else {
             panic!("the table has other columns")
         };
+
         let summaries = runs::<Plumtree>(3, |seed| failures::after_failures(600, percent, 40, seed));
         let reach = 100.0 * mean(&summaries, "reach");
         assert!(
@@ -42,6 +43,7 @@ fn accrual_detector_errors_and_latency_match_the_docs() {
     let healthy = runs::<Heartbeat>(40, |seed| two_nodes::two_nodes(1, 500, false, seed));
     let share = 100.0 * mean(&healthy, "false_alarms") / 1_000.0;
     assert!((0.5..2.0).contains(&(share / wrong)), "{share} % wrong, and on the page {wrong} %");
+
     let noticed = columns("8").1;
     let failing = runs::<Heartbeat>(40, |seed| two_nodes::two_nodes(8, 80, true, seed));
     let time = mean(&failing, "first_detection_max");

@@ -168,6 +168,7 @@ impl DeltaSet {
                 self.deltas += 1;
             }
         }
+
         self.buffer.drain(..self.buffer.len().saturating_sub(MAX_DELTAS));
 
         if self.deltas > deltas_before {

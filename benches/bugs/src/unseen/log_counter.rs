@@ -174,6 +174,7 @@ impl LogCounter {
                 Err(_) if self.bug == Some(Bug::RepairsListedLogs) => continue,
                 Err(_) => 0,
             };
+
             if start < log.deltas.len() {
                 ctx.send(peer, Message::Adds { log: log.id, start, deltas: log.deltas[start..].to_vec() });
             }

@@ -115,9 +115,11 @@ impl Node for Viewstamped {
         | Message::DoViewChange { view, .. }
         | Message::StartView { view, .. }
         | Message::GetState { view }) = message;
+
         if view < self.disk.view {
             return;
         }
+
         if view > self.disk.view {
             self.enter_view(view, ctx);
             if matches!(message, Message::StartViewChange { .. } | Message::DoViewChange { .. }) {
@@ -219,6 +221,7 @@ impl Viewstamped {
         if self.is_normal() {
             return;
         }
+
         self.candidates.insert(from, (normal_view, log));
         if self.candidates.len() < ctx.nodes().majority() as usize {
             return;
@@ -232,6 +235,7 @@ impl Viewstamped {
         for peer in ctx.peers() {
             ctx.send(peer, Message::StartView { view: self.disk.view, log: self.disk.log.clone() });
         }
+
         ctx.set_timer((), HEARTBEAT);
     }
 
@@ -252,6 +256,7 @@ impl Viewstamped {
             self.disk.log.truncate(self.commit);
             self.disk.normal_view = view;
         }
+
         if !self.is_normal() {
             return ctx.send(primary, Message::GetState { view });
         }
@@ -259,6 +264,7 @@ impl Viewstamped {
         if let Some(overlap) = self.disk.log.len().checked_sub(start) {
             self.disk.log.extend(entries.into_iter().skip(overlap));
         }
+
         ctx.send(primary, Message::PrepareOk { view, length: self.disk.log.len() });
         self.commit_to(commit, ctx);
     }
@@ -281,6 +287,7 @@ impl Viewstamped {
                     Err(code) => ctx.reject(call, code, "the key is missing or has another value"),
                 }
             }
+
             self.commit += 1;
         }
     }

@@ -23,6 +23,7 @@ fn each_saved_failure_needs_its_bug() {
         let settings = scenario["protocol"].as_object_mut().unwrap().values_mut().next().unwrap();
         assert_eq!(settings["bug"].take(), path.file_stem().unwrap().to_str().unwrap());
         let correct = run(&scenario);
+
         // A run in which no request succeeds has no verdict.
         assert!([0, 2].contains(&correct.code), "{path:?}: {correct:?}");
     }

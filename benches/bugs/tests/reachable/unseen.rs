@@ -77,6 +77,7 @@ fn delta_set_clamps_to_buffer() {
         for element in 0..40 {
             cluster.call(0, g_set::Request::Add { element: element.into() }).expect("n0 is up");
         }
+
         cluster.run_for(ms(300));
 
         cluster.heal();
@@ -267,6 +268,7 @@ fn viewstamped_repeats_start_view() {
         run_until_sent(&mut cluster, 2, 1, |message| {
             matches!(message, viewstamped::Message::DoViewChange { .. })
         });
+
         cluster.change_links(LinkOverride { latency: Some(ms(200).into()), ..LinkOverride::default() });
         run_until_sent(&mut cluster, 1, 2, is_start_view);
         cluster.run_for(ms(1));

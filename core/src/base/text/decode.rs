@@ -127,6 +127,7 @@ mod tests {
         let little_with_bom = [&[0xFF, 0xFE], &little[..]].concat();
         let big_with_bom = [&[0xFE, 0xFF], &big[..]].concat();
         let files = [text.as_bytes().to_vec(), utf8_with_bom, little_with_bom, big_with_bom, little, big];
+
         for bytes in files {
             assert_eq!(to_utf8(bytes.clone()), text.as_bytes(), "{bytes:?}");
             let mut decoded = String::new();

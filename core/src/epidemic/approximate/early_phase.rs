@@ -36,6 +36,7 @@ impl EarlyPhase {
         if max_informed == 0 {
             return Ok(None);
         }
+
         let row_count = max_informed * max_growth_factor;
         let candidates = setting.nodes - 1;
         let min_uninformed = setting.nodes - row_count;
@@ -62,11 +63,13 @@ impl EarlyPhase {
             next.add(row, if row < window.end { current.probability(row) } else { 0.0 });
             Ok(())
         })?;
+
         for row in self.next.window() {
             if self.row_count - row > self.max_informed {
                 on_overflow((self.row_count - row) as f64, self.next.take(row));
             }
         }
+
         self.next.trim();
         std::mem::swap(&mut self.current, &mut self.next);
         Ok(())

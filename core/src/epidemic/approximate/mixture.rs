@@ -61,6 +61,7 @@ impl Mixture {
         if mass <= 0.0 {
             return;
         }
+
         let uninformed = (self.nodes - mean).max(0.5);
         let index = (libm::log(mean / uninformed * self.nodes) / BIN_WIDTH).max(0.0) as usize;
         let last_index = self.bins.len() - 1;
@@ -68,6 +69,7 @@ impl Mixture {
         let total = bin.mass + mass;
         let delta = mean - bin.mean;
         let share = mass / total;
+
         // Law of total variance: the weighted mean of the two variances, plus the variance of the two means.
         bin.variance += share * (variance - bin.variance) + share * (1.0 - share) * delta * delta;
         bin.mean += share * delta;
@@ -81,6 +83,7 @@ impl Mixture {
         self.normals().flat_map(move |normal| {
             let std_dev = libm::sqrt(normal.variance);
             let rescale = move |point: f64| (normal.mean + point * std_dev).clamp(1.0, nodes);
+
             // Without variance all points are equal, so one is enough.
             let half_points = if std_dev > 0.0 { &QUADRATURE_POINTS[..] } else { &[(0.0, 1.0)] };
             half_points.iter().flat_map(move |&(point, weight)| {

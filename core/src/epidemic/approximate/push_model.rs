@@ -30,12 +30,14 @@ impl PushModel {
         let contacts = setting.contacts() as f64;
         let p_arrive = 1.0 - setting.loss.as_f64();
         let p_miss = 1.0 - contacts * p_arrive / peers;
+
         // P(a sender misses both of two nodes) - P(it misses one given node)^2, simplified to avoid
         // floating-point cancellation.
         let covariance = match setting.nodes - 1 - setting.contacts() {
             0 => -(0.0_f64),
             skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (peers * peers * (peers - 1.0)),
         };
+
         let reaches_all = contacts * p_arrive >= peers;
         let ln_p_miss = libm::log1p(-(contacts * p_arrive / peers).min(1.0));
         let ln_pair_ratio =

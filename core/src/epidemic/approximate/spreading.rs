@@ -46,12 +46,14 @@ impl EpidemicState {
         let deliveries = setting.contacts() as f64 * (1.0 - setting.loss.as_f64());
         let mut middle = Mixture::new(setting.nodes);
         let next_middle = middle.clone();
+
         if early.is_none() {
             if deliveries > 0.0 && deliveries < MIN_DELIVERIES_PER_SENDER {
                 return Err(NoAnswer::TooLarge);
             }
             middle.add(1.0, 0.0, 1.0);
         }
+
         // `add_binomial` drops the tail of a distribution before 4 times `MAX_LATE_UNINFORMED`, so a table of
         // 5 times that size is enough.
         let late = Mass::empty(5 * MAX_LATE_UNINFORMED as usize, 0);
@@ -73,6 +75,7 @@ impl EpidemicState {
                 add_late_round(&self.model, self.nodes - uninformed, uninformed, mass, &mut self.next_late);
             budget.spend(cost)?;
         }
+
         for (informed, mass) in self.middle.points() {
             let uninformed = self.nodes - informed;
             let moments = self.model.after_round(informed, uninformed);
@@ -83,9 +86,11 @@ impl EpidemicState {
                 budget.spend(POINT_COST)?;
             }
         }
+
         if let Some(early) = &mut self.early {
             early.step(budget, |informed, mass| self.next_middle.add(informed, 0.0, mass))?;
         }
+
         self.next_late.dropped += std::mem::take(&mut self.late.dropped);
         self.next_late.trim();
         std::mem::swap(&mut self.late, &mut self.next_late);
@@ -104,6 +109,7 @@ impl EpidemicState {
             informed += p * count;
             uninformed += p * (self.nodes - count);
         }
+
         let late_p_not_all = self.late.p_not_all();
         let late_uninformed = self.late.mean();
         let informed = informed + (late_p_not_all + self.late.probability(0)) * self.nodes - late_uninformed;
@@ -134,6 +140,7 @@ impl EpidemicState {
             if p_miss < 1.0 && self.summarize().uninformed < MAX_TAIL_ERROR * (1.0 - p_miss) {
                 return rounds_to_all(&states);
             }
+
             self.step(budget).ok()?;
             states.push(self.summarize());
         }
@@ -151,6 +158,7 @@ fn add_late_round(model: &PushModel, informed: f64, uninformed: f64, mass: f64, 
         late.add(0, mass);
         return POINT_COST;
     }
+
     // Solve mean = n p and variance = n p (1 - p).
     // Then round n, and keep it between the mean and `uninformed`.
     let p = 1.0 - variance / mean;

@@ -53,6 +53,7 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
         current = encoding.step(&current, &mut batches, &mut mass, budget)?;
         states.push(SpreadState::from_mass(&encoding.marginal(&current, nodes), nodes));
     }
+
     let mut final_mass = encoding.marginal(&current, nodes);
     final_mass.dropped = mass.dropped;
     let relative_error = batches.relative_error() * (nodes * states.len()) as f64;
@@ -132,6 +133,7 @@ impl StateEncoding {
         let mut sorted_states: Vec<(NodeCounts, u128, f64)> =
             current.iter().map(|&(state, p)| (self.node_counts(state), state, p)).collect();
         sorted_states.sort_unstable_by_key(|&(counts, state, _)| (counts, state));
+
         let mut next = Vec::new();
         for group in sorted_states.chunk_by(|a, b| a.0 == b.0) {
             let (NodeCounts { uninformed, partial_senders, full_senders }, ..) = group[0];
@@ -140,10 +142,12 @@ impl StateEncoding {
             (0..partial_senders).try_for_each(|_| batches.apply_partial(mass, budget))?;
             (0..full_senders).try_for_each(|_| batches.apply_full(mass, budget))?;
             budget.spend((MERGE_COST * group.len() * mass.window().len()) as u64)?;
+
             for &(_, state, p) in group {
                 let successor = |count| (self.successor(state, count), p * mass.probability(count));
                 next.extend(mass.window().map(successor));
             }
+
             if next.len() > 2 * MAX_AGE_STATES {
                 next = merge_states(next, mass)?;
             }
@@ -172,9 +176,11 @@ fn merge_states(mut states: Vec<(u128, f64)>, mass: &mut Mass) -> Result<Vec<(u1
         }
         is_same
     });
+
     for (_, p) in states.iter().filter(|(_, p)| *p < MIN_MASS) {
         mass.dropped += p;
     }
+
     states.retain(|(_, p)| *p >= MIN_MASS);
     if states.len() > MAX_AGE_STATES { Err(NoAnswer::TooLarge) } else { Ok(states) }
 }

@@ -64,8 +64,10 @@ pub(super) fn run(
         states.push(chain.summarize());
         traffic_by_round.push(chain.traffic());
     }
+
     let final_mass = chain.current.clone();
     let relative_error = chain.relative_error();
+
     // All rounds after the last computed round have the same state, and so the same traffic.
     let computed_rounds = traffic_by_round.len().min(rounds as usize);
     let final_traffic = chain.traffic();
@@ -115,6 +117,7 @@ impl MarkovChain<'_> {
             (true, _) => self.push(budget)?,
             (false, _) => self.pull(budget)?,
         }
+
         self.next.dropped += std::mem::take(&mut self.current.dropped);
         std::mem::swap(&mut self.current, &mut self.next);
         Ok(())
@@ -128,6 +131,7 @@ impl MarkovChain<'_> {
             Some(kernel) => kernel,
             None => Kernel::new(nodes - 1, self.setting.fanout, loss, 0)?,
         };
+
         let mut next = std::mem::replace(&mut self.next, Mass::empty(0, 0));
         let window = self.current.window();
         kernel.apply_round(window.start, &mut next, budget, |uninformed, next, budget| {
@@ -140,6 +144,7 @@ impl MarkovChain<'_> {
             }
             Ok(())
         })?;
+
         self.next = next;
         self.kernel = Some(kernel);
         Ok(())
@@ -164,6 +169,7 @@ impl MarkovChain<'_> {
         if uninformed == 0 {
             return 0.0;
         }
+
         let loss = self.setting.loss.as_f64();
         // A pull needs both request and response, so it fails with probability 1 - (1 - loss)^2.
         let p_fail = loss * (2.0 - loss);
@@ -185,6 +191,7 @@ impl MarkovChain<'_> {
         let contacts = self.setting.contacts() as f64;
         let p_arrive = 1.0 - self.setting.loss.as_f64();
         let informed = nodes - self.current.mean();
+
         match (self.has_pushes, self.has_pulls) {
             (true, false) => RoundTraffic { messages: contacts * informed, responses: 0.0 },
             // All nodes send pull requests, so an informed node receives `contacts` of them on average.
@@ -214,6 +221,7 @@ impl MarkovChain<'_> {
             if max_uninformed == 0 || is_tail_negligible {
                 return rounds_to_all(&states);
             }
+
             self.step(budget).ok()?;
             states.push(self.summarize());
         }

@@ -55,6 +55,7 @@ impl Kernel {
         if entries.max(delivery_entries) > MAX_KERNEL_ENTRIES {
             return Err(NoAnswer::TooLarge);
         }
+
         Ok(Kernel {
             candidates,
             fanout,
@@ -83,10 +84,12 @@ impl Kernel {
     pub(crate) fn apply(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
         let window = mass.window();
         self.build_rows_from(window.start, budget)?;
+
         // One sender informs at most `fanout` nodes.
         let low = window.start.saturating_sub(self.fanout);
         budget.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
         let mut block = [0.0; BLOCK_LEN];
+
         // The update is in place and goes upwards, because an entry depends only on itself and on higher
         // entries.
         for start in (low..window.end).step_by(BLOCK_LEN) {
@@ -94,6 +97,7 @@ impl Kernel {
             self.multiply_block(block, &mass.entries, start);
             mass.entries[start..start + block.len()].copy_from_slice(block);
         }
+
         mass.widen(low, window.end);
         mass.trim();
         Ok(())
@@ -125,6 +129,7 @@ impl Kernel {
     fn multiply_block(&self, block: &mut [f64], vector: &[f64], start: usize) {
         let len = block.len();
         block.fill(0.0);
+
         // Reading past the last row adds nothing: both the diagonals and the padding of `vector` are 0 there.
         let diagonal = |d: usize| &self.diagonals[d * self.row_count + start..][..len];
         let source = |d: usize| &vector[start + d..][..len];
@@ -142,6 +147,7 @@ impl Kernel {
                 block[j] += (s0[j] * d0[j] + s1[j] * d1[j]) + (s2[j] * d2[j] + s3[j] * d3[j]);
             }
         }
+
         for d in unrolled..=self.fanout {
             let diagonal = diagonal(d);
             let source = source(d);
@@ -179,6 +185,7 @@ impl Kernel {
             } else {
                 self.hits_pmf[arrived]
             };
+
             if arrived <= row {
                 self.diagonals[arrived * self.row_count + row - arrived] = probability;
             }
@@ -195,6 +202,7 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     let unmarked = candidates - marked;
     let min = draws.saturating_sub(unmarked);
     let max = draws.min(marked);
+
     // Start at the mode with weight 1, go outwards by the ratio of consecutive terms, and normalize.
     // This avoids factorials.
     let mode = u128::from(draws + 1) * u128::from(marked + 1) / (u128::from(candidates) + 2);
@@ -202,14 +210,17 @@ pub(super) fn hypergeometric(candidates: u64, marked: u64, pmf: &mut [f64]) -> (
     let next_term_ratio = |h: u64| {
         ((marked - h) as f64 * (draws - h) as f64) / ((h + 1) as f64 * (unmarked + h + 1 - draws) as f64)
     };
+
     pmf.fill(0.0);
     pmf[mode as usize] = 1.0;
     for h in mode..max {
         pmf[h as usize + 1] = pmf[h as usize] * next_term_ratio(h);
     }
+
     for h in (min..mode).rev() {
         pmf[h as usize] = pmf[h as usize + 1] / next_term_ratio(h);
     }
+
     let min = min as usize;
     let max = max as usize;
     let sum: f64 = pmf[min..=max].iter().sum();
@@ -232,6 +243,7 @@ fn delivery_matrix(fanout: usize, loss: f64) -> Vec<f64> {
                 if arrived > 0 { rows[previous_start + arrived - 1] * (1.0 - loss) } else { 0.0 };
             rows.push(p_last_lost + p_last_arrives);
         }
+
         previous_start = row_start;
     }
     rows

@@ -72,10 +72,12 @@ impl Mass {
             self.add(offset + if p_success >= 1.0 { n as usize } else { 0 }, mass);
             return 1;
         }
+
         let odds = p_success / (1.0 - p_success);
         let mode = (((n + 1) as f64 * p_success) as u64).min(n);
         let next_term_ratio = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
         self.scratch.clear();
+
         let mut term = 1.0;
         let mut low = mode;
         self.scratch.push(term);
@@ -84,6 +86,7 @@ impl Mass {
             term /= next_term_ratio(low);
             self.scratch.push(term);
         }
+
         self.scratch.reverse();
         let mut term = 1.0;
         let mut high = mode;
@@ -92,6 +95,7 @@ impl Mass {
             high += 1;
             self.scratch.push(term);
         }
+
         let scale = mass / self.scratch.iter().sum::<f64>();
         let start = offset + low as usize;
         let end = offset + high as usize + 1;
@@ -150,6 +154,7 @@ mod tests {
         for (uninformed, expected) in [81.0, 108.0, 54.0, 12.0, 1.0].into_iter().enumerate() {
             assert!((mass.probability(uninformed) - expected).abs() < 1e-12, "{mass:?}");
         }
+
         let mut mass = Mass::empty(100_000, 0);
         let width = mass.add_binomial(0, 100_000, 0.3, 1.0);
         assert!((2_000..4_000).contains(&width), "{width}");

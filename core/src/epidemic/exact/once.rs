@@ -36,6 +36,7 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
     if setting.nodes > MAX_PUSH_ONCE_NODES {
         return Err(NoAnswer::TooLarge);
     }
+
     let nodes = setting.nodes as usize;
     let mut final_mass = Mass::empty(nodes, 0);
     final_mass.add(nodes - 1, 1.0);
@@ -51,10 +52,12 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
             final_mass = chain.step(budget)?;
             states.push(SpreadState::from_mass(&final_mass, nodes));
         }
+
         final_mass.dropped = chain.successors.dropped;
         relative_error = chain.batches.relative_error() * (nodes * states.len()) as f64;
         messages = super::expected_messages(setting, rounds, &states);
     }
+
     Ok(Trajectory { states, final_mass, messages, responses: 0.0, relative_error, rounds_to_all: None })
 }
 
@@ -95,13 +98,16 @@ impl PushOnceChain {
                 } else {
                     self.successors.add(uninformed, mass)
                 }
+
                 if !self.successors.is_empty() {
                     self.batches.apply_full(&mut self.successors, budget)?;
                 }
             }
+
             for remaining in self.successors.window() {
                 next_mass.add(remaining, self.successors.probability(remaining));
             }
+
             self.store_successors(uninformed);
         }
         Ok(next_mass)

@@ -19,18 +19,21 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     let mut mass = Mass::empty(nodes, batches.padding());
     let mut final_mass = Mass::empty(nodes, 0);
     apply_source(setting, &mut batches, &mut mass, budget)?;
+
     for senders in 1..=nodes {
         // If only the nodes that have sent are informed, the epidemic has ended.
         let uninformed = nodes - senders;
         if senders > 1 {
             batches.apply(&mut mass, budget)?;
         }
+
         final_mass.add(uninformed, mass.take(uninformed));
         mass.trim();
         if mass.is_empty() {
             break;
         }
     }
+
     final_mass.dropped = mass.dropped;
     let relative_error = batches.relative_error() * nodes as f64;
     Ok((final_mass, relative_error))
@@ -79,6 +82,7 @@ impl Batches {
             Mode::Limited { .. } => (peer_count, 0, 0),
             Mode::PushOnce(Sender::Drawn) | Mode::Push | Mode::Pull | Mode::PushPull => (peer_count, 1, 0),
         };
+
         Ok(Batches {
             full: if full_count > 0 { Some(kernel(candidates, contacts)?) } else { None },
             full_count,

@@ -88,14 +88,17 @@ pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
             pair[0].p_not_all - pair[1].p_not_all
         }
     };
+
     let pmf: Vec<f64> = states.windows(2).map(|pair| p_completes(pair).max(0.0)).collect();
     let total: f64 = pmf.iter().sum();
     if total < MIN_P_ALL {
         return None;
     }
+
     let mean = pmf.iter().zip(1..).map(|(p, round)| p * f64::from(round)).sum::<f64>() / total;
     let squared_error = |round: i32| (f64::from(round) - mean) * (f64::from(round) - mean);
     let variance = pmf.iter().zip(1..).map(|(p, round)| p * squared_error(round)).sum::<f64>() / total;
+
     // Returns the smallest number of rounds with P(more rounds are needed) <= `max_tail`.
     let quantile = |max_tail: f64| {
         let mut tail = 0.0;
@@ -106,6 +109,7 @@ pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
         }
         round as u32
     };
+
     Some(RoundsToAll { mean, variance, p50: quantile(0.5), p90: quantile(0.1), p99: quantile(0.01) })
 }
 

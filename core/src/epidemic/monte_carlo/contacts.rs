@@ -148,6 +148,7 @@ impl ContactSampler {
         } else {
             self.draw_by_shuffle(contacts, stream);
         }
+
         match contacts.fanout {
             1 => self.map_to_node_ids(1, nodes, excluded),
             2 => self.map_to_node_ids(2, nodes, excluded),
@@ -180,6 +181,7 @@ impl ContactSampler {
                 *is_lost = contacts.loss.sample(word as u32, stream);
             }
         }
+
         for targets in self.targets.chunks_exact_mut(fanout.max(1)) {
             let mut has_duplicate = false;
             for i in 1..fanout {
@@ -187,10 +189,12 @@ impl ContactSampler {
                     has_duplicate |= targets[i] == targets[j];
                 }
             }
+
             if has_duplicate {
                 redraw_duplicates(contacts, targets, stream);
             }
         }
+
         if !contacts.loss.is_zero() {
             for (index, is_lost) in self.targets.iter_mut().zip(&self.is_lost) {
                 *index = if *is_lost { LOST } else { *index };
@@ -300,6 +304,7 @@ mod tests {
                 let is_excluded =
                     |node: &u32| *node == 2 || excluded.is_some_and(|excluded| excluded.contains(node));
                 assert!(counts.keys().flatten().all(|node| !is_excluded(node) && *node < 6 + 2));
+
                 let mean = 30_000.0 / sets as f64;
                 let chi_square: f64 = counts.values().map(|c| (f64::from(*c) - mean).powi(2) / mean).sum();
                 assert!(chi_square < sets as f64 + 5.0 * (2.0 * sets as f64).sqrt(), "{fanout}: {counts:?}");
@@ -316,6 +321,7 @@ mod tests {
             let lost: usize = losses.sum();
             let total = 20_000.0 * fanout as f64;
             assert!((lost as f64 - 0.3 * total).abs() < 4.5 * (0.21 * total).sqrt(), "{lost} of {total}");
+
             let all_lost = counts.get([2].repeat(fanout as usize).as_slice()).copied().unwrap_or(0);
             let share = 0.3_f64.powi(fanout as i32);
             let tolerance = 4.5 * (share * 20_000.0).sqrt();
@@ -331,10 +337,12 @@ mod tests {
         let chance = Chance::new(3.0 / (1_u64 << 32) as f64).unwrap();
         assert!((0..1_000).all(|_| !SplitChance::new(chance).sample(3, &mut stream)));
         assert!(SplitChance::new(chance).sample(2, &mut stream));
+
         let half_a_step = Chance::new(3.5 / (1_u64 << 32) as f64).unwrap();
         let hits = (0..10_000).filter(|_| SplitChance::new(half_a_step).sample(3, &mut stream)).count();
         assert!((4_700..5_300).contains(&hits), "{hits}");
         assert!(SplitChance::new(Chance::ALWAYS).sample(u32::MAX, &mut stream));
+
         let never = SplitChance::new(Chance::NEVER);
         assert!(never.is_zero() && !never.sample(0, &mut stream));
     }
@@ -354,6 +362,7 @@ mod tests {
             let other = uniform_below(bound.into(), (stream.next_word() >> 32) as u32, &mut stream);
             thirds[other % 3] += 1;
         }
+
         assert!(thirds.iter().all(|third| third.abs_diff(20_000) < 600), "{thirds:?}");
     }
 }

@@ -37,11 +37,13 @@ impl TrialRunner {
         let mut messages = 0;
         let mut round = 0;
         self.waves.clear();
+
         if node_count > 0 {
             infections[0] = Some(Infection { round: 0, sender: 0 });
             informed_count = 1;
             self.waves.push(Wave { round: 0, count: 1, first_index: 0 });
         }
+
         while self.rounds != Some(round) {
             round += 1;
             check_stop(stop)?;
@@ -65,12 +67,14 @@ impl TrialRunner {
                     }
                     (Mode::Push | Mode::PushOnce(_) | Mode::Limited { .. }, _) => 0,
                 };
+
                 let mut peers = links[node].clone();
                 if let (Mode::PushOnce(Sender::LeftOut), Some(infection)) = (self.mode, infection)
                     && infection.round > 0
                 {
                     peers.retain(|peer| peer.index() != infection.sender);
                 }
+
                 // A partial Fisher-Yates shuffle picks distinct peers.
                 for index in 0..contact_count.min(peers.len()) {
                     let chosen = index + stream.below((peers.len() - index) as u64) as usize;
@@ -80,6 +84,7 @@ impl TrialRunner {
                     if stream.chance(self.loss) {
                         continue;
                     }
+
                     match infection {
                         Some(_) if infections[peer].is_none() => deliveries.push((peer, node)),
                         // The response of a pull can be lost, too.
@@ -90,6 +95,7 @@ impl TrialRunner {
                     }
                 }
             }
+
             messages += round_messages;
             let first_index = informed_count;
             for (node, sender) in deliveries {
@@ -98,9 +104,11 @@ impl TrialRunner {
                     informed_count += 1;
                 }
             }
+
             if informed_count > first_index {
                 self.waves.push(Wave { round, count: (informed_count - first_index) as u32, first_index });
             }
+
             // No node has anything left to send. Without a limit on rounds, only this ends the trial.
             if round_messages == 0 {
                 break;

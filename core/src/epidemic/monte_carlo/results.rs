@@ -84,10 +84,12 @@ impl TrialSums {
             informed += u64::from(wave.count);
             *self.newly_informed.entry(wave.round.into()).or_default() += u64::from(wave.count);
         }
+
         *self.informed.entry(informed).or_default() += 1;
         if informed == u64::from(nodes) {
             *self.rounds_to_all.entry(waves.last().map_or(0, |wave| wave.round.into())).or_default() += 1;
         }
+
         self.messages.add(messages);
     }
 
@@ -105,17 +107,20 @@ impl TrialSums {
         let mut reached_all = Moments::default();
         reached_all.add_repeated(1, trials_reached_all);
         reached_all.add_repeated(0, trials - trials_reached_all);
+
         let informed = moments(&self.informed).estimate()?;
         let delivery_rate = match nodes {
             0 | 1 => Estimate::certain(1.0),
             _ => informed.shift_and_divide(-1.0, (nodes - 1) as f64),
         };
+
         let mut shares = BTreeMap::new();
         let mut cumulative = 0;
         for (round, count) in &self.newly_informed {
             cumulative += u128::from(*count);
             shares.insert(*round as u32, cumulative as f64 / (u128::from(trials) * u128::from(nodes)) as f64);
         }
+
         Some(Trials {
             trials,
             delivery_rate,
@@ -150,6 +155,7 @@ fn rounds_to_all(counts: &BTreeMap<u64, u64>) -> Option<RoundsToAll> {
             (cumulative >= rank).then_some(*rounds as u32)
         })
     };
+
     let mean = moments(counts).estimate()?;
     let p50 = percentile(50)?;
     let p90 = percentile(90)?;

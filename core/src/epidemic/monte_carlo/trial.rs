@@ -81,6 +81,7 @@ impl ContactPlan {
                 (full, copies.checked_div(fanout).unwrap_or(0), copies.checked_rem(fanout).unwrap_or(0))
             }
         };
+
         // A pull fails if its request or its response is lost: 1 - (1 - loss)^2.
         let loss = setting.loss.as_f64();
         let pull_loss = Chance::new(loss * (2.0 - loss)).unwrap_or(Chance::ALWAYS);
@@ -124,6 +125,7 @@ impl TrialRunner {
             sums: TrialSums::default(),
             is_interrupted: false,
         };
+
         let words = (nodes as usize).div_ceil(64);
         runner.informed_bits.try_reserve_exact(words)?;
         runner.informed_bits.resize(words, 0);
@@ -160,6 +162,7 @@ impl TrialRunner {
         self.reset();
         check_stop(stop)?;
         let can_spread = self.plan.source.fanout > 0 && self.loss != Chance::ALWAYS;
+
         let mut round = 0;
         while can_spread && self.informed_count < self.nodes as usize && self.rounds != Some(round) {
             round += 1;
@@ -181,6 +184,7 @@ impl TrialRunner {
                     self.push(full, self.plan.relay, stream, stop)?;
                 }
             }
+
             if self.informed_count > old_count {
                 let count = (self.informed_count - old_count) as u32;
                 self.waves.push(Wave { round, count, first_index: old_count });
@@ -196,6 +200,7 @@ impl TrialRunner {
         if let Some(word) = self.informed_bits.last_mut().filter(|_| !self.nodes.is_multiple_of(64)) {
             *word = u64::MAX << (self.nodes % 64);
         }
+
         self.waves.clear();
         (self.informed_count, self.finished_waves) = (0, 0);
         if self.nodes > 0 {
@@ -215,6 +220,7 @@ impl TrialRunner {
         while self.waves.get(self.finished_waves).is_some_and(has_finished) {
             self.finished_waves += 1;
         }
+
         let full_start =
             self.waves.get(self.finished_waves).map_or(self.informed_count, |wave| wave.first_index);
         let has_just_finished =
@@ -237,11 +243,13 @@ impl TrialRunner {
         if contacts.fanout == 0 {
             return Ok(());
         }
+
         let mut block_start = senders.start;
         while block_start < senders.end && self.informed_count < self.nodes as usize {
             check_stop(stop)?;
             let block_end = senders.end.min(block_start + contacts.nodes_per_block());
             self.grow_informed_order((block_end - block_start) * contacts.fanout);
+
             // If `informed_by` is filled, no node pushes back to its informer.
             // The source, at index 0, has no informer.
             let excluded = self.informed_by.get(block_start..block_end).filter(|_| block_start > 0);
@@ -259,6 +267,7 @@ impl TrialRunner {
                 self.informed_count =
                     inform(targets, &mut self.informed_bits, &mut self.informed_order, self.informed_count);
             }
+
             block_start = block_end;
         }
         Ok(())
@@ -280,6 +289,7 @@ impl TrialRunner {
                 }
             }
         }
+
         self.flush_pulls(stream);
         for node in &self.informed_order[old_count..self.informed_count] {
             self.informed_bits[*node as usize / 64] |= 1 << (node % 64);
@@ -293,6 +303,7 @@ impl TrialRunner {
         if self.pending_pulls.is_empty() {
             return;
         }
+
         self.grow_informed_order(self.pending_pulls.len());
         let targets = self.sampler.draw(&self.plan.pull, &self.pending_pulls, None, stream);
         for (node, targets) in self.pending_pulls.iter().zip(targets.chunks_exact(self.plan.pull.fanout)) {
@@ -304,6 +315,7 @@ impl TrialRunner {
             self.informed_order[self.informed_count] = *node;
             self.informed_count += (target_bits & 1) as usize;
         }
+
         self.pending_pulls.clear();
     }
 
@@ -333,8 +345,10 @@ impl TrialRunner {
                 Mode::Limited { copies } => u64::from(copies).min(fanout.saturating_mul(rounds_left)),
                 Mode::Pull | Mode::PushPull => 0,
             };
+
             messages_per_node * u64::from(wave.count)
         };
+
         match (self.mode, self.rounds) {
             (Mode::Pull | Mode::PushPull, Some(rounds)) => fanout * u64::from(rounds) * u64::from(self.nodes),
             _ => self.waves.iter().map(count_wave_messages).sum(),

@@ -60,6 +60,7 @@ impl Replica {
             Ask::Cas { key, from, to, .. } => Ask::Cas { key, from, to, create: false },
             other => other,
         };
+
         let current = self.values.get(key).map(|(value, _)| value);
         let (answer, new_value) = apply_request(&request, current);
         if let (Err(_), Some(current), Ask::Cas { from, .. }) = (&answer, current, &request) {
@@ -71,6 +72,7 @@ impl Replica {
             };
             return Err(mismatch_error(current, &unquoted));
         }
+
         if let Some(value) = new_value {
             self.values.insert(key.clone(), (value, self.clock));
             self.clock += 1;

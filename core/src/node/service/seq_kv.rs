@@ -35,11 +35,13 @@ impl SeqKv {
         let version = oldest + rng.below(newest - oldest + 1);
         let current = self.versions.get(key, version);
         let (answer, new_value) = apply_request(request, current);
+
         // A request that changes nothing, such as a read, may be served from the old version.
         if new_value.is_none() || new_value.as_ref() == current {
             self.last_seen.insert(caller, version);
             return answer;
         }
+
         // Any other request is applied again, to the newest version.
         let (answer, new_value) = apply_request(request, self.versions.get(key, newest));
         self.versions.push_version(key, new_value);

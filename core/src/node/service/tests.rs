@@ -79,16 +79,19 @@ fn the_sequential_store_returns_old_states_but_never_goes_back() {
                 format!(r#"{{"type": "read_ok", "value": {newest}}}"#),
                 "a caller reads the value that it has just written"
             );
+
             // The reader reads so rarely that between two reads the writer creates more states than the store
             // keeps.
             if newest % 37 != 0 {
                 continue;
             }
+
             let read = services.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#);
             let value = read
                 .trim_start_matches(r#"{"type": "read_ok", "value": "#)
                 .trim_end_matches('}')
                 .parse::<u64>();
+
             // The first reads may return the empty initial state.
             let value = value.unwrap_or(0);
             let is_recent = value >= last && value + 32 > newest;
@@ -96,11 +99,13 @@ fn the_sequential_store_returns_old_states_but_never_goes_back() {
             stale_reads += u32::from(value < newest);
             last = value;
         }
+
         // After a write that changes the state, the caller that wrote reads the newest state.
         services.ask(Service::SeqKv, 1, r#"{"type": "write", "key": "sync", "value": "new"}"#);
         let response = services.ask(Service::SeqKv, 1, r#"{"type": "read", "key": "x"}"#);
         assert_eq!(response, r#"{"type": "read_ok", "value": 80}"#);
     }
+
     assert!(stale_reads > 40, "{stale_reads} of 80 reads returned an old value");
 }
 
@@ -115,13 +120,16 @@ fn in_the_eventual_store_the_last_write_wins() {
         for _ in 0..40 {
             _ = services.ask(Service::LwwKv, 1, r#"{"type": "read", "key": 1}"#);
         }
+
         let response = services.ask(Service::LwwKv, 2, r#"{"type": "read", "key": 1}"#);
         assert_eq!(response, r#"{"type": "read_ok", "value": "a"}"#);
         let cas = r#"{"type": "cas", "key": 9, "from": 0, "to": 1, "create_if_not_exists": true}"#;
         let response = services.ask(Service::LwwKv, 0, cas);
         assert!(response.contains("20"), "{response}");
+
         let unquoted = services.ask(Service::LwwKv, 0, r#"{"type": "cas", "key": 1, "from": "b", "to": 1}"#);
         assert!(unquoted.contains(r#"current value \"a\" is not b"#), "{unquoted}");
     }
+
     assert!(misses > 5, "reads from a replica that has not merged yet find no value: {misses} of 40");
 }

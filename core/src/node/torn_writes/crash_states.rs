@@ -105,6 +105,7 @@ impl Mixes {
                 pick
             })
         });
+
         let all = std::iter::successors(Some(oldest.clone()), |pick| next_pick(pick, &files));
         let mut picks = IndexSet::default();
         for pick in (0..versions.len()).map(whole).chain(with_one_other_file).chain(all) {
@@ -152,18 +153,21 @@ impl File {
                 file.contents.push(Content { version, torn_len: None });
             }
         }
+
         for version in 1..versions.len() {
             let Some((synced_len, entries)) = torn_append(whole[0], whole[version]) else { continue };
             for len in synced_len + 1..entries.len() {
                 if file.contents.len() > MAX_STATES {
                     return file;
                 }
+
                 let is_same = |content: &Content| {
                     let other = whole[content.version].and_then(Json::as_array);
                     other.is_some_and(|other| {
                         other[..content.torn_len.unwrap_or(other.len())] == entries[..len]
                     })
                 };
+
                 if !file.contents.iter().any(is_same) {
                     file.contents.push(Content { version, torn_len: Some(len) });
                 }
@@ -202,8 +206,10 @@ mod tests {
                         count => files.entry(name.to_owned()).or_default().extend(2..count),
                     }
                 }
+
                 versions.push(files);
             }
+
             let drawn: BTreeSet<Files> = (0..600).map(|_| mix_files(&versions, stream)).collect();
             let states = CrashStates::new(versions.clone(), Durability::FilesOnSync);
             let mut listed: Vec<Files> =

@@ -34,6 +34,7 @@ impl CasPaxos {
         if requests.in_flight.is_some() || requests.waiting.is_empty() {
             return;
         }
+
         requests.last_seq += 1;
         let (asks, calls) = std::mem::take(&mut requests.waiting).into_iter().unzip();
         let batch = Batch { node: ctx.me(), life: self.incarnation, number: requests.last_seq, asks };
@@ -54,6 +55,7 @@ impl CasPaxos {
         if leader == ctx.me() {
             return self.enqueue(key_index, batch, ctx);
         }
+
         ctx.send(leader, Message::Submit(Box::new(Submitted { key: key.clone(), batch })));
     }
 
@@ -75,6 +77,7 @@ impl CasPaxos {
         let Some((batch, calls)) = requests.in_flight.take_if(|(batch, _)| batch.id() == batch_id) else {
             return;
         };
+
         ctx.cancel_timer(Timer::Submit(key_index as u32));
         ctx.cancel_timer(Timer::GiveUp(key_index as u32));
         for ((operation, call), answer) in batch.asks.iter().zip(calls).zip(answers) {
@@ -90,6 +93,7 @@ impl CasPaxos {
                 }
             }
         }
+
         self.submit_waiting(key_index, ctx);
     }
 

@@ -98,6 +98,7 @@ impl Register {
         if index.is_some_and(|index| self.served[index].number >= batch.number) {
             return;
         }
+
         let answers = batch.asks.iter().map(|request| self.apply(request)).collect();
         let served = Served { node: batch.node, life: batch.life, number: batch.number, answers };
         let all_served = Arc::make_mut(&mut self.served);
@@ -142,13 +143,16 @@ mod tests {
         let asks = vec![Ask::Read, Ask::Write(one.clone()), cas(&two, &one), cas(&one, &two), Ask::Read];
         let first = batch(7, 1, asks);
         register.serve(&first);
+
         let differs = Answer::Differs(one.clone());
         let answers =
             [Answer::Holds(null()), Answer::Changed, differs, Answer::Changed, Answer::Holds(two.clone())];
         assert_eq!(register.answers(NodeId(1), first.id()), Some(&answers[..]));
+
         let before = register.clone();
         register.serve(&first);
         assert_eq!(register, before);
+
         // Batches of another incarnation have their own sequence numbers.
         register.serve(&batch(8, 1, vec![Ask::Write(one.clone())]));
         assert_eq!(register.value, one);

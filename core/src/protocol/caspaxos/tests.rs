@@ -69,10 +69,12 @@ fn a_write_is_prepared_accepted_and_acknowledged() {
         Prepare { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 } }
     "#]]
     .assert_eq(&render(&prepared));
+
     let ballot = ballot(&prepared);
     expect![[r#"
         Accept(Proposed { key: 3, ballot: Ballot { round: 1, node: n0, life: 7591801269723121, step: 0 }, register: Register { value: 1, served: [Served { node: n0, life: 7591801269723121, number: 1, answers: [Changed] }] } })
     "#]].assert_eq(&render(&node.message(N1, promise(ballot, Ballot::NONE, &Register::default()))));
+
     let effects = node.message(N2, promise(ballot, Ballot::NONE, &Register::default()));
     assert_eq!(render(&effects), "", "a promise after the majority causes no message");
     expect![[r#"
@@ -89,6 +91,7 @@ fn requests_during_a_proposal_form_the_next_batch() {
     assert_eq!(render(&node.request(cas(1, 3))), "");
     assert_eq!(render(&node.request(Request::Read { key: key() })), "");
     node.message(N1, promise(first, Ballot::NONE, &Register::default()));
+
     let next = node.message(N1, Message::Accepted { key: key(), ballot: first });
     let second = ballot(&next);
     let next_step = Ballot { step: 1, ..first };
@@ -107,6 +110,7 @@ fn a_batch_proposed_twice_is_applied_once() {
     let mut node = node();
     let first = ballot(&node.request(write(1)));
     let accepted = proposed(&node.message(N1, promise(first, Ballot::NONE, &Register::default())));
+
     // n2 accepted the proposal, and another node has written since.
     let rival = Ballot { round: 5, node: N2, life: 3, step: 0 };
     let mut newer = accepted;
@@ -115,6 +119,7 @@ fn a_batch_proposed_twice_is_applied_once() {
         let refused = Message::Refused { key: key(), ballot: first, promised: rival };
         assert_eq!(render(&node.message(peer, refused)), "");
     }
+
     let retry = node.elapse(Span::from_secs(1)).remove(0).1;
     let second = ballot(&retry);
     assert!(second.round > rival.round);
@@ -155,6 +160,7 @@ fn promises_outlive_a_crash() {
     expect![[r#"
         Refused { key: 3, ballot: Ballot { round: 2, node: n1, life: 5, step: 0 }, promised: Ballot { round: 3, node: n1, life: 5, step: 0 } }
     "#]].assert_eq(&render(&node.message(N1, Message::Prepare { key: key(), ballot: low })));
+
     let proposed = Proposed { key: key(), ballot: low, register: Register::default() };
     expect![[r#"
         Refused { key: 3, ballot: Ballot { round: 2, node: n1, life: 5, step: 0 }, promised: Ballot { round: 3, node: n1, life: 5, step: 0 } }
@@ -169,21 +175,25 @@ fn requests_go_to_the_next_leader_after_a_timeout() {
     expect![[r#"
         Submit(Submitted { key: 2, batch: Batch { node: n0, life: 7591801269723121, number: 1, asks: [Read] } })
     "#]].assert_eq(&render(&node.request(Request::Read { key: key.clone() })));
+
     let fired = node.elapse(Span::from_millis(1_500));
     let is_submit_to_n2 =
         |effect: &EffectOf<CasPaxos>| matches!(effect, Effect::Send(N2, Message::Submit(_)));
     assert!(fired.iter().flat_map(|(_, effects)| effects).any(is_submit_to_n2), "{fired:?}");
+
     let served = |number| Message::Served {
         key: key.clone(),
         number,
         life: node.node().incarnation,
         answers: vec![Answer::Holds(Value::from(5))],
     };
+
     let [right, wrong] = [1, 2].map(served);
     assert_eq!(node.message(N1, wrong), []);
     expect![[r#"
         Reply(Call(0), ReadOk { value: 5 })
     "#]]
     .assert_eq(&render(&node.message(N1, right.clone())));
+
     assert_eq!(node.message(N2, right), [], "a second answer to the request is ignored");
 }

@@ -110,6 +110,7 @@ mod tests {
             assert_eq!(list, InlineList::from(plain.clone()));
             assert_eq!(hash_of(&list), hash_of(&plain));
             assert_eq!(format!("{list:?}"), format!("{plain:?}"));
+
             let json = serde_json::to_string(&list).unwrap();
             assert_eq!(json, serde_json::to_string(&plain).unwrap());
             assert_eq!(serde_json::from_str::<InlineList<u64>>(&json).unwrap(), list);

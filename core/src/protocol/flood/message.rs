@@ -70,6 +70,7 @@ pub(super) fn split_by_size(values: InlineList<Told>) -> Vec<Vec<Told>> {
             chunks.push(Vec::new());
             bytes_left = MAX_TELL_BYTES;
         }
+
         bytes_left = bytes_left.saturating_sub(size);
         if let Some(chunk) = chunks.last_mut() {
             chunk.push(value);

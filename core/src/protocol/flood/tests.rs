@@ -60,6 +60,7 @@ fn an_unreliable_flood_sends_once_to_all_neighbours_but_the_sender() {
         Send(n0, Tell { messages: [Told { message: 1, hops: Some(1) }], receipt: None })
         Send(n2, Tell { messages: [Told { message: 1, hops: Some(1) }], receipt: None })
     "#]];
+
     check(&expected, &node.request(broadcast(1)));
     let tell = || Message::Tell { messages: payload(2), receipt: None };
     let expected = expect![[r#"
@@ -67,6 +68,7 @@ fn an_unreliable_flood_sends_once_to_all_neighbours_but_the_sender() {
         Send(n0, Tell { messages: [Told { message: 2, hops: Some(4) }], receipt: None })
     "#]];
     check(&expected, &node.message(NodeId(2), tell()));
+
     let expected = expect![[r#"
         Emit(Redundant { value: 2 })
     "#]];
@@ -85,17 +87,20 @@ fn a_tell_is_acknowledged_and_forwarded_with_retries() {
         SetTimer(Retry(n0), 1s)
         Send(n0, Tell { messages: [Told { message: 2, hops: Some(4) }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [3184763338190967] }) })
     "#]];
+
     check(&expected, &effects);
     let (peer, numbers) = sent_seqs(&effects).remove(0);
     let [(Timer::Retry(NodeId(0)), retry)] = &node.elapse(Span::from_millis(1_500))[..] else {
         panic!("one retry");
     };
+
     let expected = expect![[r#"
         SetTimer(Retry(n0), 1s)
         Send(n0, Tell { messages: [Told { message: 2, hops: Some(4) }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [3184763338190967] }) })
     "#]];
     check(&expected, retry);
     check(&expect![[""]], &node.message(peer, Message::Ack { numbers: InlineList::one(numbers[0] + 1) }));
+
     let expected = expect![[r#"
         CancelTimer(Retry(n0))
     "#]];
@@ -117,6 +122,7 @@ fn retransmissions_are_merged_and_a_late_ack_still_counts() {
     for (peer, numbers) in first.into_iter().chain(second) {
         node.message(peer, Message::Ack { numbers });
     }
+
     assert_eq!(node.elapse(Span::from_secs(9)), []);
 }
 
@@ -135,10 +141,12 @@ fn values_are_batched_and_the_hub_has_its_own_batch_time() {
         node.elapse(Span::from_millis(60));
         assert_eq!(sends(&node.request(broadcast(2))), 0);
         assert_eq!(node.elapse(Span::from_millis(millis - 61)), []);
+
         let fired = node.elapse(Span::from_millis(1));
         let [(Timer::Flush, effects)] = &fired[..] else { panic!("{fired:?}") };
         assert_eq!(sends(effects), 2, "one message to each neighbour");
     }
+
     let mut node = middle_node(batching(100, None));
     node.request(broadcast(1));
     node.message(NodeId(2), Message::Tell { messages: payload(2), receipt: None });
@@ -167,16 +175,19 @@ fn a_restarted_node_sends_all_values_to_all_neighbours() {
     node.request(broadcast(1));
     node.message(NodeId(2), tell_from_disk(5, 2));
     node.elapse(Span::from_millis(10));
+
     let expected = expect![[r#"
         SetTimer(Flush, 0s)
     "#]];
     check(&expected, node.crash_and_restart());
+
     let expected = expect![[r#"
         SetTimer(Retry(n0), 1s)
         Send(n0, Tell { messages: [Told { message: 1, hops: None }, Told { message: 2, hops: None }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [687485145507678] }) })
         SetTimer(Retry(n2), 1s)
         Send(n2, Tell { messages: [Told { message: 1, hops: None }, Told { message: 2, hops: None }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [687485145507679] }) })
     "#]];
+
     check(&expected, &node.elapse(Span::ZERO).remove(0).1);
 }
 
@@ -188,12 +199,14 @@ fn a_wiped_node_repeats_hello_until_all_neighbours_reply() {
         SetTimer(Hello, 0s)
     "#]];
     check(&expected, node.wipe_and_restart());
+
     let expected = expect![[r#"
         Send(n0, Hello { disk: 7497804697808739 })
         Send(n2, Hello { disk: 7497804697808739 })
         SetTimer(Hello, 1s)
     "#]];
     check(&expected, &node.elapse(Span::ZERO).remove(0).1);
+
     let Disk::Recovering(disk) = node.node().durable.disk else { panic!("it asks") };
     node.message(NodeId(0), Message::Welcome { disk: disk ^ 1 });
     node.message(NodeId(2), Message::Welcome { disk });
@@ -206,6 +219,7 @@ fn a_wiped_node_repeats_hello_until_all_neighbours_reply() {
     assert_eq!(node.node().durable.disk, Disk::Recovering(disk), "the node still sends Hello after a crash");
     assert_eq!(node.elapse(Span::ZERO).len(), 1);
     node.message(NodeId(0), Message::Welcome { disk });
+
     let expected = expect![[r#"
         CancelTimer(Hello)
     "#]];
@@ -224,16 +238,19 @@ fn a_hello_is_answered_and_invalidates_earlier_acks() {
         SetTimer(Flush, 0s)
     "#]];
     check(&expected, &node.message(NodeId(2), Message::Hello { disk: 9 }));
+
     let expected = expect![[r#"
         SetTimer(Retry(n2), 1s)
         Send(n2, Tell { messages: [Told { message: 1, hops: None }], receipt: Some(Receipt { disk: 8291029656185729, numbers: [3184763338190969] }) })
     "#]];
     check(&expected, &node.elapse(Span::ZERO).remove(0).1);
+
     let expected = expect![["Send(n2, Welcome { disk: 9 })\n"]];
     check(&expected, &node.message(NodeId(2), Message::Hello { disk: 9 }));
     for (peer, numbers) in first {
         node.message(peer, Message::Ack { numbers });
     }
+
     let retry = node.elapse(Span::from_secs(1));
     assert!(matches!(retry[..], [(Timer::Retry(NodeId(2)), _)]), "{retry:?}");
 }
@@ -270,6 +287,7 @@ fn overlay_neighbours_follow_from_node_ids() {
         });
         sends.collect::<Vec<_>>()
     };
+
     assert_eq!(neighbours(Overlay::Given, 3), [0, 1, 2, 4, 5, 6, 7, 8]);
     assert_eq!(neighbours(Overlay::Star, 0), [1, 2, 3, 4, 5, 6, 7, 8]);
     assert_eq!(neighbours(Overlay::Star, 3), [0]);
@@ -285,6 +303,7 @@ fn large_batches_are_split_at_the_size_limit() {
         let text = format!("\"{value}{}\"", "x".repeat(400_000));
         node.request(Request::Broadcast { message: Value::parse(&text).unwrap() });
     }
+
     let tells = |fired: Vec<(Timer, Vec<_>)>| {
         fired.iter().map(|(_, effects)| sent_seqs(effects).len()).collect::<Vec<_>>()
     };
@@ -309,5 +328,6 @@ fn malformed_messages_do_no_harm() {
     ] {
         node.message(NodeId(4), message);
     }
+
     assert_eq!(node.elapse(Span::from_secs(9)), []);
 }

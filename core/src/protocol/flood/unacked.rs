@@ -42,6 +42,7 @@ impl UnackedMessages {
         let Ok(index) = self.0.binary_search_by_key(&peer, |(id, _)| *id) else {
             return AckOutcome::NotEmptied;
         };
+
         let queue = &mut self.0[index].1;
         let len_before = queue.len();
         for seq in seqs {
@@ -49,6 +50,7 @@ impl UnackedMessages {
                 queue.remove(index);
             }
         }
+
         if len_before > 0 && queue.is_empty() { AckOutcome::Emptied } else { AckOutcome::NotEmptied }
     }
 

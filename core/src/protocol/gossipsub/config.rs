@@ -85,9 +85,11 @@ impl Config {
                 "a heartbeat adds neighbours only up to `d`; write at most that",
             );
         }
+
         if self.windows == 0 {
             review.add_change("windows", 0, 1, "a node keeps a value until its next heartbeat");
         }
+
         review.check_node_count("d", self.d, Config::default().d, 1);
         review.check_node_count("d_lazy", self.d_lazy, Config::default().d_lazy, 1);
     }
@@ -100,11 +102,13 @@ impl Config {
                 "`d` is {d}, but `d_high` allows only {d_high} mesh neighbours; raise `d_high`"
             ));
         }
+
         if gossip_windows > windows {
             return Some(format!(
                 "values would be announced for {gossip_windows} heartbeats, but kept for only {windows}; raise `windows`"
             ));
         }
+
         let alive = self.alive.filter(|alive| alive <= heartbeat)?;
         Some(format!(
             "`alive` is {alive}, so live neighbours would be removed; write more than `heartbeat`, {heartbeat}"

@@ -52,9 +52,11 @@ impl Mesh {
         if self.contains(from) {
             return self.confirm(from, now);
         }
+
         let is_pruned = |backoff: &Backoff| {
             backoff.peer == from && backoff.until > now && backoff.reason == Removal::Pruned
         };
+
         if self.backoffs.iter().any(is_pruned) || self.members.len() >= ctx.config().d_high as usize {
             self.prune(from, ctx);
         } else {
@@ -89,6 +91,7 @@ impl Mesh {
         while let Some(member) = self.members.iter().find(is_silent) {
             self.remove(member.id, Removal::Silent, ctx);
         }
+
         let mesh_size = self.members.len();
         if mesh_size < d_low.min(d) as usize {
             let has_backoff = |peer: NodeId| self.backoffs.iter().any(|backoff| backoff.peer == peer);
@@ -104,6 +107,7 @@ impl Mesh {
                 self.prune(surplus.id, ctx);
             }
         }
+
         if alive.is_some() {
             for peer in self.peers() {
                 ctx.send(peer, Message::Alive);

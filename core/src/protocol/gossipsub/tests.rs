@@ -25,6 +25,7 @@ fn receivers(effects: &[EffectOf<GossipSub>], is_match: impl Fn(&Message) -> boo
             receivers.push(to.0);
         }
     }
+
     receivers.sort_unstable();
     receivers
 }
@@ -62,6 +63,7 @@ fn a_pruned_peer_is_refused_until_its_backoff_ends() {
         receivers(&node.message(NodeId(1), Message::Graft), |message| *message == Message::Prune),
         [1]
     );
+
     node.elapse(secs(61));
     assert!(node.message(NodeId(1), Message::Graft).is_empty());
     assert!(node.node().mesh().any(|peer| peer == NodeId(1)));
@@ -77,6 +79,7 @@ fn a_checked_value_goes_to_the_mesh_except_to_peers_that_have_it() {
     node.message(NodeId(2), publish(&value));
     node.message(NodeId(3), Message::IDontWant { id: fingerprint(&value) });
     assert_eq!(receivers(&elapse(&mut node, ms(50)), is_copy), [4, 5, 6]);
+
     let short = node.message(NodeId(1), publish(&Value::from(1)));
     assert!(receivers(&short, |_| true).is_empty(), "short values are not reported");
 }
@@ -95,6 +98,7 @@ fn a_value_is_announced_for_three_heartbeats_and_sent_on_request_for_five() {
     let request = || Message::IWant { ids: vec![fingerprint(&1.into())] };
     let answers = (0..4).map(|_| receivers(&node.message(NodeId(9), request()), is_copy).len());
     assert_eq!(answers.collect::<Vec<_>>(), [1, 1, 1, 0]);
+
     for (heartbeat, expected) in [(1, (6, 1)), (2, (6, 1)), (3, (6, 1)), (4, (0, 1)), (5, (0, 0))] {
         let announced =
             receivers(&elapse(&mut node, secs(1)), |message| matches!(message, Message::IHave { .. }));
@@ -129,6 +133,7 @@ fn a_value_is_not_sent_back_to_its_author() {
                 |copy: &Message| serde_json::to_string(copy).unwrap() == body(3).replace(kind, "publish");
             assert_eq!(receivers(&effects, is_copy), [2, 4, 5, 6]);
             assert_eq!(receivers(&effects, is_forwarded), [2, 4, 5, 6]);
+
             let again = node.message(NodeId(2), publish(&Value::parse(value).unwrap()));
             assert!(receivers(&again, is_copy).is_empty(), "the author is no part of the value");
         }
@@ -155,6 +160,7 @@ fn a_silent_neighbour_is_replaced_only_with_alive_and_may_return() {
             }
             node.elapse(secs(1));
         }
+
         let mesh: Vec<u32> = node.node().mesh().map(|peer| peer.0).collect();
         assert_eq!(mesh.contains(&1), is_kept);
         assert!((2..=6).all(|peer| mesh.contains(&peer)), "{mesh:?}");

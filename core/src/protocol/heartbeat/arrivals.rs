@@ -57,6 +57,7 @@ impl ArrivalWindow {
         let mean = self.mean_millis();
         let squared_error = |ms: &f32| (f64::from(*ms) - mean) * (f64::from(*ms) - mean);
         let variance = self.intervals_ms.iter().map(squared_error).sum::<f64>() / count;
+
         // Without a minimum, perfectly regular intervals would make the slightest delay look like a failure.
         let min_deviation = to_millis(period) / 10.0;
         let deviation = libm::sqrt(variance).max(min_deviation);
@@ -95,6 +96,7 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
         let sum: u64 = (0..12).map(|_| stream.below(200_000_000)).sum();
         Span::from_nanos(sum - 200_000_000)
     };
+
     let mut now = Time::ZERO;
     let mut arrivals = ArrivalWindow::new(Time::ZERO);
     let mut alarms = [0_u32; 3];
@@ -107,8 +109,10 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
                 *alarm_count += u32::from(phi > threshold);
             }
         }
+
         arrivals.record(now);
     }
+
     alarms.map(|alarm_count| f64::from(alarm_count) / f64::from(count))
 }
 

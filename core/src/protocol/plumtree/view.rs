@@ -55,6 +55,7 @@ impl Views {
             }
             review.check_node_count(key, size, default, 1);
         }
+
         if passive_walk > walk {
             review.add_unused(
                 "hyparview.passive_walk",
@@ -193,6 +194,7 @@ impl PartialView {
         if !is_peer(node, ctx) || self.active.contains_key(&node) {
             return false;
         }
+
         while self.active.len() >= config.active as usize
             && let Some(evicted) = pick_node(&self.neighbours_except(&[]), ctx.rng())
         {
@@ -200,6 +202,7 @@ impl PartialView {
             self.add_passive(config, evicted, ctx);
             send(ctx, evicted, ViewMessage::Disconnect);
         }
+
         self.passive.remove(&node);
         self.active.insert(node, ctx.now());
         self.changes.push(NeighbourChange::Up(node));
@@ -324,14 +327,17 @@ impl PartialView {
             }
             !is_silent
         });
+
         // Nodes that did not answer in time are probably down.
         for node in std::mem::take(&mut self.invited) {
             self.passive.remove(&node);
         }
+
         self.invitations_left = config.active.saturating_mul(INVITATIONS_PER_SLOT);
         for peer in self.active.keys() {
             send(ctx, *peer, ViewMessage::Alive);
         }
+
         self.invite_neighbours(config, ctx);
         if let Some(peer) = pick_node(&self.neighbours_except(&[]), ctx.rng()) {
             let mut nodes = ctx.rng().pick_many(self.passive_nodes(), SHUFFLED_PASSIVE);
@@ -349,6 +355,7 @@ impl PartialView {
         if self.active.is_empty() && candidates.is_empty() && self.invited.is_empty() {
             return self.join(config, ctx);
         }
+
         while self.active.len() + self.invited.len() < config.active as usize && self.invitations_left > 0 {
             let Some(node) = pick_node(&candidates, ctx.rng()) else { return };
             candidates.retain(|candidate| *candidate != node);
@@ -398,6 +405,7 @@ mod tests {
                 let peers = cluster.node(node).view.active.keys().map(|peer| peer.0);
                 stack.extend(peers.filter(|peer| unvisited.remove(peer)));
             }
+
             largest = largest.max(size);
         }
         largest

@@ -54,6 +54,7 @@ impl WriteChains {
             ensure_capacity(&mut self.last, id.index() + 1);
             self.last.resize(id.index() + 1, NO_WRITE);
         }
+
         let write = u32::try_from(self.previous.len()).expect("a disk holds fewer than 2^32 values");
         ensure_capacity(&mut self.previous, write as usize + 1);
         self.previous.push(std::mem::replace(&mut self.last[id.index()], write));
@@ -189,6 +190,7 @@ mod tests {
         let new = Novelty::New;
         let known = Novelty::Known;
         assert_eq!(novelties, [new, new, known, new, known, new]);
+
         let values = |id, start| disk.values_from(start, id).cloned().collect::<Vec<Value>>();
         assert_eq!(values(a, 0), [10, 12, 11].map(Value::from));
         assert_eq!(values(b, 1), [10, 13].map(Value::from));

@@ -20,6 +20,7 @@ impl Relay {
         let stream_ids: Vec<StreamId> =
             message.data.iter().map(|batch| self.durable.intern(batch.stream())).collect();
         let peer = self.peers.entry(from).or_default();
+
         match peer.record_disk(message.disk, message.answer, self.next_query_id) {
             DiskChange::Same => {}
             DiskChange::Replaced => self.needs_flush = true,
@@ -32,15 +33,19 @@ impl Relay {
                 if should_query {
                     self.send_message(from, SendPlan::QUERY, ctx);
                 }
+
                 return;
             }
         }
+
         let regular_flush = message.flush.filter(|period| from == self.hub && *period != FOLLOW_UP_FLUSH);
         if let Some(period) = regular_flush {
             self.schedule.record_flush(ctx.now(), period, message.rtt(ctx.now()));
         }
+
         let sender_lengths = self.sender_lengths(&message, &stream_ids);
         self.update_peer_state(from, &message, &stream_ids, &sender_lengths, ctx);
+
         // A push is a message that is neither a flush nor an answer. Its values must be forwarded to the hub.
         let is_push = message.flush.is_none() && message.answer.is_none();
         if is_push {
@@ -48,11 +53,13 @@ impl Relay {
                 self.forwarded.insert(*id, ());
             }
         }
+
         let expects_ack = !message.data.is_empty() && !is_push;
         self.merge_batches(&stream_ids, message.data, ctx);
         if is_push && self.needs_flush {
             self.schedule_follow_up(ctx);
         }
+
         self.schedule_acknowledgement(from, &sender_lengths, expects_ack, ctx);
         // After a flush, all values of the sender have probably reached all nodes.
         if message.flush.is_some()
@@ -60,16 +67,20 @@ impl Relay {
         {
             self.disseminated.join(&peer.known);
         }
+
         if regular_flush.is_some() {
             self.reschedule_message_to_hub(ctx);
         }
+
         if let Some(query_id) = message.want {
             let plan = SendPlan { answered_query: Some(query_id), ..SendPlan::new(Include::All) };
             self.send_message(from, plan, ctx);
         }
+
         if message.answer.is_some() {
             self.finish_pull(from, ctx);
         }
+
         self.schedule_pull(from, ctx);
         self.probe_early(from, ctx);
     }
@@ -99,11 +110,13 @@ impl Relay {
         for (id, length) in sender_lengths {
             peer.known.raise(*id, *length);
         }
+
         peer.value_count = peer.value_count.max(message.count);
         peer.is_follower = message.hub == ctx.me();
         if let Some(clock) = message.clock {
             peer.last_clock = Some((clock, ctx.now()));
         }
+
         for (id, batch) in stream_ids.iter().zip(&message.data) {
             // The sender retransmitted acknowledged values, so the acknowledgement was lost and must be
             // resent.
@@ -111,9 +124,11 @@ impl Relay {
                 peer.reported.lower(*id, batch.start);
             }
         }
+
         if peer.has_acknowledged_all() || !self.expects_acks(from, ctx) {
             self.cancel_ack_timeout(from, ctx);
         }
+
         self.start_ack_timeout(from, ctx);
         if let Some(query_id) = message.answer {
             self.clear_suspicion(from, query_id, ctx);
@@ -151,9 +166,11 @@ impl Relay {
         for value in values.by_ref().take(overlap) {
             ctx.emit(Event::Redundant { value });
         }
+
         if let Some(hops) = hops.filter(|_| values.len() > 0) {
             self.hops.insert(id, next_hop_count(hops));
         }
+
         for value in values {
             self.needs_flush = true;
             ctx.emit(match (self.durable.append(id, &value), hops) {
@@ -179,11 +196,13 @@ impl Relay {
         if !is_flush_target && from != self.hub && !expects_ack {
             return;
         }
+
         let Some(peer) = self.peers.get_mut(&from) else { return };
         let is_ack_owed = |id| peer.needs_acknowledgement_of(id, self.durable.lengths().len_of(id));
         if !sender_lengths.iter().any(|(id, _)| is_ack_owed(*id)) {
             return;
         }
+
         if is_flush_target {
             self.needs_flush = true;
         } else if !peer.has_ack_timer {

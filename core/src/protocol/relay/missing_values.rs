@@ -61,6 +61,7 @@ impl Relay {
         if candidates.is_empty() {
             return;
         }
+
         let keeps_peer = candidates == [peer] || (stage == PullStage::Waiting && candidates.contains(&peer));
         candidates.retain(|node| *node != peer);
         let target = if keeps_peer { peer } else { ctx.rng().pick_one(&candidates) };
@@ -107,6 +108,7 @@ impl Relay {
         } else {
             targets.push(self.hub)
         }
+
         ctx.set_timer(Timer::Heartbeat, self.silence_timeout);
         self.silence_timeout = MAX_SILENCE_TIMEOUT.min(self.silence_timeout + self.silence_timeout);
         for peer in targets {
@@ -125,6 +127,7 @@ impl Relay {
             // It queries from a timer, because a host may not allow sending in `start`.
             _ => Span::ZERO,
         };
+
         ctx.set_timer(Timer::Heartbeat, timeout);
     }
 }

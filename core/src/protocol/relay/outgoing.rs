@@ -59,17 +59,20 @@ impl Relay {
         let query_id = plan.is_query.then_some(self.next_query_id);
         self.next_query_id += u64::from(plan.is_query);
         self.messages_sent += 1;
+
         // The peer is taken out of the map until the message is sent, so that `self` can be borrowed
         // meanwhile.
         let mut peer = std::mem::take(self.peers.entry(to).or_default());
         if plan.is_query || plan.answered_query.is_some() {
             peer.reported.clear();
         }
+
         if plan.answered_query.is_some() && self.config.without != Some(Safeguard::SendAgain) {
             // The query lists what the peer has.
             // Resend everything else, because earlier messages may have been lost.
             peer.sent.clear();
         }
+
         let batches = self.build_batches(&mut peer, plan);
         let unreported_lengths = self.take_unreported_lengths(&mut peer);
         if plan.include == Include::Forwarded || !peer.is_behind(self.durable.lengths()) {
@@ -77,9 +80,11 @@ impl Relay {
             // If the peer lacks some, the reported stream lengths reveal the gap, and the peer sends a query.
             peer.sent.join(self.durable.lengths());
         }
+
         if std::mem::take(&mut peer.has_ack_timer) {
             ctx.cancel_timer(Timer::Ack(to));
         }
+
         let echo = if plan.flush_period.is_some() { peer.last_clock.take() } else { None };
         let message = Relayed {
             disk: self.disk,
@@ -93,12 +98,14 @@ impl Relay {
             clock: (to == hub).then_some(now),
             echo: echo.map(|(sent_at, received_at)| (sent_at, now.since(received_at))),
         };
+
         ctx.send(to, Message::Relay(Box::new(message)));
         peer.open_query = query_id.or(peer.open_query);
         self.peers.insert(to, peer);
         if plan.is_query {
             ctx.set_timer(Timer::Patience(to), self.query_timeout());
         }
+
         self.start_ack_timeout(to, ctx);
         self.debug_assert_invariants(to, ctx);
     }
@@ -111,11 +118,13 @@ impl Relay {
         if plan.include == Include::Digest {
             return batches;
         }
+
         let missing = self.durable.lengths().ahead_of([&peer.known, &peer.sent]).collect();
         for (stream, id, _) in self.durable.sort_by_stream(missing) {
             if plan.include == Include::Forwarded && !self.is_forwarded(id) {
                 continue;
             }
+
             let start = peer.assumed_len(id);
             // The first value is always taken, even if it exceeds the limit.
             let mut take_if_fits = |value: &Value| {
@@ -124,14 +133,17 @@ impl Relay {
                 bytes_left = if fits { bytes_left.saturating_sub(size) } else { 0 };
                 fits
             };
+
             let unsent = self.durable.values_from(start, id);
             let values: Vec<Value> = unsent.take_while(|value| take_if_fits(value)).cloned().collect();
             if values.is_empty() {
                 break;
             }
+
             // Values in an answer count as repairs, which have no hop count.
             let hops = self.hops.get(id).filter(|_| plan.answered_query.is_none()).map(|hops| hops.get());
             let batch = Batch { node: stream.node, disk: stream.disk, start, hops, messages: values };
+
             // The batch shows the peer that this node has these values, so their stream length counts as
             // reported.
             peer.sent.raise(id, batch.end());
@@ -156,11 +168,13 @@ impl Relay {
         if !self.expects_acks(node, ctx) {
             return;
         }
+
         let timeout = self.ack_timeout(node);
         let is_hub = node == self.hub;
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.awaiting_ack.is_empty()) else {
             return;
         };
+
         peer.awaiting_ack = peer.unacked_lengths();
         if peer.awaiting_ack.is_empty() {
             return;
@@ -190,6 +204,7 @@ impl Relay {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.awaiting_ack.is_empty()) else {
             return;
         };
+
         peer.awaiting_ack.clear();
         if peer.open_query.is_none() {
             ctx.cancel_timer(Timer::Patience(node));
@@ -208,18 +223,21 @@ impl Relay {
         if self.peers.get(&self.hub).is_none_or(|hub| hub.awaiting_ack.is_empty()) {
             return;
         }
+
         // Skip flush targets: they get these values with the next flush anyway.
         let is_eligible = |node: &NodeId| {
             ![self.hub, ctx.me()].contains(node) && !self.suspects(*node) && !self.flushes_to(*node, ctx)
         };
         let Some(fallback) = ctx.nodes().iter().find(is_eligible) else { return };
         let fallback_len = |id| self.peers.get(&fallback).map_or(0, |peer| peer.assumed_len(id));
+
         // Values in `disseminated` were in a flush, so other nodes have a copy of them.
         let own_lengths = self.durable.lengths();
         let is_missing = |(_, id)| {
             own_lengths.len_of(id) > self.disseminated.len_of(id).max(fallback_len(id))
                 && self.is_forwarded(id)
         };
+
         if self.durable.streams().any(is_missing) {
             self.peers.entry(fallback).or_default().sent.join(&self.disseminated);
             self.send_message(fallback, SendPlan::new(Include::Forwarded), ctx);
@@ -244,6 +262,7 @@ impl Relay {
                 self.needs_flush |= self.is_peer_behind(node);
             }
         }
+
         if self.is_flush_throttled {
             ctx.set_timer(Timer::Flush, self.config.period);
         }
@@ -282,6 +301,7 @@ impl Relay {
         if self.hub_send_wait.is_some() || self.is_root(ctx) || !self.has_values_for_hub() {
             return;
         }
+
         let (reason, delay) = match self.schedule.send_time(ctx.now(), self.config.margin) {
             SendTime::Now => return self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx),
             SendTime::InSlot(delay) => (HubSendWait::InSlot(ctx.now() + delay), delay),
@@ -304,6 +324,7 @@ impl Relay {
             // That cannot happen right after a flush.
             SendTime::Late(_) => false,
         };
+
         self.hub_send_wait = self.hub_send_wait.filter(|wait| match wait {
             HubSendWait::InSlot(planned) => !has_earlier_slot(*planned),
             HubSendWait::Late => false,

@@ -84,6 +84,7 @@ impl RelayPeer {
         if self.lost_disks.get(&disk).is_some_and(|first_query_id| !is_revived(first_query_id)) {
             return DiskChange::Lost;
         }
+
         match self.disk.replace(disk) {
             Some(old_disk) if old_disk != disk => {
                 let RelayPeer { mut lost_disks, status, .. } = std::mem::take(self);

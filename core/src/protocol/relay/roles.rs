@@ -63,12 +63,14 @@ impl Relay {
         if peer.is_suspect() || (peer.awaiting_ack.is_empty() && peer.open_query.is_none()) {
             return;
         }
+
         peer.assume_messages_lost();
         peer.status = PeerStatus::Suspect {
             first_query_id: self.next_query_id,
             backoff: PROBE_INTERVAL,
             is_probed: false,
         };
+
         self.probe(node, ctx);
         self.redirect_pull(node, ctx);
     }
@@ -83,9 +85,11 @@ impl Relay {
                 (first_query_id..self.next_query_id).contains(&query_id)
             }
         };
+
         if is_current {
             peer.status = PeerStatus::Trusted;
             peer.open_query = None;
+
             // The answer shows which values the peer really has.
             peer.sent.clear();
             peer.awaiting_ack.clear();
@@ -108,6 +112,7 @@ impl Relay {
         if !is_needed {
             return;
         }
+
         let tenth_nanos = backoff.as_nanos() / 10;
         let delay = ctx.rng().span(Span::from_nanos(8 * tenth_nanos), Span::from_nanos(12 * tenth_nanos));
         ctx.set_timer(Timer::Probe(node), delay);
@@ -143,11 +148,13 @@ impl Relay {
         if hub == self.hub {
             return;
         }
+
         self.hub = hub;
         self.schedule = Default::default();
         for node in self.known_peers_where(|node| !self.expects_acks(node, ctx)) {
             self.cancel_ack_timeout(node, ctx);
         }
+
         // Values in `disseminated` have probably reached all nodes, so they are marked as sent.
         // The answers to the queries reveal any gaps.
         let (receivers, include, flush_period) = if self.is_root(ctx) {
@@ -155,10 +162,12 @@ impl Relay {
         } else {
             (vec![hub], Include::Forwarded, None)
         };
+
         for node in receivers {
             self.peers.entry(node).or_default().sent.join(&self.disseminated);
             self.send_message(node, SendPlan { is_query: true, flush_period, ..SendPlan::new(include) }, ctx);
         }
+
         let is_unprobed =
             |node| matches!(self.peers[&node].status, PeerStatus::Suspect { is_probed: false, .. });
         for node in self.known_peers_where(is_unprobed) {

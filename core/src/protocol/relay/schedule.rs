@@ -81,6 +81,7 @@ impl FlushSchedule {
                 Span::from_nanos((period.as_nanos() - phase) % period.as_nanos())
             }
         };
+
         // Add four times the RTT variation, like TCP's retransmission timeout (RFC 6298), so that jitter
         // rarely causes a timeout.
         let slack = Span::from_nanos(4 * self.rtt_variation.as_nanos());
@@ -97,11 +98,13 @@ impl FlushSchedule {
         if elapsed >= deadline {
             return SendTime::Now;
         }
+
         // With a short period, a guessed round-trip time could make the message miss the flush, so send at
         // once.
         if self.rtt.is_none() && period < SHORT_PERIOD.as_nanos() {
             return SendTime::Now;
         }
+
         let lead_time = (self.rtt() + margin).as_nanos() % period;
         let send_offset = period - lead_time;
         match send_offset.checked_sub(elapsed) {
@@ -143,6 +146,7 @@ mod tests {
         assert_eq!(delays, [269, 80, 0, 0], "too late for the next flush");
         assert_eq!(delay_ms(&after_flush(440, None), 1_000), 0, "the round-trip time is not measured yet");
         assert_eq!(delay_ms(&after_flush(1_700, None), 1_000), 1_420, "the assumed round-trip time applies");
+
         let delay = delay_ms(&after_flush(200, Some(200)), 1_000);
         assert_eq!(delay, 170, "the message is for the flush after the next one");
         let wait = Span::from_millis;
@@ -165,6 +169,7 @@ mod tests {
             |schedule: &FlushSchedule, now| schedule.ack_timeout(at(now), Span::from_millis(440)).as_millis();
         let initial_timeout = timeout(&FlushSchedule::default(), 9);
         assert_eq!(initial_timeout, 250 + 440 + 40, "the assumed round-trip time applies");
+
         let mut schedule = after_flush(440, Some(200));
         let deadlines = [1_000, 1_210, 1_240].map(|now| now + timeout(&schedule, now));
         assert_eq!(deadlines, [1_480; 3], "the next flush acknowledges the message");
@@ -176,6 +181,7 @@ mod tests {
             1_880 + 4 * 25 + 40,
             "the timeout includes four times the variation of the round-trip time"
         );
+
         schedule.record_flush(at(1_880), Span::from_millis(440), Some(Span::from_millis(225)));
         assert_eq!(2_000 + timeout(&schedule, 2_000), 2_320 + 4 * 20 + 40, "the variation decreases slowly");
     }

@@ -102,6 +102,7 @@ fn a_value_is_acknowledged_at_once_and_sent_to_the_hub_just_before_its_flush() {
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
     "#]];
+
     check(&expected, &leaf.request(broadcast(1)));
     leaf.elapse(Span::from_millis(200));
     let have = vec![(NodeId(2), leaf.node().disk, 1)];
@@ -115,6 +116,7 @@ fn a_value_is_acknowledged_at_once_and_sent_to_the_hub_just_before_its_flush() {
         Emit(Delivered { value: 31, hops: 1 })
         SetTimer(Ack(n0), 2s)
     "#]];
+
     check(&expected, &deliver(&mut leaf, 0, flush));
     leaf.elapse(Span::from_millis(50));
     let expected = expect![[r#"
@@ -124,6 +126,7 @@ fn a_value_is_acknowledged_at_once_and_sent_to_the_hub_just_before_its_flush() {
     "#]];
     check(&expected, &leaf.request(broadcast(2)));
     expect![""].assert_eq(&elapse(&mut leaf, 161));
+
     let expected = expect![[r#"
         Reply(Call(2), BroadcastOk)
         Emit(Delivered { value: 3, hops: 0 })
@@ -146,6 +149,7 @@ fn a_hub_flushes_at_once_when_idle_and_once_a_period_when_busy() {
         SetTimer(Patience(n4), 3.09s)
         SetTimer(Flush, 440ms)
     "#]];
+
     check(&expected, &deliver(&mut hub, 2, push));
     hub.elapse(Span::from_millis(40));
     let expected = expect![[r#"
@@ -153,6 +157,7 @@ fn a_hub_flushes_at_once_when_idle_and_once_a_period_when_busy() {
         Emit(Delivered { value: 1, hops: 0 })
     "#]];
     check(&expected, &hub.request(broadcast(1)));
+
     let push = Relayed { data: vec![batch(3, 0, 30..31)], clock: Some(Time::ZERO), ..report(0, 2) };
     let expected = expect![[r#"
         Emit(Delivered { value: 30, hops: 1 })
@@ -172,6 +177,7 @@ fn a_hub_flushes_at_once_when_idle_and_once_a_period_when_busy() {
         n4 <- {"disk":7591801269723121,"hub":0,"count":3,"data":[{"node":0,"disk":7591801269723121,"start":0,"hops":1,"messages":[1]},{"node":3,"disk":9,"start":0,"hops":2,"messages":[30]}],"flush":"440ms"}
         SetTimer(Flush, 440ms)
     "#]].assert_eq(&elapse(&mut hub, 400));
+
     expect![[r#"
         Flush
     "#]]
@@ -194,6 +200,7 @@ fn a_new_disk_resets_the_known_state_of_a_peer() {
         SetTimer(Patience(n2), 3.09s)
         SetTimer(Flush, 440ms)
     "#]].assert_eq(&elapse(&mut hub, 440));
+
     hub.elapse(Span::from_millis(440));
     let late = Relayed { data: vec![batch(2, 3, 23..24)], want: Some(5), ..report(0, 4) };
     let expected = expect![[r#"
@@ -206,6 +213,7 @@ fn a_new_disk_resets_the_known_state_of_a_peer() {
         n4 <- {"disk":7591801269723121,"hub":0,"count":4,"data":[{"node":2,"disk":9,"start":3,"hops":2,"messages":[23]}],"flush":"440ms"}
         SetTimer(Flush, 440ms)
     "#]];
+
     check(&expected, &deliver(&mut hub, 2, late));
     assert_eq!(known(&hub), 0, "only the values in a late message from a lost disk are valid");
 }
@@ -217,10 +225,12 @@ fn only_an_answer_to_a_later_query_proves_which_disk_is_current() {
     deliver(&mut hub, 2, disk_report(10, 0, 0));
     deliver(&mut hub, 2, disk_report(9, 0, 0));
     assert!(is_latest(&hub, 9), "it is not known yet which of the two disks is newer");
+
     let old_id = hub.node().next_query_id - 1;
     let sent = queries(&deliver(&mut hub, 2, Relayed { answer: Some(old_id), ..disk_report(10, 0, 0) }));
     let [(NodeId(2), id)] = sent[..] else { panic!("{sent:?}") };
     assert!(is_latest(&hub, 9), "the disk may have received this query before it was lost");
+
     let effects = deliver(&mut hub, 2, disk_report(10, 0, 0));
     assert_eq!(queries(&effects), [], "a query to this peer is already open");
     let bogus = Relayed { answer: Some(u64::MAX), ..disk_report(10, 0, 0) };
@@ -238,12 +248,14 @@ fn sent_values_have_a_timeout_until_they_are_acknowledged() {
     let disk = leaf.node().disk;
     leaf.request(broadcast(1));
     leaf.elapse(Span::from_millis(100));
+
     let expected = expect![[r#"
         Reply(Call(1), BroadcastOk)
         Emit(Delivered { value: 2, hops: 0 })
         n0 <- {"disk":2369787263975613,"hub":0,"count":2,"data":[{"node":2,"disk":2369787263975613,"start":1,"hops":1,"messages":[2]}],"clock":"100ms"}
     "#]];
     check(&expected, &leaf.request(broadcast(2)));
+
     let ack = |length| Relayed { have: vec![(NodeId(2), disk, length)], ..report(0, length) };
     let expected = expect![[r#"
         CancelTimer(Patience(n0))
@@ -251,6 +263,7 @@ fn sent_values_have_a_timeout_until_they_are_acknowledged() {
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
     "#]];
+
     check(&expected, &deliver(&mut leaf, 0, ack(1)));
     let expected = expect![[r#"
         CancelTimer(Patience(n0))
@@ -268,6 +281,7 @@ fn reordered_values_are_delivered_once_and_in_order() {
     "#]];
     check(&expected, &deliver(&mut hub, 2, push(2, 22..23)));
     check(&expect![[r#""#]], &deliver(&mut hub, 2, push(1, 21..22)));
+
     let expected = expect![[r#"
         Emit(Delivered { value: 20, hops: 1 })
         Emit(Delivered { value: 21, hops: 1 })
@@ -281,6 +295,7 @@ fn reordered_values_are_delivered_once_and_in_order() {
         SetTimer(Patience(n4), 3.09s)
         SetTimer(Flush, 440ms)
     "#]];
+
     check(&expected, &deliver(&mut hub, 2, push(0, 20..21)));
     let expected = expect![[r#"
         Emit(Redundant { value: 20 })
@@ -311,6 +326,7 @@ fn unflushed_values_go_to_the_new_hub_or_are_flushed_by_a_new_root() {
         SetTimer(Patience(n1), 650ms)
         SetTimer(Overdue, 730ms)
     "#]].assert_eq(&elapse(&mut leaf, 1_300));
+
     assert_eq!(leaf.node().hub, NodeId(1));
     expect![[r#"
         Patience(n0)
@@ -337,6 +353,7 @@ fn unflushed_values_go_to_the_new_hub_or_are_flushed_by_a_new_root() {
         n4 <- {"disk":2369787263975613,"hub":2,"count":4,"have":[[2,2369787263975613,2],[3,9,2]],"want":483562465949762}
         SetTimer(Patience(n4), 650ms)
     "#]].assert_eq(&elapse(&mut leaf, 900));
+
     assert_eq!(leaf.node().hub, NodeId(2), "a root");
 }
 
@@ -351,6 +368,7 @@ fn values_of_followers_are_forwarded_to_the_hub() {
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
     "#]];
+
     check(&expected, &deliver(&mut middle, 3, Relayed { data: vec![batch(3, 0, 30..31)], ..report(1, 1) }));
     expect![""].assert_eq(&elapse(&mut middle, 1));
 }
@@ -363,6 +381,7 @@ fn a_flush_of_the_hub_sets_the_schedule_and_the_rtt() {
     let flush = Relayed { flush: Some(Span::from_millis(1_700)), echo, ..report(0, 0) };
     deliver(&mut leaf, 0, flush.clone());
     assert_eq!(leaf.node().schedule.rtt(), Span::from_millis(240));
+
     let wait = leaf.node().schedule.send_time(leaf.now(), leaf.node().config.margin);
     assert_eq!(wait, schedule::SendTime::InSlot(Span::from_millis(1_700 - 240 - 20)));
     deliver(&mut leaf, 1, Relayed { flush: Some(Span::from_secs(9)), ..flush });
@@ -382,11 +401,13 @@ fn early_flushes_do_not_postpone_a_scheduled_message() {
         let echo = Some((Time::ZERO + Span::from_millis(ms - 430), Span::ZERO));
         deliver(leaf, 0, Relayed { flush: Some(Span::from_millis(440)), echo, ..report(0, 0) });
     };
+
     flush(&mut leaf, 1_000);
     leaf.request(broadcast(1));
     for ms in [1_400, 1_800, 2_200] {
         flush(&mut leaf, ms);
     }
+
     assert_eq!(sent_by, [1_800], "the message is sent between the flushes at 1400 and 1800 ms");
 }
 

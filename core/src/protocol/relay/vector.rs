@@ -139,6 +139,7 @@ mod tests {
         for (index, length) in [(3, 4), (1, 2), (3, 1), (9, 0)] {
             a.raise(id(index), length);
         }
+
         assert_eq!(a, vector(&[0, 2, 0, 4]));
         let mut b = VersionVector::default();
         b.raise(id(1), 5);
@@ -147,6 +148,7 @@ mod tests {
         assert!(
             a.ahead_of([&b]).eq([(id(3), 4)]) && b.ahead_of([&a, &VersionVector::default()]).eq([(id(1), 5)])
         );
+
         assert_eq!(b.ahead_of([&a, &b]).next(), None);
         b.join(&a);
         assert!(b.covers(&a) && (b.sum(), b.len_of(id(9))) == (9, 0));

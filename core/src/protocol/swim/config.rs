@@ -91,6 +91,7 @@ impl Config {
             let reason = "it is at most half of `period`, so that helpers have time; write a shorter timeout or a longer period";
             review.add_change("timeout", self.timeout, self.ping_timeout(), reason);
         }
+
         if self.repeats == 0 && self.news > 0 {
             review.add_change(
                 "repeats",
@@ -99,12 +100,14 @@ impl Config {
                 "a node sends each piece of news at least once",
             );
         }
+
         review.check_node_count("helpers", self.helpers, Config::default().helpers, 2);
         review.check_node_count("seeds", self.seeds.unwrap_or(0), 0, 0);
         if self.suspicion > 0 {
             review.check_node_count("confirmations", self.confirmations, 0, UNABLE_TO_CONFIRM);
             return;
         }
+
         for (key, is_set) in [("confirmations", self.confirmations > 0), ("warns", self.warns)] {
             if is_set {
                 review.add_unused(key, "without `suspicion`, a member is removed at once");
@@ -122,11 +125,13 @@ impl Config {
     pub(super) fn suspicion_timeout(&self, member_count: u32, confirmations: u32) -> Span {
         let periods = u64::from(self.suspicion) * u64::from(gossip_rounds(member_count));
         let min_nanos = self.period.as_nanos().saturating_mul(periods);
+
         // Require no more confirmations than a small cluster can give.
         let needed_confirmations = self.confirmations.min(member_count.saturating_sub(UNABLE_TO_CONFIRM));
         if needed_confirmations == 0 {
             return Span::from_nanos(min_nanos);
         }
+
         // Lifeguard: the timeout falls logarithmically from `max_nanos` to `min_nanos` as confirmations
         // arrive.
         let max_nanos = min_nanos as f64 * MAX_SUSPICION_FACTOR;

@@ -49,6 +49,7 @@ impl PiggybackQueue {
                 self.batch.push(QueuedUpdate { times_sent: queued.times_sent + 1, ..queued });
             }
         }
+
         for queued in &self.batch {
             if queued.times_sent < repeats {
                 enqueue(&mut self.queue, *queued);
@@ -56,6 +57,7 @@ impl PiggybackQueue {
                 self.seq_by_member.remove(&queued.update.node);
             }
         }
+
         self.batch.iter().map(|queued| queued.update).collect()
     }
 }

@@ -31,6 +31,7 @@ impl ProbeRound {
     pub(super) fn new(ctx: &mut Context<'_, Swim>) -> ProbeRound {
         let node_count = ctx.nodes().id_count();
         let index = ctx.rng().below(node_count.into()) as u32;
+
         // The walk visits every node if its step and the number of nodes are coprime.
         let step = loop {
             let step = 1 + ctx.rng().below(node_count.into()) as u32;
@@ -38,6 +39,7 @@ impl ProbeRound {
                 break step;
             }
         };
+
         ProbeRound { index, step, remaining: node_count }
     }
 }
@@ -52,6 +54,7 @@ impl Swim {
     pub(super) fn begin_period(&mut self, ctx: &mut Context<'_, Self>) {
         self.end_probe(ctx);
         let config = ctx.config();
+
         // Lifeguard: a node that seems to be slow itself stretches its period and timeout, so that it does
         // not blame healthy members.
         let scale =
@@ -59,6 +62,7 @@ impl Swim {
         let period = scale(config.period);
         let timeout = scale(config.ping_timeout());
         ctx.set_timer(Timer::Period, period);
+
         if let Some(member) = self.next_member(ctx) {
             self.last_probe_seq += 1;
             let seq = self.last_probe_seq;
@@ -66,6 +70,7 @@ impl Swim {
             self.ping(member, seq, ctx);
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
+
         // A new node pings the seed nodes until it knows them all.
         // Otherwise the cluster could split into groups that never meet.
         let seeds = ctx.nodes().iter().take(config.seeds.unwrap_or(0) as usize);
@@ -86,11 +91,13 @@ impl Swim {
             self.slowness = self.slowness.saturating_sub(1);
             return;
         }
+
         // Lifeguard: helpers that did not even send a `Nack` suggest that this node is the slow one.
         self.slowness = self.slowness.saturating_add(missing_nacks.max(1)).min(ctx.config().slowdown);
         let Some(entry) = self.table.get(member).filter(|entry| entry.status <= Status::Suspect) else {
             return;
         };
+
         let status = if ctx.config().suspicion == 0 { Status::Dead } else { Status::Suspect };
         self.apply_update(News { node: member, status, incarnation: entry.incarnation, by: ctx.me() }, ctx);
     }
@@ -124,6 +131,7 @@ impl Swim {
             if self.round.remaining == 0 {
                 self.round = ProbeRound::new(ctx);
             }
+
             self.round.remaining -= 1;
             let next_index = u64::from(self.round.index) + u64::from(self.round.step);
             self.round.index = (next_index % u64::from(node_count)) as u32;
@@ -146,12 +154,14 @@ impl Swim {
         let is_eligible = |node: NodeId| node != me && Some(node) != except && self.table.is_member(node);
         let excludes_member = except.is_some_and(|node| self.table.is_member(node));
         let eligible_count = self.table.peer_count() as usize - usize::from(excludes_member);
+
         // With few eligible members, shuffling a list of them is faster than rejection sampling.
         if eligible_count <= 2 * count || eligible_count * 4 < self.table.node_count as usize {
             let candidates =
                 self.table.members().filter(|node| *node != me && Some(*node) != except).collect();
             return ctx.rng().pick_many(candidates, count);
         }
+
         let mut picked = Vec::new();
         while picked.len() < count {
             let node = NodeId(ctx.rng().below(self.table.node_count.into()) as u32);

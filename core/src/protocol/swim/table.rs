@@ -105,14 +105,17 @@ impl MemberTable {
             Ok(index) => self.entries[index].1 = entry,
             Err(index) => self.entries.insert(index, (node, entry)),
         }
+
         if let Some(slot) = self.by_id.get_mut(node.index()) {
             *slot = Some(entry);
         }
+
         match (self.dead.binary_search(&node), entry.status == Status::Dead) {
             (Err(index), true) => self.dead.insert(index, node),
             (Ok(index), false) => _ = self.dead.remove(index),
             (Ok(_), true) | (Err(_), false) => {}
         }
+
         match (was_member, self.is_member(node)) {
             (false, true) => self.peer_count += 1,
             (true, false) => self.peer_count -= 1,

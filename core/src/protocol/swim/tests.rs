@@ -23,6 +23,7 @@ fn a_failed_member_is_removed_and_returns() {
         let others = (0..10).filter(|other| *other != node);
         others.map(|other| cluster.node(other).table.is_member(NodeId(node))).collect::<Vec<_>>()
     };
+
     cluster.run_for(secs(3));
     cluster.crash(7);
     let removed_at =

@@ -35,6 +35,7 @@ impl FakeKv {
                         Ask::Cas { key, .. } => format!("create {key}"),
                         other => panic!("{other:?}"),
                     });
+
                     let mut rng = Key::new(1, "chance").stream();
                     let answer = self.0.ask(service, 0, &ask, &mut rng).unwrap();
                     effects.extend(node.answer(id, answer));
@@ -78,6 +79,7 @@ fn a_transaction_that_fits_into_no_entry_is_rejected() {
             effects[..],
             [Effect::Reject(_, Rejection { code: ErrorCode::MalformedRequest, .. })]
         ));
+
         let effects = n0.message(NodeId(1), Message::Hand { jobs: vec![job(1, 0, &txn)] });
         assert_eq!(kv.serve(&mut n0, effects), ["create 0"]);
         assert_eq!(kv.run_txn(&mut n0, r#"[["r",1,null]]"#), ["create 1", r#"answer [["r",1,null]]"#]);
@@ -102,6 +104,7 @@ fn the_node_that_creates_an_entry_becomes_the_leader() {
     let mut n1 = node(1);
     let trace = kv.run_txn(&mut n0, r#"[["append", 1, 1], ["r", 1, null]]"#);
     assert_eq!(trace, ["create 0", r#"answer [["append",1,1],["r",1,[1]]]"#]);
+
     // The second node fails to create entry 0, reads which node created it, and sends its transactions to
     // that node.
     let trace = kv.run_txn(&mut n1, r#"[["append", 1, 2]]"#);
@@ -111,6 +114,7 @@ fn the_node_that_creates_an_entry_becomes_the_leader() {
         Message::Hand { jobs: vec![job(1, 0, r#"[["append", 1, 2]]"#), job(1, 1, r#"[["r", 1, null]]"#)] };
     let effects = n0.message(NodeId(1), submit.clone());
     assert_eq!(kv.serve(&mut n0, effects), ["create 1", "tell n1 of 2"]);
+
     // A duplicated message is executed once.
     let effects = n0.message(NodeId(1), submit);
     assert_eq!(kv.serve(&mut n0, effects), Vec::<String>::new());
@@ -127,10 +131,12 @@ fn after_a_timeout_a_node_catches_up_and_appends_itself() {
     for value in 3..9 {
         kv.run_txn(&mut n0, &format!(r#"[["append", 1, {value}]]"#));
     }
+
     let fired = n1.elapse(Span::from_secs(1));
     let effects = fired.into_iter().flat_map(|(_, effects)| effects).collect();
     let trace = kv.serve(&mut n1, effects);
     let reads: Vec<String> = (1..=14).map(|index| format!("read {index}")).collect();
+
     // The node reads two entries, then four, then eight, some of which do not exist.
     assert_eq!(trace[0], "create 1");
     assert_eq!(trace[1..15], reads);
@@ -145,6 +151,7 @@ fn a_restarted_node_replays_the_log_and_ignores_stale_results() {
     let mut n0 = node(0);
     kv.run_txn(&mut n0, r#"[["append", 1, 1]]"#);
     n0.wipe_and_restart();
+
     let trace = kv.run_txn(&mut n0, r#"[["r", 1, null]]"#);
     assert_eq!(trace, ["create 0", "read 0", "read 1", "create 1", r#"answer [["r",1,[1]]]"#]);
     let effects = n0.request(request(r#"[["r", 2, null]]"#));
@@ -160,9 +167,11 @@ fn a_node_that_loses_every_race_writes_beyond_the_end_of_the_log() {
     let mut n1 = node(1);
     kv.run_txn(&mut n0, r#"[["append", 1, 1]]"#);
     kv.run_txn(&mut n1, r#"[["append", 1, 2]]"#);
+
     let mut effects: Vec<_> =
         n1.elapse(Span::from_secs(1)).into_iter().flat_map(|(_, batch)| batch).collect();
     let mut attempts = Vec::new();
+
     // The leader appends another entry before each reply to the slower node.
     for value in 3..40 {
         let Some(Effect::Ask(service, id, ask)) = effects.pop() else { break };
@@ -172,14 +181,17 @@ fn a_node_that_loses_every_race_writes_beyond_the_end_of_the_log() {
         if let Ask::Cas { key, .. } = &*ask {
             attempts.push((key.to_string(), result.is_ok()));
         }
+
         let mut next_effects = n1.answer(id, result);
         for effect in std::mem::take(&mut effects) {
             let Effect::Ask(_, id, ask) = effect else { continue };
             next_effects.extend(n1.answer(id, answer(&ask)));
         }
+
         effects = next_effects;
         effects.retain(|effect| matches!(effect, Effect::Ask(..)));
     }
+
     assert!(attempts.iter().any(|(_, created)| *created), "{attempts:?}");
     let read = kv.run_txn(&mut n0, r#"[["r", 1, null]]"#);
     let executions = read.last().unwrap().matches(",2,").count();

@@ -218,6 +218,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         let mut sim = build_sim::<N>(&scenario);
         let log = LogQueue::default();
         sim.write_notes_to(&log);
+
         let supervision = Supervision::of_cluster(scenario.seed);
         sim.report_handlers_to(supervision.status());
         sim.start_nodes();

@@ -39,6 +39,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
                 | FaultKind::Suspend(nodes) if *nodes == single_node(node)
             )
         });
+
         assert!(
             self.is_up(node),
             "n{node} stays down: a fault of several nodes, or of the scenario, is not over"

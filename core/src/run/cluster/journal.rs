@@ -112,6 +112,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
                 }
                 sim.process_next(FOREVER);
             }
+
             for (_, command) in commands {
                 Self::apply_command(sim, command);
             }

@@ -83,6 +83,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             let index = self.schedule(Command::BeginFault(due, fault));
             self.schedule(Command::EndFault(due + NANOSECOND, index));
         }
+
         self.run_through(due + NANOSECOND);
     }
 

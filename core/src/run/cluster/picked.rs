@@ -73,6 +73,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let Some(index) = self.in_flight().iter().position(condition) else {
             panic!("no such message is in flight at {}", self.now)
         };
+
         let Some(picked) = self.identify_in_flight()[index].1 else {
             panic!(
                 "this message cannot be picked, because it is for its own sender, or its arrival is still open"
@@ -102,6 +103,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
                     delays.push((other, Fate::Due(until)));
                 }
             }
+
             if delays.is_empty() {
                 self.step();
             } else {
@@ -180,6 +182,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
                     fates.filter(|(_, fate)| *fate == Fate::Due(due)).map(|(copy, _)| Picked { sent, copy }),
                 );
             }
+
             // In the middle of an instant, the first ones have arrived.
             let first = copies.len().checked_sub(batch.len());
             messages.extend((0..batch.len()).map(|index| (due, first.map(|first| copies[first + index]))));
@@ -195,6 +198,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             Some(&Delivery::Once(due)) => vec![due],
             Some(&Delivery::Twice(due, copy_due)) => vec![due.min(copy_due), due.max(copy_due)],
         };
+
         let changed = self.fates.iter().flat_map(|fates| &fates.0).find(|(other, _)| *other == sent);
         let Some((_, fates)) = changed else { return arrivals.into_iter().map(Fate::Due).collect() };
 
@@ -223,6 +227,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             self.scenario.deviations.retain(|deviation| deviation.injection_point() != point);
             self.scenario.deviations.extend(to_deviations(*sent, fates));
         }
+
         let (sim, log) = self.rebuild_sim();
         if (sim.now(), sim.counters().delivered) != (self.sim.now(), self.sim.counters().delivered) {
             self.scenario.deviations = old_deviations;

@@ -33,6 +33,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let mut settings: serde_json::Value =
             serde_json::from_str(&self.scenario.workload.config.0).unwrap_or_default();
         settings["time_limit"] = format!("{}ms", end.as_nanos() / NANOS_PER_MILLI).into();
+
         let workload = Choice { config: Raw(settings.to_string()), ..self.scenario.workload.clone() };
         Scenario {
             workload,
@@ -66,12 +67,14 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
             let now = self.now;
             let run_failed = self.run_failed.get() || self.sim.running_handler().is_some();
             let checks_determinism = self.journal.checks_determinism;
+
             // Replay on another thread. A second panic on the unwinding thread would abort the process.
             let report = std::thread::scope(|scope| {
                 let build_report = || {
                     if checks_determinism && let Err(difference) = check_scenario(of::<N>(), &scenario) {
                         return format!("There is no scenario to replay: {difference}");
                     }
+
                     let shrunk =
                         || shrunk_report(of::<N>(), &type_in_code::<N>(), &scenario, MAX_SHRINK_CANDIDATES);
                     run_failed
@@ -81,6 +84,7 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
                 };
                 scope.spawn(build_report).join().unwrap_or_default()
             });
+
             eprintln!("{}{report}", format_last_notes(&self.notes()));
         } else {
             self.assert_deterministic();
@@ -173,16 +177,19 @@ mod tests {
             cluster.run_for(secs(20));
         });
         assert!(result.is_err(), "the invariant stops the test");
+
         let mut cluster = Cluster::<Forgetful>::new(4).latency(ms(10)).start();
         cluster.invariants = Invariants::new();
         cluster.partition([&[0][..], &[1, 2, 3]]);
         for value in 0..20 {
             cluster.call(value % 4, Request::Broadcast { message: Value::from(i64::from(value)) }).unwrap();
         }
+
         let report =
             shrunk_report(of::<Forgetful>(), "Forgetful", &cluster.scenario(), MAX_SHRINK_CANDIDATES)
                 .unwrap();
         assert!(report.contains("no value is forgotten"), "{report}");
+
         let steps = report.matches("\"at\": ").count();
         assert!((1..=3).contains(&steps), "{report}");
         let stopped_early = shrunk_report(of::<Forgetful>(), "Forgetful", &cluster.scenario(), 1).unwrap();

@@ -99,11 +99,13 @@ fn delayed_arrival_times(points: &[InjectionPoint]) -> Vec<Option<Time>> {
             }
             group_len += 1;
         }
+
         let delayed_arrival = points[last_to_arrive].due + Span::from_nanos(1);
         let earlier = ungrouped[..group_len].iter().filter(|index| **index != last_to_arrive);
         for index in earlier {
             delayed_arrivals[*index] = Some(delayed_arrival);
         }
+
         ungrouped = &ungrouped[group_len..];
     }
     delayed_arrivals

@@ -118,6 +118,7 @@ impl ExploreResults {
             left_out
                 .push(LeftOut::MoreDeviations(last_level.map_or(bounds.most, |(deviations, _)| *deviations)));
         }
+
         let other_kinds: Vec<Kind> =
             Kind::ALL.into_iter().filter(|kind| !bounds.kinds.contains(kind)).collect();
         if !other_kinds.is_empty() {
@@ -126,6 +127,7 @@ impl ExploreResults {
         if bounds.from > Time::ZERO {
             left_out.push(LeftOut::Before(bounds.from));
         }
+
         left_out.extend(bounds.until.map(LeftOut::From));
         left_out.extend(bounds.nodes.clone().map(LeftOut::OtherNodes));
         let mut writes = 0;
@@ -139,6 +141,7 @@ impl ExploreResults {
                 Class::Broken => {}
             }
         }
+
         left_out.extend((writes > 0).then_some(LeftOut::DiskStates(writes)));
         left_out.extend((unknown > 0).then_some(LeftOut::UnknownVerdicts(unknown)));
         left_out.extend((no_disk_left > 0).then_some(LeftOut::NoDiskLeft(no_disk_left)));
@@ -149,6 +152,7 @@ impl ExploreResults {
         if has_any(&[Kind::Delay, Kind::Duplicate]) {
             left_out.push(LeftOut::OtherArrivals);
         }
+
         left_out.extend([LeftOut::OtherFaults, LeftOut::OtherSeeds]);
         left_out
     }

@@ -285,6 +285,7 @@ impl ExploreResults {
             };
             writeln!(f, "{label:<15} {}", describe_level(level, no_runs_text))?;
         }
+
         for (class, label) in [(Class::Broken, "fewest"), (Class::NoDiskLeft, "no disk left")] {
             if let Some((deviations, kind)) = self.minimal_failure(class) {
                 writeln!(f, "{label:<15} {deviations}: {}", kind.fingerprint)?;
@@ -304,6 +305,7 @@ fn describe_level(level: &Level, no_runs_text: &str) -> String {
         (1, _) => "1 run".to_owned(),
         (runs, _) => format!("{} runs", format_thousands(runs)),
     };
+
     let kinds = level.failures.iter().map(|kind| {
         let class = match kind.class {
             Class::NoDiskLeft => " (no disk left)",
@@ -311,6 +313,7 @@ fn describe_level(level: &Level, no_runs_text: &str) -> String {
         };
         format!("{} x {}{class}", format_thousands(kind.count), kind.fingerprint)
     });
+
     let kinds: Vec<String> = kinds.collect();
     if kinds.is_empty() { format!("{runs}, none fails") } else { format!("{runs}; {}", kinds.join("; ")) }
 }

@@ -57,11 +57,13 @@ impl Explorer<'_> {
         if depth == 0 || self.roots.is_empty() {
             return Some(Size::Exactly(self.single_deviation_count() as u64));
         }
+
         let mut reruns = self.protocol.trials(self.scenario);
         if parent_runs <= MAX_COUNTED_SETS {
             let count = self.count_sets(&mut *reruns, &self.roots, &mut Vec::new(), depth, keep_going);
             return count.map(Size::Exactly);
         }
+
         let mut parents = 0.0;
         let mut leaves = 0.0;
         for sample in (0..SAMPLED_PATHS).take_while(|_| keep_going()) {
@@ -69,6 +71,7 @@ impl Explorer<'_> {
             parents += parent_estimate;
             leaves += leaf_estimate;
         }
+
         (leaves > 0.0).then(|| Size::About((parent_runs as f64 * leaves / parents) as u64))
     }
 
@@ -84,6 +87,7 @@ impl Explorer<'_> {
         if depth == 0 {
             return Some(candidates.len() as u64);
         }
+
         let mut count = 0;
         for candidate in candidates {
             if !keep_going() {
@@ -104,9 +108,11 @@ impl Explorer<'_> {
         let pick_index =
             |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
         let mut rng = Key::new(sample, "size").stream();
+
         // Multiples of the golden ratio spread consecutive samples evenly over the roots.
         let root = &self.roots[pick_index(self.roots.len(), sample.wrapping_mul(GOLDEN_GAMMA))];
         let mut set = vec![root.deviation];
+
         // Estimated sizes of the previous and of the current level of the tree.
         let mut level_sizes = [1.0, self.roots.len() as f64];
         for step in 1..=depth {

@@ -50,6 +50,7 @@ impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
         let Some((extend, load_end)) = N::Workload::LOAD_EXTENSION.zip(self.load_end.take()) else {
             return false;
         };
+
         let log = sim.fault_history();
         let run_context = RunContext { ended: sim.end(), ..context(sim, log.members, &log) };
         let operations = extend(&self.load, sim.history(), sim.collector(), &run_context);
@@ -63,9 +64,11 @@ impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
             self.limit = Some(Limit::Load(more));
             return false;
         }
+
         for operation in operations {
             sim.add_operation(operation);
         }
+
         sim.postpone_end(last_at);
         self.load_end = Some(last_at);
         true
@@ -166,6 +169,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
                 Some(earlier) if earlier == state => retries.note_same_answer(self.sim.end()),
                 Some(_) => retries.note_other_answer(self.sim.end()),
             }
+
             // The answers take a moment, which would only clutter the report.
             let waited = Span::from_secs(retries.waited().as_millis() / 1000);
             let Some(time) = retries.next_time() else {
@@ -197,6 +201,7 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
         if first.0.verdict == Verdict::Fail {
             return Ok(first);
         }
+
         for pause in pauses {
             self.run_round(self.sim.end() + *pause, invariants, &[], false)?;
             let later = self.judge(invariants);
@@ -240,15 +245,18 @@ impl<'a, N: Node<Workload: Workload>> Wait<'_, 'a, N> {
                 if let Some(write) = &write {
                     cluster.ask(write, ReadOrWrite::Changes, &to_targets(writers, cluster.now()), timeout)?;
                 }
+
                 cluster.run_until(time)?;
                 if let Some(read) = &read {
                     cluster.ask(read, ReadOrWrite::Reads, &to_targets(&readers, cluster.now()), timeout)?;
                 }
                 Some(())
             };
+
             has_ended.set(run().is_some());
             Recovery::default()
         });
+
         if has_ended.get() { Ok(()) } else { Err(Box::new(recovery)) }
     }
 

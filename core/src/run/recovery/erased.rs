@@ -159,12 +159,14 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
                     W::is_read(&entry.request) && has_result(entry)
                 }
             };
+
             let outcome = match &entry.outcome {
                 Outcome::Ok(_) => Outcome::Ok(()),
                 Outcome::Open => Outcome::Open,
                 Outcome::Fail(reason) => Outcome::Fail(reason.clone()),
                 Outcome::Info(reason) => Outcome::Info(reason.clone()),
             };
+
             attempts.push(Attempt { request, node: entry.node, invoked: entry.invoked, outcome, is_served });
         }
         Some(attempts)

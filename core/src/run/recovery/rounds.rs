@@ -63,12 +63,14 @@ impl<'a> Rounds<'a> {
     ) -> Rounds<'a> {
         let history = cluster.list_outlines();
         let mut nodes = past.survivors();
+
         // A role that got no request in the run gets none now.
         for role in roles {
             if history.iter().all(|entry| role.binary_search(&entry.node).is_err()) {
                 nodes.retain(|node| role.binary_search(node).is_err());
             }
         }
+
         let successes = || history.iter().filter(|entry| entry.is_ok);
         let mut silent: IndexMap<_, _> = successes().map(|entry| (entry.node, entry.invoked)).collect();
         silent.retain(|node, _| nodes.binary_search(node).is_ok());
@@ -106,6 +108,7 @@ impl<'a> Rounds<'a> {
             let mut failure = None;
             let served_before = served_count;
             let is_repeated = served_count == requests.len();
+
             for &request in if is_repeated { requests } else { &requests[served_count..] } {
                 let entries = self.ask(request, &nodes)?;
                 do_followers_answer |= entries.iter().filter(|entry| has_answer(entry)).count() > 1;
@@ -113,17 +116,20 @@ impl<'a> Rounds<'a> {
                     failure = (!is_repeated).then(|| self.describe_outage(ProblemKind::Silent, &entries));
                     break;
                 }
+
                 served_count += usize::from(!is_repeated);
                 // To wait for the same timeouts at each request would take long.
                 nodes =
                     entries.iter().filter(|entry| !has_timed_out(entry)).map(|entry| entry.node).collect();
             }
+
             let failure = failure
                 .or_else(|| self.find_dead_node(first_request).filter(|_| do_followers_answer))
                 .or_else(|| match lost_writes {
                     LostWrites::Fail => self.cluster.find_lost_write(),
                     LostWrites::Ignore => None,
                 });
+
             match failure {
                 None => return Ok(()),
                 Some(_) if served_count > served_before => {}
@@ -138,6 +144,7 @@ impl<'a> Rounds<'a> {
         self.begin_step();
         let others = self.nodes.iter().copied().filter(|node| Some(*node) != self.last_server);
         let nodes: Vec<NodeId> = self.last_server.into_iter().chain(others).collect();
+
         let mut attempts = 0..;
         while !nodes.is_empty() {
             let mut entries = Vec::new();
@@ -147,6 +154,7 @@ impl<'a> Rounds<'a> {
                     return Ok(());
                 }
             }
+
             self.back_off(self.describe_outage(ProblemKind::NoFinalWrite, &entries))?;
         }
         Ok(())
@@ -196,12 +204,14 @@ impl<'a> Rounds<'a> {
             .zip(nodes)
             .map(|(index, node)| (start + Span::from_nanos(1 + index * gap_nanos), *node))
             .collect();
+
         // A correct node may need longer than the timeout of the load for every request.
         let timeout = self.doubled(self.base_timeout).min(self.deadline.since(start)).max(self.base_timeout);
         let entries = self.cluster.ask(request, &targets, timeout).ok_or(CheckError::Stopped)?;
         for entry in entries.iter().filter(|entry| has_answer(entry)) {
             self.silent.swap_remove(&entry.node);
         }
+
         self.last_server =
             entries.iter().find(|entry| entry.is_served).map(|entry| entry.node).or(self.last_server);
         Ok(entries)
@@ -219,6 +229,7 @@ impl<'a> Rounds<'a> {
             Outcome::Ok(()) => "sent a response of the wrong type".to_owned(),
             Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => "gave no answer".to_owned(),
         };
+
         let text = format!(
             "after the faults, no node served `{}` in {}: at {}, {} still {outcome}",
             self.cluster.describe(last.request),
@@ -226,6 +237,7 @@ impl<'a> Rounds<'a> {
             format_time(last.invoked.at),
             last.node
         );
+
         let nodes: IndexSet<NodeId> = entries.iter().map(|entry| entry.node).collect();
         (Problem::new(kind, text), Citation::of(last.invoked).with_all(self.last_write).with_nodes(nodes))
     }

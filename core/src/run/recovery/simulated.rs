@@ -64,10 +64,12 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'_, '_, 'a, N, W> {
                 sim.run_with_checks(may_go_on).unwrap_or(RunOutcome::Done)
             }
         });
+
         sim.report_logs();
         if problem.is_some() || matches!(outcome, Ok(RunOutcome::MaxEvents(_))) {
             return None;
         }
+
         *problem = RunEnd {
             messages: Vec::new(),
             outcome,

@@ -114,11 +114,14 @@ pub(super) fn run_candidate(
                 *anchor = found;
             }
         }
+
         if is_interrupted(&probe.summary) || aims.iter().all(|(saved, anchor)| *anchor == saved.to_anchor()) {
             return probe;
         }
+
         observer.reset();
     }
+
     run_anchored(protocol, candidate, &aims, observer)
 }
 

@@ -52,6 +52,7 @@ impl Clues {
             request: anchor.request.and_then(&position),
             ..anchor.clone()
         };
+
         let anchors = match protocol.locate_clients() {
             Clients::Programs => summary.programs.anchors.iter().flatten().map(to_listed).collect(),
             Clients::Simulated => Vec::new(),
@@ -59,17 +60,21 @@ impl Clues {
         let Some(evidence) = summary.evidence().filter(|_| summary.verdict == Verdict::Fail) else {
             return Clues { aimed_hits, anchors, ..Clues::default() };
         };
+
         let cited = &evidence.operations;
         let listed = cited.iter().filter(|operation| !operation.is_final);
         let mut operations: Vec<usize> = listed.filter_map(|operation| position(operation.index)).collect();
         operations.sort_unstable();
         operations.dedup();
+
         let mut nodes: Vec<NodeId> = cited.iter().map(|operation| operation.node).collect();
         if nodes.is_empty() {
             nodes.clone_from(&evidence.nodes);
         }
+
         nodes.sort_unstable();
         nodes.dedup();
+
         // A check that cites requests runs at the end, as a final request does.
         let is_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
         let needs_final_requests = cited.iter().any(|operation| operation.is_final || is_check);
@@ -115,9 +120,11 @@ impl Clues {
         if before.len() == after.len() {
             return Clues { played_faults: None, ..self.clone() };
         }
+
         let is_same = |a: &ExplicitOperation, b: &ExplicitOperation| {
             (a.at, a.client, a.node) == (b.at, b.client, b.node) && a.request == b.request
         };
+
         // Both lists have the same order, so one pass finds all that remain.
         let mut operations = Vec::new();
         let mut kept = Vec::new();
@@ -127,6 +134,7 @@ impl Clues {
                 kept.push(index);
             }
         }
+
         let to_kept = |anchor: &AnchoredFault| AnchoredFault {
             request: kept.iter().position(|index| Some(*index) == anchor.request),
             ..anchor.clone()

@@ -147,6 +147,7 @@ impl<'a> Controls<'a> {
         if let Some(result) = self.known(control, subject) {
             return result;
         }
+
         let Subject { scenario, lost_after_wipes, record } = subject;
         let result = match control {
             Control::NeedsFaults => {
@@ -163,6 +164,7 @@ impl<'a> Controls<'a> {
                 !self.fails_check(&self.run(&with_only_requests(scenario, &record.list_successes())))
             }
         };
+
         lock(&self.results).insert((control, key_of(scenario)), result);
         result
     }

@@ -65,6 +65,7 @@ impl Cut {
             Some(time) => cut_at(&scenario, round_up(time, 1)),
             None => scenario,
         };
+
         // Where many requests remain, new times would change the order of those that are sent at one instant.
         let keeps_few =
             matches!(self, Cut::CitedAndShort | Cut::Cited | Cut::NearFaults(_) | Cut::Episode(_));
@@ -117,6 +118,7 @@ impl Cut {
                 from_time(scenario, start + Span::from_millis(part(end, n).as_millis() * (n - 1)))?
             }
         };
+
         is_gain(scenario, &cut).then(|| cut.into())
     }
 }
@@ -159,10 +161,12 @@ fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scena
     let mut kept: BTreeSet<_> = clues.operations.iter().copied().collect();
     let edges: Vec<_> =
         scenario.faults.iter().flat_map(|fault| [Some(fault.at), end_of(fault)]).flatten().collect();
+
     for edge in &edges {
         let next = by_time.partition_point(|index| operations[*index].at < *edge);
         kept.extend(&by_time[next.saturating_sub(count)..by_time.len().min(next + count)]);
     }
+
     let last = kept.iter().map(|index| operations[*index].at).chain(edges).max()?;
     let cut = with_only(scenario, &kept.into_iter().collect::<Vec<_>>());
     (2 * request_count(&cut) <= operations.len()).then(|| cut_at(&cut, round_up(last, 1)))
@@ -175,12 +179,14 @@ fn with_exact_aims(scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
     if clues.aimed_hits.is_empty() || !scenario.faults.iter().any(counts) {
         return None;
     }
+
     let aim = |(index, fault): (usize, &Fault)| {
         let FaultKind::Aimed(aimed) = &fault.fault else { return Some(fault.clone()) };
         let at = clues.aimed_hits.iter().find(|hit| hit.index == index)?.first_from;
         let lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
         Some(Fault { at, lasts, fault: FaultKind::Aimed(AimedFault { nth: 1, ..aimed.clone() }) })
     };
+
     Some(Scenario {
         faults: scenario.faults.iter().enumerate().filter_map(aim).collect(),
         ..scenario.clone()

@@ -36,6 +36,7 @@ pub(super) fn advance_faults(
         fault.at = advance(fault.at);
         kept.push(fault);
     }
+
     let end = advance(storm_end(scenario)?.max(old.at));
     Some(cut_at(&Scenario { faults: kept, ..scenario.clone() }, end))
 }

@@ -42,6 +42,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
     if scenario.system.is_none() || !scenario.deviations.is_empty() {
         return None;
     }
+
     let operations = scenario.operations.as_deref()?;
     let mut kept = list_suspects(scenario, clues);
     let suspect_at = kept.iter().map(|index| operations[*index].at).min()?;
@@ -49,6 +50,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
     kept.extend(
         faults.iter().filter(|fault| fault.at > suspect_at).filter_map(|fault| find_hit(fault, clues)),
     );
+
     if extent == Extent::Wide {
         kept.extend(list_sent_before(scenario, suspect_at).into_iter().take(2));
     }
@@ -61,6 +63,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         fault.lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
         fault.at = at;
     }
+
     if extent == Extent::Warm {
         let client = operations.iter().find(|operation| operation.at == first)?.client;
         for mut earlier in choose_warm_up(scenario, client, first)? {
@@ -100,6 +103,7 @@ fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
     if !clues.operations.is_empty() {
         return clues.operations.iter().copied().collect();
     }
+
     let find_last_sent = |time| list_sent_before(scenario, time).first().copied();
     if (1..=MAX_UNCITED_FAULTS).contains(&scenario.faults.len()) {
         let to_suspect = |fault: &Fault| find_hit(fault, clues).or_else(|| find_last_sent(fault.at));
@@ -141,6 +145,7 @@ fn select_faults(
     let is_concurrent = |fault: &&Fault| {
         fates.iter().any(|fate| fault.at <= fate.ended && end_of(fault).is_none_or(|end| end > fate.sent))
     };
+
     let (mut selected, mut later): (Vec<&Fault>, Vec<&Fault>) =
         scenario.faults.iter().partition(is_concurrent);
     later.retain(|fault| fault.at > suspect_at);
@@ -149,6 +154,7 @@ fn select_faults(
     if selected.iter().all(|fault| fault.at <= suspect_at) && !later.is_empty() {
         selected.push(later.remove(0));
     }
+
     if extent == Extent::Wide {
         selected.extend(
             later.iter().find(|fault| matches!(fault.fault, FaultKind::Kill(_) | FaultKind::Stop(_))),
@@ -157,5 +163,6 @@ fn select_faults(
             matches!(fault.fault, FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Aimed(_))
         }));
     }
+
     selected.into_iter().cloned().collect()
 }

@@ -24,5 +24,6 @@ pub(super) fn list_shorter_flows(request: &Raw) -> Vec<Raw> {
         let kept = serde_json::to_string(&tail[..length]).expect("the requests are JSON");
         Raw(format!("{},\"then\":{kept}}}", &first[..first.len() - 1]))
     };
+
     (0..tail.len()).map(shorten).collect()
 }

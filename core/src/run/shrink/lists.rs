@@ -71,9 +71,11 @@ impl List {
                 scenario.members().iter().map(|node| clues.nodes.binary_search(&node).is_ok()).collect()
             }
         };
+
         let mut positions: Vec<usize> = (0..is_cited.len())
             .filter(|position| is_cited[*position] == (entries == Entries::Cited))
             .collect();
+
         // The programs of a system rely on the counts that its file gives.
         if let (List::Nodes, Some(system)) = (self, &scenario.system) {
             let present: Vec<NodeId> = scenario.members().iter().collect();
@@ -95,11 +97,13 @@ impl List {
                 if positions.len() == present.len() {
                     return None;
                 }
+
                 let removed = NodeSet::from_nodes(positions.iter().map(|position| present[*position]));
                 smaller = without_nodes(scenario, &removed);
                 if nodes_without_clients(&smaller).len() == present.len() - positions.len() {
                     return None;
                 }
+
                 // No node can be expected to pass in a split topology.
                 // A full mesh stays connected whichever nodes are removed.
                 if !is_connected(&smaller) && is_connected(scenario) {
@@ -137,10 +141,12 @@ pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scen
     smaller.edges = scenario.edges.as_ref().map(|edges| edges.without(removed));
     smaller.network.links =
         scenario.network.links.iter().filter_map(|change| link_without_nodes(change, removed)).collect();
+
     // A limit between regions is an error in a scenario without regions.
     if let (None, Some(limits)) = (&smaller.regions, &mut smaller.network.bandwidth) {
         limits.between_regions = None;
     }
+
     smaller.groups = scenario.groups.iter().filter_map(|group| group_without_nodes(group, removed)).collect();
     smaller.faults = scenario.faults.iter().filter_map(|fault| fault_without_nodes(fault, removed)).collect();
     smaller.deviations.retain(|deviation| !deviation.nodes().any(|node| removed.contains(node)));
@@ -171,6 +177,7 @@ fn link_without_nodes(change: &LinkOverride, removed: &NodeSet) -> Option<LinkOv
         None => Some(None),
         Some(nodes) => subtract(nodes, removed).map(Some),
     };
+
     let between = match &change.between {
         None => None,
         Some([a, b]) => Some([subtract(a, removed)?, subtract(b, removed)?]),

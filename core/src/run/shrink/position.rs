@@ -65,6 +65,7 @@ impl Shrinker {
                 }
                 (None, other) => other,
             };
+
         self.propose_after_change();
     }
 }
@@ -94,6 +95,7 @@ impl FromStr for SearchPosition {
             }),
             _ => return Err(ADVICE),
         };
+
         let place = [length as usize, start as usize];
         Ok(SearchPosition { pass: pass as usize, place, has_progressed: progress > 0, polished })
     }

@@ -134,10 +134,12 @@ impl Reason {
         if !candidate.has_all_roles(protocol.role_layout(&candidate.protocol).as_ref()) {
             return false;
         }
+
         let must_check_topology = self.keeps_connected() || dead_links(candidate).next().is_some();
         if self.is_connected && must_check_topology && !is_connected(candidate) {
             return false;
         }
+
         let summary = self.symptom.run(protocol, candidate);
         self.symptom.is_shown_by(candidate, &summary)
             && self.no_disk_left == has_no_disk_left(protocol, candidate, &summary)

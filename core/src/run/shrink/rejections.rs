@@ -63,6 +63,7 @@ impl Outline {
             scenario: map_times(scenario, |_| Time::ZERO),
             anchors: anchors.iter().map(to_timeless).collect(),
         };
+
         Some(Outline {
             key: timeless.to_key(),
             offsets: starts.iter().map(|start| start.since(origin)).collect(),
@@ -79,6 +80,7 @@ impl Outline {
             Gain::Entries => new <= old && is_rounded((new, old)),
             Gain::Settings => new <= old,
         };
+
         self.key == rejected.key
             && self.offsets.iter().zip(&rejected.offsets).all(is_rounded)
             && self.margins.iter().zip(&rejected.margins).all(is_no_wider)
@@ -133,6 +135,7 @@ mod tests {
                 shrinker.reject();
             }
         }
+
         assert!(shrinker.smallest().operations.iter().flatten().next().is_none());
         // Once with the request, and once without.
         assert_eq!(faultless_count, 2);

@@ -130,17 +130,20 @@ impl<'a> Search<'a> {
         let clues = Clues::from_run(self.protocol, summary, |index| positions.get(&index).copied())
             .with_record(record.clone());
         let roles = self.protocol.role_layout(&scenario.protocol);
+
         let mut shrinker =
             Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
         if let Some(position) = self.start {
             shrinker.move_to(position);
         }
+
         let lost = lost_after_wipes(summary);
         let original = Subject { scenario, lost_after_wipes: lost.as_deref(), record: &record };
         let reference =
             self.reference.and_then(|(protocol, name)| Reference::unchecked(protocol, name, scenario));
         let required_failures = if self.is_repeatable { 1 } else { 2 };
         let fault_free = &FaultFreeVerdicts::default();
+
         let mut state = SearchState {
             search: self,
             symptom,
@@ -153,6 +156,7 @@ impl<'a> Search<'a> {
             decided: IndexSet::default(),
             streak: Streak { is_accepting: true, length: 0 },
         };
+
         loop {
             let end = state.advance(keep_going);
             if let Some((summary, timeline)) = state.check_result()? {
@@ -258,10 +262,12 @@ impl SearchState<'_> {
             let outcome = self.trials.outcome(key);
             let is_spent =
                 self.decided.len() as u64 >= self.search.max_candidates && !self.decided.contains(&key);
+
             // Only a known rejection is certain to take no run.
             if is_spent || (!matches!(outcome, Some(None)) && !keep_going(self.shrinker.smallest())) {
                 return End::Stopped;
             }
+
             let Some(outcome) = outcome else {
                 let batch = self.predict_candidates();
                 if self.shrinker.smallest().program.is_none() {
@@ -273,12 +279,15 @@ impl SearchState<'_> {
                         return End::Stopped;
                     }
                 }
+
                 // What has been paid for counts, even if the budget has ended meanwhile.
                 if let Some(outcome) = self.trials.outcome(key) {
                     self.decide(key, outcome.cloned());
                 }
+
                 continue;
             };
+
             self.decide(key, outcome.cloned());
         }
         End::FixedPoint
@@ -313,6 +322,7 @@ impl SearchState<'_> {
                 lost_after_wipes: failed.lost_after_wipes.as_deref(),
                 record: &failed.clues.record,
             };
+
             // A candidate without faults is its own control, and no later candidate could get them back.
             let is_strict = |control: &Control| {
                 self.strict_controls.contains(control)
@@ -320,14 +330,17 @@ impl SearchState<'_> {
             };
             Control::ALL.into_iter().filter(is_strict).all(|control| self.controls.is_met(control, subject))
         });
+
         if self.decided.insert(key) {
             let length =
                 if self.streak.is_accepting == failed.is_some() { self.streak.length + 1 } else { 1 };
             self.streak = Streak { is_accepting: failed.is_some(), length };
         }
+
         let Some(Failed { clues, lost_after_wipes }) = failed else {
             return self.shrinker.reject();
         };
+
         let clues = clues.with_keys(self.search.protocol, candidate);
         self.shrinker.accept_with(clues);
         self.accepted.push(Checkpoint { shrinker: self.shrinker.clone(), lost_after_wipes });
@@ -341,6 +354,7 @@ impl SearchState<'_> {
         let is_program = self.shrinker.smallest().program.is_some();
         let head_start = if is_program { PROGRAM_HEAD_START } else { 0 };
         let size = self.search.jobs.clamp(1, self.streak.length + 1 + head_start);
+
         // Most candidates of a program are rejected.
         let expects_acceptance = self.streak.is_accepting && (!is_program || self.streak.length >= 2);
         let mut lookahead = self.shrinker.clone();
@@ -356,9 +370,11 @@ impl SearchState<'_> {
                     expects_acceptance
                 }
             };
+
             if batch.len() == size {
                 break;
             }
+
             if is_accepted {
                 lookahead.accept_with(lookahead.clues.predict(lookahead.smallest(), &candidate.scenario));
             } else {
@@ -375,6 +391,7 @@ impl SearchState<'_> {
         let subject = checkpoint.subject();
         let is_original = self.accepted.len() == 1;
         let controls = Control::ALL.into_iter().filter(|_| !is_original);
+
         // The caller checks a program for determinism. If it failed that check, one of two runs has to fail.
         let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };
         let tasks: Vec<_> = controls.map(Task::Control).chain((0..run_count).map(Task::Run)).collect();
@@ -382,6 +399,7 @@ impl SearchState<'_> {
             Task::Control(control) => Some(Check::Control(control, self.controls.is_met(control, subject))),
             Task::Run(index) => Some(Check::Run(Box::new(self.run_in_full(subject.scenario, index)))),
         };
+
         let mut runs = Vec::new();
         let workers = &mut vec![(); self.search.jobs.max(1)];
         let missed = run_in_order(tasks.iter(), workers, check, |check| match check {
@@ -392,11 +410,13 @@ impl SearchState<'_> {
                 ControlFlow::Continue(())
             }
         });
+
         if let Some(control) = missed {
             self.strict_controls.push(control);
             self.return_to(|state, checkpoint| state.controls.is_met(control, checkpoint.subject()));
             return Ok(None);
         }
+
         let runs: Vec<FullRun> =
             runs.into_iter().collect::<Result<_, _>>().map_err(SearchError::Unreadable)?;
         let digests = [runs[0].0.digest, runs[runs.len() - 1].0.digest];
@@ -409,6 +429,7 @@ impl SearchState<'_> {
         if is_original || !self.trials.restore_settling(&self.decided) {
             return Err(SearchError::NotDeterministic(digests));
         }
+
         self.return_to(|state, checkpoint| {
             let scenario = checkpoint.shrinker.smallest();
             state.symptom.is_shown_by(scenario, &state.symptom.run(state.search.protocol, scenario))
@@ -430,6 +451,7 @@ impl SearchState<'_> {
             };
             (summary, timeline)
         };
+
         // A signal ends only the runs that are in progress.
         Ok(Some(run()).filter(|(summary, _)| !is_interrupted(summary)).unwrap_or_else(run))
     }

@@ -73,6 +73,7 @@ impl Setting {
     pub(super) fn next(self, scenario: &Scenario) -> Option<Setting> {
         let operation_count = scenario.operations.as_ref().map_or(0, Vec::len);
         let is_small = operation_count + scenario.faults.len() <= MAX_STEPS_TO_POLISH;
+
         // These many candidates would cost a program more time than all others.
         let has_removals = is_small && scenario.faults.len() > 1 && scenario.program.is_none();
         let removal = |i| (has_removals && i < scenario.faults.len()).then_some(Setting::FaultRemoval(i));
@@ -81,6 +82,7 @@ impl Setting {
         let fault = |i| {
             if is_small && i < scenario.faults.len() { Some(Setting::FaultDuration(i)) } else { operation(0) }
         };
+
         let gap = |i| if i + 1 < instants(scenario).len() { Setting::Gap(i) } else { Setting::Network };
         Some(match self {
             Setting::TimeLimit => Setting::Variation,
@@ -114,6 +116,7 @@ impl Setting {
             edit(&mut copy);
             candidates.push(copy);
         };
+
         match self {
             Setting::Network => {
                 for network in shrink_network(&scenario.network) {
@@ -158,6 +161,7 @@ impl Setting {
                         length.min(if max == MILLISECOND { min_gap(scenario, index) } else { max })
                     })
                 };
+
                 candidates.extend(without_idle_time(scenario));
                 candidates
                     .extend([MILLISECOND, SHORT_GAP, Span::from_secs(1)].into_iter().filter_map(squeezed));
@@ -211,6 +215,7 @@ impl Setting {
                 for request in operation.into_iter().flat_map(|it| list_shorter_flows(&it.request)) {
                     propose(&|copy| copy.operations.get_or_insert_default()[index].request = request.clone());
                 }
+
                 if scenario
                     .operations
                     .iter()
@@ -244,6 +249,7 @@ fn shrink_network(network: &NetworkConfig) -> Vec<NetworkConfig> {
     add(NetworkConfig { duplicate: Chance::NEVER, ..network.clone() });
     add(NetworkConfig { links: Vec::new(), ..network.clone() });
     add(NetworkConfig { bandwidth: None, ..network.clone() });
+
     let unshared = network.bandwidth.clone().map(|limits| Bandwidth { share: false, ..limits });
     add(NetworkConfig { bandwidth: unshared, ..network.clone() });
     add(NetworkConfig { longest: None, ..network.clone() });
@@ -252,6 +258,7 @@ fn shrink_network(network: &NetworkConfig) -> Vec<NetworkConfig> {
     for latency in shrink_latency(network.latency) {
         add(NetworkConfig { latency, ..network.clone() });
     }
+
     for pair_latency in shrink_latency(network.pair_latency) {
         add(NetworkConfig { pair_latency, ..network.clone() });
     }
@@ -288,6 +295,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
             ..without_references(scenario, &removed)
         });
     }
+
     if scenario.edges.is_some() {
         candidates.push(Scenario { edges: None, ..scenario.clone() });
     }
@@ -297,23 +305,28 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     if scenario.topology_seed.is_some() {
         candidates.push(Scenario { topology_seed: None, ..scenario.clone() });
     }
+
     for index in 0..scenario.groups.len() {
         let mut groups = scenario.groups.clone();
         groups.remove(index);
+
         // Explicit operations ignore the weights of clients. But the same nodes must be excused from the
         // final request.
         for group in &mut groups {
             group.clients = group.clients.filter(|weight| *weight == 0);
         }
+
         let candidate = Scenario { groups, ..scenario.clone() };
         if nodes_without_clients(&candidate) == nodes_without_clients(scenario) {
             candidates.push(candidate);
         }
     }
+
     if scenario.value_sizes().is_some() {
         let workload = edit_settings(&scenario.workload, |settings| settings.remove_key("size"));
         candidates.push(Scenario { workload, ..scenario.clone() });
     }
+
     if scenario.regions.is_some() {
         let mut copy = Scenario { regions: None, ..scenario.clone() };
         if let Some(limits) = &mut copy.network.bandwidth {
@@ -321,6 +334,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         }
         candidates.push(copy);
     }
+
     let with_client_of_node =
         |operation: &ExplicitOperation| ExplicitOperation { client: operation.node.0, ..operation.clone() };
     let operations = scenario.operations.as_deref().unwrap_or_default();
@@ -328,6 +342,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         let operations = Some(operations.iter().map(with_client_of_node).collect());
         candidates.push(Scenario { operations, concurrency: None, ..scenario.clone() });
     }
+
     if scenario.concurrency.is_some() {
         candidates.push(Scenario { concurrency: None, ..scenario.clone() });
     }
@@ -355,10 +370,12 @@ fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let (Some(&[start, end]), Some(&last)) = (instants.get(index..index + 2), instants.last()) else {
         return Vec::new();
     };
+
     let length = end - start;
     if length <= SHORT_GAP || length.as_nanos() < (last - instants[0]).as_nanos() / 8 {
         return Vec::new();
     }
+
     let min = min_gap(scenario, index);
     let with_length = |new| with_gaps(scenario, |gap, old| if gap == index { new } else { old });
     [min, round_fraction(length, 8), round_fraction(length, 2)].into_iter().filter_map(with_length).collect()
@@ -374,6 +391,7 @@ fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
         copy.faults.remove(other);
         copy
     };
+
     let with_seed = |step| Scenario { seed: scenario.seed.wrapping_add(step), ..without.clone() };
     let gap = instants(&without).partition_point(|time| *time <= at).saturating_sub(1);
     let with_shorter_gap = |step| {
@@ -381,6 +399,7 @@ fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
             |old: Span| Span::from_nanos(old.as_nanos() / REMOVAL_TRIES * step).max(MILLISECOND).min(old);
         with_gaps(&without, |index, old| if index == gap { shorten(old) } else { old })
     };
+
     let pairs = (index..without.faults.len()).map(without_other);
     pairs
         .chain((1..=REMOVAL_TRIES).map(with_seed))
@@ -396,6 +415,7 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
         if nodes.len() < 2 {
             continue;
         }
+
         for index in 0..nodes.len() {
             let mut smaller = kind.clone();
             let mut remaining = nodes.clone();
@@ -416,6 +436,7 @@ fn narrow_to_requests(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
     for time in requests.filter(|time| (fault.at..end).contains(time)) {
         periods.extend([(round_down(time, 1), end), (fault.at, round_up(time, 1))]);
     }
+
     periods.retain(|(from, until)| *from >= fault.at && until.since(*from) < end.since(fault.at));
     periods.sort_by_key(|(from, until)| (until.since(*from), *from));
     periods.dedup();

@@ -67,12 +67,14 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         if std::mem::replace(&mut reached[node.index()], true) {
             continue;
         }
+
         unreached_count -= 1;
         let mut visit = |peer: NodeId| {
             if !reached[peer.index()] && is_usable(node, peer) {
                 stack.push(peer);
             }
         };
+
         // `None` means that all other nodes are neighbours.
         match neighbours.neighbours_of(node) {
             None if dead.is_empty() => return true,

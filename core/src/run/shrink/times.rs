@@ -39,6 +39,7 @@ pub(super) fn cut_at(scenario: &Scenario, end: Time) -> Scenario {
     let end = end.max(load_start(scenario) + MILLISECOND);
     let mut cut = scenario.clone();
     cut.operations.get_or_insert_default().retain(|operation| operation.at < end);
+
     // A node that joins later is missing until then.
     cut.faults.retain(|fault| fault.at < end || matches!(fault.fault, FaultKind::Join(_)));
     cut.deviations.retain(|deviation| deviation.injection_point().at < end);
@@ -113,6 +114,7 @@ pub(super) fn with_gaps(scenario: &Scenario, new_length: impl Fn(usize, Span) ->
     for (index, pair) in old.windows(2).enumerate() {
         new.push(new[index] + new_length(index, pair[1] - pair[0]));
     }
+
     let map = |time: Time| match old.partition_point(|instant| *instant <= time).checked_sub(1) {
         None => time,
         Some(index) => new[index] + (time - old[index]),
@@ -126,15 +128,18 @@ pub(super) fn map_times(scenario: &Scenario, map: impl Fn(Time) -> Time) -> Scen
     for operation in copy.operations.iter_mut().flatten() {
         operation.at = map(operation.at);
     }
+
     for fault in &mut copy.faults {
         if let Some(end) = end_of(fault) {
             fault.lasts = Some(map(end).since(map(fault.at)).max(Span::from_nanos(1)));
         }
         fault.at = map(fault.at);
     }
+
     for deviation in &mut copy.deviations {
         *deviation = deviation.map_times(&map);
     }
+
     if let Some(end) = storm_end(scenario) {
         let new_end = Time::from_nanos(map(end).as_nanos().next_multiple_of(MILLISECOND.as_nanos()));
         set_storm_end(&mut copy, new_end.max(load_start(scenario) + MILLISECOND).min(end));
@@ -154,6 +159,7 @@ pub(super) fn round_all(scenario: &Scenario, unit_millis: u64) -> Option<Scenari
     for operation in copy.operations.iter_mut().flatten() {
         operation.at = rounded(scenario, operation.at, unit_millis);
     }
+
     for fault in &mut copy.faults {
         fault.at = rounded(scenario, fault.at, unit_millis);
         if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER)
@@ -162,5 +168,6 @@ pub(super) fn round_all(scenario: &Scenario, unit_millis: u64) -> Option<Scenari
             fault.lasts = Some(Span::from_millis(millis));
         }
     }
+
     (start_times(&copy) != start_times(scenario) || copy.faults != scenario.faults).then_some(copy)
 }

@@ -92,6 +92,7 @@ impl<'a> Trials<'a> {
         } else {
             is_independent_of_settling(summary).then_some(Span::ZERO)
         };
+
         // The checks of a system judge it when it has settled.
         let is_of_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
         let short_settle = short_settle.filter(|settle| *settle < failing.settle && !is_of_check);
@@ -103,6 +104,7 @@ impl<'a> Trials<'a> {
             is_connected: is_connected(failing),
             short_settle,
         };
+
         Trials { runner, outcomes: IndexMap::default() }
     }
 
@@ -151,6 +153,7 @@ impl CandidateRunner<'_> {
         if has_passed_as_control || (self.is_connected && !is_connected(candidate)) {
             return Some(None);
         }
+
         let shortened = self.short_settle.map(|settle| Scenario { settle, ..candidate.clone() });
         let mut failed = None;
         for _ in 0..self.required_failures {
@@ -162,10 +165,12 @@ impl CandidateRunner<'_> {
             if shortened.is_none() && !has_faults(candidate) {
                 lock(self.fault_free).insert(key, self.symptom.is_absent_from(candidate, &summary));
             }
+
             let has_settled_enough = shortened.is_none() || is_independent_of_settling(&summary);
             if !has_settled_enough || !self.symptom.is_shown_by(candidate, &summary) {
                 return Some(None);
             }
+
             failed = Some(Failed { clues, lost_after_wipes: lost_after_wipes(&summary) });
         }
         Some(failed)

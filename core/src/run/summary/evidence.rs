@@ -122,6 +122,7 @@ impl ErasedEntry<'_> {
             Outcome::Fail(reason) => (Outcome::Fail(reason.clone()), None),
             Outcome::Info(reason) => (Outcome::Info(reason.clone()), None),
         };
+
         ErasedEntry {
             entry: Entry { client, node, request, phase, invoked, completed, outcome },
             request_text: W::describe_request(request),
@@ -144,6 +145,7 @@ impl ErasedEntry<'_> {
             }
             Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => (None, "no answer".to_owned()),
         };
+
         let request_text =
             self.request_text.clone().unwrap_or_else(|| describe_payload(request, MAX_TEXT_CHARS));
         CitedOperation {
@@ -245,6 +247,7 @@ impl<'a> CitationResolver<'a> {
                 None => earliest = self.ended,
             }
         }
+
         // Of two references to one operation, the first counts.
         references.sort_by_key(|reference| reference.invoked);
         references.dedup_by_key(|reference| reference.invoked);
@@ -256,6 +259,7 @@ impl<'a> CitationResolver<'a> {
             }
             cited.push((role, operation, keys));
         }
+
         let known_at = cited.iter().map(|(role, operation, _)| self.known_at(*role, operation));
         let certain_at = known_at.fold(earliest, Time::max);
         cited.retain(|(_, operation, _)| operation.invoked <= certain_at);
@@ -264,6 +268,7 @@ impl<'a> CitationResolver<'a> {
         let mut nodes: IndexSet<_> = offender.into_iter().collect();
         nodes.extend(cited.iter().map(|(_, operation, _)| operation.node));
         nodes.extend(other_nodes.into_iter().take(MAX_OTHER_NODES));
+
         let request_keys: IndexSet<&Value> = cited.iter().flat_map(|(.., keys)| keys).collect();
         let keys = keys.unwrap_or_else(|| request_keys.into_iter().cloned().collect());
         let proof = proof.and_then(|(mut proof, operations)| {
@@ -271,6 +276,7 @@ impl<'a> CitationResolver<'a> {
             *proof.operations_mut() = operations.collect::<Option<_>>()?;
             Some(proof)
         });
+
         let operations = cited.into_iter().map(|(_, operation, _)| operation).collect();
         Evidence { certain_at, nodes: nodes.into_iter().collect(), keys, operations, offending, proof }
     }

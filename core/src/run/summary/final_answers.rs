@@ -56,9 +56,11 @@ impl FinalAnswers {
                 Outcome::Open => {}
             }
         }
+
         if failures.is_empty() {
             return answers;
         }
+
         for entry in history {
             let has_answered = entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_));
             let may_have_left =
@@ -67,6 +69,7 @@ impl FinalAnswers {
                 failures.swap_remove(&entry.node);
             }
         }
+
         failures.sort_keys();
         answers.failures.extend(failures);
         answers
@@ -117,6 +120,7 @@ impl Summary {
 pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<(String, WarningKind)> {
     let FinalAnswers { request, is_unasked, has_only_unused, is_judged, has_success, failures } =
         &summary.stats.final_answers.clone();
+
     // Missing answers may be a consequence of another problem.
     // The built-in judges also report them in their own terms.
     if *is_judged
@@ -126,6 +130,7 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
     {
         return Vec::new();
     }
+
     summary.stats.final_answers.is_judged = true;
     let faults = PermanentFaults::new(scenario, summary);
     if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
@@ -134,12 +139,14 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
         summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
         return Vec::new();
     }
+
     if *has_only_unused {
         summary.verdict = Verdict::Unknown;
         let text = "all nodes that clients use are down or paused forever, so no final state is known";
         summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
         return Vec::new();
     }
+
     let mut excused = Vec::new();
     let mut refusing = Vec::new();
     for (node, reason) in failures {
@@ -158,10 +165,12 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
             }
         }
     }
+
     if !summary.problems.is_empty() {
         summary.verdict = Verdict::Fail;
         return Vec::new();
     }
+
     let mut warnings = Vec::new();
     if !excused.is_empty() {
         let text = format!(
@@ -176,6 +185,7 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
             summary.add_missing_answer(ProblemKind::NoFinalAnswer, text, excused.first().copied());
         }
     }
+
     if !refusing.is_empty() {
         let text = format!(
             "{} answered the final `{request}` with an error about the state, such as 20. The verdict covers this only if the judge \
@@ -199,11 +209,13 @@ pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     if !is_excused {
         return None;
     }
+
     let nodes: Vec<NodeId> = failures.drain(..).map(|(node, _)| node).collect();
     let warning = format!(
         "{} refused the final `{request}`. The verdict covers only the other nodes",
         abbreviate_nodes(&nodes)
     );
+
     let has_writes = summary.metric("acknowledged") != Some(Metric::Count(0));
     summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
     summary.problems.clear();
@@ -228,6 +240,7 @@ impl PermanentFaults {
             impaired: IndexSet::default(),
             cuts: Vec::new(),
         };
+
         for fault in summary.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER)) {
             if !matches!(fault.fault, FaultKind::Join(_)) {
                 permanent.impaired.extend(fault.hosts().into_iter().flat_map(NodeSet::iter));
@@ -236,10 +249,12 @@ impl PermanentFaults {
                 permanent.cuts.push(Box::new(move |from, to| cut.cuts(from, to)));
             }
         }
+
         for change in dead_links(scenario) {
             let links = Override::new(change, &permanent.members);
             permanent.cuts.push(Box::new(move |from, to| links.covers(from, to)));
         }
+
         if scenario.network.loss == Chance::ALWAYS {
             permanent.cuts.push(Box::new(|_, _| true));
         }
@@ -252,6 +267,7 @@ impl PermanentFaults {
         if self.impaired.is_empty() && self.cuts.is_empty() {
             return false;
         }
+
         let is_cut = |peer: NodeId| self.cuts.iter().any(|cuts| cuts(node, peer) || cuts(peer, node));
         let is_reachable = |peer: &NodeId| *peer == node || !(self.impaired.contains(peer) || is_cut(*peer));
         let reachable_count = self.members.iter().filter(is_reachable).count();

@@ -30,6 +30,7 @@ pub fn mask_summary(summary: &mut Summary, mask: &dyn Fn(&str) -> String) {
     for text in summary.stories.iter_mut().chain(&mut summary.warnings).chain(rows) {
         *text = mask(text);
     }
+
     summary.warning_kinds = original.warning_kinds.iter().map(|(text, kind)| (mask(text), *kind)).collect();
     summary.programs.mask(mask);
 
@@ -37,9 +38,11 @@ pub fn mask_summary(summary: &mut Summary, mask: &dyn Fn(&str) -> String) {
     for (problem, evidence) in std::mem::take(&mut table.by_problem) {
         table.by_problem.entry(mask_problem(&problem)).or_insert(evidence);
     }
+
     for evidence in table.by_problem.values_mut().chain(table.unanswered.values_mut()) {
         mask_evidence(evidence, mask);
     }
+
     let masked_problems = summary.problems.clone();
     table.unmasked = Some(Arc::new(Unmasked { summary: original, masked_problems }));
 }

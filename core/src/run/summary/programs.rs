@@ -183,6 +183,7 @@ impl ProgramIncidents {
         {
             error.stderr.drain(..=previous_occurrence);
         }
+
         let is_new = self.errors.iter().all(|known| known.stderr.last() != error.stderr.last());
         if is_new && self.errors.len() < MAX_ERRORS {
             self.errors.push(error);
@@ -252,15 +253,19 @@ impl ProgramIncidents {
         for failure in failures {
             texts.extend(failure.stderr.iter_mut().chain(&mut failure.last_input));
         }
+
         for error in errors {
             texts.extend(&mut error.stderr);
         }
+
         for quote in quotes {
             texts.extend(quote.lines.iter_mut().chain([&mut quote.heading]));
         }
+
         for wait in hang.iter_mut().flat_map(|hang| &mut hang.waits) {
             texts.extend([&mut wait.waiter, &mut wait.awaited]);
         }
+
         for text in texts {
             *text = mask(text);
         }

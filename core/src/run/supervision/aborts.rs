@@ -40,12 +40,14 @@ pub(super) fn hold_back(watchdog: std::thread::Thread) -> std::io::Result<()> {
         }
         _ = io::copy(&mut barrier, &mut io::sink());
     };
+
     super::spawn_and_wait(1 << 16, Box::new(open_barrier_later))?;
 
     register(SIGABRT, signal_writer)?;
     // This makes the pipe non-blocking, so the loop ends when it is full.
     register(SIGABRT, barrier_writer.try_clone()?)?;
     while barrier_writer.write(&[0; 4_096]).is_ok() {}
+
     // The standard library has this call only for sockets, but it works for any file.
     UnixStream::from(OwnedFd::from(barrier_writer)).set_nonblocking(false)
 }

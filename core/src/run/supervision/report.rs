@@ -69,6 +69,7 @@ impl Symptom {
                 "is still waiting. Look for a lock, a sleep, or output that nothing reads".to_owned()
             }
         };
+
         format!("{} was handling {input} at {}, and {outcome}.", call.node, format_time(call.at))
     }
 }
@@ -116,8 +117,10 @@ pub(super) fn end_process(
         scenario: recipe.filter(|recipe| recipe.reseed.is_none()).map(|recipe| recipe.scenario),
         thread_name: run.thread.name.clone(),
     };
+
     let reporter = *lock(&REPORTER);
     let code = reporter(&stuck).into();
+
     // The usual exit cleans up, for which it needs a lock that a stack overflow leaves taken.
     #[cfg(unix)]
     signal_hook::low_level::exit(code);
@@ -143,6 +146,7 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
     if let Some(scenario) = &stuck.scenario {
         text += &ScenarioText::new(scenario.to_concise_json()).save(&[RUN]);
     }
+
     write_to_stderr(&text);
     TEST_FAILED
 }

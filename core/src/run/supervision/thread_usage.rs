@@ -86,6 +86,7 @@ fn is_any_thread_writing() -> Option<bool> {
         "aarch64" => ["64", "66"],
         _ => return None,
     };
+
     for thread in std::fs::read_dir("/proc/self/task").ok()? {
         let call = std::fs::read_to_string(thread.ok()?.path().join("syscall")).ok()?;
         if writes.contains(&call.split(' ').next()?) {

@@ -58,6 +58,7 @@ impl Delay {
             let is_late = self.first_usage.is_none() && POLL_INTERVAL * self.polls >= limit;
             return is_late.then_some(Symptom::RealTime(limit));
         };
+
         if aborts::is_pending() && usage.is_aborting {
             return Some(if usage.has_faulted { Symptom::StackOverflow } else { Symptom::Abort });
         }
@@ -68,6 +69,7 @@ impl Delay {
                 self.blocked += waited;
             }
         }
+
         let first = self.first_usage.get_or_insert(usage);
         let cpu_time = usage.cpu_time.saturating_sub(first.cpu_time);
         let has_grown = usage.memory_bytes.saturating_sub(first.memory_bytes) >= MAX_GROWTH_BYTES;
@@ -125,6 +127,7 @@ fn watch(limit: Duration, repeater: &Repeater) {
             if aborts::is_pending() && !run.status.poll() {
                 *delay = Delay::default();
             }
+
             // The second poll shows that the measurement belongs to the same call.
             if run.status.poll()
                 && let usage = run.thread.measure()

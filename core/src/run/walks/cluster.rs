@@ -111,6 +111,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             invariants,
             is_broken: false,
         };
+
         let verdict = catch_node_panic(|| {
             cluster.sim.start_nodes();
             let end = walker.run(&mut cluster);
@@ -139,6 +140,7 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
             if has_sessions {
                 while self.sim.has_unfinished_operations() && self.next_event(FAR_FUTURE) {}
             }
+
             let deadline = at + if at == end { timeout } else { pause };
             for index in reads.clone() {
                 let is_open = |entry: &Entry<_, _>| matches!(entry.outcome, Outcome::Open);
@@ -150,6 +152,7 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
             if verdict != Verdict::Fail || at == end {
                 return verdict;
             }
+
             pause = scale(pause, PAUSE_FACTOR) + Span::from_nanos(1);
         }
     }
@@ -161,6 +164,7 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
         for read in final_reads {
             self.sim.add_operation(Operation { at, ..read.clone() });
         }
+
         if final_reads.is_empty()
             && let Some(plan) = N::Workload::recovery_plan(self.load, self.sim.history())
         {
@@ -170,10 +174,12 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
                 self.sim.add_final_requests(read, ReadOrWrite::Reads, &targets, setup.timeout);
             }
         }
+
         for Operation { node, request, .. } in &self.sim.operations()[first..] {
             let request = Raw(request.body());
             lock(&self.walk).early_reads.push(ExplicitOperation { at, client: node.0, node: *node, request });
         }
+
         first..self.sim.operations().len()
     }
 
@@ -187,6 +193,7 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
         if self.shared.final_reads.is_empty() {
             return reads.is_empty() || reads.any(is_served);
         }
+
         reads
             .all(|index| is_served(index) || self.shared.excused.contains(&self.sim.operations()[index].node))
     }
@@ -196,12 +203,14 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
         if self.is_broken || self.sim.check_end(&mut self.invariants).is_some() {
             return Verdict::Fail;
         }
+
         let mut history = Cow::Borrowed(self.sim.history());
         for index in (0..first_entry).rev() {
             if history[index].phase == Phase::Final {
                 history.to_mut().remove(index);
             }
         }
+
         let log = self.sim.fault_history();
         let run_context =
             RunContext { storm_end: faults_end, ..context(self.sim, &self.shared.setup.members, &log) };

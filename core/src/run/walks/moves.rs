@@ -77,6 +77,7 @@ impl Move {
             // The others are for programs, or have a schedule of their own.
             _ => Vec::new(),
         };
+
         let moves = kinds.iter().flat_map(of_kind);
         moves.filter(|allowed| node_count > 1 || !allowed.needs_peer()).collect()
     }
@@ -129,6 +130,7 @@ impl Move {
                     2 => walks.select(|other| other == node || other == peer),
                     _ => walks.select(|other| other == node || stream.below(2) == 0),
                 };
+
                 let rest =
                     Some(walks.select(|other| !side.contains(other))).filter(|rest| !rest.is_empty())?;
                 FaultKind::Partition(Partition::Groups(vec![Group::Nodes(side), Group::Nodes(rest)]))
@@ -188,12 +190,14 @@ pub(super) fn draw_background(walks: &Walks, stream: &mut Stream) -> Vec<FaultKi
         let has_fault = walks.moves.contains(&needed) && draw_share(stream) < BACKGROUND_SHARE;
         has_fault.then(|| draw_between(low, high, stream))
     };
+
     let links = LinkOverride {
         latency: draw_if(Move::Delay, 0.005, 0.15).map(|units| to_latency(walks, units)),
         loss: draw_if(Move::Garble, 0.05, 0.5).and_then(Chance::new),
         duplicate: draw_if(Move::Garble, 0.05, 0.5).and_then(Chance::new),
         ..LinkOverride::default()
     };
+
     let slow_syncs =
         draw_if(Move::SlowSync, 0.01, 0.2).map(|units| to_slow_sync(walks, walks.select(|_| true), units));
     (links != LinkOverride::default())

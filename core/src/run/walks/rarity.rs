@@ -19,6 +19,7 @@ impl Rarity {
         if index == self.counts.len() {
             self.counts.push((kind, 0.0));
         }
+
         self.counts[index].1 += 1.0;
         self.step_count += 1.0;
 

@@ -76,6 +76,7 @@ impl FailingWalk {
             let mut walker = Walker::new(&self.walks, key, guide);
             let screening = runs.screen_walk(&mut walker)?;
             event_count += super::START_EVENTS + screening.event_count;
+
             let (walk, turns) = walker.finish();
             let size = (walk.faults.len(), turns.len());
             if screening.verdict != Verdict::Fail || size > (best_count, best_turns.len()) {
@@ -88,11 +89,13 @@ impl FailingWalk {
             if summary.fingerprint(&scenario).as_ref() != Some(&self.fingerprint) {
                 continue;
             }
+
             // A walk of the same size is taken, too, because other turns may be needless in it.
             if size.0 < best_count {
                 improved_at = event_count;
                 best = Some(scenario);
             }
+
             best_key = key;
             best_turns = turns;
             best_count = size.0;
@@ -107,6 +110,7 @@ fn draw_candidate(turns: &[Turn], stream: &mut Stream) -> Vec<Turn> {
     if turns.is_empty() {
         return candidate;
     }
+
     let max_length = (turns.len() as u64 >> stream.below(u64::from(turns.len().ilog2()) + 1)).max(1);
     let start = if stream.below(4) == 0 { 0 } else { stream.below(turns.len() as u64) as usize };
     let end = turns.len().min(start + 1 + stream.below(max_length) as usize);

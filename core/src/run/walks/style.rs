@@ -41,6 +41,7 @@ impl Style {
         let has_listed_events = scenario.operations.is_some() || !scenario.faults.is_empty();
         let period = walks.period.end.since(walks.period.start);
         let delay = if has_listed_events { scale(period, draw_share(stream)) } else { Span::ZERO };
+
         // A round of messages has more steps in a larger cluster.
         let size = (walks.nodes.len().clamp(3, 12) - 1) as f64 / 2.0;
         Style {

@@ -114,6 +114,7 @@ fn walk_once(walks: &Walks) -> (Scenario, Vec<(Time, NodeId, u64)>) {
         Key::new(walks.scenario.seed, "walk"),
         Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX },
     );
+
     INPUTS.take();
     of::<Pinger>().trials(&walks.scenario).screen_walk(&mut walker).unwrap();
     let text = walker.finish().0.to_scenario(of::<Pinger>(), &walks.scenario).to_concise_json();
@@ -157,6 +158,7 @@ fn walks_keep_to_the_kinds_the_delay_the_length_and_the_rate() {
                 wiped.extend(nodes.iter());
             }
         }
+
         assert!(wiped.len() <= 1, "{wiped:?}");
 
         let usual = of::<Pinger>().drawn(&walks.scenario).operations;
@@ -165,6 +167,7 @@ fn walks_keep_to_the_kinds_the_delay_the_length_and_the_rate() {
             sent.len() <= usual.len() && sent.iter().zip(&usual).all(|(sent, usual)| sent.at >= usual.at)
         );
     }
+
     assert_eq!(names.into_iter().collect::<Vec<_>>(), ["pause", "wipe"]);
 }
 

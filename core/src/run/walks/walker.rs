@@ -179,6 +179,7 @@ impl Course<'_> {
                 None if deadline == next_request => Cue::Request,
                 None => Cue::Silence,
             };
+
             self.take_turn(cue, stream.next_word(), cluster);
             if matches!(cue, Cue::Request) {
                 next_request = self.clock + stream.exponential(request_gap);
@@ -197,6 +198,7 @@ impl Course<'_> {
             if matches!(cue, Cue::Step { .. }) {
                 deadline = deadline + turn.wait + scale(self.walks.unit, 0.3);
             }
+
             while let Some(step) = self.next_step(deadline, cluster) {
                 if let Cue::Step { step: awaited, skipped_count } = cue
                     && awaited == step
@@ -206,11 +208,14 @@ impl Course<'_> {
                     break;
                 }
             }
+
             if self.is_over(cluster) {
                 return;
             }
+
             self.take_turn(cue, turn.key, cluster);
         }
+
         // The last fault may need some time to do its harm.
         let deadline =
             self.clock + scale(self.walks.unit, draw_share(&mut self.key.with(turns.len() as u64).stream()));
@@ -259,6 +264,7 @@ impl Course<'_> {
         if matches!(cue, Cue::Request) {
             return self.send_request(self.leader.filter(|_| self.style.asks_leader), cluster, stream);
         }
+
         let chosen = stream.pick_one(&self.style.moves);
         let mut targets = self.draw_targets(cue, stream);
         if chosen == Move::Wipe {
@@ -274,9 +280,11 @@ impl Course<'_> {
             Some(Ending::WhenReplaced | Ending::AtTimer) => fault.cause == Some(chosen),
             Some(Ending::AtOnce) | None => false,
         });
+
         if let Some(fault) = chosen.draw_fault(self.walks, targets, stream) {
             self.begin_fault(at, fault, Some(chosen), key, cluster);
         }
+
         if chosen.ending() == Ending::AtOnce {
             let end = self.next_instant(cluster);
             self.end_faults(end, cluster, &|fault| fault.cause == Some(chosen));
@@ -297,6 +305,7 @@ impl Course<'_> {
             (Cue::Step { step, .. }, 2) => (step.sender, step.node),
             _ => (random, random),
         };
+
         let distance = 1 + stream.below(nodes.len().max(2) as u64 - 1) as usize;
         let other = nodes[(nodes.partition_point(|other| *other < node) + distance) % nodes.len()];
         let keeps_peer = stream.below(3) > 0 && peer != node;

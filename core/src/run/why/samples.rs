@@ -63,6 +63,7 @@ impl ReplayPool {
                     None => queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner),
                 }
             };
+
             drop(queue);
             guard.outcome = Some(replay(reseed));
         }
@@ -83,14 +84,17 @@ impl ReplayPool {
             if stop.load(Ordering::Relaxed) {
                 queue.waiting.clear();
             }
+
             if let Some((reseed, mut guard)) = self.take_job(&mut queue) {
                 drop(queue);
                 guard.outcome = Some(replay(reseed));
                 continue;
             }
+
             while queue.running > 0 {
                 queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
             }
+
             let outcomes = std::mem::take(&mut queue.outcomes);
             return (!stop.load(Ordering::Relaxed)).then_some(outcomes);
         }
@@ -116,6 +120,7 @@ pub(super) fn with_threads<F: FnMut(Reseed) -> ReplayOutcome, T>(
                 break;
             }
         }
+
         // Close the pool even after a panic, or the scope would never finish joining the workers.
         let result = std::panic::catch_unwind(AssertUnwindSafe(|| search(&pool, new_replay())));
         lock(&pool.queue).is_closed = true;

@@ -29,6 +29,7 @@ impl Item {
         if self.child(key).is_some() {
             return vec![(String::new(), self)];
         }
+
         let children: Vec<(String, &mut Item)> = match &mut self.kind {
             ItemKind::Object(fields) => fields.iter_mut().map(|(name, item)| (name.clone(), item)).collect(),
             ItemKind::List(items) => {

@@ -23,6 +23,7 @@ pub(super) fn to_strict_json(text: &str) -> String {
             '#' => line_len(unread),
             _ => c.len_utf8(),
         };
+
         let (token, after_token) = unread.split_at(token_len);
         match c {
             '"' => json.push_str(token),
@@ -49,6 +50,7 @@ pub(super) fn to_strict_json(text: &str) -> String {
             }
             _ => json.push(c),
         }
+
         trailing_comma = match c {
             ',' => Some(json.len() - 1),
             '#' => trailing_comma,
@@ -56,6 +58,7 @@ pub(super) fn to_strict_json(text: &str) -> String {
             _ if c.is_whitespace() => trailing_comma,
             _ => None,
         };
+
         unread = after_token;
     }
     json
@@ -109,6 +112,7 @@ pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str
         }
         _ => None,
     };
+
     let before = text[..offset].trim_end();
     let local_hint = || match text[offset..].chars().next() {
         None => Some("the text ends too early: a bracket or a quote is not closed"),
@@ -124,6 +128,7 @@ pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str
         Some('=') => Some("write a colon between a key and its value"),
         Some(_) => None,
     };
+
     whole_file_hint.map(|hint| (0, hint)).or_else(|| local_hint().map(|hint| (offset, hint)))
 }
 

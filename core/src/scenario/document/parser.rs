@@ -30,6 +30,7 @@ impl<'a> ItemParser<'a> {
             let text = format!("nested deeper than {MAX_NESTING} levels");
             return Err(ScenarioError::new(text).or_origin(&origin));
         }
+
         let kind = match json.as_bytes()[0] {
             b'{' => {
                 let RawFields(fields) = serde_json::from_str(json).map_err(to_error)?;
@@ -45,6 +46,7 @@ impl<'a> ItemParser<'a> {
                     if !keys.insert(key.clone()) {
                         return Err(ScenarioError::at(key, "the key is given twice").or_origin(&origin));
                     }
+
                     let mut item = self.parse_item(raw, depth + 1).map_err(|error| error.under_key(&key))?;
                     // Errors should point to the key, not to the value.
                     item.origin = origin;
@@ -90,6 +92,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for RawFields<'a> {
                 Ok(RawFields(fields))
             }
         }
+
         deserializer.deserialize_map(FieldsVisitor)
     }
 }

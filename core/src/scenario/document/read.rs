@@ -36,6 +36,7 @@ impl<'de> Deserialize<'de> for Raw {
                 Ok(Raw(json.to_owned()))
             }
         }
+
         deserializer.deserialize_newtype_struct(RAW_TYPE_NAME, RawVisitor)
     }
 }

@@ -94,6 +94,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.faults.note_contact(id, Contact::SyncBegins);
         let blocks = sync.timer.is_none();
         self.record_rare(TraceEvent::Sync { node: id, blocks }, &());
+
         let disk = self.hosts[id.index()].cold_state_mut().disk.as_mut().expect("a running node has a disk");
         let start = disk.pending.back().map_or(self.now, |(due, _)| *due);
         let due = start + self.disks.draw_sync_time(id, self.now, disk.pending.len());
@@ -113,21 +114,25 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.fault_injector.is_some() {
             self.inject_sync_fault(id);
         }
+
         let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk else { return };
         self.faults.note_contact(id, Contact::SyncEnds);
         let outcome =
             if self.disks.check_sync_failure(id) { SyncOutcome::Failed } else { SyncOutcome::Durable };
+
         match N::program_disks(&self.config) {
             Some(disks) => disks.end_sync(id, outcome),
             None if outcome == SyncOutcome::Failed => return self.take_down(id, DataLoss::SomeUnsynced),
             None => {}
         }
+
         let (_, sync) = disk.pending.pop_front().expect("a sync is due");
         disk.synced = sync.state;
         let blocks = sync.timer.is_none();
         if outcome == SyncOutcome::Durable {
             self.record_rare(TraceEvent::Synced { node: id, blocks }, &());
         }
+
         if let Some(timer) = sync.timer {
             self.set_timer(id, timer, Span::ZERO);
         } else if self.hosts[id.index()].pause_faults == 0 {
@@ -212,9 +217,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             DataLoss::AllButState(number) => CrashStates::new(versions, N::DURABILITY).get(number),
             DataLoss::WholeDisk => return None,
         };
+
         if hash_of(&state) == latest_hash {
             return Some((state, None));
         }
+
         let changes = latest.map(|latest| list_changes(&to_json(&state), &latest, Extent::Whole));
         Some((state, Some(LostWrites(changes.unwrap_or_default()))))
     }

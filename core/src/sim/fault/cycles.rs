@@ -121,6 +121,7 @@ impl Cycle {
         let shorten = |span: Span, stream: &mut Stream| {
             Span::from_nanos((span.as_nanos() >> stream.below(MAX_OUTAGE_HALVINGS + 1)).max(1))
         };
+
         // A stall does no harm that the nodes must recover from, so one fault follows the other.
         let draw_gap =
             |stream: &mut Stream| if self == Cycle::Stalls { Span::ZERO } else { draw_span(stream) };
@@ -128,6 +129,7 @@ impl Cycle {
         let all_or_some = |stream: &mut Stream| {
             if stream.below(2) == 0 { all_nodes.clone() } else { draw_targets(members, stream) }
         };
+
         let mut at = Time::ZERO + draw_gap(stream);
         let end = Time::ZERO + window;
         let mut faults = Vec::new();
@@ -145,6 +147,7 @@ impl Cycle {
                         range = range.div_ceil(stalls.one_in.into());
                         add(lasts, FaultKind::Stall(stalls));
                     }
+
                     let nth = 1 + stream.below(range) as u32;
                     let down = shorten(gap, stream);
                     let wait = Span::from_nanos(2 * mean_nanos * MAX_WAITING_CYCLES).min(end.since(at));
@@ -158,6 +161,7 @@ impl Cycle {
                 }
                 Cycle::Stalls => add(lasts, FaultKind::Stall(draw_stalls(all_or_some(stream), stream))),
             }
+
             at = at + lasts + gap;
         }
         faults

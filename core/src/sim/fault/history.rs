@@ -28,6 +28,7 @@ impl FaultLog for FaultHistory<'_> {
                 program_fault!() => Some(ProgramFault::of(&fault.fault).nodes),
                 _ => fault.hosts(),
             };
+
             FaultPeriod {
                 kind: fault.fault.name(),
                 nodes: nodes.map_or(Vec::new(), |nodes| nodes.iter().collect()),
@@ -66,6 +67,7 @@ mod tests {
             Fault { at: second(1), lasts: Some(Span::from_secs(2)), fault: FaultKind::Crash(set(&[2])) },
             Fault { at: second(4), lasts: None, fault: FaultKind::Cut { from: set(&[0]), to: set(&[1]) } },
         ];
+
         let members = Members::all(3);
         let history = FaultHistory { faults: &faults, members: &members, storm_end: second(9) };
         let [crash, cut] = history.periods().try_into().unwrap();
@@ -73,6 +75,7 @@ mod tests {
             format!("{crash:?}; {cut:?}"),
             "crash [n2] from 1.000s to 3.000s; cut [] from 4.000s to 9.000s"
         );
+
         assert!(
             cut.cuts(NodeId(0), NodeId(1))
                 && !cut.cuts(NodeId(1), NodeId(0))

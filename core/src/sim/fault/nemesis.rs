@@ -255,6 +255,7 @@ impl Nemesis {
         if self.kinds.contains(&NemesisKind::Swarm) {
             return self.draw_swarm(seed, time_limit, members);
         }
+
         let mut faults = Vec::new();
         let end = Time::ZERO + time_limit;
         let max_delay = self.interval + self.interval;
@@ -262,10 +263,12 @@ impl Nemesis {
         let process_kinds = [NemesisKind::Kill, NemesisKind::Suspend];
         let shares_schedule =
             profile == Profile::Maelstrom && process_kinds.iter().all(|kind| self.kinds.contains(kind));
+
         if shares_schedule {
             let mut stream = key_of(NemesisKind::Kill).stream();
             faults.extend(draw_shared_schedule(process_kinds, max_delay, end, members, &mut stream));
         }
+
         for kind in self.kinds.iter().filter(|kind| !(shares_schedule && process_kinds.contains(kind))) {
             if *kind == NemesisKind::Churn {
                 let churn = self.churn.unwrap_or_default();
@@ -274,6 +277,7 @@ impl Nemesis {
                 }
                 continue;
             }
+
             let mut stream = key_of(*kind).stream();
             if *kind == NemesisKind::LongOutage {
                 faults.extend(draw_long_outage(time_limit, members, &mut stream));
@@ -283,12 +287,14 @@ impl Nemesis {
                 faults.extend(cycle.draw(self.interval, time_limit, members, &mut stream));
                 continue;
             }
+
             let random_start = Time::ZERO + stream.span(Span::from_nanos(1), max_delay);
             let maelstrom_start = match kind {
                 NemesisKind::Partition => Some(Time::ZERO),
                 NemesisKind::Kill | NemesisKind::Suspend => Some(Time::from_nanos(1)),
                 _ => None,
             };
+
             let mut at = maelstrom_start.filter(|_| profile == Profile::Maelstrom).unwrap_or(random_start);
             while at < end {
                 let lasts = stream.span(Span::from_nanos(1), max_delay);
@@ -296,6 +302,7 @@ impl Nemesis {
                 at = at + lasts + stream.span(Span::from_nanos(1), max_delay);
             }
         }
+
         faults.sort_by_key(|fault| fault.at);
         faults
     }
@@ -327,6 +334,7 @@ fn draw_shared_schedule(
                 faults.push(Fault { at, lasts: None, fault: draw_kind(kinds[kind], members, stream) });
             }
         }
+
         at = at + stream.span(Span::from_nanos(1), max_delay);
     }
     faults
@@ -360,6 +368,7 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         |stream: &mut Stream, max: u64| draw_nodes(members, stream, |stream| 1 + stream.below(max.max(1)));
     let third = u64::from(members.id_count()) / 3;
     let all_links = LinkOverride::default();
+
     match kind {
         NemesisKind::Partition => {
             use DrawnPartition::{Bridge, Halves, IsolateOne, MinorityThird, Ring};
@@ -487,8 +496,10 @@ mod tests {
                 Nemesis { kinds: kinds.to_vec(), interval: Span::from_secs(1), ..Nemesis::default() };
             nemesis.draw(7, storm, &members, profile)
         };
+
         let both = [NemesisKind::Suspend, NemesisKind::Kill];
         let faults = draw(&both, Profile::Maelstrom);
+
         // A fault begins or ends each second, so one begins every two seconds.
         assert!((900..1_100).contains(&faults.len()), "{}", faults.len());
         assert!((900..1_100).contains(&draw(&both[..1], Profile::Maelstrom).len()));
@@ -499,6 +510,7 @@ mod tests {
             let end = |fault: &Fault| fault.lasts.map_or(Time::MAX, |lasts| fault.at + lasts);
             assert!(same_kind.windows(2).all(|pair| end(pair[0]) < pair[1].at), "{name} overlaps itself");
         }
+
         assert_eq!((faults[0].at, faults.is_sorted_by_key(|fault| fault.at)), (Time::from_nanos(1), true));
     }
 

@@ -93,6 +93,7 @@ impl<'de> Deserialize<'de> for NodeNameList {
                 Vec::deserialize(de::value::SeqAccessDeserializer::new(seq)).map(NodeNameList)
             }
         }
+
         deserializer.deserialize_any(NodeNameListVisitor)
     }
 }
@@ -135,6 +136,7 @@ impl<'de> Deserialize<'de> for Partition {
                 Ok(Partition::Ring { ring: order.ring })
             }
         }
+
         deserializer.deserialize_any(Visitor)
     }
 }
@@ -149,10 +151,12 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
         nodes.sort_unstable();
         Group::Nodes(NodeSet::from_nodes(nodes))
     };
+
     let split_off = |size: usize| match size {
         0 => Partition::Groups(vec![group(&shuffled), Group::Rest]),
         size => Partition::Groups(vec![group(&shuffled[..size]), Group::Rest]),
     };
+
     match kind {
         DrawnPartition::Halves => split_off(shuffled.len() / 2),
         DrawnPartition::IsolateOne => split_off(1),
@@ -212,6 +216,7 @@ impl Fault {
                     positions[node.index()] = Some(len);
                     len += 1;
                 }
+
                 // A node needs floor(len / 2) peers for a majority, so it hears half that many on each side,
                 // rounded down.
                 Some(Cut::Ring { place: positions, len, reach: len / 4 })

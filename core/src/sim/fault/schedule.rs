@@ -63,11 +63,13 @@ pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTrans
         if begin >= end {
             continue;
         }
+
         transitions.push(FaultTransition { at: begin, kind: TransitionKind::Begin, fault });
         if end < Time::MAX {
             transitions.push(FaultTransition { at: end, kind: TransitionKind::End, fault });
         }
     }
+
     transitions
         .sort_by_key(|transition| std::cmp::Reverse((transition.at, transition.kind, transition.fault)));
     transitions

@@ -83,6 +83,7 @@ impl FaultScope {
                 peers.extend(a.iter());
             }
         }
+
         peers.remove(&node);
         NodeSet::from_nodes(peers)
     }
@@ -134,6 +135,7 @@ impl FaultScope {
                     LinkSet::Within(_) | LinkSet::Between(..) => None,
                 });
                 let linked: Vec<_> = linked.into_iter().collect();
+
                 match pick(&linked, stream) {
                     Some(servers) if cut.is_some() => *nodes = to_set(servers),
                     Some(_) | None => {
@@ -169,6 +171,7 @@ impl FaultScope {
         if self.aim_at_clients(&mut fault.fault, stream) {
             return Some(fault);
         }
+
         fault.fault = match fault.fault {
             FaultKind::Partition(_) => draw_cut(pick(&self.links, stream)?, stream),
             FaultKind::Link(change) => {
@@ -252,6 +255,7 @@ fn draw_partition(nodes: &[NodeId], stream: &mut Stream) -> FaultKind {
     let shape = FaultKind::Partition(Partition::Drawn(shapes[stream.below(shapes.len() as u64) as usize]));
     let fault = Fault { at: Time::ZERO, lasts: None, fault: shape };
     let fault = fault.resolve(stream.next_word(), &Members::all(nodes.len() as u32), 0);
+
     let mut kind = fault.map_nodes(|node| nodes[node.index()]).fault;
     if let FaultKind::Partition(Partition::Groups(groups)) = &mut kind
         && let [Group::Nodes(side), rest @ Group::Rest] = &mut groups[..]

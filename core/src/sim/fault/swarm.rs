@@ -75,10 +75,12 @@ impl Nemesis {
         let has_swarm = stream.below(3) == 0;
         let has_actions = stream.below(3) > 0 && kinds.contains(&NemesisKind::Action);
         kinds.retain(|kind| Effect::of(*kind).is_none() && *kind != NemesisKind::Action);
+
         let mut faults = Vec::new();
         if has_swarm && !kinds.is_empty() {
             faults = Nemesis { kinds, ..*self }.draw_swarm(seed, storm_length, members);
         }
+
         if has_actions {
             let interval = Span::from_nanos(self.interval.as_nanos() / 4);
             let often = Nemesis { kinds: Vec::new(), interval, max_faults: None, ..*self };
@@ -88,6 +90,7 @@ impl Nemesis {
                 members,
                 stream,
             ));
+
             faults.sort_by_key(|fault| fault.at);
         }
         faults
@@ -99,8 +102,10 @@ impl Nemesis {
         let stream = &mut key.stream();
         let mut kinds = self.kinds_to_mix();
         stream.shuffle(&mut kinds);
+
         let count = 1 + stream.below(kinds.len() as u64) as usize;
         let fault_window = to_fault_window(storm_length);
+
         // A long outage that does not fit must not be the only kind of a seed.
         let is_first_void = kinds[0] == NemesisKind::LongOutage && fault_window < MIN_LONG_OUTAGE_WINDOW;
         kinds.truncate(if is_first_void { count.max(2) } else { count });
@@ -115,6 +120,7 @@ impl Nemesis {
                 faults.extend(self.draw_series(kind, fault_window, members, kind_stream));
             }
         }
+
         faults.sort_by_key(|fault| fault.at);
         faults
     }
@@ -131,6 +137,7 @@ impl Nemesis {
         if kind == NemesisKind::LongOutage {
             return draw_long_outage(fault_window, members, stream).into_iter().collect::<Vec<_>>();
         }
+
         // Under a light load, a log needs seconds to reach the end of its last block.
         if kind == NemesisKind::FullDisk && !fault_window.is_zero() && stream.below(3) == 0 {
             let at = Time::from_nanos(stream.below(1 + fault_window.as_nanos() / 4));
@@ -142,6 +149,7 @@ impl Nemesis {
         let max_faults = u64::from(self.max_faults.unwrap_or(MAX_FAULTS_OF_A_KIND));
         let shortest_gap = (fault_window.as_nanos() / max_faults).clamp(1, longest_gap);
         let max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
+
         // Crashes may be more frequent and shorter than other faults: even a short crash loses state, but a
         // short partition does little.
         let is_crash =
@@ -151,11 +159,13 @@ impl Nemesis {
         if let Some(cycle) = kind.cycle() {
             return cycle.draw(Span::from_nanos(mean_gap), fault_window, members, stream);
         }
+
         let mean_duration = if is_crash { mean_gap >> stream.below(8) } else { mean_gap << stream.below(2) };
         let may_crash_all = kind == NemesisKind::Crash && stream.below(2) == 1;
         let draw_span = |stream: &mut Stream, mean: u64| Span::from_nanos(1 + stream.below(2 * mean.max(1)));
         let mut at = Time::ZERO + draw_span(stream, mean_gap);
         let end = Time::ZERO + fault_window;
+
         let mut faults = Vec::new();
         while at < end {
             let lasts = draw_span(stream, mean_duration).min(end.since(at));
@@ -165,6 +175,7 @@ impl Nemesis {
                 draw_kind(kind, members, stream)
             };
             faults.push(Fault { at, lasts: Some(lasts), fault });
+
             let follows_at_once = kind == NemesisKind::Stop && stream.below(2) == 0;
             let gap = if follows_at_once { STARTUP_TIME.as_nanos() >> stream.below(8) } else { mean_gap };
             at = at + lasts + draw_span(stream, gap);

@@ -28,6 +28,7 @@ impl Fault {
         reject_if(is_join && self.lasts.is_some(), "for", "a node joins at one instant; remove `for`")?;
         let no_effect = "a fault that lasts 0s has no effect; write a longer duration, or leave out `for`";
         reject_if(self.lasts == Some(Span::ZERO), "for", no_effect)?;
+
         let disk_fails = matches!(self.fault, FaultKind::Disk(DiskFault { fails: true, .. }));
         let never_returns = "a disk cannot fail for ever; for a node that never returns, write a `crash`";
         reject_if(disk_fails && self.lasts == Some(Span::FOREVER), "for", never_returns)?;
@@ -35,6 +36,7 @@ impl Fault {
             || ProgramFault::find(&self.fault).is_some_and(|facts| facts.timing != FaultTiming::Period);
         let endless = "this fault must end; write a duration, or use a `partition` or a `kill`";
         reject_if(must_end && self.lasts == Some(Span::FOREVER), "for", endless)?;
+
         let prefix_path = |(path, text)| (format!("fault.{}{path}", self.fault.name()), text);
         validate_kind(&self.fault, members).map_err(prefix_path)
     }
@@ -61,6 +63,7 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
                 listed = NodeSet::from_nodes(listed.iter().chain(nodes.iter()));
                 check_distinct(&format!(".{index}"), &listed)?;
             }
+
             let rest_count = groups.iter().filter(|group| **group == Group::Rest).count();
             reject_if(rest_count > 1, "", "only one group can be \"rest\"")?;
             reject_if(groups.len() < 2, "", "a partition needs two groups or more")
@@ -74,11 +77,13 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
                 reject_if(has_direction, ".between", "write either `between` or `from` and `to`")?;
                 check_nodes(".between.0", a).and(check_nodes(".between.1", b))?;
             }
+
             change.from.iter().try_for_each(|nodes| check_nodes(".from", nodes))?;
             change.to.iter().try_for_each(|nodes| check_nodes(".to", nodes))?;
             if let Some(text) = change.latency.and_then(|latency| latency.validation_error()) {
                 return Err((".latency".into(), text));
             }
+
             let is_empty = change.latency.is_none() && change.loss.is_none() && change.duplicate.is_none();
             reject_if(is_empty, "", "the fault changes nothing; add latency, loss or duplicate")
         }

@@ -73,11 +73,13 @@ impl<T: Copy> Chunks<T> {
             self.free = std::mem::replace(&mut self.next[chunk as usize], NONE);
             chunk
         };
+
         if chain.len == 0 {
             chain.first = chunk;
         } else {
             self.next[chain.last as usize] = chunk;
         }
+
         chain.last = chunk;
     }
 

@@ -58,6 +58,7 @@ impl BusiestFinder {
             self.shares[old_src.index()] -= 1;
             self.shares[old_dst.index()] -= 1;
         }
+
         self.recent.push_back([src, dst]);
         self.shares[src.index()] += 1;
         self.shares[dst.index()] += 1;

@@ -116,6 +116,7 @@ impl CueFinder {
         if !self.busiest.is_between_nodes(envelope) {
             return [None; 3];
         }
+
         let Envelope { src, dst, .. } = envelope;
         let former = self.busiest.add(envelope);
 
@@ -129,6 +130,7 @@ impl CueFinder {
         if self.latest.len() as u64 > MIN_KEPT_KINDS.max(2 * memory) {
             self.latest.retain(|_, latest| count - *latest <= memory);
         }
+
         [
             former.map(|peer| Cue { kind: CueKind::NewBusiest, node: src, peer }),
             is_rare.then_some(Cue { kind: CueKind::RareMessage, node: src, peer: dst }),

@@ -113,19 +113,23 @@ impl Reactor {
         effects.retain(|effect| {
             *effect != Effect::Reset || scope.has_all_connections || !scope.links.is_empty()
         });
+
         // Some seeds lack an effect, so that a frequent failure does not hide all others.
         stream.shuffle(&mut effects);
         let kept = effects.iter().skip(1).filter(|_| stream.below(4) > 0).count();
         effects.truncate(1 + kept);
+
         // A single kind of outage counts twice, because it may be quick or long.
         if let [outage] = effects.iter().copied().filter(|effect| effect.is_outage()).collect::<Vec<_>>()[..]
         {
             effects.push(outage);
         }
+
         // Requests after the last fault reveal its damage.
         let calm =
             (storm_end.since(start.min(storm_end)).as_nanos() / 4).min(unit.as_nanos().saturating_mul(2));
         let first = members.iter().next().filter(|_| !effects.is_empty())?;
+
         // A limit on faults means that they are costly. Otherwise storms find more in a run.
         let has_chains = nemesis.max_faults.is_some() && Key::new(seed, "chains").stream().below(4) > 0;
         Some(Reactor {
@@ -166,12 +170,14 @@ impl Reactor {
         if now >= self.end {
             return;
         }
+
         for cue in self.finder.find(event).iter().flatten() {
             if self.has_chains {
                 self.known_cues.insert(cue.kind);
             }
             self.respond(now, *cue);
         }
+
         let Stage::Recovering(writes) = &mut self.stage else { return };
         match *event {
             TraceEvent::Invoke(operation, .., ReadOrWrite::Changes) => _ = writes.insert(operation),
@@ -189,6 +195,7 @@ impl Reactor {
             if rule.cue != cue.kind || burst.turn.is_some_and(|turn| turn != index) {
                 continue;
             }
+
             let is_busy = pending.is_some() || (!rule.moves && latest.is_some_and(|(_, end)| now < end));
             if !is_busy && burst.faults_left > 0 && self.stream.below(rule.one_in) == 0 {
                 let at = now + draw_around(rule.delay, &mut self.stream);
@@ -206,14 +213,17 @@ impl Reactor {
             if self.restarts_left == 0 {
                 self.effects.retain(|effect| !effect.is_outage());
             }
+
             if self.effects.is_empty() {
                 self.stage = Stage::Waiting(Time::MAX);
                 return;
             }
+
             self.stage =
                 Stage::Burst(if self.has_chains { self.draw_chain(now) } else { self.draw_storm(now) });
             return;
         };
+
         if now >= burst.end {
             self.stage = if self.has_writes {
                 Stage::Recovering(IndexSet::default())
@@ -222,6 +232,7 @@ impl Reactor {
             };
             return;
         }
+
         let rule_count = burst.rules.len();
         for RuleState { rule, pending, latest } in &mut burst.rules {
             let Some((_, fault)) = pending.take_if(|(at, _)| *at == now).filter(|_| self.faults_left > 0)
@@ -231,10 +242,12 @@ impl Reactor {
             if self.restarts_left == 0 && rule.is_outage() {
                 continue;
             }
+
             self.restarts_left = self.restarts_left.saturating_sub(count_restarts(&fault));
 
             let limit = if burst.turn.is_some() { self.end } else { burst.end };
             let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
+
             // The hosts of programs learn the end of these faults when they begin, so no later fault may end
             // them.
             rule.moves &= !matches!(fault, FaultKind::CutClients(_) | program_fault!());
@@ -242,6 +255,7 @@ impl Reactor {
             if let Some((earlier, _)) = latest.replace((index, now + lasts)) {
                 schedule.end_reaction(earlier, now);
             }
+
             self.faults_left -= 1;
             if let Some(turn) = &mut burst.turn {
                 // The next rule waits for its cue during this fault, and a while after it.
@@ -249,15 +263,18 @@ impl Reactor {
                 let end = (now + lasts + patience).min(self.end);
                 burst.end = if *turn == 0 { end } else { burst.end.max(end) };
                 *turn += 1;
+
                 let gap = Span::from_nanos(lasts.as_nanos() / 2 + patience.as_nanos() / 8);
                 burst.tick =
                     if *turn < rule_count { now + draw_around(gap, &mut self.stream) } else { Time::MAX };
             }
         }
+
         if burst.faults_left == 0 && burst.rules.iter().all(|state| state.pending.is_none()) {
             let last_end = burst.rules.iter().filter_map(|state| Some(state.latest?.1)).max();
             burst.end = last_end.unwrap_or(now).max(now + TICK);
         }
+
         if now == burst.tick {
             burst.tick = now + draw_around(burst.gap, &mut self.stream);
             let [node, peer] = [(); 2].map(|()| self.stream.pick_one(&self.members));
@@ -274,6 +291,7 @@ impl Reactor {
         } else {
             &[Sync, Success, Restart]
         };
+
         let stream = &mut self.stream;
         let count = 2 + stream.below(3);
         let draw_rule = |index| {
@@ -308,9 +326,11 @@ impl Reactor {
                 cues.extend((self.members.len() > 1).then_some(NewBusiest));
                 cues.extend(latest.rule.is_outage().then_some([Restart; 2]).into_iter().flatten());
             }
+
             let rule = Rule::draw_step(stream.pick_one(&cues), &self.effects, &self.scope, self.unit, stream);
             rules.push(RuleState { rule, pending: None, latest: None });
         }
+
         let gap = Span::from_nanos(self.unit.as_nanos() / 16);
         Burst {
             faults_left: rules.len() as u64,

@@ -115,6 +115,7 @@ impl Rule {
             }
             CueKind::RareFileChange => 1 << stream.below(3),
         };
+
         let has_delay = stream.below(2) == 0;
         // Even the shortest outage loses what was not synced, and the node is back before the others have
         // moved on.
@@ -154,6 +155,7 @@ impl Rule {
         let (outages, others): (Vec<Effect>, Vec<Effect>) =
             effects.iter().partition(|effect| effect.is_outage());
         let needs_outage = is_about_disk && !outages.is_empty() && stream.below(4) > 0;
+
         // Pauses and cuts cost no restart, so a cluster gets twice as many.
         let cheap = if others.contains(&Effect::Cut) && scope.has_links_between_nodes() {
             others
@@ -198,6 +200,7 @@ impl Rule {
             Target::All => Some(scope.nodes.clone()).filter(|nodes| !nodes.is_empty()),
             Target::Node | Target::Peer | Target::Busiest => scope.nodes.contains(node).then(|| own.clone()),
         };
+
         match self.effect {
             Effect::Crash => hosts.map(FaultKind::Crash),
             Effect::Kill => hosts.map(FaultKind::Kill),

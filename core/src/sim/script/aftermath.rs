@@ -114,16 +114,19 @@ impl Watch {
                 TaskClass::Timer => true,
                 TaskClass::Maintenance(_) => false,
             };
+
             let usual = usual_tasks.iter().find(|usual| usual.name == finder.task_of(&steps[0]));
             let is_usual = |step: &Step| {
                 let mut usual_steps = usual.into_iter().flat_map(|usual| &usual.steps);
                 usual_steps.any(|(other, kind)| other.number == step.number && kind == finder.kind_of(step))
             };
+
             let is_longest = longest.get(&task).is_none_or(|other| other.len() < steps.len());
             if is_whole && is_longest && !steps.iter().all(is_usual) {
                 longest.insert(task, steps);
             }
         }
+
         longest.into_values().flatten().collect()
     }
 

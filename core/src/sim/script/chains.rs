@@ -90,6 +90,7 @@ impl Chains {
                 Target::Leader,
             ]),
         };
+
         // Even the shortest outage loses what was not synced, and the node is back before the others have
         // moved on.
         let is_quick = absence.is_outage() && stream.below(2) == 0;

@@ -109,6 +109,7 @@ impl Driver {
             acting: IndexSet::default(),
             fired: Vec::new(),
         };
+
         let players = scripts.into_iter().map(|script| Player::new(script, &stage)).collect();
         Driver { stage, players, steps: None, keeps_clock_reads: false }
     }
@@ -189,10 +190,12 @@ impl Driver {
         if log.is_none() && self.players.iter().all(|player| player.has_ended(now)) {
             return;
         }
+
         let step = self.stage.see(now, event);
         if let Some(steps) = log {
             steps.extend(step);
         }
+
         for player in &mut self.players {
             player.see(now, event, step.as_ref(), &mut self.stage);
         }
@@ -219,6 +222,7 @@ impl Stage {
         if let TraceEvent::Start(node, _) = event {
             self.acting.swap_remove(node);
         }
+
         let step = self.finder.see(now, event)?;
 
         match (step.class, step.event) {
@@ -260,6 +264,7 @@ impl Stage {
             Target::Leader => absent.unwrap_or(busiest),
             Target::Follower => busiest,
         };
+
         let others: Vec<_> = replicas.iter().copied().filter(|node| *node != excluded).collect();
         (!others.is_empty()).then(|| self.stream.pick_one(&others))
     }

@@ -133,6 +133,7 @@ impl Absence {
         if !self.is_allowed(node, scope) {
             return None;
         }
+
         let own = NodeSet::from_nodes([node]);
         Some(match self {
             Absence::Pause => FaultKind::Pause(own),

@@ -199,6 +199,7 @@ impl Look {
         if self.own.phase == Phase::Write {
             self.own.keys.clone_from(&load.requests[index].keys);
         }
+
         self.own.awaited = Some(index);
         self.own.latest_client = Some(client);
         for (_, is_later) in self.open.values_mut() {
@@ -209,6 +210,7 @@ impl Look {
         request.at = now;
         request.client = client;
         request.node = node;
+
         let moved = MovedRequest { index, at: now, client, node };
         load.moved.push(moved);
         Some(moved)
@@ -226,6 +228,7 @@ impl Look {
             TraceEvent::TimedOut(index, ..) => (index, None),
             _ => return Progress::Waits,
         };
+
         let Some((effect, is_later)) = self.open.swap_remove(&index) else { return Progress::Waits };
 
         self.own.unheard.take_if(|unheard| Some(*unheard) == server);
@@ -273,6 +276,7 @@ impl OwnRequests {
                 return Progress::SendsAfter(Span::from_nanos(backoff).min(load.mean_gap));
             }
         };
+
         self.node = server;
         self.failure_count = 0;
         Progress::SendsAfter(TICK)

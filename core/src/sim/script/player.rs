@@ -86,6 +86,7 @@ impl Player {
             watch: None,
             pair: None,
         };
+
         // The first request of a run may be sent at time 0, before anything can be due.
         let has_no_rest = |round: &Round| matches!(round.rest, Rest::For(span) if span.is_zero());
         if player.script.period.start == Time::ZERO && player.rounds.front().is_some_and(has_no_rest) {
@@ -111,6 +112,7 @@ impl Player {
         if let Some((watch, step)) = self.watch.as_mut().zip(step) {
             watch.see(step, &stage.finder);
         }
+
         if let Some((look, at)) = &mut self.look {
             match look.see(event, stage) {
                 Progress::Waits => {}
@@ -151,10 +153,12 @@ impl Player {
                 self.acting = action.nodes.iter().next();
                 stage.acting.extend(self.acting);
             }
+
             self.unseen.push(stage.fired.len());
             stage.fired.push(fired.clone());
             return Some(Reaction::Fault(fired.fault));
         }
+
         if let Some((look, at)) = &mut self.look
             && *at == now
         {
@@ -244,6 +248,7 @@ impl Player {
         while self.rounds.front().is_some_and(|round| round.lines.is_empty()) {
             self.rounds.pop_front();
         }
+
         if self.rounds.front().and_then(find_anchor).is_some() {
             return self.enter(State::Choosing, now + self.script.patience.max(TICK));
         }
@@ -271,11 +276,13 @@ impl Player {
                     self.watch = Some(Watch::new(interruption.clone()));
                     return self.end_round(earliest);
                 };
+
                 let pair =
                     self.pair.insert(pairs[(interruption.index % pairs.len() as u64) as usize].clone());
                 line.cue = Cue::At(pair.anchor.clone());
                 line.effect = pair.effect.clone();
                 line.lasts = Some(pair.lasts);
+
                 // A look has brought that step about when the task was watched.
                 if pair.needs_requests {
                     let look = Look::new(stage.load.as_ref(), self.absent, None);
@@ -284,6 +291,7 @@ impl Player {
                 last_chance + pair.delay
             }
         };
+
         self.enter(State::Playing(lines, IndexSet::default()), deadline.max(earliest));
     }
 
@@ -302,6 +310,7 @@ impl Player {
                 self.end = end;
                 self.absent = target;
             }
+
             self.latest_begin = fault.at;
             let pair = self.pair.clone();
             self.pending.push_back(FiredFault {
@@ -312,6 +321,7 @@ impl Player {
                 seen_at: None,
             });
         }
+
         self.await_cue(lines, now + TICK, stage);
     }
 }

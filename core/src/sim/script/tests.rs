@@ -40,6 +40,7 @@ fn play(scripts: Vec<Script>, events: &[(Time, TraceEvent<'_>)]) -> Vec<(u64, St
         Driver::new(scripts, new_finder(), members.clone(), FaultScope::all(&members), 0).with_interruptions(
             Interruptions { effects: vec![(Effect::Absence(Absence::Kill), LENGTH)], usual_tasks: None },
         );
+
     let mut faults = Vec::new();
     let mut act_until = |driver: &mut Driver, latest: Time, next: Time| {
         while driver.due() <= next {
@@ -49,12 +50,14 @@ fn play(scripts: Vec<Script>, events: &[(Time, TraceEvent<'_>)]) -> Vec<(u64, St
             }
         }
     };
+
     let mut latest = Time::ZERO;
     for (now, event) in events {
         act_until(&mut driver, latest, *now);
         driver.see(*now, event);
         latest = *now;
     }
+
     act_until(&mut driver, latest, at(10_000));
 
     let describe =
@@ -115,6 +118,7 @@ fn a_restart_is_watched_whole_and_then_interrupted_at_each_step_that_it_had() {
         events.push((at(millis + 135), TraceEvent::Sync { node: DB, blocks: true }));
         events.push((at(millis + 137), TraceEvent::Synced { node: DB, blocks: true }));
     }
+
     let mut interrupted_at = Vec::new();
     for index in 0..3 {
         let observed = Cue::Observed(Interruption { task: "restart of db".to_owned(), index, order: 0 });
@@ -123,6 +127,7 @@ fn a_restart_is_watched_whole_and_then_interrupted_at_each_step_that_it_had() {
         assert_eq!(fired[..2], faults([(100, "n0"), (230, "n0")]));
         interrupted_at.push(fired[2].0);
     }
+
     interrupted_at.sort_unstable();
     assert_eq!(interrupted_at, [331, 335, 337]);
 }

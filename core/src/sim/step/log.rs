@@ -59,6 +59,7 @@ impl StepLog<'_> {
             TaskClass::Timer => steps[0].at >= steady_from,
             TaskClass::Maintenance(_) => false,
         };
+
         let mut usual = Vec::new();
         for (name, repetitions) in tasks {
             let repetitions: Vec<_> = repetitions.into_values().filter(is_usual).collect();
@@ -84,6 +85,7 @@ impl StepLog<'_> {
             repetitions.sort_by_key(Vec::len);
             repetitions.get(repetitions.len() / 2)
         };
+
         let steps = chosen.into_iter().flatten().map(|step| (*step, self.finder.kind_of(step).to_owned()));
         UsualTask { name: name.to_owned(), steps: steps.collect(), period }
     }
@@ -111,6 +113,7 @@ impl StepLog<'_> {
         let step = recent.find(|step| {
             step.at + TICK == fault.at || (step.class != TaskClass::Timer && is_on_its_nodes(step))
         })?;
+
         Some(AnchoredFault {
             fault: fault.at,
             task: self.finder.task_of(step).to_owned(),
@@ -130,6 +133,7 @@ impl StepLog<'_> {
         if step.request.is_none() || self.finder.clients == Clients::Simulated {
             return None;
         }
+
         let repetitions = self.list_steps_of_role(self.finder.task_of(step), step.node);
         let own = repetitions.get(&step.repetition)?;
         let index = own.iter().position(|other| other.position == step.position)?;
@@ -162,6 +166,7 @@ impl StepLog<'_> {
                 && self.finder.task_of(step) == task
                 && roles.name_of(step.node) == roles.name_of(node)
         };
+
         let mut repetitions: BTreeMap<u32, Vec<Step>> = BTreeMap::new();
         for step in self.steps.iter().filter(is_wanted) {
             let steps = repetitions.entry(step.repetition).or_default();

@@ -62,6 +62,7 @@ pub(in crate::sim) fn list_events(index: usize, app: NodeId, start: u64) -> Vec<
         (7, packet(PacketHost::Node(app), PacketHost::Client(client), 6)),
         (7, TraceEvent::Response(index, client, app, Ok(&Typed("add_ok")))),
     ];
+
     events.map(|(millis, event)| (at(start + millis), event)).into()
 }
 
@@ -101,6 +102,7 @@ fn work_after_the_response_belongs_to_its_request_and_work_without_a_cause_to_a_
     events.push((at(120), segment(APPS[0], APPS[1], 106)));
     events.push((at(501), segment(APPS[1], DB, 500)));
     events.push((at(502), segment(DB, APPS[1], 501)));
+
     let mut finder = new_finder();
     let steps = find_steps(&mut finder, &events);
 
@@ -158,6 +160,7 @@ fn a_step_is_found_from_the_end_of_a_request_that_must_first_connect() {
     events[1].0 = at(91);
     events[2].1 = segment(APPS[1], DB, 93);
     events.splice(2..2, handshake);
+
     let mut finder = new_finder();
     let steps = find_steps(&mut finder, &events);
 

@@ -68,12 +68,15 @@ impl SyncWatch {
                     Some(_) | None => {}
                 }
             }
+
             if !users.synced.is_empty() && users.synced.len() >= users.unsynced.len() {
                 return None;
             }
+
             all.unsynced.extend(users.unsynced);
             all.synced.extend(users.synced);
         }
+
         (!all.unsynced.is_empty()).then_some(all)
     }
 }

@@ -66,6 +66,7 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
     if !fields.contains_key("bytes") || string("type")? != "packet" {
         return None;
     }
+
     let text = string("text")?;
     let values = fields.get("values").map(|values| values.get()).filter(|values| *values != "[]");
     let values = values.map(|values| format!("values {}", shorten(&printable(values), "", 0)));
@@ -101,6 +102,7 @@ fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
             _ => serde_json::from_str(text).unwrap_or_else(|_| Json::from(text)),
         };
     };
+
     let parse = |item: &str, key: &str| parse_debug(item, key, depth + 1);
     let fields: Option<Vec<(&str, &str)>> = group.items.iter().map(|item| split_field(item)).collect();
     let content = match (group.brackets[0], fields, &group.items[..]) {
@@ -175,6 +177,7 @@ impl<'a> Group<'a> {
             Some(group) => group.to_carried_text(),
             None => CarriedText { head: shorten(first, "", 1), fields: Vec::new() },
         };
+
         let others = self.items[1..].iter().filter(|item| !["{}", "[]", "None"].contains(item));
         text.fields.extend(others.map(|item| shorten(item, "", 1)));
         text
@@ -246,6 +249,7 @@ fn split_items(text: &str) -> Option<Vec<&str>> {
             _ => {}
         }
     }
+
     items.push(text[start..].trim());
     items.retain(|item| !item.is_empty());
     (depth == 0 && !is_in_string).then_some(items)

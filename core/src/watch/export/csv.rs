@@ -22,12 +22,14 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         TraceEvent::Packet { sent, .. } => sent.as_nanos().to_string(),
         _ => String::new(),
     };
+
     let drop_cause = match *event {
         TraceEvent::Drop(_, cause, message) => drop_cause_name(message, cause),
         TraceEvent::PauseEnds(_) => cause_name(Cause::Down),
         TraceEvent::RequestDropped(..) => "",
         _ => dropped.map_or("", cause_name),
     };
+
     let body = body.map(Payload::body);
     let type_name = body.as_deref().map(body_type).unwrap_or_default().into_owned();
     let body = match *event {
@@ -43,6 +45,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
         | TraceEvent::Split(_, text) => text.to_owned(),
         _ => body.unwrap_or_default(),
     };
+
     let type_name = csv_field(&type_name);
     let body = csv_field(&body);
     format!("{},{kind},{src},{dst},{sent_ns},{drop_cause},{type_name},{body}\n", now.as_nanos())

@@ -167,27 +167,33 @@ impl Diagram {
         if self.line_count > MAX_DIAGRAM_EVENTS {
             return Err(self.line_count);
         }
+
         let mut text = String::from("sequenceDiagram\n");
         let mut clients: Vec<_> = self.clients.iter().collect();
         let mut nodes: Vec<_> = self.nodes.iter().collect();
         clients.sort();
         nodes.sort();
+
         let mut names: Vec<String> = clients.iter().map(ToString::to_string).collect();
         for node in &nodes {
             names.push(node.to_string());
         }
+
         for name in &names {
             _ = writeln!(text, "  participant {name}");
         }
+
         let all_participants = match (names.first(), names.last()) {
             (Some(first), Some(last)) if first != last => format!("{first},{last}"),
             (Some(name), _) => name.clone(),
             (None, _) => return Ok(text + "  participant no_events\n"),
         };
+
         if self.logs_left_out > 0 {
             let count = format_count(self.logs_left_out, "earlier log line");
             _ = writeln!(text, "  Note over {all_participants}: {count} left out");
         }
+
         let mut logs = self.logs.iter().peekable();
         for index in 0..=self.lines.len() {
             while let Some((_, log)) = logs.next_if(|(lines_before, _)| *lines_before == index) {

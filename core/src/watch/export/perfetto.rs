@@ -178,22 +178,28 @@ impl PerfettoEncoder {
         for index in sorted(self.pending.keys()) {
             self.end_operation(end, index, "no answer by the end of the run", "");
         }
+
         for index in sorted(self.faults.keys()) {
             self.end_fault(end, index);
         }
+
         for node in sorted(self.down_since.keys()) {
             self.end_downtime(end, node);
         }
+
         for node in sorted(self.paused_since.keys()) {
             self.end_pause(end, node);
         }
+
         for (group, name, _) in GROUPS {
             self.add_metadata((group, 0), "process", name, group.into());
         }
+
         for (group, track) in sorted(self.tracks.iter()) {
             let (.., prefix) = GROUPS[group as usize - 1];
             self.add_metadata((group, track), "thread", &format!("{prefix}{track}"), track);
         }
+
         format!("{}\n]}}\n", self.lines.trim_end_matches([',', '\n']))
     }
 
@@ -238,6 +244,7 @@ impl PerfettoEncoder {
         self.add_slice(node_track(src), &format!("sends {name}"), sent..sent, send_args);
         self.add_slice(node_track(dst), &name, now..now, json!({ "from": src.to_string(), "body": body }));
         self.arrow_count += 1;
+
         // The phases "s" and "f" are the start and the finish of an arrow.
         for (phase, NodeId(tid), time) in [("s", src, sent), ("f", dst, now)] {
             self.add_line(&json!({

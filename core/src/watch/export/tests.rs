@@ -61,6 +61,7 @@ fn trace_events_have_the_required_fields() {
             _ => panic!("{event}"),
         }
     }
+
     assert!(arrows.len() > 10 && arrows.values().all(|ends| ends == &["s", "f"]), "{arrows:?}");
     assert!(kinds["X"] > 2 * arrows.len(), "{kinds:?}");
     for name in ["down", "fault 0, partition n0 | the rest"] {
@@ -88,6 +89,7 @@ fn a_crash_ends_a_pause() {
                       { "at": "100ms", "for": "200ms", "fault": { "crash": ["n2"] } },
                       { "at": "200ms", "for": "500ms", "fault": { "pause": ["n2"] } },"#,
     );
+
     let file: Json = serde_json::from_str(&export(&storm, Format::Perfetto, ALL).unwrap()).unwrap();
     let slices = file["traceEvents"].as_array().unwrap().iter().filter(|event| event["ph"] == "X");
     let mut states: Vec<(u64, u64, u64, &str)> = Vec::new();
@@ -95,6 +97,7 @@ fn a_crash_ends_a_pause() {
         let [from, duration] = ["ts", "dur"].map(|key| event[key].as_f64().unwrap().round() as u64 / 1_000);
         states.push((event["tid"].as_u64().unwrap(), from, from + duration, event["name"].as_str().unwrap()));
     }
+
     states.sort_unstable();
     let expected =
         [(1, 500, 600, "paused"), (1, 600, 900, "down"), (2, 100, 700, "down"), (2, 200, 700, "paused")];

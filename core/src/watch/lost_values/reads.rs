@@ -33,17 +33,20 @@ impl<'a> ReadScanner<'a> {
         let Some(list) = as_list(response) else {
             return self.values.iter().map(|value| response.mentions(value)).collect();
         };
+
         let empty = || ScannedList { list: ValueList::default(), found_in: vec![None; self.values.len()] };
         let last = self.last_reads.entry(node).or_insert_with(empty);
         let shared =
             last.list.blocks().zip(list.blocks()).take_while(|(old, new)| std::ptr::eq(*old, *new)).count();
         let new_blocks: Vec<&[Value]> = list.blocks().skip(shared).collect();
+
         for (value, found_in) in self.values.iter().zip(&mut last.found_in) {
             if found_in.is_none_or(|block| block >= shared) {
                 *found_in =
                     new_blocks.iter().position(|block| block.contains(value)).map(|block| shared + block);
             }
         }
+
         last.list = list.clone();
         last.found_in.iter().map(Option::is_some).collect()
     }
@@ -73,6 +76,7 @@ mod tests {
             if number == 250 {
                 seen = ValueSet::default();
             }
+
             seen.insert(Value::from(number));
             let response = broadcast::Response::ReadOk { messages: seen.list() };
             assert!(as_list(&response).is_some());

@@ -45,9 +45,11 @@ impl ValueHistory<'_> {
         for update in recording.news.iter().filter(|update| update.value == value) {
             sightings.push((update.at, update.node, ValueSighting::Update(update.how)));
         }
+
         for &(time, node, _) in recording.shown.iter().filter(|(.., returned)| *returned == value) {
             sightings.push((time, node, ValueSighting::InRead));
         }
+
         sightings.sort_by_key(|(time, ..)| *time);
         let mut changes = recording.lives.iter().peekable();
         for (time, node, sighting) in sightings {
@@ -66,9 +68,11 @@ impl ValueHistory<'_> {
                 ValueSighting::Update(UpdateKind::Gone) => self.nodes[node.index()].has_value = false,
             }
         }
+
         for &(time, node, change) in changes {
             self.apply_lifecycle_change(recording, time, node, change);
         }
+
         for (index, _) in recording.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &recording.messages[*index as usize];
             if let Some(cause) = message.dropped {
@@ -77,6 +81,7 @@ impl ValueHistory<'_> {
                 self.nodes[message.passage.dst.index()].last_drop = Some(dropped);
             }
         }
+
         for (node, LastRead { asked: invoked_at, shown: returned }) in &recording.last_reads {
             if *invoked_at >= final_reads_from {
                 self.nodes[node.index()].failed_read_at =

@@ -19,6 +19,7 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
     let max_length = 2 * node_count + 20;
     let mut indices: Vec<usize> =
         (0..messages.len()).filter(|index| messages[*index].passage.sent > since).collect();
+
     // For each node, the indices of the messages delivered to it, in order of time.
     let mut inboxes: Vec<Vec<usize>> = Vec::new();
     for index in indices.iter().copied().filter(|index| messages[*index].dropped.is_none()) {
@@ -26,6 +27,7 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
         inboxes.resize(inboxes.len().max(dst + 1), Vec::new());
         inboxes[dst].push(index);
     }
+
     indices.sort_by_key(|index| messages[*index].passage.sent);
     let mut chain_lengths = vec![0; messages.len()];
     indices.into_iter().any(|index| {
@@ -70,6 +72,7 @@ mod tests {
         assert!(has_endless_chain(&recording((0..190).map(ring_hop)), Time::ZERO, 4));
         let short = recording((0..20).map(ring_hop));
         assert!(!has_endless_chain(&short, Time::ZERO, 4), "20 messages may still be a finite chain");
+
         // All nodes send to all others every 10 ms, so messages arrive just before the next ones are sent.
         let beats = (0..190).flat_map(|beat| {
             (0..4).flat_map(move |src| {

@@ -41,6 +41,7 @@ pub(super) enum ClaimKind {
 pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording: &mut Recording) {
     let Recording { lives, news: updates, missed, shown: first_reads, .. } = recording;
     values.clear_holders();
+
     // Values that were delivered to a node but not yet returned by a read, with the indices of their updates.
     let mut unconfirmed: IndexMap<(NodeId, u32), Vec<usize>> = IndexMap::default();
     let is_crash = |change: &Lifecycle| matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped);
@@ -52,6 +53,7 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
                 values.wipe(*crashed_node);
             }
         }
+
         let update = |kind| ValueUpdate { at: now, node, value, how: kind, message };
         match kind {
             ClaimKind::Dropped if values.is_holder(node, value) => {}

@@ -32,11 +32,13 @@ impl Observations {
         let mut arrivals = Vec::new();
         let new_values = || recording.news.iter().filter(|update| update.how.is_new());
         let has_values = !recording.given.is_empty();
+
         for update in new_values().filter(|_| has_values) {
             let pause =
                 pauses.iter().find(|(node, period)| *node == update.node && period.contains(&update.at));
             arrivals.push((pause.map_or(update.at, |(_, period)| period.end), update.node, update.value));
         }
+
         arrivals.sort_by_key(|(time, ..)| *time);
         let last_arrival = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
         let sent_after = recording.messages.iter().filter(|message| message.passage.sent > last_arrival);
@@ -79,6 +81,7 @@ fn find_pauses(recording: &Recording) -> Vec<(NodeId, Range<Time>)> {
             period.end = time;
         }
     }
+
     for (_, period) in pauses.iter_mut().filter(|(_, period)| period.end == Time::MAX) {
         period.end = recording.ended;
     }

@@ -137,6 +137,7 @@ impl Recorder {
                 self.recording.missed.extend(missed);
             }
         }
+
         self.recording.timeline = self.timeline.unwrap_or_default().into();
         self.recording.values = self.values.into_labels();
         (self.recording.logs, self.recording.logs_left_out) = self.logs.finish();
@@ -152,6 +153,7 @@ impl Recorder {
         if self.values.repeated_requests > self.values.count() / 2 {
             self.forget_values();
         }
+
         self.recording.given = self.values.client_values();
         for (node, (invoked_at, matches)) in &self.last_reads {
             let matches = matches.iter().filter(|(_, path)| self.paths.has_only_values(**path));
@@ -199,9 +201,11 @@ impl Recorder {
             Some(name) => self.intern_kind(name),
             None => self.recording.kinds.intern(&texts::body_type(&body)),
         };
+
         if (self.window.from..=self.window.until).contains(&now) && self.recording.bodies.has_room(index) {
             self.recording.bodies.push(index, self.readable_body.as_ref().unwrap_or(&body));
         }
+
         self.recording.messages.push(Message { passage: envelope, at: now, kind, dropped });
         let index = index as u32;
         if dropped.is_none() {
@@ -210,6 +214,7 @@ impl Recorder {
             self.recording.unsent.insert(index);
             self.recording.too_long.extend((failure == SendFailure::TooLong).then_some(index));
         }
+
         let needs_values = self.values.count() > 0 && (self.basis == Basis::Observed || dropped.is_some());
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
             let kind = if dropped.is_some() { ClaimKind::Dropped } else { ClaimKind::Delivered };
@@ -255,15 +260,18 @@ impl Recorder {
             let text = self.recording.event_texts.intern_bounded(MAX_EVENT_TEXTS, &description, &kind);
             return self.recording.events.push((now, node, text));
         };
+
         if let NodeEvent::Membership(event) = decoded {
             return self.recording.beliefs.push((now, node, event));
         }
+
         if self.basis == Basis::Observed {
             self.basis = Basis::Announced;
             // From now on, events replace inference.
             // Claims about dropped messages are kept, because no event reports a drop.
             self.claims.retain(|claim| claim.kind == ClaimKind::Dropped);
         }
+
         let (current_node, current_input) = self.current_input;
         let input = if current_node == node { current_input } else { CurrentInput::Other };
         let message = match input {
@@ -271,6 +279,7 @@ impl Recorder {
             CurrentInput::Operation(_) | CurrentInput::Other => None,
         };
         let arrival = |value, kind, message| ValueUpdate { at: now, node, value, how: kind, message };
+
         match decoded {
             NodeEvent::Membership(_) => unreachable!("it was handled above"),
             NodeEvent::Value(value, kind) => {
@@ -283,10 +292,12 @@ impl Recorder {
                 if !self.values.has_increments() {
                     self.forget_values();
                 }
+
                 let value = self.values.add_increment(slot, delta, extent);
                 if let CurrentInput::Operation(index) = input {
                     self.recording.operations[index].value = Some(value);
                 }
+
                 self.record_arrival(arrival(value, UpdateKind::New, None));
             }
             NodeEvent::Learned { slot, extent } => {
@@ -305,9 +316,11 @@ impl Recorder {
         for value in diff.lacking {
             self.claims.push(claim(value, PathHash::IN_REQUEST, ClaimKind::NotInRead));
         }
+
         for (value, path) in diff.confirmed {
             self.claims.push(claim(value, path, ClaimKind::InRead));
         }
+
         // Responses may arrive out of order.
         if self.last_reads.get(&node).is_none_or(|(last, _)| *last <= invoked_at) {
             self.last_reads.insert(node, (invoked_at, values));
@@ -376,11 +389,13 @@ impl Recorder {
             (Outcome::Info, ReadOrWrite::Reads) => Outcome::Fail,
             (outcome, _) => outcome,
         };
+
         let Some(answer) = answer else { return };
         operation.answer = texts::truncate(answer);
         if outcome != Outcome::Ok {
             return;
         }
+
         let invoked_at = operation.asked;
         let node = operation.node;
         match (operation.effects, operation.value) {
@@ -406,10 +421,12 @@ impl Observer for Recorder {
         if !event.is_annotation() {
             self.recording.ended = self.recording.ended.max(now);
         }
+
         if let Some(timeline) = &mut self.timeline {
             timeline.see(now, event);
             self.readable_body = read_event(&mut self.packets, event).readable_body;
         }
+
         self.recording.states.last.see(event);
         let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
         match event {

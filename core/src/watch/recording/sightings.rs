@@ -84,6 +84,7 @@ impl Sightings {
             }
             keep
         });
+
         for (value, path) in returned {
             let new_sighting = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
             let sighting = known.entry(*value).or_insert_with(new_sighting);
@@ -123,6 +124,7 @@ mod tests {
         assert!(!sightings.record_delivery(at(2), NODE, 7, PathHash::IN_REQUEST));
         assert!(sightings.record_delivery(at(3), NODE, 8, PathHash::IN_REQUEST));
         assert!(sightings.record_delivery(at(6), NODE, 9, PathHash::IN_REQUEST));
+
         let diff = sightings.apply_read(at(5), at(7), NODE, &response(&[8]));
         let expected = (vec![(8, PathHash::IN_REQUEST)], vec![7]);
         assert_eq!((diff.confirmed, diff.lacking), expected, "9 was delivered after the read was sent");

@@ -78,10 +78,12 @@ impl Spread {
                 spread.acknowledged = operation.ended;
             }
         }
+
         set_times_to_all(recording, members, &mut values);
         let grace = grace.unwrap_or_else(|| grace_period(recording, members, &values));
         let mut tracker = HolderTracker::new(recording, members, values, grace);
         tracker.replay(recording);
+
         let HolderTracker { values, missing, mut stale, .. } = tracker;
         stale.sort_by_key(|period| (period.from, period.node));
         Spread { values, patience: grace, missing, stale, regions: Vec::new() }
@@ -107,6 +109,7 @@ fn grace_period(recording: &Recording, members: &Members, values: &[ValueSpread]
             times.extend(values[index].acknowledged.map(|time| update.at.since(time)));
         }
     }
+
     times.sort_unstable();
     let median = times.get(times.len() / 2).copied().unwrap_or_default();
     Span::from_millis((median + median).as_millis().next_multiple_of(100)).max(MIN_GRACE_PERIOD)
@@ -121,12 +124,14 @@ fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [Valu
         while let Some((time, node)) = recoveries.next_if(|(time, _)| *time <= update.at) {
             uptimes.record_up(time, node);
         }
+
         let (arrivals, holders) = &mut reached[update.value as usize];
         if holders.insert(update.node.index()) {
             let arrivals = arrivals.get_or_insert_with(|| Arrivals::new(update.at));
             arrivals.record_arrival(update.at, uptimes.live_since(update.node));
         }
     }
+
     for (spread, (arrivals, _)) in values.iter_mut().zip(reached) {
         spread.to_all = arrivals
             .zip(spread.acknowledged)
@@ -173,11 +178,13 @@ impl HolderTracker<'_> {
                 changes.push((time, PendingChange::Wipe(node)));
             }
         }
+
         for (index, value) in values.iter().enumerate() {
             let overdue_at =
                 value.acknowledged.map(|time| time + grace).filter(|time| *time <= recording.ended);
             changes.extend(overdue_at.map(|time| (time, PendingChange::BecomesOverdue(index))));
         }
+
         changes.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
         HolderTracker {
             members,
@@ -208,6 +215,7 @@ impl HolderTracker<'_> {
                 }
             }
         }
+
         self.apply_changes_until(Time::MAX);
         for node in self.members.iter() {
             let (count, since) = self.lacking[node.index()];
@@ -262,6 +270,7 @@ impl HolderTracker<'_> {
         if has_spread || !is_acknowledged {
             return;
         }
+
         value.is_forgiven = true;
         if std::mem::replace(&mut self.is_overdue[index], false) {
             let members = self.members;

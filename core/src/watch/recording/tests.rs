@@ -62,6 +62,7 @@ fn copies_are_missing_only_during_a_partition() {
     let missing_at = |secs| at_instant(&spread.missing, Time::ZERO + Span::from_secs(secs));
     assert!(missing_at(4) < 5 && missing_at(29) == 0, "{:?}", spread.missing);
     assert!(missing_at(8) > 50, "{}", missing_at(8));
+
     let fault = &run.faults[&0];
     assert_eq!(Some(fault.fault.at), scenario.faults.first().map(|fault| fault.at));
     assert!(run.operations.iter().any(|operation| operation.lacks > 0));
@@ -86,6 +87,7 @@ fn values_are_tracked_without_node_events() {
     let (announced, ..) = record_run(of::<Gossip>(), text);
     let mut recorder = Recorder::new(Window::ALL);
     of::<Gossip>().run(&scenario, None, Some(&mut WithoutNodeEvents(&mut recorder)));
+
     let silent = recorder.finish();
     let first_arrivals = |run: &Recording| -> Vec<(Time, NodeId, String)> {
         let updates = run.news.iter().filter(|update| update.how != UpdateKind::Known);
@@ -136,10 +138,12 @@ fn messages_are_serialized_only_until_enough_texts_are_kept() {
             let envelope = Envelope { src: NodeId(0), dst: NodeId(1), sent: Time::from_nanos(nanos) };
             recorder.see(Time::from_nanos(nanos), &TraceEvent::Deliver(envelope, &message));
         }
+
         let run = recorder.finish();
         assert_eq!((run.messages.len() as u64, run.kinds.iter().collect::<Vec<_>>()), (count, vec!["ping"]));
         (message.0.get(), run.bodies.count)
     };
+
     let (serialized, stored) = count_bodies(Window::ALL, 50_000);
     assert!(serialized == stored && stored < 40_000, "{serialized} serialized, {stored} kept");
     assert_eq!(count_bodies(Window::ALL, 100_000), (serialized, stored));

@@ -98,11 +98,13 @@ pub fn body_type(body: &str) -> Cow<'_, str> {
     if let Some((tag, _)) = leading_tag.filter(|(tag, _)| !tag.contains('\\')) {
         return Cow::Borrowed(tag);
     }
+
     #[derive(Deserialize)]
     struct BodyTag<'a> {
         #[serde(rename = "type", borrow)]
         tag: Cow<'a, str>,
     }
+
     serde_json::from_str::<BodyTag<'_>>(body).map_or(Cow::Borrowed("message"), |tagged| tagged.tag)
 }
 

@@ -116,15 +116,18 @@ mod tests {
         let add = |values: &mut ValueTable, value: u32| {
             values.intern_request(&format!(r#"{{"type": "put", "it": {value}}}"#))
         };
+
         let find = |paths: &mut ValuePaths, values: &ValueTable, body: &str| -> Vec<u32> {
             paths.find_values(body, values).into_keys().collect()
         };
+
         assert_eq!(add(&mut values, 0), Some(0));
         let first = r#"{"type": "tell", "msg_id": 0, "all": [{"it": 0, "hops": 1}]}"#;
         assert_eq!(find(&mut paths, &values, first), [0]);
         for value in 1..9 {
             _ = add(&mut values, value);
         }
+
         let later = r#"{"type": "tell", "msg_id": 4, "all": [{"it": 7, "hops": 3}, {"it": 5, "hops": 2}]}"#;
         assert_eq!(find(&mut paths, &values, later), [7, 5]);
         assert_eq!(find(&mut paths, &values, "[7]"), [] as [u32; 0]);

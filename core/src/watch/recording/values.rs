@@ -48,6 +48,7 @@ pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
             return Some(event.clone().into());
         }
     }
+
     let body = event.body();
     let tag = body_type(&body);
     let delivery = decode::<deliveries::Event>(&tag, &body).map(NodeEvent::from);

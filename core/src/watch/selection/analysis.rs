@@ -132,11 +132,13 @@ impl<'a> Analysis<'a> {
         let mut requests = find_requests(entries, &texts, focus);
         let followed = find_followed(&requests, &texts, focus, &values);
         let has_few_writes = requests.iter().filter(|request| request.is_write()).count() <= FEW_WRITES;
+
         for request in requests.iter_mut().filter(|request| request.is_write()) {
             if has_few_writes || followed.iter().any(|written| written.since == request.invoke) {
                 request.role = request.role.max(Role::Suspect);
             }
         }
+
         let origins = find_origins(entries);
         let mut chains: IndexMap<usize, usize> = IndexMap::default();
         for (index, request) in requests.iter().enumerate().filter(|(_, request)| request.role > Role::Other)
@@ -146,6 +148,7 @@ impl<'a> Analysis<'a> {
                 *owner = if requests[*owner].role < request.role { index } else { *owner };
             }
         }
+
         let is_disturbance = |entry: &Entry| match entry.event {
             Event::Invoke { operation, .. } => focus.cited(operation).is_some_and(|cited| !cited.is_final),
             _ => matches!(entry.event, Event::FaultBegins(..) | Event::Deviates(_)),
@@ -185,10 +188,12 @@ impl<'a> Analysis<'a> {
             origins,
             chains,
         };
+
         analysis.arrivals = find_arrivals(&analysis, &followed);
         analysis.fatal_line = find_fatal_line(&analysis);
         let landmarks = analysis.arrivals.iter().chain(&analysis.fatal_line).copied().collect();
         analysis.repeats = find_repeats(&analysis, &landmarks);
+
         for (position, Entry { event, .. }) in entries.iter().enumerate() {
             analysis.total.add(event, 1);
             let receiver = match *event {
@@ -200,6 +205,7 @@ impl<'a> Analysis<'a> {
                 Event::Message(envelope, Fate::Delivered) => envelope.dst,
                 _ => continue,
             };
+
             if analysis.has_mention(position) {
                 analysis.holders.entry(receiver).or_insert(position);
             }
@@ -226,6 +232,7 @@ impl<'a> Analysis<'a> {
                 firsts.insert(next);
             }
         }
+
         self.repeats.split_at(&firsts);
     }
 
@@ -267,8 +274,10 @@ impl<'a> Analysis<'a> {
             Event::Ends { outcome, .. } => Some(outcome),
             _ => None,
         };
+
         let last = self.requests.iter().rposition(|request| request.role == Role::Offending)?;
         let Request { node, access, .. } = self.requests[last];
+
         // A node that is stuck in its writes may still answer reads.
         let earlier = self.requests[..=last].iter().rev().filter(|request| request.node == node);
         let stuck =
@@ -313,6 +322,7 @@ impl<'a> Analysis<'a> {
         {
             return Vec::new();
         }
+
         let response = JsonBody::new(body.to_string());
         let lacked =
             self.values.iter().zip(&self.focus.values).filter(|(_, value)| !response.mentions(value));
@@ -333,6 +343,7 @@ impl<'a> Analysis<'a> {
             |(at, life): &(usize, Life)| *life == Life::Starts && self.entries[*at].at > Time::ZERO;
         let mut changes = earlier.iter().rev().map(|(_, life)| *life);
         let is_paused = changes.clone().next() == Some(Life::Pauses);
+
         match changes.find(|life| *life != Life::Pauses) {
             Some(Life::Crashes | Life::LosesDisk | Life::LosesWrites) => LaneState::Down,
             None if later.first().is_some_and(starts_late) => LaneState::Down,
@@ -424,6 +435,7 @@ fn until_violation<'a>(entries: &'a [Entry], focus: &Focus) -> &'a [Entry] {
         Event::Invoke { operation, .. } | Event::Ends { operation, .. } => focus.cited(operation).is_some(),
         _ => false,
     };
+
     match entries.iter().rposition(is_cited) {
         Some(last) if entries[last].at == until && matches!(entries[last].event, Event::Ends { .. }) => {
             &entries[..=last]
@@ -477,6 +489,7 @@ fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request
             _ => {}
         }
     }
+
     for (position, cited) in focus.cited.iter().enumerate() {
         // An operation can have several requests, such as a poll and then its commit.
         // Their types and times tell which one is cited.
@@ -486,6 +499,7 @@ fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request
             let is_other_kind = kind.as_ref().is_some_and(|kind| *kind != texts.at(invoke).label.head);
             (other.is_some(), is_other_kind, entries[invoke].at != cited.invoked)
         };
+
         if let Some(index) =
             sent.get(&cited.index).and_then(|indices| indices.iter().copied().min_by_key(mismatch))
         {
@@ -506,6 +520,7 @@ fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[S
         };
         numbers.iter().map(|number| number.value).collect::<IndexSet<_>>().into_iter().collect::<Vec<_>>()
     };
+
     let writes = requests.iter().filter(|request| request.is_write());
     if values.is_empty() {
         let mut chosen: Vec<&Request> =
@@ -513,11 +528,13 @@ fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[S
         if chosen.is_empty() && focus.compares_replicas {
             chosen = find_differing_writes(writes.collect(), texts, focus);
         }
+
         return chosen
             .into_iter()
             .map(|request| Written { since: request.invoke, values: numbers_of(request), text: None })
             .collect();
     }
+
     let find_write = |value: &String| {
         let numbers = find_numbers(value);
         let values = numbers.iter().map(|number| number.value).collect();
@@ -526,12 +543,14 @@ fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[S
             let label = texts.at(request.invoke).label.to_string();
             words(value).all(|word| words(&label).any(|other| other == word))
         };
+
         Some(Written {
             since: writes.clone().find(has_value)?.invoke,
             values,
             text: text.filter(|_| numbers.is_empty()),
         })
     };
+
     values.iter().filter_map(find_write).collect()
 }
 
@@ -588,6 +607,7 @@ fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
             nodes.insert(envelope.dst);
         }
     }
+
     nodes.sort_unstable();
     nodes.into_iter().collect()
 }

@@ -17,6 +17,7 @@ pub(super) fn find_arrivals(analysis: &Analysis<'_>, followed: &[Written]) -> Ve
     if !focus.compares_replicas {
         return Vec::new();
     }
+
     let writes = followed.iter().enumerate().take(super::MAX_FOLLOWED_VALUES);
     let mut positions: Vec<usize> =
         writes.flat_map(|(index, written)| follow(analysis, index, written.since)).collect();
@@ -50,14 +51,17 @@ fn follow(analysis: &Analysis<'_>, index: usize, start: usize) -> Vec<usize> {
             holders.get(&envelope.src).is_some_and(|since| *since <= envelope.sent)
                 && !matches!(texts.at(position).content, Content::TcpOpen | Content::TcpControl)
         };
+
         if !carries || holders.contains_key(&envelope.dst) {
             continue;
         }
+
         if fate == Fate::Delivered {
             holders.insert(envelope.dst, entries[position].at);
         } else if !missed.insert(envelope.dst) {
             continue;
         }
+
         if focus.is_check || focus.nodes.contains(&envelope.dst) {
             positions.push(position);
         }

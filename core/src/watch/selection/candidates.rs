@@ -45,12 +45,14 @@ pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
             nodes.collect::<IndexSet<_>>().into_iter().collect::<Vec<_>>(),
         );
     }
+
     for (index, period) in analysis.faults.iter().filter(|(_, period)| has_effect(analysis, period)) {
         add(period.begin, Subject::FaultBegins(*index), Vec::new());
         if let Some(end) = period.end {
             add(end, Subject::FaultEnds(*index), Vec::new());
         }
     }
+
     for (position, entry) in analysis.entries.iter().enumerate() {
         match entry.event {
             Event::Deviates(ref deviation) if describe_deviation(deviation).is_some() => {
@@ -62,6 +64,7 @@ pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
             _ => {}
         }
     }
+
     candidates.sort_by_key(|candidate| candidate.position);
     candidates
 }
@@ -77,6 +80,7 @@ fn has_effect(analysis: &Analysis<'_>, period: &FaultPeriod<'_>) -> bool {
 fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
     let Analysis { entries, texts, origins, focus, contrast, .. } = analysis;
     let mut candidates: Vec<Candidate> = Vec::new();
+
     // For each send: the index of its candidate, and its receivers.
     let mut sends: IndexMap<_, (usize, IndexSet<NodeId>)> = IndexMap::default();
     for series in &analysis.repeats.series {
@@ -112,11 +116,13 @@ fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
                     }
                     continue;
                 }
+
                 sends.insert(send, (candidates.len(), IndexSet::from_iter([envelope.dst])));
                 (Subject::Messages(vec![*series]), vec![envelope.src, envelope.dst])
             }
             _ => unreachable!("a series consists of messages or notes"),
         };
+
         candidates.push(Candidate { position, subject, nodes });
     }
     candidates

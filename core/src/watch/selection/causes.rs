@@ -48,14 +48,17 @@ pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> 
         if distance > 0 && is_unrelated(analysis, step) {
             continue;
         }
+
         for note in step.effects.iter().copied().filter(is_note) {
             events.push((distance + weigh(note_counts[&texts.at(note).outline]), note));
         }
+
         // What else the failing step has sent is no cause, but says what it was doing.
         if distance == 0 {
             let is_message = |position: &&usize| matches!(entries[**position].event, Event::Message(..));
             events.extend(step.effects.iter().filter(is_message).map(|message| (MAX_DISTANCE / 2, *message)));
         }
+
         let Some(input) = step.input else { continue };
         let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
         if !is_timer || distance == 0 {
@@ -65,6 +68,7 @@ pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> 
             events.push((distance + if step.effects.is_empty() { 0 } else { 2 * EARLIER }, input));
         }
     }
+
     events.retain(|(distance, _)| *distance <= MAX_DISTANCE);
     events.sort_by_key(|(distance, _)| *distance);
     events.into_iter().map(|(_, position)| position).collect()
@@ -96,6 +100,7 @@ pub(super) fn list_causes(steps: &Steps, index: usize) -> Vec<Link> {
         let is_echo = steps.list[sender].is_routine && steps.list[sender].sender.is_some();
         causes.push((sender, if is_echo { SENT + EARLIER } else { SENT }));
     }
+
     if !step.is_drop {
         causes.extend(list_earlier(steps, step.node, index));
     }
@@ -142,6 +147,7 @@ fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     let is_about_a_moment = focus.offending.is_some_and(|offending| !focus.cited[offending].is_final)
         && focus.values.is_empty()
         && analysis.first_unanswered().is_none();
+
     let concerned = &focus.nodes[..focus.nodes.len().min(2)];
     for node in concerned.iter().chain(cluster).collect::<IndexSet<_>>() {
         let mut distance = if is_about_a_moment { 2 * EARLIER } else { 0 };
@@ -160,6 +166,7 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
     if analysis.values.is_empty() {
         return Vec::new();
     }
+
     let mut to_copies = Vec::new();
     let mut to_others = Vec::new();
     for step in steps.list.iter().filter(|step| analysis.focus.nodes.first() == Some(&step.node)) {
@@ -167,12 +174,14 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
         let sender = analysis.entries[input].event.actor();
         let receivers = step.effects.iter().filter_map(|effect| steps.find_by_input(*effect));
         let replies = receivers.filter(|reply| Some(steps.list[*reply].node) == sender);
+
         if analysis.has_mention(input) {
             to_copies.extend(replies);
         } else if analysis.withholds_value(input) {
             to_others.extend(replies);
         }
     }
+
     to_copies.into_iter().rev().take(FEW).chain(to_others.into_iter().take(FEW)).collect()
 }
 

@@ -42,6 +42,7 @@ impl Change {
             None if path.is_empty() => "state".to_owned(),
             None => path.to_owned(),
         };
+
         let is_setback = matches!(direction, Direction::Down | Direction::Disappears | Direction::Replaced);
         Change {
             is_setback,

@@ -52,14 +52,17 @@ pub fn choose<'a>(
             .collect(),
         max_lanes: if shows_all { 2 * SMALL_CLUSTER } else { SMALL_CLUSTER + 1 },
     };
+
     let max_rows = max_rows.max(choice.count_rows());
     choice.take(faults, max_rows);
     for stage in &stages[..2] {
         choice.take(stage, max_rows - max_rows.saturating_sub(choice.count_rows()) / 3);
     }
+
     for stage in stages.iter().chain(shows_all.then_some(rest)) {
         choice.take(stage, max_rows);
     }
+
     choice.chosen.into_values().collect()
 }
 
@@ -91,10 +94,12 @@ impl<'a> Choice<'a, '_> {
             {
                 continue;
             }
+
             if self.count_rows() <= max_rows {
                 self.lanes.extend(&candidate.nodes);
                 continue;
             }
+
             self.chosen.pop();
             misfits += 1;
             if misfits == MAX_MISFITS {

@@ -44,6 +44,7 @@ impl Contrast {
             .map(|entries| (&entries[..], Texts::new(entries, Labeller::default())));
         let mut known = IndexSet::default();
         for_each_feature(passing.0, &passing.1, usual_latency, |_, feature| _ = known.insert(feature));
+
         let mut novelties = vec![None; entries.len()];
         for_each_feature(entries, texts, usual_latency, |position, feature| {
             if position < first_disturbance {
@@ -52,6 +53,7 @@ impl Contrast {
                 novelties[position].get_or_insert(feature.0);
             }
         });
+
         let banners = find_banners(entries, texts, &[passing, restarted]);
         Contrast { novelties, banners }
     }
@@ -137,6 +139,7 @@ fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[(&[Entry], Texts
         let lines = find_starts(entries).into_iter().flat_map(|start| start.lines);
         kinds.extend(lines.map(|line| texts.at(line).kind));
     }
+
     let mut banners = IndexSet::default();
     for Start { is_restart, lines, .. } in find_starts(entries) {
         for line in &lines {
@@ -144,6 +147,7 @@ fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[(&[Entry], Texts
             if !is_restart {
                 kinds.insert(text.kind);
             }
+
             let has_count = text.numbers.iter().any(|number| number.is_count);
             if kinds.contains(&text.kind) && !(is_restart && lines.len() <= FEW && has_count) {
                 banners.insert(*line);

@@ -23,11 +23,13 @@ impl EventKind {
     pub(crate) fn of_message(body: &str) -> EventKind {
         let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(body).unwrap_or_default();
         let string = |key: &str| serde_json::from_str::<String>(fields.get(key)?.get()).ok();
+
         // The type of a packet is its port.
         let outer_type = string("type");
         if !fields.contains_key("packet_header") {
             return EventKind(hash_of(&outer_type.as_deref().or_else(|| find_type(body))));
         }
+
         let text = string("text").or_else(|| Some(fields.get("content")?.get().to_owned()));
         match text.as_deref().and_then(find_type) {
             Some(word) => EventKind(hash_of(word)),

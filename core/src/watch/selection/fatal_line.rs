@@ -13,6 +13,7 @@ pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
     if !matches!(ProblemKind::from_kind(focus.problem.as_ref()?), None | Some(ProblemKind::ProcessEnded)) {
         return None;
     }
+
     let until = focus.until?;
     let offender = *focus.nodes.first()?;
 
@@ -26,5 +27,6 @@ pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
         let is_own = !is_noise(line) && !is_of_client(line);
         (is_quoted || is_own).then_some((is_quoted, is_loud(line), position))
     });
+
     ranked.max().map(|(.., position)| position)
 }

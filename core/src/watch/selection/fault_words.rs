@@ -81,12 +81,14 @@ fn describe_links(change: &LinkOverride, cluster: &[NodeId]) -> String {
     let end = |word: &str, nodes: &Option<NodeSet>| {
         nodes.as_ref().map(|nodes| format!(" {word} {}", names(nodes))).unwrap_or_default()
     };
+
     let links = match &change.between {
         Some([a, b]) if a == b && cluster.iter().all(|node| a.contains(*node)) => " between nodes".to_owned(),
         Some([a, b]) if a == b => format!(" among {}", names(a)),
         Some([a, b]) => format!(" between {} and {}", names(a), names(b)),
         None => end("from", &change.from) + &end("to", &change.to),
     };
+
     let percent = |chance: Chance| (chance.as_f64() * 1e6).round() / 1e4;
     let effects = [
         change.latency.map(|latency| format!("take about {}", latency.typical())),
@@ -105,10 +107,12 @@ fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
             None => format!("is {} ahead", offset.trim_start_matches('+')),
         });
     }
+
     if *rate != Rate::default() || errors.is_empty() {
         let rate = serde_json::to_string(rate).expect("a rate can be written as JSON");
         errors.push(format!("runs at {rate} times the speed"));
     }
+
     format!("the clock of {} {}", names(nodes), errors.join(" and "))
 }
 
@@ -122,6 +126,7 @@ fn describe_partition(groups: &[Group], cluster: &[NodeId]) -> String {
         };
         cluster.iter().copied().filter(belongs).collect()
     };
+
     let mut sides: Vec<Vec<NodeId>> = groups.iter().map(members).filter(|side| !side.is_empty()).collect();
     sides.sort_by_key(Vec::len);
     let set = |side: &Vec<NodeId>| NodeSet::from_nodes(side.iter().copied());

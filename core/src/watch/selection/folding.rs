@@ -14,6 +14,7 @@ fn split_pieces(text: &str) -> impl Iterator<Item = &str> {
             c == '.' && text[..offset].ends_with(is_digit) && text[offset + 1..].starts_with(is_digit);
         c.is_alphanumeric() || c == '_' || is_point
     };
+
     let mut chars = text.char_indices().peekable();
     std::iter::from_fn(move || {
         let (start, first) = chars.next()?;

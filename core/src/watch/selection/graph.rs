@@ -44,6 +44,7 @@ impl Timeline {
         let start = earlier_count
             .saturating_sub(MAX_EVENTS * 3 / 4)
             .min(self.entries.len().saturating_sub(MAX_EVENTS));
+
         let mut part = Timeline::default();
         part.entries = self.entries[start..].iter().take(MAX_EVENTS).cloned().collect();
 
@@ -57,10 +58,12 @@ impl Timeline {
                 Event::Ends { operation, .. } => Some(operation),
                 _ => None,
             };
+
             let sender = step.input.and_then(|input| match analysis.entries[input].event {
                 Event::Message(envelope, _) => Some(envelope.src),
                 _ => None,
             });
+
             let answers = step.effects.iter().filter_map(to_operation).collect();
             LinkedStep {
                 at: step.at,
@@ -71,6 +74,7 @@ impl Timeline {
                 causes,
             }
         };
+
         analysis.steps.list.iter().enumerate().map(link).collect()
     }
 }
@@ -81,6 +85,7 @@ fn describe(analysis: &Analysis<'_>, step: &Step) -> String {
     let label = |position| {
         truncate_chars(&analysis.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
     };
+
     let text = match entry.event {
         Event::Message(envelope, fate) => {
             let is_overtaken = analysis.overtaken.contains(&input);
@@ -98,6 +103,7 @@ fn describe(analysis: &Analysis<'_>, step: &Step) -> String {
         Event::Note(_, Note::Timer) if entry.changes.is_empty() => String::new(),
         _ => label(input),
     };
+
     if entry.changes.is_empty() {
         text
     } else {

@@ -62,6 +62,7 @@ impl Handlers {
         if self.with_large_state.contains(&node) {
             return Vec::new();
         }
+
         let state = &mut self.nodes.entry(node).or_default().state;
         let is_first = state.is_none();
         let state = state.get_or_insert_default();
@@ -71,6 +72,7 @@ impl Handlers {
             if count_values(&new) > MAX_STATE_VALUES {
                 self.with_large_state.insert(node);
             }
+
             if !is_first {
                 for change in list_changes(old, &new) {
                     // A node may also offer what is durable.
@@ -79,6 +81,7 @@ impl Handlers {
                     }
                 }
             }
+
             *old = new;
         };
 
@@ -86,6 +89,7 @@ impl Handlers {
             state.durable_hash = Some(hash);
             replace(&mut state.durable, durable);
         }
+
         replace(&mut state.offered, inspected.0.to_offered());
         changes
     }

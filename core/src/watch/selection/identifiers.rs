@@ -43,6 +43,7 @@ pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -
             owners.entry(value).or_insert(Some(index)).take_if(|owner| *owner != index);
         }
     }
+
     owners.into_iter().filter_map(|(value, owner)| Some((value, owner?))).collect()
 }
 
@@ -68,6 +69,7 @@ pub(super) fn find_owners(entries: &[Entry], texts: &Texts, origins: &[Origin]) 
             uses.entry(*identifier).or_insert((*origin, 0)).1 += 1;
         }
     }
+
     let owner = |(identifier, (first, count)): (u64, (Origin, usize))| {
         let is_of_request = first.depth > 0 && matches!(entries[first.chain].event, Event::Invoke { .. });
         (is_of_request && count <= MAX_USES).then_some((identifier, first.chain))

@@ -116,6 +116,7 @@ impl Labeller<'_> {
             let is_tag = tag.as_ref().is_some_and(|(tag_key, _)| *tag_key == key);
             !(is_address || is_empty || is_tag || ENVELOPE_KEYS.contains(&key))
         };
+
         let shown: Vec<_> = fields.iter().filter(is_shown).collect();
         let mut texts = Vec::new();
         for (key, value) in shown.iter().take(MAX_FIELDS) {
@@ -132,9 +133,11 @@ impl Labeller<'_> {
                 texts.push(format!("{} {value}", short_text(key)));
             }
         }
+
         if shown.len() > MAX_FIELDS {
             texts.push(format!("{} more", shown.len() - MAX_FIELDS));
         }
+
         Label { head: tag.map(|(_, tag)| short_text(&tag)).unwrap_or_default(), fields: texts }
     }
 
@@ -160,6 +163,7 @@ impl Labeller<'_> {
                 Some(_) | None => printable(&truncate_chars(json, MAX_FIELD_CHARS)),
             }
         };
+
         truncate_chars(&text, MAX_FIELD_CHARS).into_owned()
     }
 
@@ -186,6 +190,7 @@ impl Labeller<'_> {
         if items.len() > 1 && length > MAX_RECORDS_BYTES && items[0].get().starts_with('{') {
             return self.records(items, depth);
         }
+
         let mut texts = Vec::new();
         let mut omitted = 0;
         for (index, item) in items.iter().enumerate() {
@@ -194,6 +199,7 @@ impl Labeller<'_> {
             let text = (is_at_end || (texts.len() < MAX_LIST_ITEMS && may_be_followed()))
                 .then(|| self.field(item.get(), depth + 1));
             let is_followed = |text: &str| words(text).any(|word| self.followed.iter().any(|v| v == word));
+
             match text.filter(|text| is_at_end || is_followed(text)) {
                 None => omitted += 1,
                 Some(text) => {
@@ -204,6 +210,7 @@ impl Labeller<'_> {
                 }
             }
         }
+
         format!("[{}]", texts.join(", "))
     }
 
@@ -218,12 +225,14 @@ impl Labeller<'_> {
             "tcp_reset" | "udp_refused" => return (Label::plain(name), Content::Opaque),
             _ => return (Label::plain(name), Content::TcpControl),
         }
+
         if let Some(text) = string("text") {
             let label = self.label_text(&text);
             let has_type = label.head.is_empty() || label.head.contains(char::is_alphabetic);
             let label = if has_type { label } else { Label { head: name, fields: vec![label.to_string()] } };
             return (label, Content::Readable);
         }
+
         let data = string("base64").and_then(|data| STANDARD.decode(data).ok()).unwrap_or_default();
         if let Some(content) = packet.get("content") {
             // JSON behind a length prefix still has its keys in the program's order.
@@ -234,6 +243,7 @@ impl Labeller<'_> {
                 label.unwrap_or_else(|| Label { head: name, fields: vec![self.field(content.get(), 0)] });
             return (label, Content::Readable);
         }
+
         let mut fields = vec![format_count(data.len() as u64, "byte")];
         let (strings, tail) = printable_strings(&data);
         if !strings.is_empty() {
@@ -242,6 +252,7 @@ impl Labeller<'_> {
         if (1..=MAX_HEX_BYTES / (1 + strings.len())).contains(&tail.len()) {
             fields.push(tail.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
         }
+
         (Label { head: name, fields }, if strings.is_empty() { Content::Opaque } else { Content::Words })
     }
 
@@ -256,12 +267,14 @@ impl Labeller<'_> {
         {
             documents = items;
         }
+
         if documents.len() > MAX_DOCUMENTS {
             let index = self.find_followed(&documents).unwrap_or(0);
             let mut label = self.label_document(documents[index])?;
             label.fields.push(format!("part {} of {} in this packet", index + 1, documents.len()));
             return Some(label);
         }
+
         let mut labels = documents.into_iter().map_while(|document| self.label_document(document));
         let mut first = labels.next()?;
         first.fields.extend(labels.map(|label| format!("then {label}")));
@@ -276,6 +289,7 @@ impl Labeller<'_> {
             let body = body.and_then(|body| serde_json::from_str::<Fields<'_>>(body.get()).ok());
             return Some(self.label_object(body.as_ref().unwrap_or(&fields), 0));
         }
+
         let items: Vec<&RawValue> = serde_json::from_str(document.get()).ok()?;
         let addresses = items.iter().take_while(|item| is_node_name(item.get())).count();
         let (first, others) = items[addresses..].split_first()?;
@@ -287,6 +301,7 @@ impl Labeller<'_> {
             }
             (None, Err(_)) => return None,
         };
+
         label.fields.extend(others.iter().take(MAX_FIELDS).map(|item| self.field(item.get(), 1)));
         label
             .fields
@@ -312,6 +327,7 @@ impl Labeller<'_> {
         if let Some(label) = self.label_documents(json.as_bytes()) {
             return label;
         }
+
         // So may a command, as in `APPEND {"term": 2}`.
         if let Some(start) = text.find('{')
             && let command = text[..start].trim()
@@ -321,11 +337,13 @@ impl Labeller<'_> {
             let Label { head, fields } = self.label_object(&fields, 0);
             return Label { head: format!("{} {head}", short_text(command)).trim_end().to_owned(), fields };
         }
+
         let is_length = |line: &str| line.strip_prefix(['*', '$']).is_some_and(|n| n.parse::<i64>().is_ok());
         let separator = if text.lines().any(is_length) { " " } else { "; " };
         let lines: Vec<&str> =
             text.lines().map(str::trim).filter(|line| !line.is_empty() && !is_length(line)).collect();
         let text = printable(&truncate_chars(&lines.join(separator).replace('\t', " "), MAX_FIELD_CHARS));
+
         match text.split_once(' ') {
             Some((head, rest)) => Label { head: head.to_owned(), fields: vec![rest.to_owned()] },
             None if text.is_empty() => Label::plain("an empty line"),
@@ -365,6 +383,7 @@ fn label_http_message(fields: &Fields<'_>) -> Option<Label> {
             format!("{} {}", string("method").filter(|method| kind.starts_with(method))?, string("path")?)
         }
     };
+
     let body = string("body").filter(|body| !body.trim().is_empty());
     Some(Label {
         head: short_text(&head),
@@ -399,6 +418,7 @@ fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
             strings.extend(str::from_utf8(run));
             tail = &data[offset + run.len()..];
         }
+
         offset += run.len() + 1;
     }
     (strings, tail)
@@ -442,6 +462,7 @@ mod tests {
             packet("text", "{\"t\": \"ack\", \"z\": 1, \"a\": 2}\n{\"t\": \"bye\"}\n"),
             "ack z 1, a 2, then bye"
         );
+
         assert_eq!(packet("text", r#"["n1", {"type": "ack", "slots": {"0": 2}}]"#), r#"ack slots {"0": 2}"#);
         assert_eq!(packet("text", r#"["vote", 3, {"last": 2}]"#), "vote 3, {last 2}");
         assert_eq!(packet("text", r#"VOTE {"term": 3}"#), "VOTE term 3");
@@ -452,6 +473,7 @@ mod tests {
             packet("base64", &STANDARD.encode(b"\x80\x04xQ\x8c\x05value\x94")),
             "tcp:80 12 bytes, \"value\", 0x94"
         );
+
         assert_eq!(packet("base64", &STANDARD.encode([1, 0xff])), "tcp:80 2 bytes, 0x01ff");
     }
 }

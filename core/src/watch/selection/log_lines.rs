@@ -72,6 +72,7 @@ fn from_json(line: &str) -> Option<String> {
             Some(_) | None => rest.push(format!("{key}={}", Labeller::default().field(value.get(), 1))),
         }
     }
+
     head.extend(rest);
     Some(head.join(" "))
 }
@@ -81,6 +82,7 @@ fn from_words(line: &str, node: &str) -> String {
     let all: Vec<&str> = line.split_whitespace().collect();
     let clock = all.iter().take(PREFIX_WORDS).position(|word| is_clock(bare(word)));
     let mut kept: Vec<String> = Vec::new();
+
     // Whether only the prefix has been seen so far, and an opening bracket that was dropped with its word.
     let mut is_leading = true;
     let mut open_bracket = None;
@@ -96,11 +98,13 @@ fn from_words(line: &str, node: &str) -> String {
             || is_part_of_date
             || (text == "UTC" && clock.is_some_and(|clock| index == clock + 1))
             || (is_leading && is_seconds(value(&TIME_KEYS).or(value(&["t"])).unwrap_or(text)));
+
         let is_own_name = value(&["node", "id"]).unwrap_or(text) == node;
         // As in "I | text".
         let is_initial_of_level = ["I", "N", "D"].contains(word) && all.get(index + 1) == Some(&"|");
         let is_filler = is_leading && (is_own_name || is_initial_of_level || text.is_empty());
         let is_dropped = (is_leading || kept.len() <= 2) && (is_time || is_level(&QUIET_LEVELS)) || is_filler;
+
         if index < PREFIX_WORDS && is_dropped {
             match (word.starts_with('['), word.contains(']')) {
                 (true, false) => open_bracket = Some('['),

@@ -37,11 +37,13 @@ pub(super) fn may_contain(body: &str, value: &Value) -> bool {
         }
         Err(_) => body.to_owned(),
     };
+
     let value = value.text();
     // An escape sequence can stand for any character.
     if value.contains('\\') || data.contains("\\u") {
         return true;
     }
+
     let is_separator = |c: char| !c.is_ascii_digit();
     value
         .split(is_separator)
@@ -54,6 +56,7 @@ pub(super) fn may_contain(body: &str, value: &Value) -> bool {
 pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<Vec<usize>> {
     let mut requested = IndexSet::default();
     let mut request_names = IndexSet::default();
+
     // Names that hold other numbers too, and followed numbers that appeared before any request had them.
     let mut foreign_names = IndexSet::default();
     let mut premature = IndexSet::default();
@@ -71,11 +74,13 @@ pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Writte
             }
         }
     }
+
     let is_data = |number: &Number| {
         request_names.contains(&number.name)
             || !foreign_names.contains(&number.name)
             || (number.is_distinctive && !premature.contains(number))
     };
+
     let mentions = |position: usize| {
         let text = texts.at(position);
         let has = |value: &&u64| {
@@ -83,13 +88,16 @@ pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Writte
                 .iter()
                 .any(|number| number.value == **value && (is_data(number) || text.content == Content::Words))
         };
+
         let carries = |written: &Written| match &written.text {
             _ if position < written.since => false,
             Some(value) => text.label.fields.iter().any(|field| field.contains(value.as_str())),
             None => written.values.iter().filter(has).count() >= written.values.len().clamp(1, 2),
         };
+
         let is_readable = matches!(text.content, Content::Readable | Content::Words);
         (0..followed.len()).filter(|index| is_readable && carries(&followed[*index])).collect::<Vec<_>>()
     };
+
     (0..entries.len()).map(mentions).collect()
 }

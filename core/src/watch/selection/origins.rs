@@ -36,16 +36,19 @@ pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
             let Origin { chain, depth, .. } = origins[input];
             Origin { input: Some(input), chain, depth: depth + 1 }
         };
+
         let latest_input = |node: NodeId, time: Time| {
             let inputs = inputs.get(&node)?;
             inputs[..inputs.partition_point(|(at, _)| *at <= time)].last().copied()
         };
+
         let known = cause.and_then(|cause| entries.binary_search_by_key(&cause, |entry| entry.serial).ok());
         let mut effect_of = |node: NodeId, time: Time| match (known, latest_input(node, time)) {
             (Some(input), _) => after(input),
             (None, Some((at, input))) if time.since(at) <= REACTION_TIME => after(input),
             (None, _) => Origin { chain: *timers.entry((node, time)).or_insert(position), ..first },
         };
+
         let (origin, receiver) = match *event {
             Event::FaultBegins(..) | Event::FaultEnds(_) | Event::Deviates(_) => (first, None),
             Event::Life(node, Life::Starts | Life::Restarts | Life::Resumes)
@@ -81,6 +84,7 @@ pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
                 (origin, matches!(note, Note::Told(_) | Note::HasSynced).then_some(node))
             }
         };
+
         origins.push(origin);
         if let Some(node) = receiver {
             inputs.entry(node).or_default().push((*at, position));

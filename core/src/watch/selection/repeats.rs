@@ -66,6 +66,7 @@ impl Repeats {
                 }
             }
         }
+
         parts.sort_by_key(|series| series.position);
         self.series = parts;
         self.next.retain(|_, next| !firsts.contains(next));
@@ -111,6 +112,7 @@ pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>)
             }
             _ => continue,
         };
+
         let label = &texts.at(position).label;
         let values = label.fields.iter().chain([&label.head]).flat_map(|text| find_values(text));
         let ids =
@@ -122,6 +124,7 @@ pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>)
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
         split_stream(analysis, positions, restarts, landmarks, &mut repeats);
     }
+
     repeats.series.sort_by_key(|series| series.position);
     repeats
 }
@@ -139,17 +142,20 @@ fn split_stream(
     let phase = |position| {
         (restarts.partition_point(|restart| *restart < position), analysis.request_behind(position))
     };
+
     let stream_length = positions.len();
     let changed = |pair: &[usize]| {
         let old = &texts.at(pair[0]).numbers;
         let new = &texts.at(pair[1]).numbers;
         (0..old.len().max(new.len())).filter(|index| old.get(*index) != new.get(*index))
     };
+
     let mut changes: Vec<usize> = Vec::new();
     for index in positions.windows(2).flat_map(changed) {
         changes.resize(changes.len().max(index + 1), 0);
         changes[index] += 1;
     }
+
     let is_counter =
         |index: &usize| stream_length >= MIN_PERIODIC && 3 * changes[*index] >= 2 * (stream_length - 1);
     let pace =
@@ -159,6 +165,7 @@ fn split_stream(
         let is_on_schedule = pace.is_on_schedule(index);
         Series { position, count: 1, is_on_schedule }
     };
+
     let mut series = begin(0);
     for (pair, index) in positions.windows(2).zip(1..) {
         let has_news =
@@ -183,6 +190,7 @@ fn split_stream(
             (Some(_), None) => !is_equal,
             (_, Some(_)) => !is_equal || old_request != request,
         };
+
         if !has_news && old_restarts == restarts && !is_own_story && !pace.follows_pause(index) {
             series.count += 1;
             repeats.next.insert(pair[0], pair[1]);
@@ -190,6 +198,7 @@ fn split_stream(
             repeats.series.push(std::mem::replace(&mut series, begin(index)));
         }
     }
+
     repeats.series.push(series);
 }
 

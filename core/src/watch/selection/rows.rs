@@ -112,11 +112,13 @@ fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidat
             items.extend(drawn.map(|copy| Item { position: copy.position, candidate }));
             continue;
         }
+
         items.push(Item { position: candidate.position, candidate });
         if let Subject::Request(index) = candidate.subject {
             items.extend(analysis.requests[index].end.map(|position| Item { position, candidate }));
         }
     }
+
     items.retain(|item| !calls.replaced.contains(&item.position));
     items.sort_by_key(|item| item.position);
     for index in 1..items.len() {
@@ -127,6 +129,7 @@ fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidat
             items[index - messages..=index].rotate_right(1);
         }
     }
+
     let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
     for item in items {
         let is_after_call = |row: &[Item<'_>]| {
@@ -138,6 +141,7 @@ fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidat
             rows[index].push(item);
             continue;
         }
+
         match rows.last_mut() {
             Some(row) if joins(analysis, row, item) && !is_after_call(row) => row.push(item),
             Some(_) | None => rows.push(vec![item]),
@@ -174,6 +178,7 @@ fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
     let is_same_text = analysis.texts.at(first.position).hash == analysis.texts.at(item.position).hash;
     let is_soon = later.at.since(earlier.at) <= analysis.usual_latency;
     let is_new_node = row.iter().all(|other| other.candidate.nodes.first() != item.candidate.nodes.first());
+
     match (&last.candidate.subject, &item.candidate.subject) {
         (Subject::Request(a), Subject::Request(b)) => a == b && earlier.event.actor() == later.event.actor(),
         (Subject::FaultBegins(a), Subject::FaultEnds(b)) => a == b,
@@ -269,9 +274,11 @@ impl<'a> Layout<'a> {
                 rows.push(Row { at, ..writer.gap(position, first, gap) });
                 spare_rows -= 1;
             }
+
             rows.push(row);
             previous = Some((last, until));
         }
+
         if !rows.is_empty() {
             rows.extend(writer.problem());
         }
@@ -283,6 +290,7 @@ impl<'a> Layout<'a> {
                 (row.time, latest) = (time.clone(), time);
             }
         }
+
         Selection {
             omitted: writer.describe_omitted(),
             names: writer.lanes.iter().copied().map(name_lane).collect(),
@@ -333,9 +341,11 @@ impl<'a> RowWriter<'a> {
                 clients.insert(analysis.requests[index].client);
             }
         }
+
         if analysis.cluster.len() <= 3 {
             lanes.extend(&analysis.cluster);
         }
+
         lanes.extend(analysis.focus.problem.as_ref().and(analysis.focus.nodes.first()));
         lanes.extend(calls.lanes.keys());
         lanes.extend((calls.has_clients && !clients.is_empty()).then_some(CLIENT_LANE));
@@ -425,12 +435,14 @@ impl<'a> RowWriter<'a> {
             (Some(ProblemKind::Panic), [node]) => (Mark::Becomes(LaneState::Down), format!("{node} panics")),
             _ => (Mark::Note, printable(problem_title(kind))),
         };
+
         let lane = match focus.nodes.first() {
             _ if focus.is_check && self.lanes.contains(&CHECK_LANE) => Some(CHECK_LANE),
             // That is the node of a cited request, and not where the check has run.
             Some(_) if focus.offending.is_some() => None,
             node => node.copied(),
         };
+
         let shape = Shape::Marks(mark, lane.into_iter().collect::<Vec<_>>());
         Some(Row { at, is_offending: true, ..self.new_row(last, shape, Label::plain(text), &[]) })
     }
@@ -447,6 +459,7 @@ impl<'a> RowWriter<'a> {
                 }
                 _ => Some(item.position),
             };
+
             let Some(entry) = input.map(|input| &analysis.entries[input]) else { continue };
             receivers.extend(entry.event.receiver());
             if !entry.changes.is_empty() {
@@ -454,6 +467,7 @@ impl<'a> RowWriter<'a> {
                 nodes_by_text.entry(text).or_default().extend(entry.event.receiver());
             }
         }
+
         let describe = |(text, mut nodes): (String, Vec<NodeId>)| {
             nodes.sort_unstable();
             if receivers.len() == 1 { text } else { format!("{}: {text}", NodeSet::from_nodes(nodes)) }
@@ -493,6 +507,7 @@ impl<'a> RowWriter<'a> {
         let end = request.end.filter(|end| items.iter().any(|item| item.position == *end));
         let cited = request.cited.map(|position| &focus.cited[position]);
         let label = &texts.at(request.invoke).label;
+
         let mut text = match cited {
             // The evidence may have cut off the request that the outcome belongs to.
             _ if is_http_flow(&entries[request.invoke].body) => label.to_string(),
@@ -502,9 +517,11 @@ impl<'a> RowWriter<'a> {
                 None => label.to_string(),
             },
         };
+
         if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
             text.clone_from(&label.head);
         }
+
         if let Some(position) =
             focus.transactions.iter().position(|operation| *operation == request.operation)
         {
@@ -512,6 +529,7 @@ impl<'a> RowWriter<'a> {
         } else if self.names_clients {
             text = format!("{}: {text}", request.client);
         }
+
         let mut remarks = Vec::new();
         match end {
             Some(end) => {
@@ -534,6 +552,7 @@ impl<'a> RowWriter<'a> {
             },
             None => {}
         }
+
         self.shown.requests += usize::from(has_request);
         Row {
             operation: Some(request.operation),
@@ -550,6 +569,7 @@ impl<'a> RowWriter<'a> {
         let node = event.actor().unwrap_or(request.node);
         let is_followed = self.calls.requests.iter().any(|index| requests[*index].invoke == request.invoke);
         let arrow = |src, dst| Shape::Arrows(vec![Arrow { src, dst, is_dropped: false }]);
+
         match event {
             _ if !self.calls.has_clients => Shape::Marks(Mark::Request, vec![node]),
             Event::Invoke { .. } if !is_followed => arrow(CLIENT_LANE, node),
@@ -563,6 +583,7 @@ impl<'a> RowWriter<'a> {
         let Event::Ends { outcome, .. } = entries[end].event else {
             unreachable!("a request ends with an outcome")
         };
+
         let body = &*entries[end].body;
         match (outcome, cited) {
             (Outcome::TimedOut, _) => "no answer".to_owned(),
@@ -598,6 +619,7 @@ impl<'a> RowWriter<'a> {
         if let Some(end) = period.end.filter(|end| items.len() > 1 || !self.positions.contains(end)) {
             text += &format!(" until {}", self.time(end));
         }
+
         let dropped = format!("{} messages dropped", format_thousands(period.dropped as u64));
         let remarks: Vec<_> =
             (period.dropped > 1 && self.analysis.is_whole).then_some(dropped).into_iter().collect();
@@ -622,6 +644,7 @@ impl<'a> RowWriter<'a> {
             };
             if nodes.len() == 1 { one } else { several }
         };
+
         let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
         let describe_loss = |position: usize| match &self.analysis.list_losses(position)[..] {
             [] => verb(Life::LosesWrites).to_owned(),
@@ -629,12 +652,14 @@ impl<'a> RowWriter<'a> {
             _ if self.has_change_at_restart(node, position) => verb(Life::LosesWrites).to_owned(),
             losses => format!("loses {}", printable(&summarize_losses(losses.iter().copied()))),
         };
+
         let is_one_loss = life == Life::LosesWrites && nodes.len() == 1;
         let predicate = if is_one_loss { describe_loss(position) } else { verb(life).to_owned() };
         let mut text = format!("{} {predicate}", names.join(", "));
         if let Some(activity) = self.interrupted_activity(node, position).filter(|_| life == Life::Crashes) {
             text += &format!(" during a {}", activity.name());
         }
+
         for item in items.iter().skip(1).filter(|_| nodes.len() == 1) {
             match item.candidate.subject {
                 Subject::Life(_, Life::LosesDisk) => text += ", loses its disk",
@@ -642,6 +667,7 @@ impl<'a> RowWriter<'a> {
                 _ => {}
             }
         }
+
         let state = self.analysis.state_at(node, position);
         let is_shown_below =
             |end: &usize| self.positions.contains(end) && items.iter().all(|item| item.position != *end);
@@ -657,6 +683,7 @@ impl<'a> RowWriter<'a> {
         {
             text += &format!(", and {} at {}", verb(recovery), self.time(end));
         }
+
         self.shown.faults += if is_fault(life) { nodes.len() } else { 0 };
         self.new_row(
             position,
@@ -701,15 +728,18 @@ impl<'a> RowWriter<'a> {
         let entries = analysis.entries;
         let position = items[0].position;
         let mut series: Vec<Series> = items.iter().filter_map(|item| item.series()).collect();
+
         // In a service, the repeats may belong to other requests.
         let shortest = series.iter().map(|series| series.count).min().unwrap_or(1);
         let count = if self.calls.is_service { 1 } else { shortest };
         for series in &mut series {
             series.count = count;
         }
+
         let fold = Fold::new(analysis, &series);
         let has_answer = matches!(items, [asks, told] if asks.candidate.nodes == told.candidate.nodes);
         let label_of = |series: Series| Fold::new(analysis, &[series]).to_label(analysis);
+
         let mut label = if has_answer { label_of(series[0]) } else { fold.to_label(analysis) };
         match note {
             Note::Asks(service) if has_answer => {
@@ -741,14 +771,17 @@ impl<'a> RowWriter<'a> {
                 self.shown.add(&entries[item.position].event, count);
             }
         }
+
         let shape = Shape::Marks(
             if note == Note::Log { Mark::Log } else { Mark::Note },
             nodes.into_iter().collect::<Vec<_>>(),
         );
+
         let remark = match note {
             Note::File { syncs: true, .. } => self.describe_sync(position),
             _ => self.describe_repeats(&fold),
         };
+
         Row {
             is_fatal_line: items.iter().any(|item| analysis.fatal_line == Some(item.position)),
             ..self.new_row(position, shape, label, &remark.into_iter().collect::<Vec<_>>())
@@ -769,6 +802,7 @@ impl<'a> RowWriter<'a> {
                     | Event::Life(_, Life::Crashes)
             )
         })?;
+
         match entries[end].event {
             Event::Life(..) => Some("the sync never finishes".to_owned()),
             Event::Note(_, Note::File { .. }) => None,
@@ -817,6 +851,7 @@ impl<'a> RowWriter<'a> {
         {
             remarks.push(format!("without {}", analysis.values.join(", ")));
         }
+
         match &drops[..] {
             [] => {}
             [(_, text), ..]
@@ -828,26 +863,31 @@ impl<'a> RowWriter<'a> {
                 remarks.push(format!("dropped to {}", NodeSet::from_nodes(drops.iter().map(|(dst, _)| *dst))))
             }
         }
+
         if !undrawn.is_empty() {
             let has_arrived =
                 undrawn.iter().any(|copy| message(analysis, copy.position).1 == Fate::Delivered);
             let verb = if has_arrived { "sent" } else { "dropped" };
             remarks.push(format!("also {verb} to {}", format_count(undrawn.len() as u64, "other node")));
         }
+
         let is_known = analysis.has_mention(position) || !analysis.texts.at(position).identifiers.is_empty();
         let is_duplicate =
             |item: &Item<'_>| analysis.contrast.novelties[item.position] == Some(Novelty::Duplicate);
         if is_known && items.iter().all(is_duplicate) {
             remarks.push("again".to_owned());
         }
+
         let is_overtaken = items.iter().all(|item| analysis.overtaken.contains(&item.position));
         if is_overtaken {
             remarks.push("overtaken".to_owned());
         }
+
         if is_overtaken || analysis.is_late(position) {
             let verb = if fold.count > 1 { "first sent" } else { "sent" };
             remarks.push(format!("{verb} at {}", self.format.format(message(analysis, position).0.sent)));
         }
+
         remarks.extend(self.describe_repeats(&fold));
         self.new_row(position, Shape::Arrows(arrows), fold.to_label(analysis), &remarks)
     }
@@ -860,10 +900,12 @@ impl<'a> RowWriter<'a> {
             faults: analysis.faults.values().filter(has_row).count() + stops.count(),
             ..analysis.total
         };
+
         let mut text = total.describe_beyond(self.shown);
         if let Some(at) = analysis.full_at {
             text += &format!("; the run is too long to keep its messages after {}", self.format.format(at));
         }
+
         let omitted = (!text.is_empty()).then(|| format!("not shown: {text}"));
         omitted.into_iter().chain(self.calls.advice.clone()).collect::<Vec<_>>().join("; ")
     }

@@ -49,6 +49,7 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
     let (notes, _) = rules.new_kinds(|candidate| {
         matches!(candidate.subject, Subject::Note(_, note, _) if !matches!(note, Note::Log | Note::Timer | Note::Emits))
     });
+
     let stages = [
         in_turns([
             in_turns(faults.iter().map(|fault| list_disk_steps(&rules, fault))),
@@ -63,6 +64,7 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
         in_turns([rules.suspects(), more_lines, rules.rare_lines(), other_faults, rules.related_requests()]),
         rules.ends_of(&faults),
     ];
+
     // A check may be about anything, so its arrivals take turns with other rules.
     // Those for a judge come first.
     let faults = if analysis.focus.is_check { faults } else { [faults, arrivals].concat() };
@@ -118,20 +120,24 @@ impl<'a> Rules<'a> {
                 && request.cited.is_none_or(|cited| !analysis.focus.cited[cited].is_final)
         };
         let anchors = analysis.requests.iter().filter(is_anchor).chain(analysis.first_unanswered());
+
         let mut anchors: Vec<usize> = anchors.flat_map(Request::positions).collect();
         if anchors.is_empty() {
             anchors.push(analysis.entries.len());
         }
+
         let mut nearest: List<'a> = all.iter().collect();
         nearest.sort_by_cached_key(|candidate| {
             let distance = anchors.iter().map(|anchor| anchor.abs_diff(candidate.position)).min();
             (candidate.position < analysis.first_disturbance, distance)
         });
+
         let mut by_position = IndexMap::default();
         for candidate in all {
             by_position.insert(candidate.position, candidate);
             by_position.extend(candidate.series().iter().map(|series| (series.position, candidate)));
         }
+
         let is_binary = !all.iter().any(|candidate| {
             matches!(candidate.subject, Subject::Messages(_))
                 && analysis.texts.at(candidate.position).content == Content::Readable
@@ -186,6 +192,7 @@ impl<'a> Rules<'a> {
                 _ => positions.push(position),
             }
         }
+
         let mut list = self.at_positions(&positions);
         list.retain(|candidate| candidate.series().is_empty() || self.is_telling(candidate));
         list
@@ -245,32 +252,38 @@ impl<'a> Rules<'a> {
         let is_loss = |candidate: &&Candidate| {
             matches!(candidate.subject, Subject::Life(_, Life::LosesWrites | Life::LosesDisk))
         };
+
         let cited: Vec<&Request> = requests.iter().filter(|request| request.role >= Role::Cited).collect();
         let writes = cited.iter().filter(|request| request.is_write());
         let first_losses: Vec<Time> = writes
             .filter_map(|write| Some(self.entry(self.after(write.invoke).iter().find(is_loss)?).at))
             .collect();
+
         let mut list = self.filter(|candidate| match candidate.subject {
             Subject::FaultBegins(_) | Subject::Deviation => true,
             Subject::Life(_, life) => !matches!(life, Life::Restarts | Life::Resumes),
             _ => false,
         });
+
         list.sort_by_cached_key(|candidate| {
             let end = match candidate.subject {
                 Subject::FaultBegins(index) => faults[&index].end,
                 Subject::Life(node, _) => self.analysis.recovery_after(node, candidate.position),
                 _ => Some(candidate.position),
             };
+
             let [begin, last] = [candidate.position, entries.len()];
             let overlaps = |request: &&Request| {
                 begin < request.end.unwrap_or(last) && request.invoke < end.unwrap_or(last)
             };
+
             (
                 !first_losses.contains(&self.entry(candidate).at),
                 !cited.iter().any(overlaps),
                 !is_loss(candidate),
             )
         });
+
         group_by(list, |candidate| self.entry(candidate).at)
     }
 
@@ -287,6 +300,7 @@ impl<'a> Rules<'a> {
         let mut list = self.filter(|candidate| {
             is_wanted(candidate) && self.novelty(candidate).is_some() && self.is_telling(candidate)
         });
+
         let is_tied =
             |candidate: &Candidate| self.is_carrier(candidate) || self.role(candidate) >= Role::Cited;
         list.sort_by_cached_key(|candidate| {
@@ -295,15 +309,18 @@ impl<'a> Rules<'a> {
             let is_loud = is_line(candidate) && is_loud(&self.entry(candidate).body);
             (is_foreign, !is_loud, !is_tied(candidate), self.novelty(candidate))
         });
+
         let mut groups =
             group_by(list, |candidate| (texts.at(candidate.position).template, self.novelty(candidate)));
         let examples = self.vary(groups.iter_mut().map(|group| group.remove(0)).collect());
+
         // The lines that a node logs at once count as one piece of news, and so do its file operations.
         let bursts = group_by(examples, |candidate| match candidate.subject {
             Subject::Note(node, Note::Log, _) => Ok((node, Some(entries[candidate.position].at))),
             Subject::Note(node, Note::File { .. } | Note::Split, _) => Ok((node, None)),
             _ => Err(candidate.position),
         });
+
         groups.retain(|group| !group.is_empty());
         // Without a neighbour, all that the cited requests cause is new, so it takes turns with the rest.
         (in_turns(group_by(in_turns(bursts), is_tied)), in_turns(groups))
@@ -327,6 +344,7 @@ impl<'a> Rules<'a> {
                 _ => false,
             })
         };
+
         self.filter(|candidate| matches!(candidate.subject, Subject::Note(node, Note::Stalls(lasts), _) if matters(candidate, node, lasts)))
     }
 
@@ -341,6 +359,7 @@ impl<'a> Rules<'a> {
         reads.sort_by_cached_key(|read| {
             read.end.is_none_or(|end| self.analysis.lacked_values(end).is_empty())
         });
+
         let reads = reads.iter().take(FEW).map(|read| self.by_position[&read.invoke]).collect();
         in_turns([self.requests(|request| request.role == Role::Suspect), reads])
     }
@@ -354,6 +373,7 @@ impl<'a> Rules<'a> {
             let mut events = candidate.series().iter().map(|copy| &entries[copy.position].event);
             events.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
         };
+
         let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
         carriers.sort_by_key(|candidate| {
             (!is_to_offender(candidate), !is_dropped(candidate), self.novelty(candidate).is_none())
@@ -389,12 +409,14 @@ impl<'a> Rules<'a> {
         let has_no_effect = |end: usize| {
             matches!(entries[end].event, Event::Ends { outcome: Outcome::Error(_) | Outcome::Dropped, .. })
         };
+
         let is_related =
             |request: &Request| request.is_write() && key(request).is_some_and(|key| keys.contains(&key));
         let is_small = requests.len() <= SMALL_RUN;
         let mut failed =
             self.requests(|request| request.end.is_some_and(|end| contrast.novelties[end].is_some()));
         failed.truncate(1);
+
         let others = self.requests(|request| {
             request.role < Role::Cited
                 && focus.values.is_empty()

@@ -75,10 +75,12 @@ impl Steps {
             steps.by_input.extend(step.input.map(|input| (input, index)));
             steps.by_effect.extend(step.effects.iter().map(|effect| (*effect, index)));
         }
+
         for index in 0..steps.list.len() {
             steps.list[index].sender = steps.list[index].input.and_then(|input| steps.find_by_effect(input));
             steps.list[index].influence = steps.find_influence(analysis, &steps.list[index]);
         }
+
         steps.classify(analysis);
         steps
     }
@@ -152,6 +154,7 @@ impl Steps {
                 }
                 Some(_) => true,
             };
+
             step.is_routine = !has_news && !has_changes(analysis, step);
 
             // A lost heartbeat is as frequent as any heartbeat, and the first one counts for the others.
@@ -160,10 +163,12 @@ impl Steps {
             if let Some(message) = message {
                 *counts.entry(outline(analysis, message)).or_default() += 1;
             }
+
             kinds.push(match message {
                 Some(message) if step.is_drop => outline(analysis, message),
                 Some(_) | None => kind,
             });
+
             if !step.is_routine {
                 let beats =
                     message.and_then(|message| series.get(&message)).filter(|series| series.is_on_schedule);
@@ -207,6 +212,7 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
             Event::Note(..) | Event::Ends { outcome: Outcome::Ok | Outcome::Error(_), .. } => Some(entry.at),
             _ => None,
         };
+
         if let Some((at, node)) = caused_at.zip(entry.event.actor()) {
             // The end of a sync continues the step that has begun it.
             let mut causes = std::iter::successors(origins[position].input, |input| origins[*input].input);
@@ -220,6 +226,7 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
             Event::Life(node, Life::Resumes) => (Some(node), false),
             _ => (entry.event.receiver(), false),
         };
+
         if let Some(node) = receiver {
             let step = Step { input: Some(position), is_drop, ..Step::new(entry.at, node) };
             steps.insert(Beginning::Input(position), step);

@@ -109,6 +109,7 @@ impl Text {
             Format::OfKind(kind) => kind,
             Format::Json | Format::Log(_) | Format::Plain => EventKind::of_line(&text),
         };
+
         Text {
             hash: hash_of(&text),
             outline: if format == Format::Json { hash_outline(&text) } else { hash_of(&template) },
@@ -136,6 +137,7 @@ fn hash_outline(label: &str) -> u64 {
             _ => {}
         }
     }
+
     hash_of(&EventKind::of_line(&text))
 }
 

@@ -325,6 +325,7 @@ impl Timeline {
         if is_cited {
             self.pin_next = PINNED_AFTER_CITED;
         }
+
         // Requests are short. Responses can grow with the run, as the reads of a set do.
         let is_request = matches!(event, Event::Invoke { .. });
         let has_room = self.operation_bytes < MAX_TEXT_BYTES;
@@ -334,6 +335,7 @@ impl Timeline {
         if !has_room && self.focus.is_none() {
             self.full_at.get_or_insert(at);
         }
+
         self.entries.push(Entry::new(at, self.serial, event, &body));
     }
 
@@ -341,10 +343,12 @@ impl Timeline {
         if !self.traffic.is_below(1) && self.focus.is_some() {
             self.discard_oldest();
         }
+
         if !self.traffic.is_below(1) || self.full_at.is_some() {
             self.full_at.get_or_insert(at);
             return self.discarded.add(&event, 1);
         }
+
         let has_value = |focus: &Focus| body.is_ok_and(|body| focus.values.iter().any(|v| body.mentions(v)));
         let is_pinned =
             self.pinned.is_below(4) && (self.pin_next > 0 || self.focus.as_ref().is_some_and(has_value));
@@ -352,11 +356,13 @@ impl Timeline {
         if !is_pinned && self.serial < self.window_start {
             return self.discarded.add(&event, 1);
         }
+
         let body = body.map_or_else(str::to_owned, Payload::body);
         self.traffic.add(&body);
         if is_pinned {
             self.pinned.add(&body);
         }
+
         self.entries.push(Entry { is_pinned, ..Entry::new(at, self.serial, event, &body) });
     }
 
@@ -372,6 +378,7 @@ impl Timeline {
                 return self.push_traffic(at, event, Ok(&JsonBody::new(body)));
             }
         }
+
         self.push_traffic(at, event, Ok(message));
     }
 
@@ -392,10 +399,12 @@ impl Timeline {
             self.traffic.bytes += AND_SYNCS.len();
             return;
         }
+
         let syncs = matches!(operation.call, FileCall::Sync | FileCall::SyncFolder | FileCall::SyncAll);
         let logs = self.last_line == Some((now, node))
             && matches!(operation.call, FileCall::Create | FileCall::Write)
             && is_log_file(&operation.path);
+
         let note = Note::File {
             kind: EventKind::of_file(operation),
             syncs,
@@ -403,6 +412,7 @@ impl Timeline {
             logs,
             reads: operation.call == FileCall::Read,
         };
+
         self.push_traffic(now, Event::Note(node, note), Err(&operation.to_string()));
         if let Some(entry) = self.entries.last_mut().filter(|entry| entry.serial == self.serial) {
             entry.paths = [&operation.path].into_iter().chain(&operation.new_path).cloned().collect();
@@ -422,6 +432,7 @@ impl Timeline {
             if !is_own_line || line.at != entry.at {
                 return;
             }
+
             std::mem::swap(&mut line.serial, &mut entry.serial);
             std::mem::swap(line, entry);
         }
@@ -434,6 +445,7 @@ impl Timeline {
         if let Some(receiver) = entry.event.receiver() {
             self.open_input = Some((receiver, entry.serial));
         }
+
         let Some(handlers) = &self.handlers else { return };
         entry.cause = match *event {
             TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
@@ -486,6 +498,7 @@ impl Observer for Timeline {
         if now > self.end() && !matches!(event, TraceEvent::Wait { .. }) {
             return;
         }
+
         self.serial += 1;
         let ends = |operation, node, outcome| Event::Ends { operation, node, outcome };
         match *event {
@@ -602,6 +615,7 @@ impl Observer for Timeline {
             | TraceEvent::Log(..)
             | TraceEvent::Event(..) => {}
         }
+
         self.link_last_entry(now, event);
     }
 
@@ -616,6 +630,7 @@ impl Observer for Timeline {
         let Some((input, position)) = input.zip(position) else { return handlers.skip(node) };
         let outputs = state.0.list_outputs();
         handlers.add_outputs(now, node, input, &outputs);
+
         let changes = handlers.update_state(node, state);
 
         let is_idle = outputs.is_empty() && changes.is_empty() && position + 1 == self.entries.len();

@@ -61,12 +61,14 @@ pub(super) fn draw(selection: &Selection, style: DiagramStyle) -> Vec<String> {
     if selection.rows.is_empty() {
         return Vec::new();
     }
+
     let width = style.width.max(MIN_WIDTH);
     let layout = Layout::new(selection, style, width);
     let mut lines: Vec<_> = layout.header(style.lines >= MIN_LINES_FOR_FOOTER).into_iter().collect();
     for index in 0..selection.rows.len() {
         lines.extend(layout.row(index));
     }
+
     if !selection.omitted.is_empty() {
         let indent = layout.time_width + MARGIN;
         for line in wrap(&selection.omitted, width - indent, 3) {
@@ -84,6 +86,7 @@ impl<'a> Layout<'a> {
         let text_width = |pitch: usize| {
             room.saturating_sub(column_of(selection, lanes.len().saturating_sub(1), pitch) + 1 + MARGIN)
         };
+
         let widest = |width: &dyn Fn(&Row) -> usize| rows.iter().map(width).max().unwrap_or(0);
         let label_width = |row: &Row| width_of(&row.label.to_string());
         let has_one_arrow = |row: &Row| matches!(&row.shape, Shape::Arrows(arrows) if arrows.len() == 1 && arrows[0].src != arrows[0].dst);
@@ -93,16 +96,19 @@ impl<'a> Layout<'a> {
                 + width_of(&row.ending())
                 + if has_one_arrow(row) { 0 } else { label_width(row) }
         });
+
         let is_plain = |row: &Row| {
             has_one_arrow(row) == matches!(row.shape, Shape::Arrows(_))
                 && (!has_one_arrow(row) || row.label.to_string().is_ascii())
         };
+
         let labelled = on_arrows + 6;
         let labels_arrows = on_arrows > 0
             && !selection.has_clients
             && labelled <= MAX_LABELLED_LANE
             && text_width(labelled) >= beside.max(MIN_TEXT_WIDTH)
             && rows.iter().all(is_plain);
+
         let needed = widest(&|row| width_of(&row.to_string()));
         let pitch = match (NARROW_LANE..=WIDE_LANE).rev().find(|pitch| text_width(*pitch) >= needed) {
             _ if labels_arrows => labelled,
@@ -117,6 +123,7 @@ impl<'a> Layout<'a> {
             ..=40 => 3,
             _ => 6,
         };
+
         Layout { selection, colour: style.colour, time_width, pitch, labels_arrows, text_width, row_lines }
     }
 
@@ -141,6 +148,7 @@ impl<'a> Layout<'a> {
         let suffix = row.suffix();
         let prefix =
             if self.pitch.is_some() { String::new() } else { name_nodes(self.selection, &row.shape) };
+
         // Wrapping at spaces leaves a part of each line empty.
         let room =
             (self.text_width * self.row_lines * 7 / 8).saturating_sub(width_of(&prefix) + width_of(&suffix));
@@ -154,6 +162,7 @@ impl<'a> Layout<'a> {
             Shape::Gap => Ink::Dim,
             Shape::Arrows(_) | Shape::Marks(..) => Ink::Plain,
         };
+
         // Further lines are indented, so that they do not look like rows.
         let mut texts = if width_of(&text) <= self.text_width {
             vec![text]
@@ -164,6 +173,7 @@ impl<'a> Layout<'a> {
             let lines = if is_beside_calls { self.row_lines.min(3) } else { self.row_lines };
             wrap(&text, self.text_width - MARGIN, lines + usize::from(row.is_offending || is_crash))
         };
+
         self.add_change(&mut texts, row);
         let mut lines = Vec::new();
         for (number, text) in texts.iter().enumerate() {
@@ -174,11 +184,13 @@ impl<'a> Layout<'a> {
                 if number == 0 {
                     self.draw_shape(&mut cells, row, pitch, if is_on_arrow { &label } else { "" });
                 }
+
                 let paint = |cell: &char| {
                     self.colour.paint(if *cell == '╳' { Ink::Red } else { Ink::Plain }, &cell.to_string())
                 };
                 cells.iter().map(paint).collect::<String>() + &" ".repeat(MARGIN)
             });
+
             let line = format!("{time}{:MARGIN$}{lanes}{:indent$}{}", "", "", self.colour.paint(ink, text));
             lines.push(line.trim_end().to_owned());
         }
@@ -225,9 +237,11 @@ impl<'a> Layout<'a> {
                 for (from, to) in arrows.iter().map(ends).filter(|(from, to)| from != to) {
                     cells[from.min(to) + 1..from.max(to)].fill('─');
                 }
+
                 for arrow in arrows {
                     draw_ends(cells, ends(arrow), arrow.is_dropped);
                 }
+
                 if let [arrow] = arrows[..]
                     && !label.is_empty()
                 {
@@ -253,17 +267,20 @@ fn draw_ends(cells: &mut [char], (from, to): (usize, usize), is_dropped: bool) {
         cells[from] = '↺';
         return;
     }
+
     let is_rightwards = from < to;
     cells[from] = match (cells[from], is_rightwards) {
         ('┤' | '┼' | '─', true) | ('├' | '┼' | '─', false) => '┼',
         (_, true) => '├',
         (_, false) => '┤',
     };
+
     cells[if is_rightwards { to - 1 } else { to + 1 }] = match (is_dropped, is_rightwards) {
         (true, _) => '╳',
         (false, true) => '▶',
         (false, false) => '◀',
     };
+
     // An arrow to a further lane passes through this one.
     if cells[to] == '─' {
         cells[to] = '│';
@@ -294,6 +311,7 @@ fn name_nodes(selection: &Selection, shape: &Shape) -> String {
                 .collect::<Vec<_>>()
                 .join(", ");
         }
+
         NodeSet::from_nodes(nodes).to_string()
     };
     match shape {

@@ -24,12 +24,14 @@ pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> Strin
     {
         return text;
     }
+
     let varies =
         |field: &&String| rows.iter().filter(is_same_type).any(|row| !row.label.fields.contains(field));
     let mut fields: Vec<String> = label.fields.iter().filter(varies).cloned().collect();
     if fields.len() < label.fields.len() {
         fields.push(if fields.is_empty() { "as above" } else { "the rest as above" }.to_owned());
     }
+
     let shortened = Label { head: label.head.clone(), fields }.to_string();
     if width_of(&shortened) < width_of(&text) { shortened } else { text }
 }
@@ -43,16 +45,19 @@ pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
         if lines.len() + 1 >= max_lines {
             let start = if lines.is_empty() { &rest[..fitting_start(rest, width / 2)] } else { "" };
             let end = fitting_end(rest, width.saturating_sub(width_of(start) + 2));
+
             // Whole words are kept, unless that wastes half of the room.
             let start = start
                 .rfind(' ')
                 .filter(|space| 2 * space > start.len())
                 .map_or(start, |space| &start[..=space]);
+
             let end = &rest[end..];
             let end = end.find(' ').filter(|space| 2 * space < end.len()).map_or(end, |space| &end[space..]);
             lines.push(format!("{start}..{end}"));
             return lines;
         }
+
         let limit = fitting_start(rest, width);
         // A long word is broken rather than leaving half of a line empty, but not at its comma.
         let is_late = |offset: &usize| *offset > limit / 2 || rest[limit..].starts_with(',');
@@ -62,6 +67,7 @@ pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
         lines.push(rest[..end].trim_end().to_owned());
         rest = rest[end..].trim_start();
     }
+
     lines.push(rest.to_owned());
     lines
 }

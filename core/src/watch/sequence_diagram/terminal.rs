@@ -43,17 +43,20 @@ pub fn draw_diagram(timeline: &Timeline, focus: &Focus, style: DiagramStyle) -> 
 fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> String {
     let has_footer = style.lines >= MIN_LINES_FOR_FOOTER;
     let mut max_rows = style.lines.saturating_sub(1 + usize::from(has_footer));
+
     // Rows that wrap take the room of others.
     loop {
         let mut selection = select(max_rows);
         if !has_footer {
             selection.omitted.clear();
         }
+
         let lines = draw::draw(&selection, style);
         let excess = lines.len().saturating_sub(style.lines);
         if excess == 0 || max_rows == 0 {
             return lines.into_iter().map(|line| line + "\n").collect();
         }
+
         max_rows = if selection.has_clients {
             // The rows of calls are only estimated, so their number says little.
             max_rows - 1

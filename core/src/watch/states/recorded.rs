@@ -51,6 +51,7 @@ impl RecordedStates {
         if changes.is_empty() || self.cut_at.is_some() {
             return;
         }
+
         let json = escape_invisible(&self.last.states[&node].to_string()).into_owned();
         let state = RecordedState { at, node, json, changes };
         if at > window_end && self.recent_bytes + state.bytes() > MAX_BYTES {
@@ -98,6 +99,7 @@ mod tests {
             let state = InspectedState(&node);
             states.push(Time::from_nanos(nanos), NodeId(0), &state, Time::from_nanos(3));
         }
+
         assert_eq!(states.to_list().iter().map(|state| state.at.as_nanos()).collect::<Vec<_>>(), [1, 2, 3]);
         assert_eq!(states.period(Time::MAX).map(Time::as_nanos), [1, 4]);
     }

@@ -14,6 +14,7 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
     if a == b {
         return true;
     }
+
     let (Some(mut a), Some(mut b)) = (parse(a), parse(b)) else { return false };
     let a_is_v1 = rename_fields_of_format_1(&mut a);
     let b_is_v1 = rename_fields_of_format_1(&mut b);
@@ -23,6 +24,7 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
             b.remove(key);
         }
     }
+
     // Earlier versions have shortened the list of losses, which the digest does not cover.
     if a.get("kind").is_some_and(|kind| kind == "writes_lost") {
         a.remove("text");
@@ -63,6 +65,7 @@ fn rename_fields_of_format_1(line: &mut Map<String, Json>) -> bool {
     if let Some(sent) = line.remove("sent") {
         line.insert("sent_ns".to_owned(), sent);
     }
+
     for key in ["kind", "why"] {
         if let Some(Json::String(word)) = line.get_mut(key) {
             *word = word.replace('-', "_");

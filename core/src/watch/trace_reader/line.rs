@@ -105,11 +105,13 @@ impl TraceLine<'_> {
                 return Err(format!("the cluster has no node {name}"));
             }
         }
+
         let deviation_error =
             self.deviation.as_ref().and_then(|deviation| deviation.validation_error(members));
         if let Some((_, text)) = deviation_error {
             return Err(text);
         }
+
         match &self.fault {
             Some(Fault { fault: FaultKind::Partition(Partition::Drawn(_)), .. }) => {
                 Err("the partition does not say which nodes were separated".to_owned())
@@ -135,8 +137,10 @@ impl TraceLine<'_> {
             let sent = Time::from_nanos(self.sent_ns?);
             Some(Envelope { src: parse_node(src?)?, dst: parse_node(dst?)?, sent })
         };
+
         let from_ids =
             |variant: fn(_, _, _) -> _, (operation, client, node)| variant(operation, client, node);
+
         // Declared here because the event borrows from them.
         let (rejection, unsent, timer, log_text, file_operation, waiter, awaited);
         let event = match &*self.kind {
@@ -231,6 +235,7 @@ impl TraceLine<'_> {
             }
             _ => return None,
         };
+
         observer.see(time, &event);
         Some(())
     }

@@ -77,6 +77,7 @@ fn a_run_without_adds_is_unknown() {
             ["last_hop", "reach"].contains(name) || prefixes.iter().any(|prefix| name.starts_with(prefix));
         assert_eq!(metric.to_string(), if is_none { "none" } else { "0" }, "{name}");
     }
+
     let figures = serde_json::to_value(&judged.figures).unwrap();
     assert_eq!((&figures["valid"], &figures["stable_latencies_ns"]), (&"unknown".into(), &().into()));
 }
@@ -119,11 +120,13 @@ fn without_events_a_loss_is_explained_from_reads() {
         let judged = judge(1, &story);
         (judged.problems[0].kind.to_string(), judged.problems[0].text.clone())
     };
+
     let expected = |cause: &str| format!("n0 acknowledged value 1, but {cause}");
     let reason = expected("n0 had it and then lost it");
     assert_eq!(lost("20ms read n0 ok 21ms [1]"), ("vanished".into(), reason));
     let reason = expected("no read of n0 ever showed it");
     assert_eq!(lost("20ms read n0 ok 21ms []"), ("never shown".into(), reason));
+
     let story = "grace 1ms\n 10ms add 1 n0 ok 12ms\n 20ms read n0 ok 21ms [1]
                  30s read n0 ok 30s [] final\n 30s read n1 ok 30s [] final";
     let judged = judge(2, story);
@@ -184,6 +187,7 @@ fn requests_for_statistics_are_not_judged() {
         messages_per_op: Quotient::from_fraction(1, 1),
         unique_messages: 1,
     };
+
     let outcome = Outcome::Ok(statistics);
     history.push(Entry { request: Request::GossipStats, outcome, ..history[0].clone() });
     let judged = judge_one_node(&history);
@@ -216,15 +220,18 @@ fn a_problem_says_where_the_value_is_missing_and_whether_it_ever_arrived() {
              30s read n1 ok 30s [] final
              30s read n2 ok 30s [] final"
         );
+
         let judged = judge(3, &story);
         problem_texts(&judged).join("\n").split_once(", but ").unwrap().1.to_owned()
     };
+
     assert_eq!(explain(""), "no read of n1, n2 ever showed it", "no node emits an event");
     assert_eq!(explain("10ms has 1 n0"), "n1, n2 never got it");
     assert_eq!(
         explain("10ms has 1 n0\n 11ms has 1 n1"),
         "it is not in the final read of n1, n2; 1 of them never got it"
     );
+
     assert_eq!(explain("10ms has 1 n0\n 11ms has 1 n1\n 11ms has 1 n2"), "n1, n2 had it and then lost it");
 }
 

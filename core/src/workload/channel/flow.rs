@@ -29,6 +29,7 @@ pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec
     changes.extend(
         context.crashes.iter().chain(context.wipes).map(|(node, at)| (*at, *node, Event::Disconnected)),
     );
+
     changes.sort_by_key(|(at, ..)| *at);
 
     let mut connections = Vec::new();
@@ -45,6 +46,7 @@ pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec
             connections.extend(open.take().map(|connection| Connection { end: Some(at), ..connection }));
         }
     }
+
     connections.extend(open);
     connections
 }
@@ -141,13 +143,16 @@ impl<'a> Flow<'a> {
             let twice = || self.cite(ProblemKind::ShownTwice, at, &format!("message {id} twice"), &[entry]);
             return if self.config.unique { Err(twice()) } else { Ok(()) };
         }
+
         if self.config.ordered {
             self.check_order(at, entry)?;
         }
+
         self.arrivals.insert(id, at);
         if self.newest.is_none_or(|newest| newest.invoked < entry.invoked) {
             self.newest = Some(entry);
         }
+
         while self.oldest_missing().is_some_and(|entry| self.arrivals.contains_key(&message_of(entry).id)) {
             self.complete_count += 1;
         }
@@ -169,6 +174,7 @@ impl<'a> Flow<'a> {
             message_of(old).id,
             old.node
         );
+
         Err(self.cite(ProblemKind::OutOfOrder, at, &text, &[old, new]))
     }
 

@@ -128,6 +128,7 @@ impl Adds {
                     adds.sum += i128::from(delta);
                     let interval = (op.invoked.at, op.completed.at);
                     let is_lost = ledger.is_lost(op.node, delta, interval, &wipes);
+
                     if is_lost || run_context.is_in_grace(&wipes, op.node, op.completed.at) {
                         adds.forgiven.push(ForgivenAdd { delta, node: op.node });
                     } else if delta != 0 {
@@ -178,14 +179,17 @@ impl FinalReads {
                 reads.push((value, op.node));
             }
         }
+
         let values = reads.iter().map(|(value, _)| *value).collect();
         reads.sort();
         reads.dedup();
+
         let mut by_value = Vec::new();
         for same_value in reads.chunk_by(|a, b| a.0 == b.0) {
             let nodes = same_value.iter().map(|(_, node)| *node).collect();
             by_value.push(FinalValue { value: same_value[0].0, nodes });
         }
+
         let has_answered = |node: &NodeId| by_value.iter().any(|read| read.nodes.contains(node));
         let silent = members.iter().filter(|node| !has_answered(node)).collect();
         FinalReads { values, by_value, silent }
@@ -215,23 +219,28 @@ pub(super) fn judge(
     let strict_sums = adds.strict_sums();
     let maelstrom_errors = reads.values_outside(&maelstrom_sums);
     let strict_errors = reads.values_outside(&strict_sums);
+
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
     let maelstrom = if maelstrom_errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
     let mut problems = problems(history, (&adds, &reads), &strict_errors, &strict_sums, run_context);
     let load_reads = load_reads::check(history, run_context);
     problems.extend(load_reads.problems);
+
     let omission = (!load_reads.is_exact || !strict_sums.is_exact()).then(|| {
         "whether each read is exactly a sum of adds, because the adds have too many different sums. A read between two possible sums may \
          have passed. Add smaller numbers"
             .to_owned()
     });
+
     let maelstrom_reason = (maelstrom == Verdict::Fail && strict_errors.is_empty())
         .then(|| "it also counts adds whose only disk was lost".to_owned());
     let propagation = PropagationTimes::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
+
     let mut rows = propagation.rows("add");
     if !rows.is_empty() {
         rows.insert(0, header_line());
     }
+
     rows.append(&mut count_rows(&adds, &reads, &strict_sums, run_context));
     let mut metrics = propagation.metrics();
     metrics.append(&mut count_metrics(&adds, &reads, &strict_errors));
@@ -280,6 +289,7 @@ fn problems(
             .min_by_key(|op| op.completed)
             .expect("a final read shows the value")
     };
+
     let mut problems = Vec::new();
     for FinalValue { value, nodes } in invalid {
         let is_sum_exact = acceptable.clamped().all(|(min, max)| min == max && i128::from(min) == adds.sum);
@@ -291,11 +301,13 @@ fn problems(
             adds.sum,
             adds.rejected_adds_hint(*value)
         );
+
         problems.push(run_context.cite(Problem::new(ProblemKind::Unacceptable, text), || {
             let citation = Citation::of(first_read_of(*value).invoked).with_nodes(nodes.iter().copied());
             with_adds(citation, history.iter())
         }));
     }
+
     if let [lowest, .., highest] = &reads.by_value[..] {
         let text = format!("final reads disagree: {}", reads.describe_values());
         problems.push(run_context.cite(Problem::new(ProblemKind::Disagree, text), || {
@@ -307,6 +319,7 @@ fn problems(
             with_adds(Citation::of(pair[0].invoked).with(pair[1].invoked), history.iter())
         }));
     }
+
     problems.extend(reads.silent.iter().map(|node| run_context.silence(*node, "read")));
     problems
 }
@@ -349,6 +362,7 @@ fn count_rows(
         let reason = run_context.forgiveness_reason("knew of them");
         summary += &format!(", {} forgiven ({reason})", adds.forgiven.len());
     }
+
     let values = if reads.by_value.is_empty() { "none".to_owned() } else { reads.describe_values() };
     let sum = adds.sum;
     let ranges = format_ranges(acceptable);

@@ -125,6 +125,7 @@ impl Ledger {
         if self.permanently_down.contains(node) {
             return;
         }
+
         let learned = learned_counts.entry(node).or_default();
         for add in adds[*learned..].iter_mut().take_while(|add| add.extent <= extent) {
             add.arrivals.record_arrival(time, self.uptimes.live_since(node));
@@ -231,6 +232,7 @@ mod tests {
             ledger.was_wiped_before_replication(NodeId(0), 3, interval, &wipes),
             "n1 never knew the second add of 3"
         );
+
         ledger.learn(at("16ms"), NodeId(1), slot, 6);
         assert!(!ledger.was_wiped_before_replication(NodeId(0), 3, interval, &wipes), "neither did");
         assert!(!ledger.was_wiped_before_replication(NodeId(0), 4, interval, &wipes), "no node accepted a 4");
@@ -257,13 +259,16 @@ mod tests {
         ledger.add(at("15ms"), slot, -2, 5);
         ledger.learn(at("20ms"), NodeId(1), slot, 5);
         ledger.learn(at("30ms"), NodeId(2), slot, 3);
+
         let latency = |delta, invoked, acknowledged| {
             ledger.time_to_all(NodeId(0), delta, (at(invoked), at(acknowledged)))
         };
+
         let ms = |ms| Some(Span::from_millis(ms));
         assert_eq!(latency(3, "10ms", "12ms"), Some((ms(18), ms(20))));
         assert_eq!(latency(-2, "14ms", "16ms"), Some((None, None)), "one node knows only the first");
         assert_eq!(latency(4, "10ms", "12ms"), None);
+
         let to_all = ledger.time_to_all(NodeId(1), 3, (at("10ms"), at("12ms")));
         assert_eq!(to_all, None, "another node accepted the add");
     }

@@ -32,6 +32,7 @@ pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunConte
             (Request::Add { .. } | Request::Read, _) => {}
         }
     }
+
     adds.sort_unstable();
     reads.sort_by_key(|(read, _)| read.completed.index);
     let mut adds = adds.into_iter().peekable();
@@ -50,6 +51,7 @@ pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunConte
             });
         }
     }
+
     LoadReads { problems: problems.into_values().collect(), is_exact: sums.is_exact() }
 }
 

@@ -38,6 +38,7 @@ impl Sums {
             let (min, max) = unmerged[index];
             unmerged.push((min + delta, max + delta));
         }
+
         // The list consists of two sorted runs, which a stable sort merges in linear time.
         unmerged.sort();
         for (min, max) in unmerged {
@@ -46,6 +47,7 @@ impl Sums {
                 Some(_) | None => self.ranges.push((min, max)),
             }
         }
+
         while self.ranges.len() > MAX_SUM_RANGES {
             self.is_exact = false;
             self.ranges = self.ranges.chunks(2).map(|pair| (pair[0].0, pair[pair.len() - 1].1)).collect();

@@ -40,6 +40,7 @@ impl<'a> KeyOperations<'a> {
                 self.cite_step(shown, indexes).with_all(previous.map(|poll| poll.invoked))
             }
         };
+
         self.with_sends(citation, &indexes[..indexes.len().min(2)])
     }
 
@@ -77,11 +78,13 @@ impl<'a> KeyOperations<'a> {
         let (Some(send), Some(&offset)) = (message.send, message.offsets.first()) else {
             return Citation::default();
         };
+
         let polls = || self.history.iter().rev().filter(|operation| polled_messages(operation).is_some());
         let covers = |poll: &&Entry| {
             let Request::Poll { offsets } = &poll.request else { return false };
             poll.invoked > send.completed && offsets.get(self.key).is_some_and(|start| *start <= offset)
         };
+
         let passes = |poll: &&Entry| self.polled(poll).and_then(max_offset) >= Some(offset);
         let citation = match polls().filter(covers).find(passes).or_else(|| polls().find(covers)) {
             Some(poll) => Citation::of(poll.invoked).noting(self.note("lacks", index)).with(send.invoked),
@@ -129,6 +132,7 @@ impl<'a> KeyOperations<'a> {
                 .flatten()
                 .any(|(at, shown)| *at == offset && shown == payload),
         };
+
         message.send.into_iter().chain(message.poll).chain(self.history).find(shows)
     }
 

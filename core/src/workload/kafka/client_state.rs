@@ -62,6 +62,7 @@ impl ClientSession<Request, Response> for Consumers {
                 }
             }
         }
+
         Request::Poll { offsets: consumer.next_offsets.clone() }
     }
 
@@ -93,6 +94,7 @@ impl ClientSession<Request, Response> for Consumers {
                     raise_offset(&mut self.max_offsets, key, offset);
                     raise_offset(&mut consumer.next_offsets, key, offset.saturating_add(1));
                 }
+
                 consumer.empty_polls = if offsets.is_empty() { consumer.empty_polls + 1 } else { 0 };
                 if !offsets.is_empty() {
                     consumer.pending_poll = Some(response);

@@ -48,6 +48,7 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>, run_context: &RunC
             let key_commits = commits.get(key.as_str()).unwrap_or(&no_commits);
             let before_index = op.completed.index;
             let is_in_log = logs.has_offset(key, *offset);
+
             if !key_commits.may_have_committed(*offset, before_index, is_in_log) {
                 let node = op.node;
                 let client = op.client;
@@ -57,6 +58,7 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>, run_context: &RunC
                     "{node} answered {client} at {time} that offset {offset} of key {key:?} is committed, but no client had \
                      committed it{hint}"
                 );
+
                 problems.push(run_context.cite(Problem::new(ProblemKind::InventedCommit, text), || {
                     let citation = Citation::of(op.invoked).noting(format!("offset {offset} of key {key:?}"));
                     citation.about_key(key_to_value(key))

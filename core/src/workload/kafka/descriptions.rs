@@ -20,6 +20,7 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
     let poll = operation.map_or(String::new(), |poll| {
         format!("{}'s poll of {} at {}", poll.client, poll.node, format_time(poll.invoked.at))
     });
+
     match kind {
         LogAnomaly::Invented => {
             format!("{poll} shows message {message} of key {key:?} at {}, which no client sent", offsets())
@@ -45,12 +46,14 @@ pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
                 _ if is_first_at_its_offset => ", although later messages were polled",
                 _ => ", although another message with the same offset was polled",
             };
+
             let ack = match log.message(index).send.map(|send| &send.outcome) {
                 Some(Outcome::Ok(Response::SendOk { offset })) => {
                     format!(", which acknowledged offset {offset}")
                 }
                 _ => String::new(),
             };
+
             format!(
                 "message {message} of key {key:?} is lost: {send}{ack}, and no client ever polled it{evidence}"
             )

@@ -200,11 +200,13 @@ impl LogKeyPool {
             self.slots[slot] = ActiveKey { key: self.next_key, message_count: 0 };
             self.next_key += 1;
         };
+
         let ActiveKey { key, message_count } = &mut self.slots[slot];
         *message_count += 1;
         if !self.recent_keys.contains(key) {
             self.recent_keys.push(*key);
         }
+
         Request::Send { key: key.to_string(), msg: Value::from(i64::from(*message_count)) }
     }
 }

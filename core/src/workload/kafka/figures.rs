@@ -107,6 +107,7 @@ impl<'a> StrictFindings<'a> {
             } else if finding.kind == LogAnomaly::Unseen && lost_writes.contains(&message) {
                 continue;
             }
+
             let key = finding.key;
             let log = logs.log(finding.key);
             let problem = Problem::new(finding.kind.name(), describe(finding, log));
@@ -130,6 +131,7 @@ impl<'a> FinalPolls<'a> {
         let is_final_poll = |op: &&Entry| op.phase == Phase::Final && polled_messages(op).is_some();
         let mut polls: Vec<&Entry> = history.iter().filter(is_final_poll).collect();
         polls.sort_by_key(|poll| poll.node);
+
         let mut behind = Vec::new();
         for node_polls in polls.chunk_by(|a, b| a.node == b.node) {
             let missing = missing_messages(node_polls, logs);
@@ -137,6 +139,7 @@ impl<'a> FinalPolls<'a> {
                 behind.push((node_polls[node_polls.len() - 1], missing));
             }
         }
+
         let is_silent = |node: &NodeId| polls.binary_search_by_key(node, |poll| poll.node).is_err();
         FinalPolls { behind, silent: run_context.survivors().iter().filter(is_silent).collect() }
     }
@@ -159,6 +162,7 @@ impl<'a> FinalPolls<'a> {
                     "the final polls of {node} lack {count} messages that other polls showed, for example {example}"
                 ),
             };
+
             let operations = KeyOperations { history, key, log: logs.log(key) };
             let problem = Problem::new(ProblemKind::Behind, text);
             problems.push(run_context.cite(problem, || operations.cite_missing(last_poll, index)));
@@ -178,6 +182,7 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
     let mut problems = findings.problems(history, &logs, run_context);
     problems.append(&mut committed::problems(history, &logs, run_context));
     final_polls.add_problems(history, &logs, run_context, &mut problems);
+
     let sends = || history.iter().filter(|op| matches!(op.request, Request::Send { .. }));
     let counts = StrictKafkaFigures {
         attempt_count: sends().count() as u64,
@@ -187,6 +192,7 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
         behind: final_polls.behind.iter().map(|(poll, missing)| (poll.node, missing.len())).collect(),
         silent: final_polls.silent,
     };
+
     let strict = strict_verdict(problems.len(), counts.acknowledged_count);
     let maelstrom = maelstrom_verdict(&all_findings, &logs, history);
     let both_fail = (strict, maelstrom) == (Verdict::Fail, Verdict::Fail);
@@ -245,6 +251,7 @@ fn rows(
     if *forgiven_count > 0 {
         summary += &format!(", {forgiven_count} forgiven ({})", run_context.forgiveness_reason("had them"));
     }
+
     let [p50, p99, max] = [500, 990, 1_000].map(|permille| lag_times.quantile(permille));
     let lag = match lag_times.count() {
         0 => "no client polled a key".to_owned(),

@@ -36,6 +36,7 @@ impl<'a> HighWatermarks<'a> {
                 }
             }
         }
+
         // Keep only the observations that raise the watermark.
         for observations in watermarks.values_mut() {
             observations.sort();

@@ -72,6 +72,7 @@ impl<'a> KeyLogs<'a> {
                 }
             }
         }
+
         for log in logs.0.values_mut() {
             log.assign_ranks();
         }
@@ -118,6 +119,7 @@ impl<'a> KeyLog<'a> {
         let widen_range = |range: &mut Option<(usize, usize)>, rank| {
             *range = Some((range.map_or(rank, |(first, _)| first), rank));
         };
+
         self.placements.sort_by_key(|(offset, _)| *offset);
         for (rank, same_offset) in self.placements.chunk_by(|a, b| a.0 == b.0).enumerate() {
             let (_, owner) = same_offset[0];

@@ -100,6 +100,7 @@ pub(super) fn maelstrom_reason(
     if let Some(reason) = checker_crash_reason(findings, logs) {
         return Some(format!("its checker crashes: {reason}"));
     }
+
     let reason = match findings.iter().find(|finding| finding.counts_in.includes_maelstrom()) {
         None if is_graph_empty(history) => {
             "no send or poll depends on another one, and it rejects an empty graph"
@@ -144,6 +145,7 @@ impl Figures {
         };
         let mut findings: Vec<&Finding<'_>> = findings.iter().filter(is_reported).collect();
         findings.sort_by_key(|finding| finding.kind.name());
+
         let mut error_types = Vec::new();
         let mut unseen = None;
         let mut errors_by_kind = IndexMap::default();
@@ -154,6 +156,7 @@ impl Figures {
                 // Maelstrom reports a real-time G1c cycle under this second name, too.
                 error_types.push("strong-PL-2-cycle-exists");
             }
+
             if kind == LogAnomaly::Unseen {
                 let end = history.iter().map(|op| op.completed.at).max().unwrap_or(Time::ZERO);
                 unseen = Some(Unseen::new(same_kind.to_vec(), logs, end));
@@ -161,9 +164,11 @@ impl Figures {
                 errors_by_kind.insert(kind.name().replace('-', "_"), ErrorsOfKind::new(same_kind, logs));
             }
         }
+
         if is_graph_empty(history) {
             error_types.push("empty-transaction-graph");
         }
+
         error_types.sort_unstable();
         Figures {
             valid,
@@ -191,6 +196,7 @@ fn info_causes(history: &[Entry]) -> Vec<String> {
         };
         causes.insert(cause);
     }
+
     causes.into_iter().map(str::to_owned).collect()
 }
 
@@ -227,6 +233,7 @@ impl Unseen {
             counts.insert(key.to_owned(), same_key.len());
             messages.insert(key.to_owned(), same_key.iter().take(MAX_LISTED_UNSEEN).map(payload).collect());
         }
+
         Unseen { at_ns: end.as_nanos(), unseen: counts, messages }
     }
 }

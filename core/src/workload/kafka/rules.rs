@@ -140,6 +140,7 @@ fn mimic_false_positive<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: 
     };
     let acknowledged_ops = || history.iter().filter(is_acknowledged);
     let Some(last) = acknowledged_ops().max_by_key(|op| op.completed) else { return };
+
     let mut earlier_keys: IndexSet<&String> = IndexSet::default();
     for op in acknowledged_ops().filter(|op| op.completed != last.completed) {
         if let Request::Send { key, .. } = &op.request {
@@ -147,6 +148,7 @@ fn mimic_false_positive<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: 
         }
         earlier_keys.extend(polled_messages(op).into_iter().flatten().map(|(key, _)| key));
     }
+
     for (key, messages) in polled_messages(last).into_iter().flatten() {
         if !earlier_keys.contains(key) {
             for (_, message) in messages {
@@ -179,9 +181,11 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
         let kind = LogAnomaly::InconsistentOffsets;
         findings.push(Finding { kind, key, indexes, operation: None, offset: Some(offset), counts_in });
     }
+
     let mut report = |kind, indexes, operation| {
         findings.push(Finding { kind, key, indexes, operation, offset: None, counts_in });
     };
+
     let max_polled_rank = log.max_polled_rank();
     for (index, message) in log.messages() {
         if message.offsets.len() > 1 {
@@ -276,6 +280,7 @@ impl<'a> ClientCursors<'a> {
             if messages.is_empty() {
                 self.empty_keys.insert(key);
             }
+
             for (position, (_, message)) in messages.iter().enumerate() {
                 let index = log.index_of(message);
                 let Some(from) = previous.replace(index) else { continue };
@@ -287,6 +292,7 @@ impl<'a> ClientCursors<'a> {
                     _ if is_first_in_poll => LogAnomaly::NonmonotonicPoll,
                     _ => LogAnomaly::IntNonmonotonicPoll,
                 };
+
                 let is_allowed_by_strict = is_uncertain && kind == LogAnomaly::PollSkip;
                 let is_missed_by_maelstrom = was_empty && is_first_in_poll;
                 let counts_in = match (is_allowed_by_strict, is_missed_by_maelstrom) {
@@ -295,9 +301,11 @@ impl<'a> ClientCursors<'a> {
                     (false, true) => CountsIn::Strict,
                     (true, true) => continue,
                 };
+
                 let indexes = vec![from, index];
                 findings.push(Finding { kind, key, indexes, operation: Some(op), offset: None, counts_in });
             }
+
             if let Some(last) = previous {
                 self.last_polled.insert(key, last);
                 self.uncertain_keys.swap_remove(key.as_str());
@@ -319,6 +327,7 @@ pub(super) fn missing_messages<'a>(final_polls: &[&'a Entry], logs: &KeyLogs<'a>
             }
         }
     }
+
     let mut missing = Vec::new();
     for (key, log) in logs.iter() {
         let seen = seen_by_key.get(key);

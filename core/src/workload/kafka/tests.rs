@@ -37,6 +37,7 @@ fn parse_entry(index: u64, line: &str) -> Entry {
         Some((from, to)) => (from.parse().unwrap(), to.parse().unwrap()),
         None => (start, start + Span::from_millis(1)),
     };
+
     words.retain(|word| !word.contains(".."));
     let phase = if words[0] == "final" { Phase::Final } else { Phase::Storm };
     words.retain(|word| *word != "final");
@@ -47,6 +48,7 @@ fn parse_entry(index: u64, line: &str) -> Entry {
         Some(&"open") => Some(Outcome::Open),
         _ => None,
     };
+
     words.retain(|word| !["fail", "info", "open"].contains(word));
     let (request, response) = match &words[2..] {
         ["send", key, message] => {
@@ -71,6 +73,7 @@ fn parse_entry(index: u64, line: &str) -> Entry {
         }
         other => panic!("{other:?}"),
     };
+
     // The index is derived from the time, so that both have the same order.
     let stamp = |at: Time| HistoryIndex { index: at.as_nanos(), at };
     let client = ClientId(words[0][1..].parse().unwrap());
@@ -170,10 +173,12 @@ fn an_acknowledged_message_that_is_never_polled_is_lost() {
             lost-write: message 4 of key "k" is lost: c1 sent it to n0 at 0.040 s, which acknowledged offset 3, and no client ever polled it, although later messages were polled
             int-poll-skip: c9's poll of n0 at 0.050 s shows message 2 (offset 1) of key "k" and then 3 (offset 4); it skips 4 (offset 3): c1 sent it to n0 at 0.040 s"#]],
     );
+
     let expected = expect![[
         r#"unseen: message 4 of key "k" is lost: c1 sent it to n0 at 0.040 s, which acknowledged offset 5, and no client ever polled it"#
     ]];
     assert_fails("c1 n0 send k 4 = 5", expected);
+
     let (maelstrom, strict, problems) = verdicts(&format!("{THREE_SENDS}\n final c9 n0 poll fail"));
     assert_eq!((maelstrom, strict, problems.len()), (Verdict::Fail, Verdict::Fail, 4), "{problems:?}");
 }
@@ -190,6 +195,7 @@ fn polling_a_rejected_or_future_message_fails() {
             G1c-realtime: c2's poll of n0 at 0.040 s shows message 4 of key "k" before c1 sent it to n0 at 0.050 s
             behind: the final polls of n0 lack message 4 of key "k", which other polls showed"#]],
     );
+
     assert_passes("c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4\n final c8 n0 poll k@5 = k 5:4");
     assert_passes(
         "50ms..90ms c2 n0 poll k@5 = k 5:4\n 60ms..95ms c1 n0 send k 4 info\n final c8 n0 poll k@5 = k 5:4",
@@ -210,6 +216,7 @@ fn only_a_client_can_commit_an_offset() {
     assert_passes("c1 n0 poll k@0 = k 0:1 1:2\n c2 n0 assign k j = k 1");
     // An older commit is allowed: the client reads some messages again.
     assert_passes("c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 = k 1:2\n c2 n0 assign k = k 0");
+
     // A poll without a result may have committed any offset of the log.
     assert_passes("c1 n0 poll k@0 info\n c2 n0 assign k = k 4");
     for (answer, advice) in [
@@ -226,6 +233,7 @@ fn only_a_client_can_commit_an_offset() {
         );
         assert_eq!((maelstrom, strict, problems), (Verdict::Pass, Verdict::Fail, vec![expected]));
     }
+
     let late = "c2 n0 assign k = k 1\n c1 n0 poll k@0 = k 0:1 1:2";
     assert_eq!(verdicts_with(late).1, Verdict::Fail, "nobody had committed it yet");
 }
@@ -236,14 +244,17 @@ fn bugs_of_maelstroms_checker_are_reproduced() {
     // It crashes if all polls of a key are empty.
     let empty = "c0 n0 send k 1 = 0\n final c9 n0 poll k@0 = k";
     assert_eq!((verdicts(empty).0, verdicts(empty).1), (Verdict::Unknown, Verdict::Fail));
+
     // It takes a message for unseen if the last poll is the first operation that mentions its key.
     let last = "c0 n0 send k 1 = 0\n c0 n0 send j 1 info\n final c9 n0 poll k@0 = k 0:1 j 0:1";
     assert_eq!((verdicts(last).0, verdicts(last).1), (Verdict::Fail, Verdict::Pass));
     let once_more = format!("{last}\n final c9 n0 poll k@1 =");
     assert_eq!((verdicts(&once_more).0, verdicts(&once_more).1), PASS);
+
     // It does not compare a poll with those before an empty one.
     let skips = "c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 = k\n c1 n0 poll k@1 = k 4:3";
     assert_eq!((verdicts_with(skips).0, verdicts_with(skips).1), (Verdict::Pass, Verdict::Fail));
+
     // Of two messages with one offset, only one was ever polled.
     let shared = "c0 n0 send k 1 = 0\n c0 n0 send k 2 = 0\n final c9 n0 poll k@0 = k 0:2";
     assert!(verdicts(shared).2.iter().any(|problem| problem.starts_with("lost-write: message 1")));
@@ -265,6 +276,7 @@ fn a_poll_must_not_skip_or_reorder_messages() {
             r#"int-poll-skip: c1's poll of n0 at 0.040 s shows message 1 (offset 0) of key "k" and then 3 (offset 4); it skips 2 (offset 1): c0 sent it to n0 at 0.020 s"#
         ]],
     );
+
     let expected = expect![[
         r#"int-nonmonotonic-poll: c1's poll of n0 at 0.040 s shows message 2 (offset 1) of key "k" and then 1 (offset 0), which comes before it in the log"#
     ]];
@@ -279,6 +291,7 @@ fn a_poll_must_continue_from_the_previous_one() {
             r#"poll-skip: c1's poll of n0 at 0.050 s continues with message 3 (offset 4) of key "k", although the last one that the client saw was 1 (offset 0); it skips 2 (offset 1): c0 sent it to n0 at 0.020 s"#
         ]],
     );
+
     let expected = expect![[
         r#"nonmonotonic-poll: c1's poll of n0 at 0.050 s shows message 2 (offset 1) of key "k" to the same client again"#
     ]];
@@ -289,6 +302,7 @@ fn a_poll_must_continue_from_the_previous_one() {
             r#"nonmonotonic-poll: c1's poll of n0 at 0.050 s goes back to message 1 (offset 0) of key "k", although the last one that the client saw was 2 (offset 1)"#
         ]],
     );
+
     assert_passes("c1 n0 poll k@0 = k 0:1\n c2 n0 poll k@1 = k 4:3");
     assert_passes("c1 n0 poll k@0 = k 0:1\n c1 n0 assign j\n c1 n0 assign k\n c1 n0 poll k@0 = k 0:1");
     assert_fails(
@@ -337,6 +351,7 @@ fn a_loss_within_the_grace_period_is_forgiven() {
         let judged = Kafka::judge(&history(&text), &(), &run_context);
         (judged.strict, judged.metrics.into_iter().find(|(name, _)| *name == "forgiven").unwrap().1)
     };
+
     assert_eq!(with_grace(Span::from_millis(20)), (Verdict::Pass, Metric::Count(1)));
     assert_eq!(with_grace(Span::from_millis(5)), (Verdict::Fail, Metric::Count(0)));
 }
@@ -376,6 +391,7 @@ fn lag_is_how_long_the_first_missing_message_had_been_known() {
         ));
         judged.metrics.into_iter().find(|(name, _)| *name == "lag_max").unwrap().1
     };
+
     assert_eq!(lag("k@0 = k 0:1"), Metric::Span(Span::from_millis(79)));
     assert_eq!(lag("k@0 = k 0:1 1:2"), Metric::Span(Span::from_millis(69)));
     assert_eq!(lag("k@2 ="), Metric::Span(Span::from_millis(69)));
@@ -391,6 +407,7 @@ fn figures_use_maelstroms_names() {
     let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
     let declared = Kafka::METRICS.iter().filter(|figure| figure.name != "lag_within_");
     assert_eq!(names, declared.map(|figure| figure.name).collect::<Vec<_>>());
+
     let rows = judged.rows.iter().map(|(label, text)| format!("{label}: {text}"));
     let figures = serde_json::to_string(&judged.figures).unwrap();
     expect![[r#"
@@ -429,6 +446,7 @@ fn messages_count_up_in_each_log_until_it_is_full() {
             logs.entry(key).or_default().push(msg);
         }
     }
+
     let full: Vec<Value> = (1..=4).map(Value::from).collect();
     assert!(logs.values().all(|log| full.starts_with(log)));
     assert!(logs.values().filter(|log| **log != full).count() <= 3 && logs.len() > 1_000, "{}", logs.len());
@@ -445,6 +463,7 @@ fn a_crashed_client_is_replaced_on_the_same_worker_and_node() {
         assert!(incarnation >= incarnations[worker]);
         incarnations[worker] = incarnation;
     }
+
     let crashes: u32 = incarnations.iter().sum();
     assert!((5..=15).contains(&crashes), "one every six seconds: {crashes}");
 }

@@ -17,9 +17,11 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     let is_candidate =
         |op: &Op| op.certainty == Certainty::Definite && op.ended.is_some_and(|ended| ended < end);
     let mut candidates: Vec<usize> = (0..ops.len()).filter(|index| is_candidate(&ops[*index])).collect();
+
     // Start with the operations that ended last, because they are closest to the contradiction.
     candidates.sort_by_key(|index| std::cmp::Reverse(ops[*index].ended));
     let contradicts = |kept: &[usize], extra: &[usize]| is_contradictory(ops, &[kept, extra].concat(), end);
+
     // Exponential search for a prefix of `candidates` that already contradicts the failing operation.
     let powers_of_two = std::iter::successors(Some(1), |len| Some(len * 2));
     let prefix_len = powers_of_two
@@ -27,6 +29,7 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
         .map(|len| len.min(candidates.len()))
         .find(|len| contradicts(&[failing_op], &candidates[..*len]));
     candidates.truncate(prefix_len.unwrap_or(0));
+
     let mut conflict = vec![failing_op];
     while !candidates.is_empty() && !contradicts(&conflict, &[]) {
         // Binary search for the shortest prefix of `candidates` that breaks linearizability.
@@ -37,6 +40,7 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
             let middle = usize::midpoint(low, high);
             if contradicts(&conflict, &candidates[..middle]) { high = middle } else { low = middle }
         }
+
         conflict.push(candidates[high - 1]);
         candidates.truncate(high - 1);
     }
@@ -54,6 +58,7 @@ fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
             Some(Op { ended, certainty: Certainty::Indeterminate, ..*op })
         }
     };
+
     let relaxed: Vec<Op> = ops.iter().enumerate().filter_map(make_optional).collect();
     matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
@@ -65,16 +70,19 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
         let Some(observed) = ops[reader].action.required_value().filter(|value| *value != NULL) else {
             continue;
         };
+
         let writes_value = |candidate: &usize| {
             let op = &ops[*candidate];
             let is_writer = op.action.written_value() == Some(observed) && !op.action.is_read_only();
             *candidate != reader && is_writer && Some(op.invoked) < ops[reader].ended
         };
+
         if !conflict.iter().any(writes_value) {
             let writers = (0..ops.len()).filter(writes_value);
             conflict.extend(writers.max_by_key(|writer| ops[*writer].ended.unwrap_or(u64::MAX)));
         }
     }
+
     conflict.sort_by_key(|index| ops[*index].invoked);
     conflict
 }

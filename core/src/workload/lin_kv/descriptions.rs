@@ -31,6 +31,7 @@ pub(super) fn describe_violation(
             citation.with_all(rejected_write.map(|write| write.invoked))
         });
     }
+
     let conflict = minimal_conflict(&history.ops, failing_op);
     let problem = Problem::new(ProblemKind::NoOrder, describe_conflict(history, failing_op, &conflict));
     run_context.cite(problem, || proof::cite(history, failing_op, &conflict, rejected))
@@ -98,10 +99,12 @@ fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[us
             format!("{response}, but a read via {node} had already returned {value} at {time}")
         };
     }
+
     let listed = &others[others.len().saturating_sub(MAX_LISTED_OPS)..];
     let time_of = |op: &usize| if is_definite(op) { end_of(*op) } else { history.entries[*op].invoked.at };
     let times = TimeFormat::telling_apart(listed.iter().chain([&failing_op]).map(time_of));
     let response = describe_response(history, failing_op, &times.format(end_of(failing_op)));
+
     let mut lines: Vec<String> =
         listed.iter().map(|op| describe_op(history.entries[*op], &times.format(time_of(op)))).collect();
     if others.len() > listed.len() {
@@ -110,6 +113,7 @@ fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[us
     if lines.is_empty() {
         return format!("{response}, but that fits no order of the operations");
     }
+
     format!("{response}, but that fits no order with these operations: {}", lines.join("; "))
 }
 
@@ -119,6 +123,7 @@ fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String 
     let node = entry.node;
     let key = history.key.to_short_text();
     let text = |id| history.value(id).to_short_text();
+
     match history.ops[op].action {
         RegisterAction::Read(_) if is_refused_cas(entry) => {
             format!("a cas via {node} was refused at {time} as if key {key} did not exist (error 20)")
@@ -151,6 +156,7 @@ fn describe_op(entry: &Entry<Request, Response>, time: &str) -> String {
         Request::Write { value, .. } => format!("a write of {}", text(value)),
         Request::Cas { from, to, .. } => format!("a cas from {} to {}", text(from), text(to)),
     };
+
     let outcome = match (&entry.request, &entry.outcome) {
         (_, Outcome::Ok(Response::ReadOk { value })) => format!("returned {}", text(value)),
         (_, outcome) if is_missing_key_error(outcome) => "found no such key".to_owned(),
@@ -158,5 +164,6 @@ fn describe_op(entry: &Entry<Request, Response>, time: &str) -> String {
         (Request::Cas { .. }, Outcome::Fail(_)) => "found another value".to_owned(),
         _ => "was sent".to_owned(),
     };
+
     format!("{request} via {} {outcome} at {time}", entry.node)
 }

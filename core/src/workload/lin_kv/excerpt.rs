@@ -31,6 +31,7 @@ pub(super) fn find_contradiction(ops: &[Op], last_op: usize, max_steps: u64) -> 
         }
         None
     };
+
     refute(&|excerpt| excerpt).or_else(|| refute(&|excerpt| with_one_reader(excerpt, last_op)))
 }
 
@@ -61,6 +62,7 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
             }
         }
     }
+
     let mut compared = IndexSet::default();
     for (_, op) in &excerpt {
         match op.action {
@@ -70,6 +72,7 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
             RegisterAction::Write(_) => {}
         }
     }
+
     // An optional write for each value that the excerpt may start with.
     // One of them stands for all values that no operation compares with.
     let mut initial = IndexSet::default();
@@ -80,6 +83,7 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
             excerpt.push((index, Op { action: RegisterAction::Write(value), ..optional(op, Some(ended)) }));
         }
     }
+
     excerpt.sort_by_key(|(_, op)| op.invoked);
     excerpt
 }

@@ -137,6 +137,7 @@ fn check_key(
     if let Linearization::Valid(value) = with_refusals {
         return (KeyCheck::Linearizable, Verdict::Pass, Some(history.value(value).clone()));
     }
+
     // Maelstrom's verdict needs this search.
     // It also has fewer choices, and its counterexamples are easier to follow.
     let plain = history.without_refusals();
@@ -145,6 +146,7 @@ fn check_key(
     let impossible = |searched: &KeyHistory<'_>, op| {
         KeyCheck::Impossible(describe_violation(searched, op, &history.rejected, run_context))
     };
+
     let contradiction = match without_refusals {
         Linearization::Valid(_) => None,
         Linearization::Invalid(_) if plain.ops.len() <= MAX_EXPLAINED_OPS => None,
@@ -152,6 +154,7 @@ fn check_key(
             find_contradiction(&plain.ops, op, max_steps)
         }
     };
+
     if let Some((ops, op)) = contradiction {
         let excerpt = plain.with_ops(&ops);
         let maelstrom = match maelstrom_verdict(&excerpt, max_steps) {
@@ -160,11 +163,13 @@ fn check_key(
         };
         return (impossible(&excerpt, op), maelstrom, None);
     }
+
     let (maelstrom, final_value) = match without_refusals {
         Linearization::Valid(value) => (Verdict::Pass, Some(plain.value(value).clone())),
         Linearization::Invalid(_) => (maelstrom_verdict(&plain, max_steps), None),
         Linearization::GaveUp(_) => (Verdict::Unknown, None),
     };
+
     let check = match (without_refusals, with_refusals) {
         (Linearization::Invalid(op), _) => impossible(&plain, op),
         (_, Linearization::Invalid(op)) => impossible(history, op),
@@ -235,6 +240,7 @@ fn judge_within(
         acknowledged_count: latencies.count() as u64,
         ..StrictLinKvFigures::default()
     };
+
     let mut maelstrom = Verdict::Pass;
     let mut maelstrom_failures = Vec::new();
     let mut results = IndexMap::default();
@@ -247,6 +253,7 @@ fn judge_within(
         strict.indeterminate_count +=
             ops.iter().filter(|op| op.certainty == Certainty::Indeterminate).count() as u64;
         let (check, key_verdict, final_value) = check_key(key_history, max_steps, run_context);
+
         match check {
             KeyCheck::Linearizable => {}
             KeyCheck::RefusalsUndecided => with_unchecked_refusals.push(*key),
@@ -259,12 +266,15 @@ fn judge_within(
                 undecided.push(problem);
             }
         }
+
         if key_verdict != Verdict::Pass {
             maelstrom_failures.push((*key).clone());
         }
+
         maelstrom = maelstrom.max(key_verdict);
         results.insert(result_name(key, &key_texts), KeyResult::new(key_verdict, final_value.as_ref()));
     }
+
     // Added only now, so that the report lists all violations before the undecided keys.
     problems.append(&mut undecided);
     let best_possible = if strict.undecided.is_empty() { Verdict::Pass } else { Verdict::Unknown };
@@ -306,10 +316,12 @@ impl StrictLinKvFigures {
         if !self.undecided.is_empty() {
             summary += &format!(", {} undecided", self.undecided.len());
         }
+
         let StrictLinKvFigures { attempt_count, acknowledged_count, indeterminate_count, .. } = self;
         let requests = format!(
             "{attempt_count} sent, {acknowledged_count} acknowledged, {indeterminate_count} with unknown outcome"
         );
+
         let mut rows = vec![("keys", summary), ("requests", requests)];
         if *acknowledged_count > 0 {
             let [p50, p99, max] = [500, 990, 1_000].map(|permille| latencies.quantile(permille));

@@ -33,6 +33,7 @@ enum Role {
 pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
     let group_size = 2 * members.id_count();
     let group_count = (clients / group_size).max(1);
+
     // First draw only random numbers, equally many for each operation, so that later draws do not depend on a
     // client's role.
     let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
@@ -50,11 +51,13 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
             1 => Role::Writer,
             _ => Role::Any,
         };
+
         let group = group as usize;
         if key_request_counts[group] == REQUESTS_PER_KEY {
             (key_request_counts[group], keys[group]) = (0, next_key);
             next_key += 1;
         }
+
         key_request_counts[group] += 1;
         let request = draws.to_request(role, Value::from(keys[group]));
         let effect = if LinKv::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
@@ -84,6 +87,7 @@ impl RequestDraws {
             Role::Writer => 3 + self.request_type % 3,
             Role::Any => self.request_type,
         };
+
         match request_type {
             0..=2 => Request::Read { key },
             3 => Request::Write { key, value },
@@ -140,14 +144,17 @@ mod tests {
                 nodes.insert(operation.node);
                 *count += 1;
             }
+
             let case = format!("{nodes} nodes, {clients} clients");
             let mix = request_mix(operations.iter());
             assert!(is_close(mix, [50, 17, 33]), "{case}: {mix:?}");
             assert!(key_uses.values().all(|(_, count)| *count <= REQUESTS_PER_KEY), "{case}");
+
             let full = key_uses.values().filter(|(_, count)| *count == REQUESTS_PER_KEY);
             assert!(full.clone().count() > 20, "{case}");
             let target_count = nodes.min(clients) as usize;
             assert!(full.into_iter().all(|(targets, _)| targets.len() == target_count), "{case}");
+
             let expected_keys = (0..key_uses.len() as i64).map(Value::from);
             assert!(key_uses.keys().copied().cloned().eq(expected_keys), "{case}");
         }
@@ -166,6 +173,7 @@ mod tests {
                 *counts.entry(value).or_default() += 1;
             }
         }
+
         assert!(counts.keys().cloned().eq((0..5).map(Value::from)));
         assert!(counts.values().all(|count| (850..1_150).contains(count)), "{counts:?}");
     }

@@ -46,6 +46,7 @@ impl<'a> KeyHistory<'a> {
         if matches!(entry.outcome, Outcome::Fail(_)) && !matches!(entry.request, Request::Read { .. }) {
             self.rejected.push(entry);
         }
+
         let action = match (&entry.request, &entry.outcome) {
             (Request::Read { .. }, Outcome::Ok(Response::ReadOk { value })) => {
                 RegisterAction::Read(self.intern(value))
@@ -65,6 +66,7 @@ impl<'a> KeyHistory<'a> {
             (Request::Write { value, .. }, _) => RegisterAction::Write(self.intern(value)),
             (Request::Cas { from, to, .. }, _) => RegisterAction::Cas(self.intern(from), self.intern(to)),
         };
+
         let (certainty, ended) = match &entry.outcome {
             Outcome::Ok(_) | Outcome::Fail(_) => (Certainty::Definite, Some(entry.completed.index)),
             Outcome::Info(_) | Outcome::Open => (Certainty::Indeterminate, None),

@@ -30,6 +30,7 @@ pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
         ended: write.acknowledged.map(|end| end.index * count + number),
         certainty: if write.acknowledged.is_some() { Certainty::Definite } else { Certainty::Indeterminate },
     };
+
     let mut ops: Vec<_> = (0..).zip(writes).map(to_op).collect();
     ops.sort_by_key(|op| op.invoked);
 
@@ -40,5 +41,6 @@ pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
         ended: Some(end + 2),
         certainty: Certainty::Definite,
     });
+
     !matches!(search(&ops, MAX_STEPS), Linearization::Invalid(_))
 }

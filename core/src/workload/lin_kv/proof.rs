@@ -26,6 +26,7 @@ pub(super) fn cite(
     let mut citation = Citation::of(failing.invoked)
         .about_key(history.key.clone())
         .with_proof(Proof::Linearizability(proof), shown);
+
     for entry in conflict.iter().map(|op| history.entries[*op]) {
         // An operation that was still open shows only where a value came from.
         citation = if entry.completed < failing.completed {
@@ -34,6 +35,7 @@ pub(super) fn cite(
             citation.compared_with(entry.invoked)
         };
     }
+
     citation.with_all(decisive_rejections(history, failing, rejected))
 }
 
@@ -48,18 +50,22 @@ fn decisive_rejections(
     let mut late = rejected.to_vec();
     late.retain(|entry| entry.invoked < end && end < entry.completed);
     late.sort_by_key(|entry| entry.completed);
+
     let is_legal_if_open = |open: &[&Entry<Request, Response>]| {
         let is_known = |entry: &&&Entry<Request, Response>| {
             entry.invoked < end && (entry.completed <= end || !matches!(entry.outcome, Outcome::Fail(_)))
         };
+
         let mut entries: Vec<_> =
             history.entries.iter().filter(is_known).chain(open).map(|entry| (*entry).clone()).collect();
         for entry in entries.iter_mut().filter(|entry| entry.completed > end) {
             entry.outcome = Outcome::Open;
         }
+
         let keys = KeyHistory::split_by_key(&entries);
         keys.iter().all(|key| !matches!(search(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
     };
+
     // The number of rejections that must be known is the first index from which on the remaining ones explain
     // nothing.
     let starts: Vec<usize> = (0..late.len()).collect();
@@ -86,9 +92,11 @@ fn prove(
             skipped += 1;
             continue;
         };
+
         let [before, after] = [before, value].map(|id| history.value(id).to_short_text());
         steps.push(OrderStep { operation, skipped: std::mem::take(&mut skipped), before, after });
     }
+
     let proof = LinearizabilityProof {
         key: history.key.clone(),
         is_of_model: false,
@@ -96,5 +104,6 @@ fn prove(
         order: steps,
         misfit: shown.partition_point(|op| *op < failing_op),
     };
+
     (proof, shown.iter().map(|op| history.entries[*op].invoked).collect())
 }

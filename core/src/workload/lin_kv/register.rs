@@ -128,6 +128,7 @@ impl Object for Register<'_> {
         let mut needed: Vec<u32> =
             choices.unplaced_reads().filter_map(RegisterAction::required_value).collect();
         needed.extend(updates.filter_map(|update| update.action.required_value()));
+
         let pending = unplaced.iter().map(|update| update.action);
         let actions: Vec<RegisterAction> = pending.chain(unended.iter().map(|(_, action)| *action)).collect();
         add_predecessors(&mut needed, &actions);

@@ -81,6 +81,7 @@ impl Agenda for FairAgenda {
         for node in &*successors {
             self.steps += (1 + node.path.used_unended.len() / GROUPS_PER_STEP) as u64;
         }
+
         self.next = successors.pop_if(|node| !node.is_deferred);
 
         for node in successors.drain(..) {

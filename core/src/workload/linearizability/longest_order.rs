@@ -90,6 +90,7 @@ pub(in crate::workload) fn longest_order<O: Object>(object: &O, ops: &[Op<O::Act
             Placed::Unended { invoked } => by_invocation.get(&invoked).copied(),
         });
     }
+
     order.reverse();
     order
 }

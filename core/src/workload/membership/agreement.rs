@@ -37,21 +37,25 @@ pub(super) fn check(
     let components = ConnectedComponents::new(&live, &permanent_cuts);
     let mut agreement = Agreement::default();
     let [mut missing_problems, mut ghost_problems, mut silence_problems] = [const { Vec::new() }; 3];
+
     for read in history.iter().filter(|read| read.phase == Phase::Final && live.contains(read.node)) {
         let node = read.node;
         if run_context.fault_log.excuses_silence(node) {
             continue;
         }
+
         let Outcome::Ok(Response::MembersOk { alive, suspect }) = &read.outcome else {
             let problem = Problem::new(ProblemKind::NoMemberList, format!("{node} did not return its list"));
             silence_problems.push(run_context.cite(problem, || Citation::of(read.invoked)));
             continue;
         };
+
         agreement.answer_count += 1;
         // Fast path for a correct list.
         if permanent_cuts.is_empty() && *alive == live && suspect.iter().all(|peer| live.contains(peer)) {
             continue;
         }
+
         let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
         let mut missing: Vec<_> = live.iter().collect();
         missing.retain(|peer| !is_listed(*peer) && components.must_list(node, *peer));
@@ -61,10 +65,12 @@ pub(super) fn check(
         ghosts.retain(|peer| !may_list(*peer));
         agreement.missing_count += missing.len() as u64;
         agreement.ghost_count += ghosts.len() as u64;
+
         let cite = |verb: &str, peers: &[NodeId]| {
             let citation = Citation::of(read.invoked).noting(format!("{verb} {}", abbreviate_nodes(peers)));
             citation.with_nodes(peers.iter().copied())
         };
+
         if !missing.is_empty() {
             let names = abbreviate_nodes(&missing);
             let pronoun = if missing.len() == 1 { "that node" } else { "them" };
@@ -72,6 +78,7 @@ pub(super) fn check(
             let problem = Problem::new(ProblemKind::LiveNodeMissing, text);
             missing_problems.push(run_context.cite(problem, || cite("lacks", &missing)));
         }
+
         if !ghosts.is_empty() {
             let text =
                 format!("{node} still lists {}, which it cannot reach any more", abbreviate_nodes(&ghosts));
@@ -79,6 +86,7 @@ pub(super) fn check(
             ghost_problems.push(run_context.cite(problem, || cite("lists", &ghosts)));
         }
     }
+
     for mut problems in [missing_problems, ghost_problems, silence_problems] {
         problems.truncate(MAX_PROBLEMS_PER_KIND);
         agreement.problems.append(&mut problems);
@@ -100,6 +108,7 @@ impl ConnectedComponents<'_> {
         if permanent_cuts.is_empty() {
             return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
         }
+
         let nodes: Vec<_> = live.iter().collect();
         let id_count = nodes.last().map_or(0, |last| last.index() + 1);
         let mut components = ConnectedComponents { permanent_cuts, component_of: vec![UNVISITED; id_count] };
@@ -107,6 +116,7 @@ impl ConnectedComponents<'_> {
             if components.component_of[start.index()] != UNVISITED {
                 continue;
             }
+
             components.component_of[start.index()] = component;
             let mut stack = vec![*start];
             while let Some(node) = stack.pop() {

@@ -93,6 +93,7 @@ impl Log {
                 }
             }
         }
+
         reads.sort_by_key(|(time, node, ..)| (*time, *node));
         let mut first_reads = IndexMap::default();
         let mut events = Vec::new();
@@ -102,6 +103,7 @@ impl Log {
                 diff_lists(old_lists, [alive, suspect], &mut |event| events.push((time, node, event)));
                 continue;
             }
+
             // Treat the first list read from a node as its list at time 0.
             first_reads.insert(node, time);
             events.push((Time::ZERO, node, Event::Began { everybody: false }));
@@ -109,6 +111,7 @@ impl Log {
                 events.push((Time::ZERO, node, Event::Joined { peer }));
             }
         }
+
         events.sort_by_key(|(time, ..)| *time);
         Log { events, resumes: Vec::new(), read_times: Some(ReadTimes { first_reads, first_final_read }) }
     }
@@ -125,12 +128,15 @@ fn diff_lists(
             emit(Event::Joined { peer });
         }
     }
+
     for peer in suspect.iter().filter(|peer| !was_suspect.contains(*peer)) {
         emit(Event::Suspected { peer });
     }
+
     for peer in was_suspect.iter().filter(|peer| alive.contains(*peer)) {
         emit(Event::Refuted { peer });
     }
+
     for peer in was_alive.iter().chain(was_suspect.iter()) {
         if !alive.contains(peer) && !suspect.contains(peer) {
             emit(Event::Removed { peer });

@@ -38,6 +38,7 @@ impl Config {
             effect: ReadOrWrite::Changes,
             phase: Phase::Storm,
         };
+
         nodes.into_iter().take(self.leaves as usize).map(leave).collect()
     }
 }

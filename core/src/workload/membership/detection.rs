@@ -125,6 +125,7 @@ impl<'a> Detection<'a> {
         let needless_renewals = beliefs.needless_renewals;
         let mut detection = Detection { read_times, needless_renewals, ..Detection::default() };
         detection.measure_delays(&beliefs, liveness);
+
         for (node, changes) in &beliefs.changes {
             for change in changes {
                 detection.count_change(*node, change, liveness, faults);
@@ -137,6 +138,7 @@ impl<'a> Detection<'a> {
     fn measure_delays(&mut self, beliefs: &Beliefs, liveness: &NodeLiveness<'_>) {
         let observers = Observers::new(beliefs, liveness);
         let read_times = self.read_times;
+
         // If the log is derived from reads, a delay is measurable only if every live observer had been read
         // by `from`.
         let is_measurable_at = |node: NodeId, from: Time| {
@@ -144,6 +146,7 @@ impl<'a> Detection<'a> {
                 liveness.members.iter().filter(|peer| *peer != node && liveness.is_up(*peer, from));
             read_times.is_none_or(|read_times| observers.all(|observer| read_times.has_read(observer, from)))
         };
+
         for absences in liveness.absences_by_node() {
             let timeline = observers.timeline_for(absences[0].node);
             for &Absence { node, from, to, has_left } in absences {
@@ -158,10 +161,12 @@ impl<'a> Detection<'a> {
                         }
                         continue;
                     }
+
                     self.failures += 1;
                     let changes = beliefs.changes_about(node).iter().filter(|change| {
                         (from..to).contains(&change.time) && liveness.is_up(change.observer, change.time)
                     });
+
                     for (belief, delay) in
                         [(Belief::Suspected, Delay::FirstSuspicion), (Belief::Removed, Delay::FirstRemoval)]
                     {
@@ -171,6 +176,7 @@ impl<'a> Detection<'a> {
                             self.add_delay(delay, from, noticed_at, is_measurable);
                         }
                     }
+
                     match delisted_at {
                         None if to < Time::MAX => self.unnoticed += 1,
                         _ => self.add_delay(Delay::AllKnow, from, delisted_at, is_measurable),
@@ -215,12 +221,14 @@ impl<'a> Detection<'a> {
         if belief != Belief::Suspected && liveness.is_up_at_end(observer) {
             self.last_change = self.last_change.max(Some(time));
         }
+
         let are_both_up = || liveness.is_up(observer, time) && liveness.is_up(node, time);
         let stalls_either = |fault: &FaultPeriod| {
             matches!(fault.kind, "pause" | "suspend" | "busy")
                 && (fault.from..=fault.to).contains(&time)
                 && (fault.nodes.contains(&observer) || fault.nodes.contains(&node))
         };
+
         match belief {
             Belief::Suspected if are_both_up() => self.wrong_suspicions += 1,
             Belief::Removed if are_both_up() => {
@@ -240,11 +248,13 @@ impl<'a> Detection<'a> {
             Verdict::Fail => Metric::Never,
             Verdict::Unknown => Metric::None,
         };
+
         let node_seconds =
             f64::from(context.members.present_count()) * context.ended.since(Time::ZERO).as_secs_f64();
         let per_node_second = context.messages as f64 / node_seconds;
         let message_rate = if node_seconds > 0.0 { Metric::Number(per_node_second) } else { Metric::None };
         let names = ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"];
+
         for (index, figures) in DELAY_FIGURES.chunks(4).enumerate() {
             let times = Times::new(names[index], self.delays[index].clone());
             for (figure, permille) in figures.iter().zip(&[500, 950, 990, 1_000]) {
@@ -252,6 +262,7 @@ impl<'a> Detection<'a> {
             }
             judged.times.push(times);
         }
+
         judged.metrics.extend([
             ("false_alarms", Metric::Count(self.false_alarms)),
             ("false_alarms_of_healthy", Metric::Count(self.false_alarms_of_healthy)),
@@ -262,6 +273,7 @@ impl<'a> Detection<'a> {
             ("msgs_per_node_s", message_rate),
             ("falls", Metric::Count(self.failures)),
         ]);
+
         judged.rows = self.rows(&judged.times, agreed_after, message_rate);
         // For the `all_know_within_` shares, an unnoticed failure counts as too late.
         // It is added last, to keep it out of the quantiles.
@@ -282,10 +294,12 @@ impl<'a> Detection<'a> {
         let listed_at_start = join_delays.iter().filter(|delay| **delay == Some(Span::ZERO)).count();
         let mut rows = Vec::new();
         let titles = ["first suspicion", "first removal", "all know", "leave known", "join known"];
+
         for (title, times) in titles.into_iter().zip(delays).filter(|(_, times)| times.count() > 0) {
             if rows.is_empty() {
                 rows.push(header_line());
             }
+
             let cells = [500, 950, 990, 999, 1_000].map(|permille| format_cell(times.quantile(permille)));
             let note = match title {
                 "all know" if unnoticed > 0 => format!("; {unnoticed} more were over before"),
@@ -294,17 +308,20 @@ impl<'a> Detection<'a> {
             };
             rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
         }
+
         let mistakes = format!(
             "{false_alarms}, among healthy nodes {false_alarms_of_healthy}; wrong suspicions {}; needless renewals {}",
             self.wrong_suspicions, self.needless_renewals
         );
         rows.push(("false alarms", mistakes));
+
         let agreement = match agreed_after {
             Metric::None => "not known".to_owned(),
             agreed_after => format!("{} after the storm's end", format_metric(agreed_after)),
         };
         rows.push(("agreement", agreement));
         rows.push(("traffic", format!("{message_rate} messages for each node and second")));
+
         if self.read_times.is_some() {
             rows.push(("", "from the lists that clients read, since the nodes report no events".to_owned()));
             if unmeasured > 0 {

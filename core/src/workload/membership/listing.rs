@@ -69,6 +69,7 @@ impl<'a> Observers<'a> {
         let mut self_live = Vec::new();
         let mut corrections = Vec::new();
         add_while_live(&mut self_live, 1, liveness, node, Time::ZERO..Time::MAX);
+
         // A node does not count as its own observer.
         add_while_list_began_full(&mut corrections, -1, beliefs, liveness, node);
         // A correction lasts until the observer changes its belief again or restarts.
@@ -78,6 +79,7 @@ impl<'a> Observers<'a> {
             if belief == Belief::Suspected {
                 continue;
             }
+
             let next_change = next_changes.insert(observer, time).unwrap_or(Time::MAX);
             let (last_reset, next_reset) = beliefs.resets_around(observer, time);
             let is_in_baseline = last_reset.is_some_and(|reset| reset.is_full);
@@ -85,6 +87,7 @@ impl<'a> Observers<'a> {
             let period = time..next_change.min(next_reset);
             add_while_live(&mut corrections, correction, liveness, observer, period);
         }
+
         let [self_live, corrections] = [self_live, corrections].map(StepFunction::from_increments);
         ObserverTimeline { observers: self, self_live, corrections }
     }
@@ -149,6 +152,7 @@ impl ObserverTimeline<'_> {
             if counts.live > 0 && condition(counts) {
                 return Some(time);
             }
+
             let functions = [live, with_full_list, &self.self_live, &self.corrections];
             time = functions.iter().map(|function| function.next_change(time)).min()?;
         }

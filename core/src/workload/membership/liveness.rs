@@ -88,12 +88,15 @@ impl NodeLiveness<'_> {
                 absences.extend(nodes.iter().map(|&node| Absence { node, from, to, has_left: false }));
             }
         }
+
         let fault_absences = merge_absences(absences.clone());
         let outages = NodeLiveness { members, absences: fault_absences, maybe_left: Listed::default() };
+
         // A node that is paused or busy at the end of its outage stays absent until it resumes.
         for absence in absences.iter_mut().filter(|absence| absence.to < Time::MAX) {
             absence.to = log.next_resume(absence.node, absence.to);
         }
+
         // Returns whether an unanswered leave request never reached its node.
         let is_request_lost = |node: NodeId, sent_at: Time| {
             // A node that still lists itself never got the request, unless a disk wipe made it forget.
@@ -105,11 +108,13 @@ impl NodeLiveness<'_> {
             if is_list_conclusive && let Some(lists_itself) = lists_itself_at_end(history, node) {
                 return lists_itself;
             }
+
             // Assume that the request was lost if the node was down, or went down before it could handle the
             // request.
             !outages.is_up(node, sent_at)
                 || log.next_resume(node, sent_at) > outages.next_absence(node, sent_at)
         };
+
         let mut maybe_left = Vec::new();
         let mut certainly_left = Vec::new();
         for leave in history.iter().filter(|operation| operation.request == Request::Leave) {
@@ -123,9 +128,11 @@ impl NodeLiveness<'_> {
                     !is_request_lost(node, sent_at)
                 }
             };
+
             if !has_left {
                 continue;
             }
+
             // A restarted node shows by its own list whether it remembers that it has left.
             let restart = next_restart(faults, node, sent_at);
             let returned_at = restart.filter(|_| lists_itself_at_end(history, node) == Some(true));
@@ -134,10 +141,12 @@ impl NodeLiveness<'_> {
             } else if matches!(leave.outcome, Outcome::Ok(_)) {
                 certainly_left.push(node);
             }
+
             let readmitted_at = returned_at.filter(|_| is_listed_by_others_at_end(history, node));
             let to = readmitted_at.map_or(Time::MAX, |time| log.next_start(node, time).unwrap_or(time));
             absences.push(Absence { node, from: sent_at, to, has_left });
         }
+
         let certainly_left: Listed = certainly_left.into_iter().collect();
         let maybe_left = maybe_left.into_iter().filter(|node| !certainly_left.contains(*node)).collect();
         NodeLiveness { members, absences: merge_absences(absences), maybe_left }

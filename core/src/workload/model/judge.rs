@@ -36,6 +36,7 @@ pub(super) fn judge(history: &[ModelEntry<'_>], start: Start, context: &RunConte
         );
         vec![Problem::new(ProblemKind::BrokenModel, text)]
     });
+
     let is_undecided = |problem: &Problem| ProblemKind::of(problem) == Some(ProblemKind::Undecided);
     problems.sort_by_key(is_undecided);
 
@@ -59,6 +60,7 @@ pub(super) fn judge(history: &[ModelEntry<'_>], start: Start, context: &RunConte
         ("time_to_answer_p99", latencies.quantile(990)),
         ("time_to_answer_max", latencies.quantile(1_000)),
     ];
+
     let rows = vec![("requests", requests)];
     Judged {
         strict: verdict,
@@ -100,6 +102,7 @@ fn check(entries: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>) -> 
                 format_time(entry.completed.at),
                 format_count(count_indeterminate(entries), "update")
             );
+
             Some(
                 context.cite(Problem::new(ProblemKind::Undecided, text), || {
                     Citation::default().with(entry.invoked)

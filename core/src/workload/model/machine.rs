@@ -166,6 +166,7 @@ impl<'a> ModelHistory<'a> {
                 },
             });
         }
+
         ModelHistory {
             entries,
             ops,

@@ -52,6 +52,7 @@ pub(super) fn describe_violation(
         shorten(&history.machine.borrow().describe(state)),
         shorten(&format!("{expected:?}")),
     );
+
     context.cite(Problem::new(ProblemKind::NoOrder, text), || {
         let premises = select_premises(history, failing, &steps);
         let (proof, shown) = prove(history, failing_op, &steps, &premises);
@@ -63,6 +64,7 @@ pub(super) fn describe_violation(
                 citation.compared_with(entry.invoked)
             };
         }
+
         match find_late_outcome(all, failing.completed, start) {
             Some(late) => citation.with(late.invoked).not_before(late.completed.at),
             None => citation,
@@ -76,6 +78,7 @@ fn select_premises(history: &ModelHistory<'_>, failing: &ModelEntry<'_>, steps: 
     let respond = |state| history.machine.borrow().respond(state, failing.request).hashed();
     let updates = || steps.iter().rev().filter(|step| step.before != step.after);
     let relevant = updates().filter(|step| respond(step.before) != respond(step.after));
+
     let mut premises: Vec<usize> = relevant.take(MAX_CITED_UPDATES).map(|step| step.op).collect();
     if premises.is_empty() {
         premises.extend(updates().take(MAX_CITED_UPDATES).map(|step| step.op));
@@ -101,6 +104,7 @@ fn find_late_outcome<'a>(all: &[ModelEntry<'a>], end: HistoryIndex, start: Start
         entry.response = None;
         entry.failure = None;
     }
+
     let history = ModelHistory::new(&known, start);
     let was_certain =
         matches!(search(&history, &history.ops, MAX_SEARCH_STEPS / 10), Linearization::Invalid(_));
@@ -136,6 +140,7 @@ fn prove(
         order,
         misfit: shown.partition_point(|op| *op < failing_op),
     };
+
     (proof, shown.iter().map(|op| history.entries[*op].invoked).collect())
 }
 

@@ -184,6 +184,7 @@ impl PropagationLog {
             };
             self.values.insert_full(value.clone(), track).0
         });
+
         // The limit keeps the cache proportional to the number of values.
         if let Some(integer) = value.as_index().filter(|integer| *integer < 4 * self.values.len() + 64) {
             self.small_int_index.resize(self.small_int_index.len().max(integer + 1), 0);
@@ -202,14 +203,17 @@ impl PropagationLog {
             None => &mut track.holders,
             Some(word) => &mut track.more_holders[word],
         };
+
         let bit = 1 << (node.0 % 64);
         if *holders & bit != 0 {
             return false;
         }
+
         *holders |= bit;
         if self.dead_nodes.as_ref().is_some_and(|dead_nodes| dead_nodes.contains(node)) {
             return true;
         }
+
         track.arrivals.record_arrival(time, self.uptimes.live_since(node));
         if let Some(regions) = &mut self.regions {
             regions.record_arrival(index, node, time.since(track.first_arrival));
@@ -217,6 +221,7 @@ impl PropagationLog {
         if track.origin != node && track.second_arrival.is_none() {
             track.second_arrival = Some(time);
         }
+
         let holder_count = track.arrivals.nodes;
         while self.thresholds.get(track.shares_reached).is_some_and(|needed| holder_count >= *needed) {
             track.reached_at[track.shares_reached] = Some(time);
@@ -250,6 +255,7 @@ impl PropagationLog {
         if self.sightings.is_empty() {
             return Cow::Borrowed(self);
         }
+
         let mut completions: Vec<_> = reads.iter().map(|read| (read.node, read.completed.at)).collect();
         completions.sort_unstable();
         let mut log = self.clone();
@@ -422,10 +428,12 @@ mod tests {
         ] {
             log.deliver(Time::ZERO + Span::from_millis(ms), NodeId(node), &value, hops);
         }
+
         assert_eq!(log.times_to(0), [Some(Span::from_millis(10))]);
         assert_eq!(log.times_to(3), [Some(Span::from_millis(60))]);
         assert_eq!((log.hops.as_slice(), log.repaired, log.deliveries()), (&[1, 1, 1][..], 1, 3));
         assert_eq!((log.last_hop(), log.reached_all()), (Some(2), 1));
+
         let first_two = log.track(&value).unwrap().first_two();
         assert_eq!(first_two.second, Some(Time::ZERO + Span::from_millis(20)));
     }

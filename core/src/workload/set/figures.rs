@@ -123,6 +123,7 @@ pub(super) fn judge(
     let first_two: FirstTwoLookup<'_> = &|value| log.first_two(value);
     let mut strict = set.strict(run_context, first_two);
     strict.kept = set.survived_only_on_disk(&strict, run_context.crashes, first_two);
+
     // `grace` is set if and only if the nodes are external programs.
     let holdings = match run_context.grace {
         None if log.is_unknown() => Holdings::NativeReads(reads),
@@ -139,6 +140,7 @@ pub(super) fn judge(
             elapsed.push(log.elapsed_to_all(value, acknowledged_at));
         }
     }
+
     let to_all = PropagationTimes::new(latencies).with_elapsed(elapsed).known_from(log.basis());
     let set_full = set.set_full();
     let reason = if skips_set_full { None } else { maelstrom_reason(&set_full, &strict) };
@@ -270,12 +272,15 @@ impl Findings<'_> {
             let cells = columns([p50, p95, p99, String::new(), max]);
             rows.push(("stable latency", format!("{cells}  ms, as reads show it")));
         }
+
         if !rows.is_empty() {
             rows.insert(0, header_line());
         }
+
         for (index, region) in log.by_region().into_iter().enumerate() {
             rows.push((if index == 0 { "regions" } else { "" }, region));
         }
+
         let sent = set_full.attempts;
         let acknowledged = set_full.acknowledged;
         let mut values = format!("{sent} sent, {acknowledged} acknowledged, {} lost", strict.lost.len());
@@ -283,13 +288,16 @@ impl Findings<'_> {
         if stale_count > 0 {
             values += &format!(", {stale_count} stale in some read");
         }
+
         if !strict.forgiven.is_empty() {
             let reason = run_context.forgiveness_reason("had them");
             values += &format!(", {} forgiven ({reason})", strict.forgiven.len());
         }
+
         if !strict.kept.is_empty() {
             values += &format!(", {} survived a crash only on a disk", strict.kept.len());
         }
+
         rows.push(("values", values));
         if self.share_latencies.iter().any(|latency| latency.median != Metric::None) {
             rows.push(("spread", describe_shares(&self.share_latencies)));

@@ -311,6 +311,7 @@ impl<'a> SetHistory<'a> {
         let small_ints = SmallIntIndex::default();
         let duplicated = IndexMap::default();
         let invented = IndexMap::default();
+
         let mut history = SetHistory { scope, reads, elements, small_ints, duplicated, invented };
         for add in adds {
             let new_element = || Element {
@@ -321,12 +322,15 @@ impl<'a> SetHistory<'a> {
                 last_present: None,
                 last_absent: None,
             };
+
             let element = history.elements.entry(add.value).or_insert_with(new_element);
             if let Some(ack) = add.acknowledged {
                 element.acknowledgements.push((add.node, ack));
             }
+
             element.known = earliest(element.known, add.acknowledged);
         }
+
         history.process_reads(scan);
         history
     }
@@ -338,20 +342,24 @@ impl<'a> SetHistory<'a> {
         let add_invoked = self.elements.values().map(|element| element.invoked.index);
         let mut matrix = VisibilityMatrix::new(add_invoked.collect(), reads, self.scope);
         self.small_ints = SmallIntIndex::new(&self.elements);
+
         let unscanned_reads = match scan {
             ReadScan::Incremental => visibility::scan_incrementally(reads, &mut matrix, |value| {
                 self.small_ints.find(&self.elements, value)
             }),
             ReadScan::Full => (0..reads.len()).collect(),
         };
+
         let mut cache = ElementCache::default();
         for read_id in unscanned_reads {
             self.process_read(read_id, &mut cache, &mut matrix);
             matrix.record_missing(read_id, &reads[read_id]);
         }
+
         if self.scope == IndexScope::StrictRules {
             return;
         }
+
         for (index, element) in self.elements.values_mut().enumerate() {
             let visibility = matrix.visibility(index);
             element.known =
@@ -374,6 +382,7 @@ impl<'a> SetHistory<'a> {
                     Some(index) => matrix.record_present(index, read_id),
                     None => self.record_invented(read_id, read.node, value),
                 };
+
                 if is_duplicate {
                     self.count_duplicate(read_id, read.node, value);
                 }
@@ -416,6 +425,7 @@ impl<'a> SetHistory<'a> {
         if self.scope == IndexScope::StrictRules {
             return figures;
         }
+
         for element in self.elements.values() {
             let value = element.value.clone();
             if let Some(latency) = element.stable_latency() {
@@ -427,14 +437,17 @@ impl<'a> SetHistory<'a> {
                 figures.never_read.push(value);
             }
         }
+
         figures.worst_stale.sort_by_key(|stale| stale.latency);
         figures.worst_stale.reverse();
         figures.worst_stale.truncate(MAX_WORST_STALE);
+
         let mut max_occurrences: IndexMap<&Value, u64> = IndexMap::default();
         for ((value, _), counts) in &self.duplicated {
             let max = max_occurrences.entry(value).or_default();
             *max = counts.max.max(*max);
         }
+
         figures.duplicated = max_occurrences.into_iter().map(|(value, max)| (value.clone(), max)).collect();
         figures
     }

@@ -37,6 +37,7 @@ impl Holdings<'_> {
             }
             Holdings::NativeReads(reads) | Holdings::ExternalReads(reads) => *reads,
         };
+
         // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in
         // `lost`.
         let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
@@ -45,6 +46,7 @@ impl Holdings<'_> {
                 _ = never_shown.insert((value, *node), index);
             }
         }
+
         let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
         for read in reads {
             // Most reads extend the node's previous read, so look up only the values that differ.
@@ -66,6 +68,7 @@ impl Holdings<'_> {
     fn explain_loss(&self, never_held_count: usize, lacking: &[NodeId]) -> (ProblemKind, String) {
         let nodes = abbreviate_nodes(lacking);
         let none_held_it = never_held_count == lacking.len();
+
         // Shrinking must preserve the kind, and may turn a run with events into one without.
         // So `Events` and `NativeReads` share a kind.
         let is_external = matches!(self, Holdings::ExternalReads(_));
@@ -101,6 +104,7 @@ pub(super) fn describe(
             add.into_iter().fold(citation, |citation, add| citation.compared_with(add.invoked))
         }));
     }
+
     for ((value, node), read) in set.inventing_reads() {
         let value = value.to_short_text();
         let text = format!("a read of {node} shows value {value}, which no client sent");
@@ -122,12 +126,14 @@ fn describe_losses(
     if strict.lost.is_empty() {
         return problems;
     }
+
     let mut invented_by_number: IndexMap<u64, Vec<&(Value, NodeId)>> = IndexMap::default();
     for invented @ (value, _) in &strict.invented {
         if let Some(number) = value.number() {
             invented_by_number.entry(number).or_default().push(invented);
         }
     }
+
     // In reverse, so that the first add of a value remains.
     let acknowledged: IndexMap<&Value, &Add<'_>> =
         adds.iter().rev().filter(|add| add.acknowledged.is_some()).map(|add| (add.value, add)).collect();
@@ -140,9 +146,11 @@ fn describe_losses(
         let lookalike = same_number.and_then(|invented| {
             invented.iter().find(|(shown, node)| lacking.contains(node) && shown.is_confusable_with(value))
         });
+
         let hint = lookalike.map_or(String::new(), |(shown, node)| {
             format!("; a read of {node} shows {shown}, which is another value: in JSON, 1, 1.0 and \"1\" are different")
         });
+
         let add = acknowledged[value];
         let text = format!("{} acknowledged value {}, but {loss}{hint}", add.node, value.to_short_text());
         let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
@@ -164,17 +172,20 @@ fn cite_loss(
     let offending = first_final_read(lacking, final_reads);
     let citation = Citation::of(offending.invoked).noting(format!("lacks {value}")).with(add.invoked);
     let citation = citation.with_nodes(lacking.iter().copied());
+
     let mut candidates: Vec<&Read<'_>> = Vec::new();
     if kind == ProblemKind::Vanished {
         let is_candidate = |read: &&Read<'_>| read.node == offending.node && read.completed > add.invoked;
         candidates.extend(reads.iter().rev().filter(is_candidate).take(MAX_SEARCHED_READS));
         candidates.extend(reads.iter().filter(is_candidate).take(MAX_SEARCHED_READS));
     }
+
     let is_comparable = |read: &&Read<'_>| {
         read.invoked.at <= offending.completed.at && lacking.binary_search(&read.node).is_err()
     };
     candidates.extend(final_reads.get(add.node.index()).copied().flatten().filter(is_comparable));
     candidates.extend(final_reads.iter().copied().flatten().find(is_comparable));
+
     match candidates.into_iter().find(|read| read.values.contains(add.value)) {
         Some(read) => citation.compared_with(read.invoked).noting(format!("has {value}")),
         None => citation,

@@ -41,6 +41,7 @@ impl Store for Lists {
         let mut evidence = Evidence::default();
         evidence.check_response_steps(&history.txns);
         check_internal_consistency(history, &mut evidence);
+
         for (key, accesses) in &history.keys {
             for read in &accesses.reads {
                 let list = observed_list(read);
@@ -53,6 +54,7 @@ impl Store for Lists {
                     evidence.check_read(history, (key, accesses), read, (value, is_newest), elle_if_invented);
                 }
             }
+
             let versions = ListVersions::new(&history.txns, key, accesses);
             versions.check_reads(&mut evidence);
             versions.check_dirty_updates(&mut evidence);
@@ -61,6 +63,7 @@ impl Store for Lists {
             if let Some(committed) = &committed {
                 versions.add_strict_evidence(committed, &mut evidence);
             }
+
             evidence.check_lost_updates(&history.txns, key, accesses);
         }
         evidence
@@ -111,6 +114,7 @@ fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut E
             let ExpectedList { key, prefix, appended, was_null } = &mut expected[index];
             let in_elle = if *was_null { InElle::Missed } else { InElle::Reported };
             *was_null = matches!(step, Step::Read { seen: None, .. });
+
             match step {
                 Step::Write { value, .. } => appended.push(value),
                 Step::Read { seen, .. } => {
@@ -122,6 +126,7 @@ fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut E
                             suffix.is_some_and(|suffix| suffix.iter().eq(appended.iter().copied()))
                         }
                     };
+
                     if !is_consistent {
                         let reader = &history.txns[txn];
                         let text = format!(
@@ -129,6 +134,7 @@ fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut E
                         );
                         evidence.report_with(Kind::Internal, &[txn], text, in_elle);
                     }
+
                     (*prefix, *appended) = (Some(seen), Vec::new());
                 }
             }
@@ -182,12 +188,14 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                 evidence.report(Kind::IncompatibleOrder, &[pair[0].txn, pair[1].txn], text);
             }
         }
+
         let order_distinct_len = distinct_prefix_len(self.order);
         for read in reads {
             let list = observed_list(read);
             let reader = &txns[read.txn];
             let distinct_len =
                 if self.order.starts_with(list) { order_distinct_len } else { distinct_prefix_len(list) };
+
             if distinct_len < list.len() {
                 let text = format!("{reader} read key {key} as {list:?}, which contains an element twice");
                 evidence.report(Kind::DuplicateElements, &[read.txn], text);
@@ -246,6 +254,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                 versions.push(Version { value, writer, readers: Vec::new() });
             }
         }
+
         evidence.add_unordered(self.key, versions);
         for read in self.accesses.reads.iter().filter(|read| !read.is_first_access) {
             let mut appends =
@@ -264,6 +273,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             let txn = self.accesses.writes.get(value)?.txn;
             (self.txns[txn].status != TxnStatus::Fail).then_some(txn)
         };
+
         // The transaction `from` wrote or read the first `length` elements.
         // Adds an edge from it to the writer of the next element.
         let mut link_to_next = |from: usize, dependency: Dependency, length: usize| {
@@ -284,11 +294,13 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                 }
             }
         };
+
         for (index, value) in self.order.iter().enumerate() {
             if let Some(from) = writer(value) {
                 link_to_next(from, Dependency::Ww, index + 1);
             }
         }
+
         for read in &self.accesses.reads {
             match observed_list(read).last() {
                 None => link_to_next(read.txn, Dependency::Rw, 0),
@@ -299,6 +311,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                 }
             }
         }
+
         for read in &self.accesses.reads {
             if let Some(last) = observed_list(read).last()
                 && let Some(from) = writer(last)

@@ -25,6 +25,7 @@ pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Cit
         | Kind::G1b
         | Kind::DirtyUpdate => (&anomaly.txns[..], anomaly.txns[0]),
     };
+
     let mut cited = members.to_vec();
     for witness in &anomaly.witnesses {
         match witness {
@@ -37,6 +38,7 @@ pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Cit
             Witness::Read(key, value) => cited.extend(first_reader(history, key, value, &cited)),
         }
     }
+
     // Only a read shows that a transaction without an answer took effect.
     for txn in members.iter().filter(|txn| history.txns[**txn].status == TxnStatus::Info) {
         let readers = history.steps[*txn].iter().filter_map(|step| match step {
@@ -45,6 +47,7 @@ pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Cit
         });
         cited.extend(readers.min_by_key(|reader| (!cited.contains(reader), history.txns[*reader].completed)));
     }
+
     let citation = Citation::of(invoked(&offending)).with_all(cited.iter().map(invoked));
     match &anomaly.cycle {
         Some(cycle) => {

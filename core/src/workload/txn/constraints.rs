@@ -65,10 +65,12 @@ impl<'a> Constraints<'a> {
                     versions.push(Version { value: version.value, writer, readers });
                 }
             }
+
             if versions.len() > 1 {
                 keys.push(KeyVersions { key, versions });
             }
         }
+
         Constraints { graph: self.graph.subgraph(members, self.txns, self.ordering), keys, ..*self }
     }
 
@@ -109,6 +111,7 @@ impl<'a> Constraints<'a> {
             line_starts.push(vertex_count);
             vertex_count += line.len() + 1;
         }
+
         let mut incoming = vec![Vec::new(); vertex_count];
         let mut add = |(from, to): (usize, usize), cause| incoming[to].push(Edge { from, to, cause });
         for (line, start) in timelines.lines.iter().zip(&line_starts) {
@@ -117,6 +120,7 @@ impl<'a> Constraints<'a> {
                 add((position, position + 1), EdgeCause::Timeline);
             }
         }
+
         for (txn, links) in self.graph.links.iter().enumerate() {
             if self.begin(txn) != txn {
                 add((self.begin(txn), txn), EdgeCause::SameTxn);
@@ -124,10 +128,12 @@ impl<'a> Constraints<'a> {
             if let Some(successor) = timelines.first_successor(txn) {
                 add((txn, line_starts[successor.line] + successor.index), EdgeCause::Timeline);
             }
+
             for (index, link) in links.iter().enumerate() {
                 add(self.endpoints(txn, link.dependency, link.to), EdgeCause::Link(index));
             }
         }
+
         let mut by_response: Vec<usize> = (0..self.txn_count()).collect();
         by_response.sort_by_key(|txn| self.txns[self.graph.txn_ids[*txn]].completed);
         OrderedGraph::new(incoming, &by_response)

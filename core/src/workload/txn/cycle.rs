@@ -35,6 +35,7 @@ pub(super) fn find_cycles<'a>(component: &Graph<'a>, ordering: TxnOrdering) -> V
         if cycles.iter().any(|cycle| cycle.kind.implies(kind)) {
             continue;
         }
+
         if let Some(steps) = CycleSearch::new(component, shape, ordering).find_shortest() {
             let steps = steps.into_iter().map(|(txn, edge)| (component.txn_ids[txn], edge)).collect();
             cycles.push(Cycle { kind, steps });
@@ -92,6 +93,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             Shape::Single => (Dependency::Rw, Dependency::Wr),
             Shape::Nonadjacent | Shape::G2 => (Dependency::Rw, Dependency::Rw),
         };
+
         let uses_timelines = ordering != TxnOrdering::Data;
         let filter =
             EdgeFilter { max_dependency, uses_timelines, forbids_adjacent_rw: shape == Shape::Nonadjacent };
@@ -136,6 +138,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         self.search_id += 1;
         self.queue.clear();
         self.visit(self.goal, CycleEdge::Link(link), start, 1);
+
         while let Some(state) = self.queue.pop_front() {
             let length = self.visits[state].length + 1;
             if length >= length_limit {
@@ -173,6 +176,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         for link in graph.links[txn].iter().filter(|link| filter.allows(from, link.dependency)) {
             self.visit(from, CycleEdge::Link(*link), filter.state(link.to, Some(link.dependency)), length);
         }
+
         if filter.uses_timelines {
             for successor in self.take_timeline_successors(txn) {
                 self.visit(from, CycleEdge::Order, filter.state(*successor, None), length);
@@ -186,6 +190,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         let timelines = &self.graph.timelines;
         let Some(start) = timelines.first_successor(txn) else { return &[] };
         let line = &timelines.lines[start.line];
+
         // Transactions after the goal can lead back to it only if the goal is in a cycle.
         // Otherwise skip them.
         let is_goal_in_cycle = self.component_sizes[self.components[self.goal]] > 1;
@@ -193,6 +198,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             Some(after_goal) if after_goal.line == start.line && !is_goal_in_cycle => after_goal.index,
             Some(_) | None => line.len(),
         };
+
         let (search_id, visited_from) = self.visited_suffixes[start.line];
         if search_id == self.search_id {
             end = end.min(visited_from);
@@ -200,6 +206,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         if start.index >= end {
             return &[];
         }
+
         self.visited_suffixes[start.line] = (self.search_id, start.index);
         &line[start.index..end]
     }
@@ -224,6 +231,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             steps.push((self.filter.txn(from), edge));
             state = from;
         }
+
         steps.reverse();
         // With `forbids_adjacent_rw` a transaction has two states, so a path can pass it twice.
         // It then contains a shorter cycle.

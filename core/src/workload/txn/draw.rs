@@ -52,6 +52,7 @@ impl TxnKeyPool {
                 slot.next_value += 1;
                 return Step::Write { key, value: Value::from(slot.next_value - 1) };
             }
+
             *slot = ActiveKey { key: self.next_key, next_value: 1 };
             self.next_key += 1;
         }
@@ -79,8 +80,10 @@ mod tests {
             let count = txns.iter().filter(|txn| txn.len() == length).count();
             assert!((4_800..5_200).contains(&count), "{count} of length {length}");
         }
+
         let steps: Vec<&Step<Lists>> = txns.iter().flatten().collect();
         let writes = steps.iter().filter(|step| matches!(step, Step::Write { .. })).count();
+
         // A write to a key that is full is drawn again, and can then become a read.
         assert!((0.47..0.5).contains(&(writes as f64 / steps.len() as f64)), "{writes} of {}", steps.len());
         let mut values: BTreeMap<&Value, Vec<String>> = BTreeMap::new();
@@ -89,6 +92,7 @@ mod tests {
                 values.entry(key).or_default().push(value.to_string());
             }
         }
+
         for (key, values) in values {
             let expected: Vec<String> = (1..=values.len()).map(|value| value.to_string()).collect();
             assert!(values == expected && values.len() <= 16, "{key}: {values:?}");

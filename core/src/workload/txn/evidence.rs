@@ -210,6 +210,7 @@ impl<'a> Evidence<'a> {
             let text = format!("{}, but no client wrote it{}", describe_read(), S::advice(value));
             return self.report_with(Kind::Invented, &[read.txn], text, elle_if_invented());
         };
+
         let txns = [read.txn, write.txn];
         let writer = &history.txns[write.txn];
         let is_own_write = write.txn == read.txn;
@@ -220,6 +221,7 @@ impl<'a> Evidence<'a> {
             let text = format!("{}, but wrote it only later", describe_read());
             self.report_with(Kind::FutureRead, &txns[..1], text, S::FUTURE_READ_IN_ELLE);
         }
+
         if is_newest && !is_own_write && !write.is_last_write {
             let text =
                 format!("{}, but {writer} wrote the key again in the same transaction", describe_read());
@@ -243,6 +245,7 @@ impl<'a> Evidence<'a> {
                 updaters_by_version.entry(read.seen).or_default().push(read.txn);
             }
         }
+
         for (seen, updaters) in updaters_by_version.iter().filter(|(_, updaters)| updaters.len() > 1) {
             let version = seen.map_or("null".to_owned(), |seen| format!("{seen:?}"));
             let labels: Vec<String> = updaters.iter().map(|txn| txns[*txn].to_string()).collect();

@@ -43,6 +43,7 @@ impl TxnFindings {
                 });
             }
         }
+
         anomalies.sort_by_key(|anomaly| (anomaly.kind, anomaly.txns.len()));
         let has_link = !evidence.links.is_empty() || evidence.has_self_link;
         TxnFindings { anomalies, is_graph_empty: !has_link && !graph.timelines.has_edges() }
@@ -80,6 +81,7 @@ fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
         matches!(edge, CycleEdge::Order) && graph.links[*txn].iter().any(|link| link.to == next)
     };
     let has_ignored_edge = cycle.steps.iter().zip(next_txns).any(has_parallel_data_link);
+
     match cycle.kind {
         Kind::Cycle(TxnOrdering::Realtime, shape) if shape != Shape::G1c && has_ignored_edge => {
             InElle::UnclassifiedCycle
@@ -127,6 +129,7 @@ pub(super) fn to_edges(
             CycleEdge::Order if ordering == TxnOrdering::Process => (DependencyKind::Process, None),
             CycleEdge::Order => (DependencyKind::Realtime, None),
         };
+
         let names = (&format!("T{}", from + 1)[..], &format!("T{}", to + 1)[..]);
         let reason = describe_edge(txns, &edge, ordering, names, write_verb);
         edges.push(DependencyEdge { from, to, kind, key, reason });
@@ -142,10 +145,12 @@ pub(super) fn witnesses(steps: &[(usize, CycleEdge<'_>)]) -> Vec<Witness> {
         if let Some(OrderProof { earlier_txn, later_txn }) = link.proof {
             witnesses.extend([earlier_txn, later_txn].map(Witness::Txn));
         }
+
         // Without a proof of its own, the order of two versions is that of their writers.
         if let (Dependency::Rw, Some(before), None) = (link.dependency, link.before, link.proof) {
             witnesses.push(Witness::Write(link.key.clone(), before.clone()));
         }
+
         if link.dependency == Dependency::Ww {
             let shown = link.before.filter(|_| link.is_unread).unwrap_or(link.after);
             witnesses.push(Witness::Read(link.key.clone(), shown.clone()));
@@ -185,6 +190,7 @@ fn describe_link(txns: &[Transaction], link: &TxnLink<'_>, from: &str, to: &str,
             format!("{from} found key {key} empty, and {to} {write_verb} {after} to it after that")
         }
     };
+
     match (link.proof, before) {
         (Some(OrderProof { earlier_txn, later_txn }), Some(before)) => format!(
             "{text}: {}, used {after} after {}, had used {before}",

@@ -43,11 +43,13 @@ impl Timelines {
         if ordering == TxnOrdering::Data {
             return Timelines::default();
         }
+
         let txn = |id: usize| &txns[txn_ids[id]];
         // In session order each client has its own timeline, so the transactions are grouped by client first.
         let session = |id: usize| (ordering == TxnOrdering::Process).then(|| txn(id).client);
         let mut sorted_ids: Vec<usize> = (0..txn_ids.len()).collect();
         sorted_ids.sort_by_key(|id| (session(*id), txn(*id).invoked));
+
         let lines: Vec<Vec<usize>> =
             sorted_ids.chunk_by(|a, b| session(*a) == session(*b)).map(<[usize]>::to_vec).collect();
         let mut positions = vec![TimelinePosition::default(); txn_ids.len()];
@@ -60,6 +62,7 @@ impl Timelines {
                 successors[*id] = TimelinePosition { line, index: successor };
             }
         }
+
         Timelines { lines, positions, successors }
     }
 
@@ -144,6 +147,7 @@ impl<'a> Graph<'a> {
                 members_by_component[*component].push(txn);
             }
         }
+
         members_by_component.retain(|members| !members.is_empty());
         members_by_component.sort_by_key(|members| members[0]);
         members_by_component.iter().map(|members| self.subgraph(members, txns, ordering)).collect()
@@ -164,6 +168,7 @@ impl<'a> Graph<'a> {
                 }
             }
         }
+
         let txn_ids: Vec<usize> = members.iter().map(|txn| self.txn_ids[*txn]).collect();
         Graph { links, timelines: Timelines::new(txns, &txn_ids, ordering), txn_ids }
     }
@@ -180,9 +185,11 @@ impl<'a> Graph<'a> {
                 }
             }
         }
+
         if filter.uses_timelines {
             self.add_timeline_edges(filter, &mut edges);
         }
+
         let mut components = tarjan_components(&edges);
         components.truncate(state_count);
         components
@@ -202,6 +209,7 @@ impl<'a> Graph<'a> {
                 edges.push(if index + 1 < line.len() { vec![state, next_vertex] } else { vec![state] });
             }
         }
+
         for (state, targets) in edges[..state_count].iter_mut().enumerate() {
             if let Some(TimelinePosition { line, index }) = self.timelines.first_successor(filter.txn(state))
                 && index < self.timelines.lines[line].len()
@@ -237,6 +245,7 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
         if preorder[root] != UNVISITED {
             continue;
         }
+
         // Each frame holds a vertex and the index of its next edge to follow.
         call_stack.push((root, 0));
         while let Some((vertex, next_edge)) = call_stack.pop() {
@@ -245,6 +254,7 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
                 next_preorder += 1;
                 stack.push(vertex);
             }
+
             if let Some(to) = edges[vertex].get(next_edge) {
                 call_stack.push((vertex, next_edge + 1));
                 if preorder[*to] == UNVISITED {
@@ -254,6 +264,7 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
                 }
                 continue;
             }
+
             // All edges are done.
             // A vertex that reaches no earlier vertex on the stack is the root of a component.
             if low_link[vertex] == preorder[vertex] {
@@ -265,6 +276,7 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
                 }
                 component_count += 1;
             }
+
             if let Some((parent, _)) = call_stack.last() {
                 low_link[*parent] = low_link[*parent].min(low_link[vertex]);
             }

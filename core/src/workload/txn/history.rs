@@ -87,6 +87,7 @@ impl<'a, S: Store> History<'a, S> {
                 Outcome::Fail(_) => (TxnStatus::Fail, requested),
                 Outcome::Info(_) | Outcome::Open => (TxnStatus::Info, requested),
             };
+
             let has_wrong_steps = steps.len() != requested.len()
                 || steps.iter().zip(requested).any(|(step, requested)| !step.is_same_request(requested));
             let Entry { client, node, invoked, completed, .. } = *entry;
@@ -107,6 +108,7 @@ impl<'a, S: Store> History<'a, S> {
             let writes_key = |sibling: &Step<S>| uses_key(sibling) && matches!(sibling, Step::Write { .. });
             let no_accesses = || KeyAccesses { writes: IndexMap::default(), reads: Vec::new() };
             let accesses = self.keys.entry(step.key()).or_insert_with(no_accesses);
+
             match step {
                 Step::Write { value, .. } => {
                     let is_last_write = !steps[index + 1..].iter().any(writes_key);

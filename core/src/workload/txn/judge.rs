@@ -91,6 +91,7 @@ pub(super) fn judge_within<S: Store>(
     let found_by_search =
         if is_passing { search_orders(&history, models, search_steps, &mut unchecked) } else { None };
     violations.extend(&found_by_search);
+
     let latencies = latencies(&history.txns);
     let acknowledged = latencies.count();
     let maelstrom = elle_verdict(&history, &elle, models);
@@ -102,6 +103,7 @@ pub(super) fn judge_within<S: Store>(
         }
         Verdict::Fail | Verdict::Pass => None,
     };
+
     let rows = rows(&history.txns, &violations, &latencies);
     Judged {
         strict: match violations.is_empty() {
@@ -147,11 +149,13 @@ fn search_orders<S: Store>(
                 continue;
             }
         };
+
         let txns = &history.txns[..];
         let ordering = model::required_ordering(&[model]);
         let Evidence { links, unordered: keys, .. } = S::evidence(history, Rigour::Strict);
         let graph = Graph::new(txns, &links, ordering);
         drop(links);
+
         let constraints = Constraints { txns, isolation, ordering, graph, keys };
         let mut budget = search_steps;
         match find_order(&constraints, &mut budget) {
@@ -201,15 +205,18 @@ fn strict_findings(
         TxnOrdering::Process => (VersionOrder::ClientWrites, VersionOrder::ClientUses),
         TxnOrdering::Realtime => (VersionOrder::WriteTimes, VersionOrder::AllTimes),
     };
+
     // Reads reveal the version order only if a model forbids stale reads.
     let forbids_stale_reads = models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::Single)));
     if !forbids_stale_reads {
         return find(writes_only);
     }
+
     let with_reads = find(writes_and_reads);
     if with_reads.violations(models).is_empty() {
         return with_reads;
     }
+
     // Prefer anomalies found from the order of writes alone: they are easier to understand.
     let without_reads = find(writes_only);
     if without_reads.violations(models).is_empty() { with_reads } else { without_reads }
@@ -243,6 +250,7 @@ fn problems<S: Store>(
             1 => String::new(),
             count => format!(" (and {} more of this kind)", count - 1),
         };
+
         let (summary, steps) =
             anomalies[0].description.split_first().expect("every anomaly has a description");
         let is_worst_kind = problems.is_empty();
@@ -252,6 +260,7 @@ fn problems<S: Store>(
             problems.push(run_context.cite(Problem::new(kind.clone(), text), || (*citation).clone()));
         }
     }
+
     if let Some((key, value)) = history.duplicate_write {
         let text = format!(
             "{value} is written to key {key} twice, so it is unknown which of the writes a read saw; write a different value each time"
@@ -274,6 +283,7 @@ fn rows(txns: &[Transaction], violations: &[&Anomaly], latencies: &Times) -> Vec
     let anomalies: Vec<String> =
         count_by_kind(violations).iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
     let anomalies = if anomalies.is_empty() { "none".to_owned() } else { anomalies.join(", ") };
+
     let mut rows = vec![("transactions", outcomes), ("anomalies", anomalies)];
     if latencies.count() > 0 {
         let [p50, p99, max] = [500, 990, 1_000].map(|permille| match latencies.quantile(permille) {

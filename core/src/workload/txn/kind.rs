@@ -103,6 +103,7 @@ impl Kind {
             Kind::DirtyUpdate,
             Kind::LostUpdate,
         ];
+
         let cycles = Kind::cycles(TxnOrdering::Process).chain(Kind::cycles(TxnOrdering::Realtime));
         acyclic.into_iter().chain(cycles.map(|(ordering, shape)| Kind::Cycle(ordering, shape)))
     }
@@ -168,6 +169,7 @@ impl fmt::Display for Kind {
                     Shape::Nonadjacent => "G-nonadjacent-item",
                     Shape::G2 => "G2-item",
                 };
+
                 let ordering = match ordering {
                     TxnOrdering::Data => "",
                     TxnOrdering::Process => "-process",

@@ -306,6 +306,7 @@ pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
         let names = if has_weaker { &mut stronger } else { &mut weakest };
         names.push(model.maelstrom_name());
     }
+
     weakest.sort_unstable();
     stronger.sort_unstable();
     (weakest, stronger)
@@ -329,6 +330,7 @@ mod tests {
             Kind::DirtyUpdate,
             Kind::LostUpdate,
         ];
+
         let cycles = Kind::cycles(Process).chain(Kind::cycles(Realtime).skip(5));
         let all = plain.into_iter().chain(cycles.map(|(ordering, shape)| Kind::Cycle(ordering, shape)));
         let mut names: Vec<String> =
@@ -357,11 +359,13 @@ mod tests {
         check(&[ReadUncommitted], &[UNCOMMITTED]);
         check(&[ReadCommitted, MonotonicAtomicView], &[UNCOMMITTED, COMMITTED]);
         check(&[ReadAtomic, CausalCerone, Prefix], &[UNCOMMITTED, COMMITTED, "internal"]);
+
         let repeatable = "lost-update G-single-item G-nonadjacent-item G2-item";
         check(&[RepeatableRead], &[UNCOMMITTED, COMMITTED, repeatable]);
         check(&[SnapshotIsolation], &[UNCOMMITTED, COMMITTED, SNAPSHOT]);
         let serializable = [UNCOMMITTED, COMMITTED, SNAPSHOT, "G2-item"].join(" ");
         check(&[Serializable], &[&serializable]);
+
         let shapes = ["G0", "G1c", "G-single-item", "G-nonadjacent-item", "G2-item"];
         let cycle_names = |ordering: &str| shapes.map(|name| format!("{name}-{ordering}"));
         let process = cycle_names("process").join(" ");
@@ -391,6 +395,7 @@ mod tests {
         ] {
             assert_eq!(weakest(kind), expected, "{kind}");
         }
+
         let expected = ["serializable", "strong-serializable", "strong-session-serializable"];
         assert_eq!(violated_models(&[Kind::Cycle(Data, G2)]).1, expected);
         assert_eq!(violated_models(&[]), (vec![], vec![]));
@@ -405,10 +410,12 @@ mod tests {
         };
         assert_eq!(config("strict-serializable").unwrap(), StrictSerializable);
         assert_eq!(config("strong-serializable").unwrap(), StrictSerializable);
+
         // What the results of a failed run name can be requested.
         for model in ALL {
             assert_eq!(config(&model.maelstrom_name()).unwrap(), model);
         }
+
         assert_eq!(config("PL-2.99").unwrap(), RepeatableRead);
         assert!(config("PL-4").unwrap_err().to_string().contains("expected one of `read-uncommitted`"));
     }

@@ -48,6 +48,7 @@ impl<C: Copy> OrderedGraph<C> {
         let head = incoming.len();
         let mut places = vec![Place { label: 0, previous: head, next: head }; head + 1];
         let mut is_visited = vec![false; head];
+
         // Depth-first search, backwards.
         // Each frame holds a vertex and the number of its edges that were followed.
         let mut stack: Vec<(usize, usize)> = Vec::new();
@@ -61,6 +62,7 @@ impl<C: Copy> OrderedGraph<C> {
                     link_before(&mut places, vertex, head);
                     continue;
                 };
+
                 stack.push((vertex, followed + 1));
                 if !std::mem::replace(&mut is_visited[edge.from], true) {
                     stack.push((edge.from, 0));
@@ -71,6 +73,7 @@ impl<C: Copy> OrderedGraph<C> {
                 }
             }
         }
+
         let steps = incoming.iter().map(|edges| 1 + edges.len() as u64).sum();
         Ok(OrderedGraph { incoming, places, visits: vec![None; head], search_id: 0, steps })
     }
@@ -85,6 +88,7 @@ impl<C: Copy> OrderedGraph<C> {
     pub(super) fn probe(&mut self, edges: &[Edge<C>]) -> Result<Vec<usize>, EdgeCycle<C>> {
         let Some(target) = edges.first().map(|edge| edge.to) else { return Ok(Vec::new()) };
         self.search_id += 1;
+
         // Breadth-first search, backwards. A vertex in front of the target cannot be reached from it.
         let mut ancestors = Vec::new();
         let mut expanded = 0;
@@ -95,12 +99,14 @@ impl<C: Copy> OrderedGraph<C> {
                 if edge.from == target {
                     return Err(self.trace_cycle(*edge));
                 }
+
                 let is_new = self.visits[edge.from].is_none_or(|(search_id, _)| search_id != self.search_id);
                 if is_new && self.places[edge.from].label > self.places[target].label {
                     self.visits[edge.from] = Some((self.search_id, *edge));
                     ancestors.push(edge.from);
                 }
             }
+
             let Some(vertex) = ancestors.get(expanded) else { return Ok(ancestors) };
             edges = &self.incoming[*vertex];
             expanded += 1;
@@ -128,6 +134,7 @@ impl<C: Copy> OrderedGraph<C> {
         let Some(target) = edges.first().map(|edge| edge.to) else { return Ok(moved) };
         self.incoming[target].extend_from_slice(edges);
         moved.sort_unstable_by_key(|vertex| self.label(*vertex));
+
         let anchor = self.places[target].previous;
         for vertex in &moved {
             let Place { previous, next, .. } = self.places[*vertex];
@@ -135,6 +142,7 @@ impl<C: Copy> OrderedGraph<C> {
             self.places[next].previous = previous;
             link_before(&mut self.places, *vertex, target);
         }
+
         self.relabel_after(anchor, moved.len() as u64);
         Ok(moved)
     }
@@ -147,16 +155,19 @@ impl<C: Copy> OrderedGraph<C> {
         for _ in 0..count {
             end = self.places[end].next;
         }
+
         while end != head && self.label(end) - base < (count + 1).pow(2) {
             end = self.places[end].next;
             count += 1;
         }
+
         let gap = if end == head { LABEL_GAP } else { (self.label(end) - base) / (count + 1) };
         let mut vertex = anchor;
         for index in 1..=count {
             vertex = self.places[vertex].next;
             self.places[vertex].label = base + index * gap;
         }
+
         self.steps += count;
     }
 

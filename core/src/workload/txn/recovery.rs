@@ -24,6 +24,7 @@ pub(super) fn plan<S: Store>(
     let read = |keys: &[&Value]| Request::Txn {
         txn: keys.iter().map(|key| Step::Read { key: (*key).clone(), seen: None }).collect(),
     };
+
     let key = last_key.clone();
     let write = move |value| Request::Txn { txn: vec![Step::Write { key: key.clone(), value }] };
     let accepts_stale_reads = model::required_ordering(&config.consistency_models) != TxnOrdering::Realtime;
@@ -55,6 +56,7 @@ fn find_lost_write<S: Store>(history: &[TxnEntry<S>]) -> Option<(Problem, Citati
             }
         }
     }
+
     let is_acknowledged = |entry: &&TxnEntry<S>| matches!(entry.outcome, Outcome::Ok(_));
     for entry in history.iter().filter(|entry| entry.phase == Phase::Storm).filter(is_acknowledged) {
         for (key, value) in writes_of(entry) {

@@ -56,14 +56,17 @@ pub(super) fn explain(constraints: Constraints<'_>, write_verb: &str) -> Anomaly
         }
         None => (mildest_kind(&constraints), None, Vec::new()),
     };
+
     if cycle.is_none() && labels.len() > MAX_NAMED_TXNS {
         labels.truncate(MAX_NAMED_TXNS);
         labels.push(format!("and {} more", txns.len() - MAX_NAMED_TXNS));
     }
+
     let mut description = vec![format!("these transactions fit into no order: {}", labels.join(", "))];
     if let Some(CycleProof { edges, premises, .. }) = &cycle {
         description.extend(premises.iter().cloned().chain(edges.iter().map(describe_step)));
     }
+
     Anomaly {
         kind: Kind::Cycle(ordering, shape),
         txns,
@@ -102,6 +105,7 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
         Ok(graph) => graph,
         Err(cycle) => return Some(Refutation { lemmas, cycle }),
     };
+
     for (key, known) in constraints.keys.iter().enumerate() {
         for newer in 0..known.versions.len() {
             open.extend((0..newer).map(|older| VersionPair { key, older, newer }));
@@ -110,6 +114,7 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
             }
         }
     }
+
     let mut may_assume = false;
     while !open.is_empty() {
         let lemma_count = lemmas.len();
@@ -117,6 +122,7 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
             if graph.steps > EXPLANATION_STEPS {
                 return None;
             }
+
             let id = lemmas.len();
             let mut cycle_of = |pair| constraints.probe((pair, id), &mut graph).err();
             let lemma = match (cycle_of(pair), cycle_of(pair.reversed())) {
@@ -133,21 +139,26 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
                     let kind = |cycle, pair| {
                         kind_of(constraints, &steps_of(constraints, &lemmas, Some(pair), cycle))
                     };
+
                     let (pair, cycle, otherwise) = if kind(&backward, pair.reversed()) <= kind(&forward, pair)
                     {
                         (pair, forward, backward)
                     } else {
                         (pair.reversed(), backward, forward)
                     };
+
                     lemmas.push(Lemma { pair, otherwise: Some(otherwise) });
                     return Some(Refutation { lemmas, cycle });
                 }
             };
+
             for edges in constraints.edges(lemma.pair, id) {
                 graph.add(&edges).expect("the edges were probed");
             }
+
             lemmas.push(lemma);
         }
+
         may_assume = lemmas.len() == lemma_count;
     }
     None
@@ -168,6 +179,7 @@ impl Refutation {
                 write_verb,
             )
         };
+
         let last_steps = steps_of(constraints, &self.lemmas, None, &self.cycle);
         let mut kind = kind_of(constraints, &last_steps);
         let mut lines = Vec::new();
@@ -186,6 +198,7 @@ impl Refutation {
                 lines.push(format!("suppose that {claim}; the other order ends in a cycle, too"));
                 continue;
             };
+
             let steps = steps_of(constraints, &self.lemmas[..id], Some(pair.reversed()), cycle);
             kind = milder(kind, kind_of(constraints, &steps));
             let source = name(steps[0].0);
@@ -258,6 +271,7 @@ fn kind_of(constraints: &Constraints<'_>, steps: &[CycleStep<'_>]) -> CycleKind 
         _ if (0..steps.len()).any(|index| is_rw(index) && is_rw(index + 1)) => Shape::G2,
         _ => Shape::Nonadjacent,
     };
+
     (if count(None) == 0 { TxnOrdering::Data } else { constraints.ordering }, shape)
 }
 

@@ -56,6 +56,7 @@ fn infer_evidence<'a>(history: &History<'a, Registers>, rigour: Rigour, order: V
     evidence.check_response_steps(&history.txns);
     check_internal_consistency(history, &mut evidence);
     let committed = committed_txns(history, rigour);
+
     for (key, accesses) in &history.keys {
         for read in &accesses.reads {
             if let Some(value) = read.seen {
@@ -64,6 +65,7 @@ fn infer_evidence<'a>(history: &History<'a, Registers>, rigour: Rigour, order: V
                 evidence.check_read(history, (key, accesses), read, (value, is_newest), || InElle::Missed);
             }
         }
+
         let versions = RegisterVersions { txns: &history.txns, key, accesses, committed: &committed, rigour };
         versions.add_links(order, &mut evidence);
         evidence.check_lost_updates(&history.txns, key, accesses);
@@ -81,6 +83,7 @@ fn check_internal_consistency<'a>(history: &History<'a, Registers>, evidence: &m
                 Some(Step::Write { value, .. }) => Some(value),
                 None => continue,
             };
+
             if expected != seen.as_ref() {
                 // Elle does not check a read that follows a read of null.
                 let in_elle = if expected.is_none() { InElle::Missed } else { InElle::Reported };
@@ -128,12 +131,14 @@ impl<'a> RegisterVersions<'a, '_> {
         let link = |from, dependency, before, after, to| {
             TxnLink::new((from, to), dependency, self.key, (before, after))
         };
+
         let mut readers_by_version: IndexMap<Option<&'a Value>, Vec<usize>> = IndexMap::default();
         for read in self.accesses.reads.iter().filter(|read| self.is_external(read)) {
             let readers = readers_by_version.entry(read.seen).or_default();
             if readers.last() == Some(&read.txn) {
                 continue;
             }
+
             readers.push(read.txn);
             if let Some(value) = read.seen
                 && let Some(writer) = self.writer(value)
@@ -141,14 +146,17 @@ impl<'a> RegisterVersions<'a, '_> {
                 evidence.add_link(link(writer, Dependency::Wr, Some(value), value, read.txn));
             }
         }
+
         let readers =
             |version: Option<&'a Value>| readers_by_version.get(&version).map_or(&[][..], Vec::as_slice);
+
         // The initial state, in which the key holds nothing, comes before all versions.
         for (after, to) in self.versions() {
             for reader in readers(None) {
                 evidence.add_link(link(*reader, Dependency::Rw, None, after, to));
             }
         }
+
         match self.rigour {
             // If a transaction read the version that it wrote later, Elle takes that version for its own
             // successor.
@@ -165,6 +173,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 evidence.add_unordered(self.key, self.versions().map(version).collect());
             }
         }
+
         // A transaction that read one version and then wrote another shows their order.
         for (after, (before, to)) in &self.acyclic_predecessors(evidence).unwrap_or_default() {
             let edge = |from, dependency| link(from, dependency, Some(*before), *after, *to);
@@ -175,6 +184,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 evidence.add_link(edge(*reader, Dependency::Rw));
             }
         }
+
         let pairs = match order {
             VersionOrder::Data => return,
             VersionOrder::WriteTimes | VersionOrder::AllTimes => {
@@ -183,6 +193,7 @@ impl<'a> RegisterVersions<'a, '_> {
                     let readers = if order == VersionOrder::AllTimes { readers(Some(value)) } else { &[] };
                     versions.push(VersionTimes::new(self.txns, value, writer, readers));
                 }
+
                 if let Some(cycle) = find_contradiction(&mut versions) {
                     return self.report_cycle(&cycle, evidence);
                 }
@@ -196,6 +207,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 pairs
             }
         };
+
         for OrderedPair { older, newer, newer_writer: to, proof } in pairs {
             let writer = self.writer(older);
             // If the two writers prove the order of the versions, the timeline already links them, so no
@@ -206,6 +218,7 @@ impl<'a> RegisterVersions<'a, '_> {
             if let Some(writer) = writer.filter(|_| !is_proved_by_writers) {
                 evidence.add_link(edge(writer, Dependency::Ww));
             }
+
             for reader in readers(Some(older)) {
                 evidence.add_link(edge(*reader, Dependency::Rw));
             }
@@ -233,6 +246,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 uses.extend(self.writer(value).map(|writer| VersionUse { txn: read.txn, value, writer }));
             }
         }
+
         for (value, writer) in self.versions() {
             uses.push(VersionUse { txn: writer, value, writer });
         }
@@ -245,6 +259,7 @@ impl<'a> RegisterVersions<'a, '_> {
             let verb = if self.writer(version) == Some(txn) { "wrote" } else { "read" };
             format!("{}, {verb} {version}", self.txns[txn])
         };
+
         let mut versions = Vec::new();
         let mut proofs = Vec::new();
         let mut txns = IndexSet::default();
@@ -256,6 +271,7 @@ impl<'a> RegisterVersions<'a, '_> {
             txns.insert(earlier);
             txns.insert(later);
         }
+
         let key = self.key;
         let path = versions.join(" to ");
         let proofs = proofs.join("; ");
@@ -290,6 +306,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 first_read_by_txn.insert(read.txn, value);
             }
         }
+
         let mut predecessors = Predecessors::default();
         for (after, txn) in self.versions() {
             if let Some(before) = first_read_by_txn.get(&txn).copied()
@@ -299,6 +316,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 predecessors.insert(after, (before, txn));
             }
         }
+
         // Follow the chain of predecessors from each version.
         // A chain that returns to one of its own versions is a cycle.
         let mut acyclic: IndexSet<&Value> = IndexSet::default();
@@ -309,6 +327,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 let Some((before, _)) = predecessors.get(current) else { break };
                 current = before;
             }
+
             let has_predecessor = predecessors.contains_key(current);
             if has_predecessor && let Some(cycle_start) = path.get_index_of(current) {
                 let mut txns = Vec::new();
@@ -317,6 +336,7 @@ impl<'a> RegisterVersions<'a, '_> {
                     txns.push(predecessors[*version].1);
                     versions.push(version.to_string());
                 }
+
                 versions.reverse();
                 let text = format!(
                     "the versions of key {} form a cycle: each of {} was written after the previous one, and the first after the last",
@@ -326,6 +346,7 @@ impl<'a> RegisterVersions<'a, '_> {
                 evidence.report(Kind::CyclicVersions, &txns, text);
                 return None;
             }
+
             for version in &path {
                 _ = acyclic.insert(*version);
             }

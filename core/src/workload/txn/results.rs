@@ -90,6 +90,7 @@ impl<S: Store> Figures<S> {
             anomaly_types.sort_unstable();
             ElleFigures { anomaly_types, anomalies, not, also_not }
         });
+
         let anomalies = examples(history, violations, &|anomaly| Some(anomaly.kind.to_string()));
         let strict = StrictTxnFigures { counts: count_by_kind(violations), anomalies };
         Figures { valid: maelstrom.into(), elle: elle_figures, strict }
@@ -111,6 +112,7 @@ fn name_in_elle(anomaly: &Anomaly, all_anomalies: &[Anomaly]) -> Option<String> 
         (InElle::UnclassifiedCycle, Shape::G2) => ("PL-SS", Model::StrictSerializable),
         (InElle::Reported | InElle::Missed | InElle::Crash, _) => return Some(anomaly.kind.to_string()),
     };
+
     let violates_model = |found: &Anomaly| found.in_elle == InElle::Reported && model.forbids(found.kind);
     (!all_anomalies.iter().any(violates_model)).then(|| format!("{name}-cycle-exists"))
 }
@@ -143,8 +145,10 @@ fn examples<S: Store>(
                 let value = history.steps[*txn].to_vec();
                 txns.push(TxnExample { index: invoked.index, client, node, at_ns, value });
             }
+
             examples.push(AnomalyExample { txns, description: anomaly.description.clone() });
         }
+
         examples_by_kind.insert(name, examples);
     }
     examples_by_kind

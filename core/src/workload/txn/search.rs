@@ -31,6 +31,7 @@ pub(super) fn find_order(constraints: &Constraints<'_>, budget: &mut u64) -> Res
             return Err(NoOrder::Impossible(txns.into_iter().collect()));
         }
     };
+
     let mut search = Search::new(constraints, graph, *budget);
     let result = search.repair(Mode::Infer).and_then(|()| search.repair(Mode::Guess));
     *budget = budget.saturating_sub(search.graph.steps);
@@ -86,6 +87,7 @@ impl<'c, 'a> Search<'c, 'a> {
                 }
             }
         }
+
         let queue = VecDeque::new();
         let is_queued = vec![false; constraints.keys.len()];
         Search { constraints, graph, budget, choices: Vec::new(), keys_by_txn, queue, is_queued }
@@ -104,11 +106,13 @@ impl<'c, 'a> Search<'c, 'a> {
         for key in 0..constraints.keys.len() {
             self.enqueue(key);
         }
+
         while let Some(key) = self.queue.pop_front() {
             self.is_queued[key] = false;
             let versions = &constraints.keys[key].versions;
             let mut sorted: Vec<usize> = (0..versions.len()).collect();
             sorted.sort_by_key(|version| self.graph.label(versions[*version].writer));
+
             for neighbours in sorted.windows(2) {
                 let pair = VersionPair { key, older: neighbours[0], newer: neighbours[1] };
                 self.spend(1 + versions[pair.older].readers.len())?;
@@ -142,24 +146,29 @@ impl<'c, 'a> Search<'c, 'a> {
                 }
             },
         };
+
         let mut pending = vec![self.record(pair, basis)];
         while let Some(id) = pending.pop() {
             self.spend(1)?;
             if self.choices[id].is_undone {
                 continue;
             }
+
             let Err(cycle) = self.add_edges(id) else { continue };
             self.remove_edges(id);
+
             // Reverse the latest guess that the cycle rests on.
             // Then try this choice again, unless it rested on that guess.
             let mut basis = self.basis_of(&cycle);
             let Some(guess) = basis.guesses.pop_last() else {
                 return Err(NoOrder::Impossible(self.txns_behind(&basis)));
             };
+
             for dependent in std::mem::take(&mut self.choices[guess].dependents) {
                 self.choices[dependent].is_undone = true;
                 self.remove_edges(dependent);
             }
+
             pending.extend([id, self.record(self.choices[guess].pair.reversed(), basis)]);
         }
         Ok(())
@@ -192,6 +201,7 @@ impl<'c, 'a> Search<'c, 'a> {
         for guess in guesses {
             self.choices[guess].dependents.push(id);
         }
+
         self.enqueue(pair.key);
         id
     }

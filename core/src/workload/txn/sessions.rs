@@ -52,6 +52,7 @@ pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPai
     for pair in pairs {
         successors.entry(pair.older).or_default().push(pair);
     }
+
     // Depth-first search. `on_path` is the stack: each version with the index of its next edge to try.
     // `path` has the edges between them.
     let mut explored: IndexSet<&Value> = IndexSet::default();
@@ -68,6 +69,7 @@ pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPai
                 path.pop();
                 continue;
             };
+
             *next_edge += 1;
             path.push(pair);
             match on_path.get_index_of(pair.newer) {

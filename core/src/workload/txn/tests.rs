@@ -33,6 +33,7 @@ fn entry<S: Store>(
         Step::Read { key, .. } => Step::Read { key: key.clone(), seen: None },
         write @ Step::Write { .. } => write.clone(),
     };
+
     Entry {
         client: ClientId(client),
         node: NodeId(client),
@@ -104,6 +105,7 @@ fn transactions_that_fit_into_one_order_pass() {
         3 22 40 fail [["append",1,4]]
         0 41 50 ok [["r",1,[1,2,3]],["r",2,[1]]]
         1 41 50 ok [["r",3,[]]]"#;
+
     assert_eq!(judge_lists(text), "pass | pass");
     let text = r#"0 0 10 ok [["w",1,1],["r",1,1]]
         1 5 20 ok [["r",1,1],["w",1,2],["r",2,null]]
@@ -138,11 +140,13 @@ fn aborted_intermediate_and_future_reads_fail() {
         1 11 20 ok [["r",1,1]]
         1 21 30 ok [["r",2,null]]"#;
     assert_eq!(judge_registers(text), both_fail("G1a"));
+
     let with_lists = text.replace("w", "append").replace(",1]]\n        1 21", ",[1]]]\n        1 21");
     assert_eq!(judge_lists(&with_lists), both_fail("G1a"));
     let text = r#"0 0 10 ok [["append",1,1],["append",1,2]]
         1 11 20 ok [["r",1,[1]]]"#;
     assert_eq!(judge_lists(text), both_fail("G-single-item G1b"));
+
     let verdicts = judge_registers("0 0 10 ok [[\"w\",1,1],[\"w\",1,2]]\n1 11 20 ok [[\"r\",1,1]]");
     assert_eq!(verdicts, both_fail("G1b"));
     let text = r#"0 0 10 ok [["append",1,1]]
@@ -157,6 +161,7 @@ fn lists_show_in_which_order_they_were_written() {
     assert_eq!(judge_lists(&[appends, &read("[1,2]")].concat()), "pass | pass");
     let verdicts = judge_lists(&[appends, &read("[1,2,1]")].concat());
     assert_eq!(verdicts.split(" | ").next().unwrap(), "fail G-single-item G0 duplicate-elements");
+
     let both = [appends, &read("[1,2]"), &read("[2,1]")].concat();
     let verdicts = judge_lists(&both);
     assert!(verdicts.starts_with("fail G") && verdicts.contains("incompatible-order"), "{verdicts}");
@@ -256,6 +261,7 @@ fn a_history_fails_if_every_guess_ends_in_a_cycle() {
         5 0 10 ok [["r",0,2],["r",4,1],["r",5,1]]
         6 0 10 ok [["r",1,1],["r",2,1],["r",3,1]]
         7 0 10 ok [["r",1,2],["r",2,1],["r",3,1]]"#;
+
     expect![[r#"
         G2-item: these transactions fit into no order: T1 (c0 at n0, 0.000 s), T2 (c1 at n1, 0.000 s), T3 (c2 at n2, 0.000 s), T4 (c3 at n3, 0.000 s), T5 (c4 at n4, 0.000 s), T6 (c5 at n5, 0.000 s), T7 (c6 at n6, 0.000 s), T8 (c7 at n7, 0.000 s)
         suppose that T1 wrote 1 to key 0 before T2 wrote 2; the other order ends in a cycle, too
@@ -264,6 +270,7 @@ fn a_history_fails_if_every_guess_ends_in_a_cycle() {
         T4 came before T5: T5 read 1, which T4 wrote to key 5
         T5 came before T2: T5 read key 0 when 1 was its newest value, and T2 wrote 2 after that
         T2 came before T7: T7 read 1, which T2 wrote to key 3"#]].assert_eq(&describe::<Registers>(Model::Serializable, text));
+
     let without_one_read = text.replace(r#"["r",1,2],["r",2,1],"#, r#"["r",1,2],"#);
     assert_eq!(verdicts::<Registers>(Model::Serializable, &without_one_read), "pass | pass");
 }
@@ -286,9 +293,11 @@ fn a_pass_says_what_it_leaves_out() {
             steps,
             &RunContext::new(&Members::all(1)),
         );
+
         assert_eq!(judged.strict, Verdict::Pass);
         omissions(&judged)
     };
+
     assert!(unchecked(&[Model::Serializable], 1).contains("gave up after 1 steps"));
     assert!(unchecked(&[Model::UpdateSerializable], 1_000).contains("write skew"));
     assert!(unchecked(&[Model::Linearizable], 1_000).contains("any order"));
@@ -302,15 +311,18 @@ fn cycles_are_named_by_their_anti_dependencies() {
     let text = r#"0 0 10 ok [["append",1,1],["append",2,1]]
         1 0 10 ok [["append",1,2],["append",2,2]]"#;
     assert_eq!(judge_lists(&[text, &reads("[1,2]", "[2,1]")].concat()), both_fail("G0"));
+
     let text = r#"0 0 10 ok [["append",1,1],["r",2,[1]]]
         1 0 10 ok [["append",2,1],["r",1,[1]]]"#;
     assert_eq!(judge_lists(text), both_fail("G1c"));
     let text = r#"0 0 10 ok [["append",1,1],["append",2,1]]
         1 0 10 ok [["r",1,[1]],["r",2,null]]"#;
     assert_eq!(judge_lists(text), both_fail("G-single-item"));
+
     let text = r#"0 0 10 ok [["r",1,null],["append",2,1]]
         1 0 10 ok [["r",2,null],["append",1,1]]"#;
     assert_eq!(judge_lists(text), both_fail("G2-item"));
+
     // Two readers see two independent writes in opposite orders.
     let text = r#"0 0 10 ok [["append",1,1]]
         1 0 10 ok [["append",2,1]]
@@ -326,10 +338,12 @@ fn stale_reads_fail_only_in_real_time_or_session_models() {
     assert_eq!(judge_lists(stale), both_fail("G-single-item-realtime"));
     assert_eq!(verdicts::<Lists>(Model::Serializable, stale), "pass | pass");
     assert_eq!(verdicts::<Lists>(Model::StrongSessionSerializable, stale), "pass | pass");
+
     let same_client = stale.replace("1 11 20", "0 11 20");
     let process = "fail G-single-item-process | fail G-single-item-process";
     assert_eq!(verdicts::<Lists>(Model::StrongSessionSerializable, &same_client), process);
     assert_eq!(verdicts::<Lists>(Model::Linearizable, stale), "pass | pass");
+
     // Concurrent transactions can have any order.
     assert_eq!(judge_lists(&stale.replace("1 11 20", "1 9 20")), "pass | pass");
     let text = r#"0 0 10 ok [["append",1,1]]
@@ -344,16 +358,19 @@ fn the_strict_verdict_catches_anomalies_that_elle_misses() {
     assert_eq!(judge_lists("0 0 10 ok [[\"r\",1,[7]]]"), "unknown empty-transaction-graph | fail invented");
     let verdicts = judge_registers("0 0 10 ok [[\"r\",1,7]]\n0 11 12 ok [[\"r\",2,null]]");
     assert_eq!(verdicts, "pass | fail invented");
+
     // Elle does not know the order of blind writes.
     let stale = r#"0 0 10 ok [["w",1,1]]
         0 11 20 ok [["w",1,2]]
         1 21 30 ok [["r",1,1]]"#;
     assert_eq!(judge_registers(stale), "pass | fail G-single-item-realtime");
+
     // A write that was read has taken effect, even if no response arrived.
     let text = r#"0 0 10 info [["w",1,1],["w",2,1]]
         1 11 20 ok [["r",1,1],["r",2,null]]
         1 21 30 ok [["r",3,null]]"#;
     assert_eq!(judge_registers(text), "pass | fail G-single-item");
+
     let mut entries = history::<Lists>("0 0 10 ok [[\"r\",1,null]]\n0 11 12 ok [[\"r\",2,null]]");
     entries[0].request = Request::Txn { txn: serde_json::from_str(r#"[["append",1,1]]"#).unwrap() };
     let judged = judge_history(&Config::default(), &entries);
@@ -395,6 +412,7 @@ fn a_register_does_not_go_back_to_an_older_value() {
     for values in [["1", "2", "1"], ["1", "2", "2"], ["2", "2", "1"]] {
         assert_eq!(judge_registers(&text(values)), "pass | fail cyclic-versions", "{values:?}");
     }
+
     // A read that is concurrent with the writes can show either value, but not after another client saw the
     // newer one.
     let early = [writes, &read(12, "2"), &read(40, "1")].concat();
@@ -418,6 +436,7 @@ fn a_client_does_not_go_back_to_an_older_version() {
         0 11 20 ok [["w",1,2]]
         1 0 30 ok [["r",1,2]]
         1 31 40 ok [["r",1,1]]"#;
+
     for (model, verdict) in [
         (Model::Serializable, "pass | pass"),
         (Model::StrongSessionReadCommitted, "pass | pass"),
@@ -426,10 +445,12 @@ fn a_client_does_not_go_back_to_an_older_version() {
     ] {
         assert_eq!(verdicts::<Registers>(model, text), verdict, "{model:?}");
     }
+
     let session = |text: &str| verdicts::<Registers>(Model::StrongSessionSerializable, text);
     // Two readers do not show an order, and neither does a write that may take effect later.
     assert_eq!(session(&text.replace("1 31", "2 31")), "pass | pass");
     assert_eq!(session(&text.replace("0 0 10 ok", "0 0 10 info")), "pass | pass");
+
     // Three clients, each of which sees two of three versions.
     let text = r#"0 0 10 ok [["w",1,1]]
         1 0 10 ok [["w",1,2]]
@@ -437,6 +458,7 @@ fn a_client_does_not_go_back_to_an_older_version() {
         0 11 20 ok [["r",1,2]]
         1 11 20 ok [["r",1,3]]
         2 11 20 ok [["r",1,1]]"#;
+
     assert_eq!(session(text), "pass | fail cyclic-versions");
     let problem = &judge_with::<Registers>(Model::StrongSessionSerializable, text).problems[0].text;
     expect!["cyclic-versions: key 1 went from 1 to 2 to 3 and back, but each value was written only once: c0 at n0, 0.000 s, wrote 1, before c0 at n0, 0.011 s, read 2; c1 at n1, 0.000 s, wrote 2, before c1 at n1, 0.011 s, read 3; c2 at n2, 0.000 s, wrote 3, before c2 at n2, 0.011 s, read 1"]
@@ -451,6 +473,7 @@ fn reads_show_in_which_order_concurrent_transactions_took_effect() {
         2 40 50 ok [["r",1,1]]
         3 40 50 ok [["r",2,2]]"#;
     assert_eq!(judge_registers(text), "pass | fail G0");
+
     let judged = judge_with::<Registers>(Model::StrictSerializable, text);
     let problems: Vec<&str> = judged.problems.iter().map(|problem| &problem.text[..]).collect();
     expect![[r#"
@@ -517,6 +540,7 @@ fn a_cycle_is_described_step_by_step_under_maelstroms_names() {
     let judged = judge_with::<Lists>(Model::StrictSerializable, text);
     let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
     assert!(judge::METRICS.iter().map(|figure| figure.name).take(names.len()).eq(names));
+
     let problems = judged.problems.iter().map(|problem| problem.text.clone());
     let rows = judged.rows.iter().map(|(label, text)| format!("{label}: {text}"));
     let figures = serde_json::to_string(&judged.figures).unwrap();

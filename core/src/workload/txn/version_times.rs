@@ -70,6 +70,7 @@ impl<'a> VersionTimes<'a> {
 pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
     versions.sort_by_key(|version| (version.first_ended.is_none(), version.first_ended));
     let ended_count = versions.partition_point(|version| version.first_ended.is_some());
+
     // Among `versions[..=i]`, `latest[i]` is the index of the one with the greatest `last_began`. If a
     // version is before any of them, it is before that one. So one comparison for each version is enough.
     let mut latest: Vec<usize> = Vec::with_capacity(ended_count);
@@ -81,6 +82,7 @@ pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Optio
         {
             return Some([older.pair_with_newer(version)?, version.pair_with_newer(older)?]);
         }
+
         let began_later = |previous: &usize| versions[*previous].last_began > version.last_began;
         latest.push(latest.last().copied().filter(began_later).unwrap_or(index));
     }
@@ -94,6 +96,7 @@ pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<Ordere
     for older in &*versions {
         let Some(end) = older.first_ended else { continue };
         let first_newer = versions.partition_point(|version| version.last_began.time <= end.time);
+
         // Stop at the first version that is also newer than one already paired with `older`.
         // From there on, transitivity gives the order.
         let mut first_newer_end: Option<TxnTime> = None;

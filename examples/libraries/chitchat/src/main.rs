@@ -67,6 +67,7 @@ async fn join(me: &str, nodes: &[Value], packets: Packets) -> anyhow::Result<Chi
         catchup_callback: None,
         extra_liveness_predicate: None,
     };
+
     chitchat::spawn_chitchat(config, vec![], &Stdio(me.into(), Mutex::new(Some(packets)))).await
 }
 
@@ -97,6 +98,7 @@ async fn serve(mut lines: mpsc::UnboundedReceiver<String>) -> anyhow::Result<()>
             }
             (other, _) => json!({ "type": "error", "code": 10, "text": format!("{other} is not supported") }),
         };
+
         response["in_reply_to"] = body["msg_id"].clone();
         send(me, src, response);
     }

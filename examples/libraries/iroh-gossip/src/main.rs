@@ -106,9 +106,11 @@ impl Node for IrohNode {
             let timer = self.timers.remove(timer);
             return self.handle(InEvent::TimerExpired(timer), ctx);
         }
+
         for peer in self.connections.tick(ctx, CONNECTIONS) {
             self.handle(InEvent::PeerDisconnected(peer), ctx);
         }
+
         if !self.state.has_active_peers(&TOPIC) {
             self.join(ctx);
         }

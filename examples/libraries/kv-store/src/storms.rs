@@ -25,6 +25,7 @@ pub fn find_failure<N: Node<Workload: Workload>>(text: &str, seeds: Range<u64>) 
     let (reason, _) = Reason::from_run(protocol, &original).expect("the failure repeats");
     let mut shrinker = Shrinker::new(original);
     shrink(&mut shrinker, 1, |candidate| reason.is_reproduced_by(protocol, candidate), |_| true);
+
     let smallest = shrinker.smallest().clone();
     let problem = &protocol.run(&smallest, None, None).problems[0];
     println!("seed {}: {}\n{}", failing.seed, problem.text, smallest.to_concise_json());

@@ -88,10 +88,12 @@ fn handlers_and_invariants_see_the_virtual_time() {
         if is_isolated {
             cluster.isolate(0);
         }
+
         cluster.run_for(secs(1));
         cluster.heal();
         cluster.judge().reached
     };
+
     assert_eq!(reached(false), [("a lease has ended", false)]);
     assert_eq!(reached(true), [("a lease has ended", true)]);
 }

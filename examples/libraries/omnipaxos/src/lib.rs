@@ -65,6 +65,7 @@ impl Node for PaxosNode {
             resend_message_tick_timeout: 2,
             ..Default::default()
         };
+
         let paxos = cluster.build_for_server(server, disk.clone()).expect("the configuration is valid");
         ctx.set_timer(Timer::Tick, TICK);
         ctx.set_timer(Timer::Connections, Span::ZERO);
@@ -159,6 +160,7 @@ impl PaxosNode {
         if self.disk.needs_sync.take() {
             ctx.sync(&self.to_durable());
         }
+
         self.send_outgoing(ctx);
 
         for entry in self.paxos.read_decided_suffix(self.applied).unwrap_or_default() {

@@ -65,6 +65,7 @@ fn an_acknowledged_write_survives_a_power_cut_and_the_loss_of_the_leader() {
     for node in 0..3 {
         cluster.crash(node);
     }
+
     for node in peers_of(old) {
         cluster.restart(node);
     }
@@ -81,6 +82,7 @@ fn a_write_waits_for_a_majority() {
     for follower in peers_of(leader) {
         cluster.hold(follower, leader);
     }
+
     let request = cluster.send(leader, write(2));
     cluster.run_for(ms(100));
     assert_eq!(cluster.outcome(&request), None);
@@ -96,6 +98,7 @@ fn an_isolated_leader_must_not_answer_reads_and_catches_up_later() {
         let old = wait_for_leader(&mut cluster, &[0, 1, 2]);
         cluster.call(old, write(1)).unwrap();
         cluster.isolate(old);
+
         let new = wait_for_leader(&mut cluster, &peers_of(old));
         cluster.call(new, write(2)).unwrap();
         assert_eq!(cluster.call(old, read()).is_ok(), bug.is_some());
@@ -104,6 +107,7 @@ fn an_isolated_leader_must_not_answer_reads_and_catches_up_later() {
         cluster
             .run_until(secs(5), |cluster| cluster.node(old).store.value(&0.into()) == Some(&2.into()))
             .unwrap();
+
         assert_eq!(cluster.call(old, read()), Ok(Response::ReadOk { value: 2.into() }));
         assert_eq!(cluster.judge().verdict, verdict);
     }

@@ -45,6 +45,7 @@ impl Node for RaftNode {
             pre_vote: true,
             ..Default::default()
         };
+
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let raw = RawNode::new(&config, disk, &logger).expect("the configuration is valid");
         ctx.set_timer((), TICK);
@@ -118,6 +119,7 @@ impl RaftNode {
             if ready.must_sync() {
                 ctx.sync(&self.to_durable());
             }
+
             send(ready.take_persisted_messages(), ctx);
 
             let mut rest = self.raw.advance(ready);

@@ -33,9 +33,11 @@ impl Node for Server {
             Some((term, vote, log, values)) => (raftbare::Node::restart(id, term, vote, log), values),
             None => (raftbare::Node::start(id), Values::new()),
         };
+
         if raft.current_term().get() == 0 && ctx.nodes().iter().next() == Some(ctx.me()) {
             raft.create_cluster(&ctx.nodes().iter().map(to_raft_id).collect::<Vec<_>>());
         }
+
         let mut server = Server { raft, values, proposals: Proposals::default(), applied: 0 };
         server.flush(ctx);
         server

@@ -17,6 +17,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         transaction.open_table(ELEMENTS)?;
         transaction.commit()?;
     }
+
     for (number, line) in (1..).zip(std::io::stdin().lines()) {
         let request: Value = serde_json::from_str(&line?)?;
         if let Some(element) = request["element"].as_u64() {
@@ -29,6 +30,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             let elements = table.iter()?.map(|entry| entry.map(|(key, _)| key.value()));
             println!("{}", json!({ "value": elements.collect::<Result<Vec<u64>, _>>()? }));
         }
+
         if number % compaction_interval == 0 {
             database.compact()?;
         }

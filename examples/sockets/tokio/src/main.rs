@@ -28,6 +28,7 @@ async fn serve() -> Result<()> {
         let me = &request["dest"];
         let body = &request["body"];
         let kind = body["type"].as_str().unwrap_or_default();
+
         let mut response = json!({ "type": format!("{kind}_ok"), "in_reply_to": body["msg_id"] });
         match kind {
             "init" => {
@@ -47,6 +48,7 @@ async fn serve() -> Result<()> {
             "read" => response["messages"] = json!(*values()),
             _ => {}
         }
+
         println!("{}", json!({ "src": me, "dest": request["src"], "body": response }));
     }
     Ok(())

@@ -26,6 +26,7 @@ impl DiskCall<'_, '_> {
         if attribute == Attribute::Lock && !self.caller.is_retry {
             self.note_lock(fd)?;
         }
+
         if attribute == Attribute::Rights
             && let Some(file) = self.find_open_file(fd)?
         {
@@ -42,6 +43,7 @@ impl DiskCall<'_, '_> {
             libc::LOCK_UN => FileCall::Unlock,
             _ => return Ok(()),
         };
+
         if let Some(file) = self.find_open_file(fd)? {
             self.disk().note_operation(call, &[&file.path], None);
         }
@@ -52,6 +54,7 @@ impl DiskCall<'_, '_> {
         if fd < 0 {
             return None;
         }
+
         let argument = CallPath::of_descriptor(fd);
         let target = match self.find_target(argument, b"") {
             Ok(target) => target,
@@ -61,12 +64,14 @@ impl DiskCall<'_, '_> {
             let is_private = target.place.is_on_disk || matches!(target.place.found, Found::Stub(_));
             return is_private.then(|| fail(libc::EOPNOTSUPP));
         }
+
         let Some(file) = self.find_lent_file(fd) else {
             if target.place.is_on_disk || attribute == Attribute::Lock {
                 return None;
             }
             return self.check_change_of_machine(PathCall::SetAttributes, &[target]).err().map(fail);
         };
+
         let copied = self.disk().copy_up(file, &target.place.real);
         Some(copied.and_then(|()| self.reopen(fd, file)).map_or_else(fail, |()| Action::Continue))
     }
@@ -84,6 +89,7 @@ impl DiskCall<'_, '_> {
         if count == 0 || self.mount.checked_copies.insert(pid, count) == Some(count) {
             return false;
         }
+
         let mut has_reopened = false;
         for fd in list_ids(&format!("/proc/{}/fd", self.caller.tracee.0)).unwrap_or_default() {
             if let Some(file) = self.find_lent_file(fd)
@@ -110,6 +116,7 @@ impl DiskCall<'_, '_> {
             let result = self.caller.run_undisturbed(&open);
             u64::try_from(result).map_err(|_| io::Error::from_raw_os_error(-result as i32))
         });
+
         drop(stack);
         let new_fd = opened.map_err(to_errno)?;
         self.caller.run_undisturbed(&Syscall::new(libc::SYS_lseek, &[new_fd, position]));

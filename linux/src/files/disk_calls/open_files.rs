@@ -74,16 +74,19 @@ impl DiskCall<'_, '_> {
         if !is_nameless && flags & libc::O_DIRECT == 0 && !self.disk().has_truncated_files() {
             return Ok(());
         }
+
         let Some(fd) = self.caller.tracee.registers().map(|registers| registers.rax) else { return Ok(()) };
         let Some(file) = self.find_open_file(fd)? else { return Ok(()) };
         let descriptor = self.to_descriptor(fd, &file);
         if flags & libc::O_DIRECT != 0 {
             self.mount.open_files.direct.insert(descriptor);
         }
+
         if is_nameless {
             self.disk().adopt_nameless(file.inode, &descriptor_link(descriptor.pid, descriptor.fd));
             self.mount.open_files.watched.insert(descriptor);
         }
+
         self.watch_if_truncated(fd, &file);
         Ok(())
     }
@@ -106,10 +109,12 @@ impl DiskCall<'_, '_> {
             }
             owner => matches!(owner, Owner::Paths(_) | Owner::Sleeps(_)),
         };
+
         let has_closed = std::mem::take(&mut files.has_closed);
         if files.watched.is_empty() || !(has_closed || may_depend_on_close) {
             return Ok(());
         }
+
         let gone: Vec<_> = files.watched.extract_if(.., |descriptor| !descriptor.is_open()).collect();
         for descriptor in gone {
             let remaining = self.list_descriptors(descriptor);
@@ -133,6 +138,7 @@ impl DiskCall<'_, '_> {
         let Some(file) = self.find_open_file(fd)?.filter(|file| file.real.is_file()) else {
             return Ok(Some(Action::Continue));
         };
+
         let descriptor = self.to_descriptor(fd, &file);
         let direct = libc::O_DIRECT as u64;
         let set = &mut self.mount.open_files.direct;

@@ -82,10 +82,12 @@ impl Mount {
         {
             process.rename_after_exec(name.as_bytes()).ok()?;
         }
+
         let mut hidden =
             if given.len() <= real.len() { given } else { lock(&self.disk).to_virtual(to_path(&real))? };
         hidden.resize(real.len(), 0);
         let memory = &process.memory;
+
         // The stack begins with the number of arguments and their addresses.
         // The line with #! may add one before the script.
         let words = memory.read_words(Tracee(process.pid).registers()?.rsp, 4).ok()?;
@@ -123,6 +125,7 @@ impl DiskCall<'_, '_> {
             follows_link,
             follows_link_before_slash,
         };
+
         let result = self.disk().resolve(lookup);
         let place =
             result.map_err(|errno| match (!text.starts_with(b"/")).then(|| read_descriptor_link(start)) {
@@ -130,6 +133,7 @@ impl DiskCall<'_, '_> {
                 Some(Ok(None)) if errno == libc::ENOENT => libc::EBADF,
                 Some(Ok(_)) | None => errno,
             })?;
+
         let ending = match text.rsplit(|byte| *byte == b'/').find(|name| !name.is_empty()) {
             // Such a call fails, with an error of its own for each of the two names.
             Some(b"..") if !argument.follows_link_before_slash => "/..",
@@ -137,6 +141,7 @@ impl DiskCall<'_, '_> {
             _ if place.has_slash => "/",
             _ => "",
         };
+
         Ok(Target { argument, place, ending })
     }
 
@@ -158,19 +163,23 @@ impl DiskCall<'_, '_> {
                 let is_too_long = memory.read(address, libc::PATH_MAX as usize).is_ok();
                 return Ok(Some(fail(if is_too_long { libc::ENAMETOOLONG } else { libc::EFAULT })));
             };
+
             if matches!(usage, PathCall::Open { flags, .. } if !is_for_change(flags))
                 && text.ends_with(b".py")
             {
                 self.mount.python_sources.insert(to_path(&text).to_owned());
             }
+
             // The kernel refuses such a call, or reads the link that a descriptor stands for.
             if text.is_empty() && !argument.may_be_empty {
                 return Ok(None);
             }
+
             let target = match self.find_target(*argument, &text) {
                 Ok(target) => target,
                 Err(errno) => return Ok(Some(fail(errno))),
             };
+
             if matches!(usage, PathCall::ReadLink { .. })
                 && target.place.found == Found::Link
                 && target.place.is_on_disk
@@ -178,6 +187,7 @@ impl DiskCall<'_, '_> {
                 // The program may follow the link itself, so its target must become private.
                 _ = self.find_target(CallPath { follows_link: true, ..*argument }, &text);
             }
+
             // link(2) looks up its first path completely before it looks at the second.
             if usage == PathCall::Link
                 && targets.is_empty()
@@ -185,8 +195,10 @@ impl DiskCall<'_, '_> {
             {
                 return Ok(Some(fail(to_errno(error))));
             }
+
             targets.push(target);
         }
+
         if usage == PathCall::ChangeRoot {
             return Ok(Some(self.change_root(&targets[0].place)));
         }
@@ -196,6 +208,7 @@ impl DiskCall<'_, '_> {
         if let Some(action) = self.replace_stub(usage, &mut targets) {
             return Ok(Some(action));
         }
+
         let target = &targets[0];
         if targets.iter().all(|target| !target.place.is_on_disk) {
             if let Err(errno) = self.check_change_of_machine(usage, &targets) {
@@ -209,9 +222,11 @@ impl DiskCall<'_, '_> {
                 _ => self.ask_host(usage, target).or_else(|| self.pass_on(&targets)),
             });
         }
+
         if is_read(usage, target) {
             self.disk().note_read(&target.place.real);
         }
+
         match usage {
             PathCall::Execute => Ok(self.execute_program(target)),
             PathCall::Look | PathCall::ReadLink { .. } => Ok(self.pass_on(&targets)),
@@ -253,6 +268,7 @@ impl DiskCall<'_, '_> {
         if target.place.is_on_disk || matches!(target.place.found, Found::Stub(_)) {
             return None;
         }
+
         let replaced = self.disk().stand_ins.to_machine_path(&target.place.real);
         match replaced {
             Some(path) => {
@@ -296,6 +312,7 @@ impl DiskCall<'_, '_> {
                 place.descriptor.is_none() && self.is_locked_out(&original) && original.is_file()
             }
         };
+
         if needs_copy {
             if flags & libc::O_ACCMODE != libc::O_RDONLY && place.is_on_disk {
                 self.disk().note_inherited(&place.real);
@@ -303,12 +320,15 @@ impl DiskCall<'_, '_> {
             if let Err(errno) = self.disk().copy_up(stub, &place.real) {
                 return Some(fail(errno));
             }
+
             self.caller.tracee.postpone_call(RESTART_ALWAYS);
             return Some(Action::Continue);
         }
+
         if matches!(usage, PathCall::Open { .. } | PathCall::Execute) {
             self.disk().lend(stub);
         }
+
         // The interpreter of a script must get the path that the program has used.
         if place.reaches_original || (usage != PathCall::Execute && place.descriptor.is_none()) {
             (place.real, place.is_on_disk, place.is_redirected) = (original, false, !place.reaches_original);
@@ -331,6 +351,7 @@ impl DiskCall<'_, '_> {
         let flags = usage.open_flags();
         let path = &target.place.real;
         let is_new = target.place.found == Found::Nothing;
+
         // Devices, pipes and files without a name keep nothing.
         let is_stored = || target.metadata().is_ok_and(|real| real.is_file() && real.nlink() > 0);
         let changed = match usage {
@@ -349,6 +370,7 @@ impl DiskCall<'_, '_> {
             | PathCall::ChangeRoot
             | PathCall::OpenHow(_) => None,
         };
+
         let Some(changed) = changed.filter(|changed| !is_of_kernel(changed) && !self.disk().is_exempt(path))
         else {
             return Ok(());
@@ -356,6 +378,7 @@ impl DiskCall<'_, '_> {
         if self.disk().is_all_private() {
             return Err(libc::EROFS);
         }
+
         if access(changed, Access::WRITE_OK).is_ok() {
             let node = self.caller.process().incarnation.node;
             self.host.lock().first_change_outside_disk.get_or_insert_with(|| (node, path.clone()));
@@ -408,12 +431,14 @@ impl DiskCall<'_, '_> {
         if let Err(error) = target.metadata() {
             return Some(fail(to_errno(error)));
         }
+
         let index = target.argument.index;
         let real = with_leading_slashes(target.real_text());
         let given = self.caller.memory().read_string(target.argument.address)?;
         let Ok((call, stack)) = self.caller.place_on_stack(self.caller.call, &[(index, real.clone())]) else {
             return Some(fail(libc::EFAULT));
         };
+
         stack.keep();
         self.mount.last_executed = Some(ExecutedPath { real, given });
         self.caller.tracee.replace_call(&call);
@@ -453,20 +478,24 @@ impl DiskCall<'_, '_> {
         if changes_nothing || before.as_ref().is_some_and(|real| real.file_type().is_fifo()) {
             return Ok(self.pass_on(targets));
         }
+
         let is_new = before.is_none() && flags & O_CREAT != 0;
         if is_new && !self.disk().has_free_inode() {
             self.disk().note_refusal(FileCall::Create, path);
             return Ok(Some(fail(libc::ENOSPC)));
         }
+
         let mut call = self.caller.call;
         // Not every real file system has O_DIRECT, so `open_files` emulates it.
         if let Some(index) = flags_index {
             call.arguments[index] &= !(libc::O_DIRECT as u64);
         }
+
         let fd = match self.caller.execute_with(call, &list_replacements(targets)) {
             Ok(fd) => fd,
             Err(action) => return Ok(Some(action)),
         };
+
         let mut disk = self.disk();
         if is_new {
             disk.note_operation(FileCall::Create, &[path], None);
@@ -489,14 +518,17 @@ impl DiskCall<'_, '_> {
         } else {
             None
         };
+
         if let Err(action) = self.caller.execute_with(self.caller.call, &list_replacements(targets)) {
             return Ok(Some(action));
         }
+
         let before = before?;
         let mut disk = self.disk();
         let file = disk.inode(before.ino());
         let now = disk.now;
         disk.mark_changed(file);
+
         if let PathCall::Truncate(size) = usage {
             disk.change_size(file, &targets[0].place.real, SizeChange { from: before.len(), to: size });
         } else if let Some([accessed, modified]) = times {
@@ -511,6 +543,7 @@ impl DiskCall<'_, '_> {
                     .saturating_add(nanos.cast_unsigned()),
                 NewTime::Unchanged => old_nanos,
             };
+
             times.accessed = apply(accessed, times.accessed, after.atime(), after.atime_nsec());
             times.modified = apply(modified, times.modified, after.mtime(), after.mtime_nsec());
         }
@@ -523,6 +556,7 @@ impl DiskCall<'_, '_> {
         if !first.place.is_on_disk || !last.place.is_on_disk {
             return Ok(Some(fail(libc::EXDEV)));
         }
+
         let exists = last.metadata().is_ok();
         let may_place_link = match usage {
             PathCall::Create(NewFile::Other) | PathCall::Link => !exists,
@@ -531,6 +565,7 @@ impl DiskCall<'_, '_> {
         if may_place_link && targets.iter().any(|target| self.disk().is_reserved(&target.place.real)) {
             return Ok(Some(fail(libc::EBUSY)));
         }
+
         let change = match usage {
             PathCall::Create(kind) if !exists && !self.has_room_for(kind, &last.place.real) => {
                 self.disk().note_refusal(FileCall::Create, &last.place.real);
@@ -545,6 +580,7 @@ impl DiskCall<'_, '_> {
             _ if exists => NameChange::Replace,
             _ => NameChange::Rename,
         };
+
         // The kernel must see whether a folder is empty.
         if matches!(change, NameChange::Remove | NameChange::Replace) {
             self.disk().reveal_all(&last.place.real)?;
@@ -552,6 +588,7 @@ impl DiskCall<'_, '_> {
         if let Err(action) = self.caller.execute_with(self.caller.call, &list_replacements(targets)) {
             return Ok(Some(action));
         }
+
         let changed = if usage == PathCall::Rename { targets } else { std::slice::from_ref(last) };
         let paths: Vec<&Path> = changed.iter().map(|target| &*target.place.real).collect();
         let call = match change {

@@ -47,6 +47,7 @@ impl DiskCall<'_, '_> {
             ..CallPath::of_descriptor(libc::AT_FDCWD)
         };
         let target = self.find_target(argument, text)?;
+
         match target.place.found {
             Found::Nothing => return Err(libc::ENOENT),
             Found::Stub(_) => return Err(libc::ECONNREFUSED),
@@ -58,12 +59,14 @@ impl DiskCall<'_, '_> {
                 target.metadata(),
             )?,
         }
+
         let real = target.real_text();
         let real = to_path(&real);
         let address = to_address(real);
         if !target.place.is_redirected || address.is_some() {
             return Ok(address.filter(|_| target.place.is_redirected));
         }
+
         let alias = self.prepare_alias(real).and_then(|alias| symlink(real, &alias).map(|()| alias));
         to_address(&alias.map_err(to_errno)?).map(Some).ok_or(libc::ENAMETOOLONG)
     }
@@ -78,6 +81,7 @@ impl DiskCall<'_, '_> {
         if target.place.has_slash {
             return Err(fail(libc::ENOENT));
         }
+
         let real = target.place.real.clone();
         let is_on_disk = target.place.is_on_disk;
         let needs_alias = target.place.is_redirected && is_on_disk && to_address(&real).is_none();
@@ -90,15 +94,18 @@ impl DiskCall<'_, '_> {
             call.arguments[2] = address.len() as u64;
             replacements.push((1, address));
         }
+
         self.caller.execute_with(call, &replacements)?;
         if !is_on_disk {
             self.check_change_of_machine(PathCall::Create(NewFile::Other), &[target]).map_err(fail)?;
             return Ok(fs::metadata(real).ok());
         }
+
         // The kernel finds a socket by its inode, so it may move.
         if let Some(alias) = alias {
             fs::rename(&alias, &real).and_then(|()| symlink(&real, alias)).map_err(to_errno).map_err(fail)?;
         }
+
         let mut disk = self.disk();
         disk.socket_names.insert(real.clone(), text.to_vec());
         disk.change_names(NameChange::Create, &[&real]).map_err(|error| fail(disk.break_down(error)))?;

@@ -60,26 +60,31 @@ impl DiskCall<'_, '_> {
         let Some(wanted) = to_range(start, message.byte_count().min(MAX_TRANSFER_BYTES)) else {
             return Ok(Some(Action::Continue));
         };
+
         let is_direct = self.is_direct(fd, &file);
         if is_direct && !(wanted.start | wanted.end).is_multiple_of(DIRECT_ALIGNMENT) {
             return Ok(Some(fail(libc::EINVAL)));
         }
+
         let bytes = self.disk().claim_bytes(file.inode, &file.path, file.real.len(), &wanted);
         if bytes.is_empty() || !self.disk().write(file.inode, &bytes, file.real.len())? {
             self.disk().note_refusal(FileCall::Write, &file.path);
             return Ok(Some(fail(libc::ENOSPC)));
         }
+
         self.disk().note_operation(FileCall::Write, &[&file.path], Some(bytes.end - bytes.start));
         self.note_log_text(&file, &message, bytes.end - bytes.start);
         let sync = to_sync(file.inode, bytes.clone(), cursor.flags, call_flags);
         if sync.is_none() && !is_direct && bytes == wanted {
             return Ok(Some(Action::Continue));
         }
+
         let result = if bytes == wanted {
             self.caller.execute(self.caller.call)
         } else {
             self.write_beginning(transfer.data, &message, bytes.end - bytes.start)
         };
+
         match (result, sync) {
             (Ok(_), None) if !is_direct => Ok(Some(Action::Continue)),
             (Ok(count), Some(sync)) => self.begin_sync(sync, &[&file.path], count),
@@ -101,6 +106,7 @@ impl DiskCall<'_, '_> {
             vector.extend([*address, length].map(u64::to_le_bytes).as_flattened());
             bytes_left -= length;
         }
+
         self.caller.execute_with(call.with_argument(2, message.buffers.len() as u64), &[(1, vector)])
     }
 
@@ -123,6 +129,7 @@ impl DiskCall<'_, '_> {
         let bytes = start..if length == 0 { u64::MAX } else { start.saturating_add(length) };
         self.disk().note_operation(FileCall::SyncRange, &[&file.path], None);
         self.disk().range_synced.insert(file.inode);
+
         match [libc::SYNC_FILE_RANGE_WRITE, libc::SYNC_FILE_RANGE_WAIT_AFTER].map(|flag| flags & flag != 0) {
             [true, true] => self.disk().write_and_wait(file.inode, &bytes)?,
             [true, false] => self.disk().start_write(file.inode, &bytes)?,
@@ -139,18 +146,22 @@ impl DiskCall<'_, '_> {
         let Some((file, _)) = self.find_writable_file(target[0])? else { return Ok(None) };
         let thread = self.caller.tracee.0;
         let [from, to] = [source, target].map(|side| self.read_position(side));
+
         // Whether the kernel can do these depends on the real file systems.
         // Programs then read and write instead.
         if kind == CopyKind::Range && self.find_open_file(source[0])?.is_none() {
             return Ok(Some(fail(libc::EXDEV)));
         }
+
         let source =
             fs::metadata(descriptor_link(thread, source[0] as i32)).ok().filter(|source| source.is_file());
+
         // How much a pipe will give is not known.
         let length = source.as_ref().map_or(1, |source| length.min(source.len().saturating_sub(from)));
         if source.is_none() {
             self.disk().expect_unseen_writes(file.inode);
         }
+
         if let Some(bytes) = to_range(to, length.min(MAX_TRANSFER_BYTES)) {
             // Its size must not reach the journal before the data is there.
             let size = if source.is_some() { file.real.len() } else { bytes.end };
@@ -160,6 +171,7 @@ impl DiskCall<'_, '_> {
                 return Ok(Some(fail(libc::ENOSPC)));
             }
         }
+
         Ok(source.map(|_| self.caller.begin_attempt()))
     }
 
@@ -204,6 +216,7 @@ impl DiskCall<'_, '_> {
                 if mode == ZERO_RANGE && !disk.punch_hole(file.inode, &bytes, size)? {
                     return Ok(Some(fail(libc::EOPNOTSUPP)));
                 }
+
                 // Reserved space would take real memory, so it stays a hole.
                 if !disk.claim_all(file.inode, &file.path, size, &bytes)
                     || !disk.preallocate(file.inode, &bytes)
@@ -211,6 +224,7 @@ impl DiskCall<'_, '_> {
                     disk.note_refusal(FileCall::Extend, &file.path);
                     return Ok(Some(fail(libc::ENOSPC)));
                 }
+
                 if !keeps_size && bytes.end > size {
                     drop(disk);
                     return Ok(Some(self.resize(fd, &file, bytes.end)));
@@ -236,6 +250,7 @@ impl DiskCall<'_, '_> {
             }
             _ => false,
         };
+
         Ok(Some(if is_done { Action::Return(0) } else { fail(libc::EOPNOTSUPP) }))
     }
 
@@ -256,6 +271,7 @@ impl DiskCall<'_, '_> {
             self.disk().expect_unseen_writes(file.inode);
             return Ok(None);
         }
+
         Ok(Some(self.caller.execute(self.caller.call).map_or_else(
             |action| action,
             |address| {
@@ -279,12 +295,14 @@ impl DiskCall<'_, '_> {
         if flags & libc::MS_SYNC == 0 || !address.is_multiple_of(4_096) {
             return Ok(None);
         }
+
         let maps = read_proc(&format!("{}/maps", self.caller.tracee.0));
         let mapped_bytes = |line: &str| {
             let [range, permissions, offset, _, inode, path] = line.splitn(6, ' ').collect::<Vec<_>>()[..]
             else {
                 return None;
             };
+
             let hex = |text| u64::from_str_radix(text, 16).ok();
             let (start, end) = range.split_once('-')?;
             let start = hex(start)?;
@@ -297,8 +315,10 @@ impl DiskCall<'_, '_> {
             if from >= to || !permissions.ends_with('s') || !path.starts_with(disk.root()) {
                 return None;
             }
+
             Some(((disk.inode(inode.parse().ok()?), offset + from - start..offset + to - start), path))
         };
+
         let (ranges, paths): (Vec<_>, Vec<_>) = maps.lines().filter_map(mapped_bytes).unzip();
         let paths: Vec<_> = paths.iter().map(PathBuf::as_path).collect();
         if ranges.is_empty() { Ok(None) } else { self.begin_sync(SyncTarget::Data(ranges), &paths, 0) }

@@ -24,6 +24,7 @@ impl Disk {
     pub(crate) fn stat(&mut self, real: &Metadata, layout: StatLayout) -> Vec<u64> {
         const BASIC_STATS: u64 = 0x7ff;
         let inode = self.inode(real.ino());
+
         // One link tells programs that a folder does not count its subfolders.
         let (links, size) = if real.is_dir() {
             (real.nlink().min(1), PAGE)
@@ -36,6 +37,7 @@ impl Disk {
         let times = *self.times_mut(inode);
         let [accessed, modified, changed] = [times.accessed, times.modified, times.changed]
             .map(|nanos| [nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND]);
+
         match layout {
             StatLayout::Stat => {
                 let head = [
@@ -62,6 +64,7 @@ impl Disk {
                     sectors,
                     0,
                 ];
+
                 let device = [0, DEVICE_MAJOR | minor << 32];
                 [&head[..], &accessed, &[0; 2], &changed, &modified, &device, &[0; 14]].concat()
             }
@@ -95,6 +98,7 @@ impl Disk {
         if position >= END {
             return Ok(Some((Vec::new(), END)));
         }
+
         let unrevealed = self.reveal_all_but_files(folder)?;
         let mut entries = vec![(0, ".".into()), (1, "..".into())];
         let listed = self.list_real_paths_in(folder);
@@ -102,6 +106,7 @@ impl Disk {
         names.retain(|name| !listed.contains_key(name));
         names.extend(unrevealed.keys().cloned());
         names.extend(listed.keys().filter(|name| listed[*name].symlink_metadata().is_ok()).cloned());
+
         for name in names {
             if folder != self.root() || UNLISTED.iter().all(|unlisted| name != *unlisted) {
                 entries.push((
@@ -110,11 +115,13 @@ impl Disk {
                 ));
             }
         }
+
         entries.sort_unstable();
         // Names with the same hash get successive positions, so that none is listed twice.
         for index in 1..entries.len() {
             entries[index].0 = entries[index].0.max(entries[index - 1].0 + 1);
         }
+
         entries.retain(|(place, _)| *place >= position);
         let mut records = Vec::new();
         for (index, (place, name)) in entries.iter().enumerate() {
@@ -123,6 +130,7 @@ impl Disk {
             if start + length > capacity {
                 return Ok((start > 0).then_some((records, *place)));
             }
+
             let (inode, mode) = match (unrevealed.get(name), listed.get(name)) {
                 (Some(inode), _) => (*inode, nix::libc::S_IFREG),
                 // Its real number may be new in each run.
@@ -135,6 +143,7 @@ impl Disk {
                     original.map_or((inode, real.mode()), |original| (original.ino(), original.mode()))
                 }
             };
+
             records.extend(inode.to_le_bytes());
             records.extend(entries.get(index + 1).map_or(END, |(place, _)| *place).to_le_bytes());
             records.extend((length as u16).to_le_bytes());

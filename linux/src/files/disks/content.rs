@@ -83,6 +83,7 @@ impl Content {
             }
             Ok(())
         })?;
+
         content.restart();
         Ok(content)
     }
@@ -96,10 +97,12 @@ impl Content {
             std::mem::take(pages)
         });
         *self = Content { size, extents, preallocated, ..Content::default() };
+
         for number in durable.list_pages() {
             self.written.add(&(number..number + 1));
             self.extents.add(&(number..number + 1));
         }
+
         self.durable = durable;
     }
 
@@ -153,11 +156,14 @@ impl Content {
         if bytes.end == u64::MAX {
             self.size = bytes.start;
         }
+
         for set in [&mut self.written, &mut self.preallocated, &mut self.extents] {
             set.remove(&pages);
         }
+
         self.dirty.retain(|number, _| !pages.contains(number));
         self.in_flight.retain(|number, _| !to_pages(bytes).contains(number));
+
         // A part of a page is filled with zeros in memory, like any other write.
         for number in
             [bytes.start, bytes.end].into_iter().filter(|edge| edge % PAGE != 0).map(|edge| edge / PAGE)
@@ -166,9 +172,11 @@ impl Content {
                 self.dirty.insert(number, step);
             }
         }
+
         if bytes.end != u64::MAX || old != (self.size, self.written.count(), self.preallocated.count()) {
             self.layout_step = step;
         }
+
         Update { freed: bytes.clone(), pages: BTreeMap::new(), min_size: self.size }
     }
 
@@ -188,6 +196,7 @@ impl Content {
                 Some(version) => &*version.bytes,
                 None => self.durable.page(number),
             };
+
             if page != known {
                 self.mark_dirty(&(number * PAGE..(number + 1) * PAGE), step);
             }
@@ -209,6 +218,7 @@ impl Content {
             if versions.len() == MAX_VERSIONS {
                 versions.remove(0);
             }
+
             versions.push(version.clone());
             update.min_size = update.min_size.max(version.end);
             update.pages.insert(number, version);
@@ -226,6 +236,7 @@ impl Content {
         if self.changes_layout(write) {
             self.layout_step = self.layout_step.max(step);
         }
+
         self.size = self.size.max(write.min_size);
         for (number, version) in &write.pages {
             self.written.add(&(*number..number + 1));

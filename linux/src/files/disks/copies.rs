@@ -38,11 +38,13 @@ impl KeptDisks {
         if let Some((kept_digest, text)) = kept.get(&seed) {
             return (*kept_digest == digest).then(|| text.clone());
         }
+
         if kept.len() == MAX_KEPT_SEEDS {
             return Some(format!(
                 "the disks are not kept, because those of {MAX_KEPT_SEEDS} seeds are; run this seed alone"
             ));
         }
+
         let copy =
             |(node, disk): &(_, super::SharedDisk)| lock(disk).copy_to(&folder.join(format!("{node}")));
         let name = printable(&folder.to_string_lossy());
@@ -61,12 +63,14 @@ impl Disk {
         if fs::symlink_metadata(folder).is_ok() {
             remove_tree(folder)?;
         }
+
         for (path, real) in walk(self.root())? {
             let is_machines = self.inode(real.ino()) >= FIRST_REVEALED_INODE && !real.is_file();
             let is_unlisted = UNLISTED.iter().any(|name| path == self.root().join(name));
             if is_machines || is_unlisted || path.starts_with(self.root().join(HELD)) {
                 continue;
             }
+
             let short = self.shorten(&path);
             let target = match (short.strip_prefix("."), short.strip_prefix("/")) {
                 (Ok(rest), _) => folder.join(KEPT_WORKING_FOLDER).join(rest),
@@ -91,6 +95,7 @@ pub(super) fn copy_tree(source: &Path, target: &Path) -> io::Result<()> {
             |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", path.display()));
         copy_entry(path, real, &to_target(path)).map_err(with_path)?;
     }
+
     // A folder may be read-only, so its permissions come after its content.
     for (path, real) in entries.iter().rev().filter(|(_, real)| real.is_dir()) {
         copy_attributes(real, &to_target(path))?;
@@ -120,6 +125,7 @@ pub(super) fn copy_file(source: &Path, target: &Path) -> io::Result<()> {
             shortage::claim(PAGE).and_then(|()| copy.write_all_at(page, number * PAGE))
         }
     })?;
+
     copy.set_len(real.len())?;
     copy_attributes(&real, target)
 }

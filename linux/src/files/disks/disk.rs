@@ -157,6 +157,7 @@ impl Disk {
             ipc_objects: Leftovers::default(),
             error: None,
         };
+
         let root = disk.root().to_owned();
         for (name, mode) in
             [("", 0o755), (DATA, 0o700), (TEMPORARY, 0o1777), (SHARED_MEMORY, 0o1777), (HOST, 0o755)]
@@ -164,14 +165,17 @@ impl Disk {
             fs::create_dir(root.join(name))?;
             fs::set_permissions(root.join(name), Permissions::from_mode(mode))?;
         }
+
         if let Some(source) = &options.initial_content {
             copy_tree(&source.canonicalize()?, &root.join(DATA))?;
         }
+
         disk.adopt(&root)?;
         disk.first_new_inode = Some(disk.next_inode);
         if disk.used_pages > disk.capacity_pages {
             return Err(io::Error::other("the content of --disk-from is larger than --disk-size"));
         }
+
         disk.show_machine()?;
         if let PrivatePaths::AllExcept(listed) = &options.private_paths {
             // A node may create a listed path, but would create the folders above it only on its disk.
@@ -244,6 +248,7 @@ impl Disk {
             }
             return Ok(());
         }
+
         fs::hard_link(path, self.real.hidden_link(inode))?;
         let file = if real.len() > 0 { self.open(inode)? } else { None };
         let content = file.map_or_else(|| Ok(Content::default()), |file| Content::read(&file))?;
@@ -259,6 +264,7 @@ impl Disk {
         if !real.is_file() {
             return Ok(None);
         }
+
         let open = || match File::options().read(true).write(true).open(&path) {
             // A program that is running cannot be opened for writing.
             Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => File::open(&path).map(Some),
@@ -267,6 +273,7 @@ impl Disk {
         if real.mode() & 0o600 == 0o600 {
             return open();
         }
+
         fs::set_permissions(&path, Permissions::from_mode(0o600))?;
         let result = open();
         fs::set_permissions(&path, real.permissions()).and(result)

@@ -85,6 +85,7 @@ impl Disk {
             None => end.saturating_sub(pages.start.max(size.div_ceil(PAGE))),
         };
         let missing = count_missing(self, pages.end);
+
         let mut granted = self.claim_pages(path, missing);
         if !self.has_room(granted) {
             granted = self.capacity_pages.saturating_sub(self.used_pages);
@@ -97,6 +98,7 @@ impl Disk {
         while end < pages.end && count_missing(self, end + 1) <= granted {
             end += 1;
         }
+
         bytes.start..(end * PAGE).clamp(bytes.start, bytes.end)
     }
 }

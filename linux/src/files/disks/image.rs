@@ -99,6 +99,7 @@ fn read_padded(file: &File, mut offset: u64, mut buffer: &mut [u8]) -> io::Resul
         }
         (buffer, offset) = (&mut buffer[count..], offset + count as u64);
     }
+
     // `fill` is a loop over bytes without the optimiser.
     for part in buffer.chunks_mut(ZEROS.len()) {
         part.copy_from_slice(&ZEROS[..part.len()]);
@@ -120,6 +121,7 @@ pub(super) fn visit_pages(
             Err(rustix::io::Errno::NXIO) => break,
             result => result.map_or(number, |offset| offset / PAGE),
         };
+
         let chunk = &mut buffer[..(end.saturating_sub(number) * PAGE).min(CHUNK) as usize];
         read_padded(file, number * PAGE, chunk)?;
         for page in chunk.as_chunks().0 {

@@ -176,36 +176,43 @@ impl Disk {
                 Ok(real) => Some(self.find_target(change, path, real)?),
                 Err(_) => None,
             };
+
             let folder = self.inode(fs::metadata(folder)?.ino());
             self.mark_modified(folder);
             entries.push(Entry { folder, name: name.to_owned(), target });
         }
+
         // After an exchange, both names lead somewhere.
         if let (NameChange::Replace, [Entry { target: None, .. }, Entry { target: Some(file), .. }]) =
             (change, &entries[..])
         {
             self.allocate_delayed_pages(*file)?;
         }
+
         for entry in &entries {
             let old_target = if change == NameChange::Create {
                 None
             } else {
                 self.journal.look_up(entry.folder, &entry.name)
             };
+
             // A renaming does nothing if both names lead to the same file.
             if old_target.is_some() && old_target == entry.target {
                 return Ok(());
             }
+
             for inode in old_target.into_iter().chain(entry.target) {
                 self.mark_changed(inode);
             }
         }
+
         for target in entries.iter().filter_map(|entry| entry.target) {
             // The first name of a file takes over the reference of its descriptor.
             if !self.nameless.remove(&target) {
                 self.journal.add_reference(target);
             }
         }
+
         let step = self.journal.next_event();
         self.record(step, paths, Effect::Names(change, entries));
         Ok(())
@@ -218,8 +225,10 @@ impl Disk {
             self.mark_created(inode);
             return Ok(inode);
         }
+
         let inode = self.inode(real.ino());
         self.lower.note_new_name(inode);
+
         // A file without a name has been passed on in a way that has made it look closed.
         if !self.journal.references.contains_key(&inode) {
             self.adopt_as(inode, path, real)?;
@@ -270,6 +279,7 @@ impl Disk {
                 }
             }
         }
+
         self.release(released);
     }
 
@@ -279,6 +289,7 @@ impl Disk {
         if names.get(&name).is_some_and(|(set_at, _)| *set_at > step) {
             return target;
         }
+
         let is_last_word = self.journal.changes.first().is_none_or(|change| change.step > step);
         let old = if target.is_none() && is_last_word {
             names.remove(&name)
@@ -316,10 +327,12 @@ impl Disk {
             if *count > 0 {
                 continue;
             }
+
             self.journal.references.swap_remove(&inode);
             self.folders.swap_remove(&inode);
             self.lower.forget(inode);
             self.truncated.remove(&inode);
+
             let entries = self.journal.names.swap_remove(&inode).unwrap_or_default();
             inodes.extend(entries.into_values().filter_map(|(_, target)| target));
             if let Some(content) = self.files.remove(&inode) {

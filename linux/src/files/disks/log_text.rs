@@ -42,6 +42,7 @@ impl Disk {
         if data.iter().any(|byte| *byte < 7) {
             return;
         }
+
         text.extend_from_slice(data);
         if let Some(last_newline) = memchr::memrchr(b'\n', data) {
             lines.extend(text.drain(..=text.len() - data.len() + last_newline));

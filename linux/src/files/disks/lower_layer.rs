@@ -121,6 +121,7 @@ impl Disk {
         let mut folder = self.root().join(HOST);
         let inode = self.inode(fs::metadata(&folder)?.ino());
         self.lower.add_folder(inode, PathBuf::from("/"));
+
         for name in self.project.real().to_owned().iter().skip(1) {
             // A process that drops its privileges keeps its working directory, even if it may not enter the
             // folders above.
@@ -140,14 +141,17 @@ impl Disk {
         if !lower.decided.insert(name.to_owned()) {
             return Ok(());
         }
+
         let path = folder.join(name);
         let original = lower.original.join(name);
         let original = self.stand_ins.find(&original)?.unwrap_or(original);
         let Ok(metadata) = fs::symlink_metadata(&original) else { return Ok(()) };
+
         // Sockets belong to the machine's services. The node may bind its own in their place.
         if metadata.file_type().is_socket() {
             return Ok(());
         }
+
         let inode = with_rights(folder, 0o700, || self.create_entry(&path, original, &metadata))?;
         self.journal.add_durable_name(parent, name.to_owned(), inode);
         Ok(())
@@ -158,10 +162,12 @@ impl Disk {
         let replaced = self.stand_ins.to_machine_path(&original);
         let shown = replaced.clone().or_else(|| self.project.to_fixed(&original));
         let hash = hash_of(&shown.as_ref().unwrap_or(&original).as_os_str().as_encoded_bytes()) >> 2;
+
         let mut inode = FIRST_REVEALED_INODE | (hash ^ self.lower.boot_count);
         if replaced.is_some() {
             self.lower.moved.insert(inode);
         }
+
         if metadata.is_dir() {
             fs::create_dir(path)?;
             copy_attributes(metadata, path)?;
@@ -187,10 +193,12 @@ impl Disk {
                     self.lower.share(inode, original.clone(), metadata);
                 }
             }
+
             match self.find_held_copy(inode) {
                 Some(copy) => fs::hard_link(copy, path)?,
                 None => symlink(original, path)?,
             }
+
             self.by_real_number.insert(fs::symlink_metadata(path)?.ino(), inode);
         }
         Ok(inode)
@@ -202,16 +210,19 @@ impl Disk {
         let Some(real) = fs::symlink_metadata(folder).ok().filter(|real| real.is_dir()) else {
             return Ok(());
         };
+
         let inode = self.inode(real.ino());
         let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
             return Ok(());
         };
+
         let listed = self.list_real_paths_in(folder);
         for name in sorted_names(&lower.original).unwrap_or_default() {
             if !is_name_of_disk(&name) && !listed.contains_key(&name) {
                 self.reveal(folder, &name)?;
             }
         }
+
         self.lower.folders[&inode].is_listed = true;
         Ok(())
     }
@@ -227,6 +238,7 @@ impl Disk {
         let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
             return Ok(files);
         };
+
         let mut entries: Vec<_> = fs::read_dir(&lower.original).into_iter().flatten().flatten().collect();
         entries.retain(|entry| !lower.decided.contains(&entry.file_name()));
         entries.sort_by_cached_key(fs::DirEntry::file_name);
@@ -237,6 +249,7 @@ impl Disk {
             if is_name_of_disk(&name) || listed.contains_key(&name) {
                 continue;
             }
+
             if entry.file_type().is_ok_and(|kind| kind.is_file())
                 && self.stand_ins.find(&entry.path())?.is_none()
             {
@@ -259,6 +272,7 @@ impl Disk {
     pub(super) fn undo_changes_in(&mut self, original: &str) -> io::Result<()> {
         let host = self.root().join(HOST);
         let kept: PathBuf = host.iter().chain(self.project.real().iter().skip(1)).collect();
+
         // The node may have replaced a folder on the way by a link to the machine.
         let mut pending = Some(host.join(&original[1..]))
             .filter(|folder| folder.canonicalize().is_ok_and(|real| real == *folder));
@@ -275,6 +289,7 @@ impl Disk {
                     self.change_names(NameChange::Remove, &[&path])?;
                 }
             }
+
             let inode = self.inode(real.ino());
             if let Some(lower) = self.lower.folders.get_mut(&inode) {
                 (lower.decided, lower.is_listed) = (kept_names, false);
@@ -319,6 +334,7 @@ impl Disk {
             Ok(name) => name.to_str()?.parse().ok(),
             Err(_) => self.find_lent(link, &fs::metadata(link).ok()?),
         };
+
         match shared.and_then(|inode| self.lower.shared.get(&inode)) {
             Some(file) => self
                 .to_virtual(&file.original)
@@ -368,6 +384,7 @@ impl Disk {
             let inode = self.adopt(&folder)?;
             self.journal.add_durable_name(ROOT, HELD.into(), inode);
         }
+
         let inode = self.inode(fs::metadata(&folder)?.ino());
         Ok((folder, inode))
     }
@@ -386,6 +403,7 @@ impl Disk {
         if !self.has_room(metadata.as_ref().map_or(0, Metadata::len).div_ceil(PAGE)) {
             return Err(ENOSPC);
         }
+
         self.replace_stub(stub, path, &original).map_err(|error| self.break_down(error))?;
         if let Some(metadata) = metadata {
             let seconds = metadata.mtime().max(0).cast_unsigned();
@@ -406,6 +424,7 @@ impl Disk {
                 .map(|(path, _)| path)
                 .collect();
         }
+
         let is_shared = self.lower.shared.contains_key(&stub);
         let (held_folder, held_inode) = self.open_held_folder()?;
         let copy = held_folder.join(stub.to_string());
@@ -418,6 +437,7 @@ impl Disk {
             }
             result => result?,
         }
+
         self.lower.stubs.swap_remove(&stub);
         self.adopt_as(stub, &copy, fs::metadata(&copy)?)?;
         for name in names {
@@ -425,9 +445,11 @@ impl Disk {
                 fs::remove_file(&name).and_then(|()| fs::hard_link(&copy, &name))
             })?;
         }
+
         if !is_shared {
             return fs::remove_file(copy);
         }
+
         self.journal.add_durable_name(held_inode, stub.to_string().into(), stub);
         self.lower.held_count += 1;
         Ok(())

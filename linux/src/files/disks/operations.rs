@@ -82,6 +82,7 @@ impl Disk {
                 .collect(),
             SyncTarget::Everything => vec![Operation::new(FileCall::SyncAll, &[])],
         };
+
         for operation in &operations {
             self.push_operation(operation.clone());
         }

@@ -46,6 +46,7 @@ impl Disk {
         self.truncated.clear();
         self.write_ends.clear();
         self.close_all()?;
+
         let mut paths = IndexMap::default();
         for (path, real) in walk(self.root())? {
             let inode = self.inode(real.ino());
@@ -55,10 +56,12 @@ impl Disk {
                 paths.insert(inode, self.describe(&path));
             }
         }
+
         let model = stream.as_deref_mut().map_or(self.model, |stream| self.commit_random_changes(stream));
         let lost_changes = self.take_changes();
         let mut losses = Vec::new();
         let range_synced = std::mem::take(&mut self.range_synced);
+
         for (file, bytes) in self.lose_writes(&lost_changes, model, stream)? {
             if let Some(path) = paths.get(&file).filter(|path| !is_volatile(path)) {
                 let count = format_thousands(bytes);
@@ -68,14 +71,17 @@ impl Disk {
                 self.unread_losses.insert(path.clone());
             }
         }
+
         if lost_changes.iter().any(|change| matches!(change.effect, Effect::Names(..))) {
             let root = self.root().to_owned();
             remove_tree(&root)?;
             self.rebuild(ROOT, &root, &mut IndexSet::default())?;
             self.forget_changes(&lost_changes);
         }
+
         self.clear_memory()?;
         let is_named = |change: &&Change| change.paths.first().is_some_and(|path| !is_volatile(path));
+
         // A renaming is how programs commit, so it comes first.
         let (renamings, others): (Vec<_>, Vec<_>) =
             lost_changes.iter().filter(is_named).partition(|change| change.paths.len() == 2);
@@ -94,8 +100,10 @@ impl Disk {
             self.commit(&mut |_| stream.below(2) == 1);
             return DiskModel::Strict;
         }
+
         let committed_step = self.journal.committed_step;
         self.commit(&mut |change| change.step < committed_step);
+
         // ext4 also commits by a timer, which may have fired after any change.
         let length = self.journal.change_count() as u64;
         // A commit between two changes is what programs forget most, so it gets half of the draws.
@@ -131,6 +139,7 @@ impl Disk {
                 changed.entry(*file).or_default().push((change.step, update));
             }
         }
+
         let first_step = lost_changes.first().map_or(u64::MAX, |change| change.step);
         let mut losses = Vec::new();
         for (file, updates) in changed {
@@ -163,6 +172,7 @@ impl Disk {
                 self.drop_durable_name(folder, name);
             }
         }
+
         copy_attributes(&self.folders[&folder], path)
     }
 
@@ -174,10 +184,12 @@ impl Disk {
             remove_tree(&folder.join(&name))?;
             self.change_names(NameChange::Remove, &[&folder.join(name)])?;
         }
+
         self.lower.boot_count += 1;
         for folder in VOLATILE_FOLDERS {
             self.undo_changes_in(folder)?;
         }
+
         self.commit_all();
         Ok(())
     }

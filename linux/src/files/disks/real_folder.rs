@@ -52,6 +52,7 @@ impl Place {
         let parent = parent.canonicalize().unwrap_or(parent);
         remove_stale_folders(&parent);
         _ = shortage::DISK_FOLDER.set(parent.clone());
+
         let prefix = parent.join(format!("{PREFIX}{:08x}-", random_word() as u32));
         let mut cleaner = Command::new("/bin/sh");
         cleaner
@@ -59,6 +60,7 @@ impl Place {
             .arg(&prefix)
             .current_dir("/")
             .process_group(0);
+
         let cleaner = cleaner.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok();
         Place { prefix, folder_count: AtomicU64::new(0), _cleaner: cleaner }
     }
@@ -98,6 +100,7 @@ impl RealFolder {
             let with_path =
                 |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", home.display()));
             DirBuilder::new().mode(0o700).create(&home).map_err(with_path)?;
+
             // Until it is locked, another simulator may take the folder for a stale one.
             let lock = match File::open(&home) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
@@ -107,15 +110,18 @@ impl RealFolder {
             if !home.exists() {
                 continue;
             }
+
             let width = ROOT_BYTES.saturating_sub(home.as_os_str().len() + 1);
             let root = home.join(format!("{:_<width$}", format!("{:016x}", random_word())));
             let folder = RealFolder { home, root, _lock: lock };
             DirBuilder::new().mode(0o700).create(folder.home.join("links"))?;
+
             // A process that drops its privileges must reach the root.
             // Other users cannot, because they cannot learn its name.
             if geteuid().is_root() {
                 fs::set_permissions(&folder.home, Permissions::from_mode(0o711))?;
             }
+
             return Ok(folder);
         }
     }
@@ -140,6 +146,7 @@ pub(super) fn remove_tree(path: &Path) -> io::Result<()> {
     if fs::remove_dir_all(path).is_ok() {
         return Ok(());
     }
+
     fs::set_permissions(path, Permissions::from_mode(0o700))?;
     for entry in fs::read_dir(path)? {
         remove_tree(&entry?.path())?;

@@ -122,9 +122,11 @@ impl Disk {
             has_left_machine: false,
             link_count: 0,
         };
+
         if !lookup.text.starts_with(b"/") {
             walk.jump(lookup.start.to_owned())?;
         }
+
         walk.walk(lookup.text, Position::Last)?;
         let Resolved { real, is_on_disk, found, has_slash, .. } = &walk.place;
         if !is_on_disk && *found == Found::Folder && walk.has_private_form(real) {
@@ -133,6 +135,7 @@ impl Disk {
             walk.walk_in_lower_layer(&folder, Position::Last)?;
             walk.place.has_slash = has_slash;
         }
+
         walk.place.reaches_original = !walk.has_diverged;
         walk.place.is_redirected &= walk.has_diverged || walk.place.is_on_disk;
         Ok(walk.place)
@@ -187,6 +190,7 @@ impl Walk<'_> {
             self.has_diverged |= on_disk.is_some();
             rest = on_disk.unwrap_or(text);
         }
+
         let mut names = rest.split(|byte| *byte == b'/').filter(|name| !name.is_empty()).peekable();
         let has_last_slash = position == Position::Last && text.ends_with(b"/");
         let last = if has_last_slash { Position::BeforeLastSlash } else { position };
@@ -195,6 +199,7 @@ impl Walk<'_> {
                 self.step(name, if names.peek().is_some() { Position::Inner } else { last })?;
                 continue;
             };
+
             // The plain version enters each folder of the fixed path, which walks down from the root each
             // time.
             while distance > 0
@@ -204,8 +209,10 @@ impl Walk<'_> {
             {
                 distance -= 1;
             }
+
             self.enter_fixed_path(distance)?;
         }
+
         self.place.has_slash |= text.ends_with(b"/");
         Ok(())
     }
@@ -268,9 +275,11 @@ impl Walk<'_> {
             Found::Nothing => return Err(ENOENT),
             Found::Stub(_) | Found::Link | Found::Other => return Err(ENOTDIR),
         }
+
         if name == "." {
             return Ok(());
         }
+
         self.place.descriptor = None;
         if name == ".."
             && let Some(mut path) = self.disk.stand_ins.to_machine_path(&self.place.real)
@@ -279,6 +288,7 @@ impl Walk<'_> {
             self.divert(PathBuf::from("/"));
             return self.walk(&path.as_os_str().as_bytes()[1..], position);
         }
+
         match name.as_bytes() {
             b".." if Some(&*self.place.real) == self.lookup.root => self.divert(self.place.real.clone()),
             b".." if self.place.real == self.host => self.place.is_redirected = true,
@@ -302,12 +312,14 @@ impl Walk<'_> {
                 return self.step_on_machine(name, position);
             }
         }
+
         let path = self.place.real.join(name);
         let mut real = look_up(&path)?;
         if real.is_none() {
             self.disk.reveal(&self.place.real, name).map_err(|error| self.disk.break_down(error))?;
             real = look_up(&path)?;
         }
+
         self.place.found = Found::of(real.as_ref());
         self.has_diverged =
             self.has_diverged || !real.as_ref().is_some_and(|real| self.disk.is_in_place(real));
@@ -321,6 +333,7 @@ impl Walk<'_> {
                 return self.follow_and_claim(&path, position);
             }
         }
+
         self.place.real = path;
         Ok(())
     }
@@ -353,11 +366,13 @@ impl Walk<'_> {
         if self.place.real.starts_with("/proc") {
             return self.step_in_proc(name, position);
         }
+
         let path = self.place.real.join(name);
         if let Some(folder) = self.find_folder_for_new_name(name) {
             self.redirect(folder);
             return self.step_on_disk(name, position);
         }
+
         let is_usual = !self.disk.is_all_private();
         let becomes_private =
             path.as_os_str() == "/var" || path.as_os_str() == "/run" || self.disk.lower.is_claimed(&path);
@@ -414,6 +429,7 @@ impl Walk<'_> {
             }
             name => name.and_then(|name| to_real_path(name, || folder.to_str().map(str::to_owned), ids)),
         };
+
         let path = folder.join(real_name.as_ref().map_or(name, OsStr::new));
         let is_of_process = folder.iter().nth(2).is_some_and(|id| id.as_bytes()[0].is_ascii_digit());
         self.place.found = Found::of(look_up(&path)?.as_ref());
@@ -433,6 +449,7 @@ impl Walk<'_> {
     fn jump(&mut self, link: PathBuf) -> Result<(), Errno> {
         let name = fs::read_link(&link).map_err(to_errno)?;
         self.has_diverged |= name.starts_with(self.disk.root());
+
         // A working directory is a folder, and only files are lent.
         // So most relative paths need no stat(2) here.
         if link.ends_with("cwd") {
@@ -440,6 +457,7 @@ impl Walk<'_> {
             self.place.descriptor = Some(link);
             return Ok(());
         }
+
         let real = fs::metadata(&link).map_err(to_errno)?;
         let lent = self.disk.find_lent(&link, &real);
         self.has_diverged |= lent.is_some();
@@ -448,6 +466,7 @@ impl Walk<'_> {
             self.place.found = Found::Other;
             return Ok(());
         }
+
         self.move_to(name);
         self.place.descriptor = Some(link);
         self.place.found = lent.map_or(if real.is_dir() { Found::Folder } else { Found::Other }, Found::Stub);
@@ -492,6 +511,7 @@ mod tests {
         fs::write(top.join("private/file"), "")
             .and(symlink("../private/file", top.join("real/link")))
             .unwrap();
+
         let options = DiskOptions {
             working_folder: std::env::current_dir().unwrap(),
             model: DiskModel::Ordered,
@@ -501,6 +521,7 @@ mod tests {
             keep_in: None,
             private_paths: PrivatePaths::AllExcept(vec![top.join("real")]),
         };
+
         (folder, top, Disk::create(&options, Incarnation::first(NodeId(0)), &Default::default()).unwrap())
     }
 

@@ -92,6 +92,7 @@ impl StandIns {
             None => self.folder.insert(RealFolder::create()?),
         };
         let real = folder.root.join(&top[1..]);
+
         match content {
             _ if real.exists() => {}
             Content::NetworkFile(format) => write_file(&real, format(&self.machine, self.node))?,
@@ -118,6 +119,7 @@ fn write_file(path: &Path, text: String) -> io::Result<()> {
         fs::create_dir(folder)?;
         fs::set_permissions(folder, Permissions::from_mode(0o755))?;
     }
+
     fs::write(path, text + "\n")?;
     fs::set_permissions(path, Permissions::from_mode(0o644))?;
 
@@ -141,6 +143,7 @@ fn list_processor_files(machine: &MachineOptions) -> Listing {
         "",
         &[("online", all), ("possible", all), ("present", all), ("offline", ""), ("kernel_max", "63")],
     );
+
     for index in 0..machine.processor_count {
         let own = &*index.to_string();
         let bit = 1_u64 << index;
@@ -152,6 +155,7 @@ fn list_processor_files(machine: &MachineOptions) -> Listing {
             ("core_siblings", &format_processor_mask(machine)),
             ("core_siblings_list", all),
         ];
+
         files.extend(to_listing(&format!("cpu{index}/topology/"), &topology));
     }
     files

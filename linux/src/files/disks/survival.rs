@@ -39,6 +39,7 @@ impl Content {
         if versions.is_empty() || stream.below(3) == 0 {
             return;
         }
+
         let steps: Vec<_> = versions
             .values()
             .flatten()
@@ -46,12 +47,14 @@ impl Content {
             .collect::<BTreeSet<_>>()
             .into_iter()
             .collect();
+
         let last_step = if stream.below(2) == 0 { u64::MAX } else { *pick(&steps, stream) };
         versions.retain(|number, versions| {
             let limit = if model == DiskModel::Strict { u64::MAX } else { self.find_limit(*number, lost) };
             versions.retain(|version| version.step <= last_step && version.step < limit);
             !versions.is_empty()
         });
+
         match model {
             DiskModel::Ordered => keep_pages(&mut self.durable, &versions, lost.first_step, stream),
             DiskModel::Strict => keep_sectors(&mut self.durable, &versions, stream),
@@ -77,6 +80,7 @@ impl Content {
             _ = if page == durable.page(number) { numbers.remove(&number) } else { numbers.insert(number) };
             Ok(())
         })?;
+
         let mut lost_bytes = 0;
         for number in numbers {
             let offset = number * PAGE;
@@ -85,12 +89,14 @@ impl Content {
             if *old == *new {
                 continue;
             }
+
             let [written, kept] =
                 [written_size, durable.size].map(|end| end.saturating_sub(offset).min(PAGE) as usize);
             let compared = written.min(kept);
             lost_bytes += written.saturating_sub(kept) + (0..compared).filter(|i| old[*i] != new[*i]).count();
             file.write_all_at(&old[..kept], offset)?;
         }
+
         file.set_len(durable.size)?;
         self.restart();
         Ok(lost_bytes as u64)
@@ -110,6 +116,7 @@ fn keep_pages(image: &mut Image, versions: &Versions, first_lost_step: u64, stre
     let choices = [image.size, *pick(&sizes, stream), sizes[sizes.len() - 1]];
     let size = *pick(&choices, stream);
     let is_torn = stream.below(2) == 0;
+
     for (number, versions) in versions {
         let end = (number + 1) * PAGE;
         let is_appended = size > image.size && end > image.size;
@@ -119,6 +126,7 @@ fn keep_pages(image: &mut Image, versions: &Versions, first_lost_step: u64, stre
             image.set_page(*number, pick(versions, stream).bytes.clone());
         }
     }
+
     image.resize(size);
 }
 
@@ -128,6 +136,7 @@ fn keep_sectors(image: &mut Image, versions: &Versions, stream: &mut Stream) {
     let size =
         if stream.below(2) == 0 { full_size } else { image.size + stream.below(full_size - image.size + 1) };
     let is_torn = stream.below(3) > 0;
+
     for (number, versions) in versions {
         let mut page = *versions[versions.len() - 1].bytes;
         for (index, sector) in page.chunks_mut(SECTOR).enumerate().filter(|_| is_torn) {
@@ -137,5 +146,6 @@ fn keep_sectors(image: &mut Image, versions: &Versions, stream: &mut Stream) {
         }
         image.set_page(*number, share(&page));
     }
+
     image.resize(size);
 }

@@ -79,6 +79,7 @@ impl Disk {
             }
             SyncTarget::Everything => (self.files.keys().map(|file| (*file, WHOLE_FILE)).collect(), None),
         };
+
         let has_folder = ranges.iter().any(|(inode, _)| self.folders.contains_key(inode));
         let mut needed_step = if has_folder || inodes.is_none() { u64::MAX } else { 0 };
         let mut writes = Vec::new();
@@ -89,13 +90,16 @@ impl Disk {
             let Some(content) = self.files.get(&file) else { continue };
             let inode_step = if matches!(target, SyncTarget::Data(_)) { 0 } else { content.inode_step };
             needed_step = needed_step.max(content.layout_step).max(inode_step);
+
             let Some(update) = write else { continue };
             if content.changes_layout(&update) {
                 needed_step = u64::MAX;
             }
+
             let step = self.journal.record_sync_write(file, update.clone());
             writes.push(Write { file, step, update: Some(update) });
         }
+
         let is_empty_retry = !self.syncs.failed.is_empty() && writes.is_empty() && !has_folder;
         let step = self.journal.next_event();
         self.syncs.pending.push_back(PendingSync {
@@ -106,6 +110,7 @@ impl Disk {
             is_empty_retry,
             operations,
         });
+
         self.syncs.new_count += 1;
         Ok(step)
     }
@@ -123,17 +128,21 @@ impl Disk {
                 self.journal.drop_data(write.step);
             }
         }
+
         if has_failed {
             self.syncs.failed.insert(sync.step);
             return self.note_failed_sync(sync.operations);
         }
+
         if sync.needed_step > self.journal.committed_step {
             self.journal.committed_step = self.journal.committed_step.max(sync.step);
         }
+
         let committed_step = if self.model == DiskModel::Ordered { self.journal.committed_step } else { 0 };
         let is_named = |change: &Change| {
             sync.inodes.as_ref().is_none_or(|inodes| inodes.iter().any(|inode| change.concerns(*inode)))
         };
+
         self.commit(&mut |change| {
             change.step < committed_step || (change.step < sync.step && is_named(change))
         });

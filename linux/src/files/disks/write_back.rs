@@ -40,11 +40,13 @@ impl Disk {
         if !self.take_space(file, bytes) {
             return Ok(false);
         }
+
         self.keep_versions(file, bytes)?;
         let step = self.journal.next_step();
         let now = self.now;
         let times = self.times_mut(file);
         (times.modified, times.changed) = (now, now);
+
         let growth = self.change_content(file, |content| {
             if now.abs_diff(content.stamped_at) >= TICK_NANOS {
                 (content.stamped_at, content.inode_step) = (now, step);
@@ -52,6 +54,7 @@ impl Disk {
             content.mark_dirty(bytes, step);
             content.grow(content.find_size_ahead(bytes, size)?, step)
         });
+
         if let Some(growth) = growth.flatten() {
             self.record_append(file, step, growth);
         }
@@ -75,9 +78,11 @@ impl Disk {
             let call = if change.to > change.from { FileCall::Extend } else { FileCall::Truncate };
             self.note_operation(call, paths, Some(change.to));
         }
+
         if change.to > change.from {
             return self.extend(file, paths, change.to);
         }
+
         self.free(file, paths, &(change.to..u64::MAX));
         if change.to == 0 && self.files.contains_key(&file) {
             self.truncated.insert(file);
@@ -125,9 +130,11 @@ impl Disk {
         let is_punched = self.change_opened(file, |_, opened| {
             Ok(fallocate(opened, mode, bytes.start, bytes.end - bytes.start)?)
         })?;
+
         if bytes.start < size {
             self.confirm_size(file, size.min(bytes.end));
         }
+
         self.free(file, &[], bytes);
         Ok(is_punched.is_some())
     }
@@ -146,18 +153,21 @@ impl Disk {
                 pages.extend((*page != ZEROS).then(|| (number * PAGE - from + to, share(page))));
                 Ok(())
             })?;
+
             opened.set_len(tail.start)?;
             content.free(&tail, step);
             for (offset, page) in pages {
                 opened.write_all_at(&*page, offset)?;
                 content.mark_dirty(&(offset..offset + PAGE), step);
             }
+
             opened.set_len(size)?;
             content.grow(size, step);
             let write = content.read_dirty_pages(opened, &tail)?;
             content.mark_clean(&write, step);
             Ok(Update { freed: tail.clone(), ..write })
         })?;
+
         let Some(update) = update else { return Ok(false) };
         self.syncs.cancel_cleaning(file);
         self.record_update(file, step, &[], update);
@@ -170,6 +180,7 @@ impl Disk {
         if !self.files.get(&file).is_some_and(Content::may_have_changed) {
             return Ok(None);
         }
+
         let step = self.journal.next_step();
         let write = self.change_opened(file, |content, opened| {
             // `keep_versions` is not called before a write to a map, so the pages that the kernel may write
@@ -180,9 +191,11 @@ impl Disk {
                 content.find_unseen_writes(opened, &group, step)?;
                 content.read_dirty_pages(opened, &group)?;
             }
+
             content.find_unseen_writes(opened, bytes, step)?;
             content.read_dirty_pages(opened, bytes)
         })?;
+
         Ok(write.filter(|write| !write.pages.is_empty()))
     }
 
@@ -196,6 +209,7 @@ impl Disk {
             content.mark_clean(&write, step);
             content.in_flight.extend(write.pages);
         });
+
         self.write_ends.insert(file, self.now + WRITE_NANOS);
         self.record_update(file, step, &[], Update { min_size, ..Update::default() });
         Ok(())
@@ -239,6 +253,7 @@ impl Disk {
                 content.find_unseen_writes(opened, &WHOLE_FILE, step)
             })?;
         }
+
         if self.files.get(&file).is_some_and(Content::has_delayed_pages) {
             self.start_write(file, &WHOLE_FILE)?;
         }

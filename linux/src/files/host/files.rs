@@ -102,6 +102,7 @@ impl Files {
         let mut buffer = [MaybeUninit::uninit(); 4_096];
         let mut reader = inotify::Reader::new(inotify, &mut buffer);
         let now = Some(self.now);
+
         while let Ok(event) = reader.next() {
             let kind = event.events();
             if kind.contains(ReadFlags::QUEUE_OVERFLOW) {
@@ -109,15 +110,18 @@ impl Files {
                     (record.modified, record.changed) = (now, now);
                 }
             }
+
             let Some(&file) = self.watches.get(&event.wd()) else { continue };
             if kind.contains(ReadFlags::IGNORED) {
                 self.watches.swap_remove(&event.wd());
                 self.records.swap_remove(&file);
                 self.written.swap_remove(&file);
             }
+
             let Some(record) = self.records.get_mut(&file) else { continue };
             let changes_entries =
                 ReadFlags::CREATE | ReadFlags::DELETE | ReadFlags::MOVED_FROM | ReadFlags::MOVED_TO;
+
             // Other events with a name concern a file in the watched folder.
             let is_own = event.file_name().is_none();
             if kind.intersects(changes_entries) || (is_own && kind.contains(ReadFlags::MODIFY)) {
@@ -149,6 +153,7 @@ impl Files {
                 created: if_recent(metadata.created()),
                 inode: None,
             };
+
             self.add_watch(path, metadata);
             self.records.insert(file, record);
         }
@@ -164,12 +169,14 @@ impl Files {
         if self.inotify.is_none() {
             self.inotify = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK).ok();
         }
+
         let content = match metadata.file_type() {
             kind if kind.is_dir() => WatchFlags::CREATE | WatchFlags::DELETE | WatchFlags::MOVE,
             kind if kind.is_symlink() => WatchFlags::DONT_FOLLOW,
             _ => WatchFlags::MODIFY,
         };
         let flags = content | WatchFlags::ATTRIB | WatchFlags::MOVE_SELF;
+
         match self.inotify.as_ref().and_then(|inotify| inotify::add_watch(inotify, path, flags).ok()) {
             Some(watch) => _ = self.watches.insert(watch, FileId::of(metadata)),
             None => self.has_missed_watch = true,
@@ -202,6 +209,7 @@ impl Files {
             if let Some(virtual_inode) = self.records.get(&file).and_then(|record| record.inode) {
                 *inode = virtual_inode.to_le_bytes();
             }
+
             entries = rest;
         }
         Some(())

@@ -74,6 +74,7 @@ impl Leftovers {
                 arguments.extend([kind.names().1.to_owned(), id.to_string()]);
             }
         }
+
         // These calls have no safe binding. Without ipcrm the objects stay, as they do without rumormill.
         if !arguments.is_empty() {
             _ = Command::new("ipcrm").args(arguments).stdout(Stdio::null()).stderr(Stdio::null()).status();

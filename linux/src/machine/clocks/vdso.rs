@@ -69,6 +69,7 @@ pub(super) fn patch(image: &mut ElfImage, read_counter_address: u64) -> io::Resu
     if image.loaded_size().is_none_or(|size| size > start) {
         return Err(refuse("has no room for rumormill's clock functions".to_owned()));
     }
+
     let mut patches = vec![(start, code)];
     for (name, entry) in entries {
         let site = match image.find_function(name) {
@@ -79,8 +80,10 @@ pub(super) fn patch(image: &mut ElfImage, read_counter_address: u64) -> io::Resu
         if site.length < JUMP_BYTES {
             return Err(refuse(format!("has only {} bytes for {name}, too few to replace it", site.length)));
         }
+
         patches.push((site.offset, encode_relative(JMP, site.offset, start + entry)));
     }
+
     for (offset, bytes) in patches {
         let target = image.0.get_mut(offset as usize..).and_then(|rest| rest.get_mut(..bytes.len()));
         target.ok_or_else(|| refuse("has a function outside its pages".to_owned()))?.copy_from_slice(&bytes);
@@ -98,6 +101,7 @@ fn assemble(read_counter_address: u64) -> (Vec<u8>, [(&'static str, u64); 5]) {
     // test rdi, rdi; je end; push rdi; mov rsi, rdi; xor edi, edi; call clock_gettime; pop rdi
     code.emit(&[&[0x48, 0x85, 0xff, 0x74, 29, 0x57, 0x48, 0x89, 0xfe, 0x31, 0xff]]);
     code.refer(CALL, clock_gettime);
+
     // mov rax, [rdi + 8]; xor edx, edx; mov ecx, 1000; div ecx; mov [rdi + 8], rax; end: xor eax, eax; ret
     code.emit(&[&[0x5f, 0x48, 0x8b, 0x47, 0x08, 0x31, 0xd2, 0xb9, 0xe8, 0x03, 0x00, 0x00, 0xf7, 0xf1]]);
     code.emit(&[&[0x48, 0x89, 0x47, 0x08, 0x31, 0xc0, 0xc3]]);
@@ -107,6 +111,7 @@ fn assemble(read_counter_address: u64) -> (Vec<u8>, [(&'static str, u64); 5]) {
     // push rdi; sub rsp, 16; mov rsi, rsp; xor edi, edi; call clock_gettime
     code.emit(&[&[0x57, 0x48, 0x83, 0xec, 0x10, 0x48, 0x89, 0xe6, 0x31, 0xff]]);
     code.refer(CALL, clock_gettime);
+
     // pop rax; pop rdx; pop rdi; test rdi, rdi; je end; mov [rdi], rax; end: ret
     code.emit(&[&[0x58, 0x5a, 0x5f, 0x48, 0x85, 0xff, 0x74, 3, 0x48, 0x89, 0x07, 0xc3]]);
 
@@ -148,6 +153,7 @@ fn emit_clock_gettime(code: &mut Code, read_counter_address: u64) -> u64 {
     code.emit(&[&[0x49, 0xb8], &read_counter_address.to_le_bytes(), &[0x49, 0xff, 0x00, 0x49, 0x8b, 0x00]]);
     code.emit(&[&[0x3d], &MAX_READS_AHEAD.to_le_bytes()]);
     code.refer(JAE, system_call);
+
     // imul rax, rax, NANOS_PER_CLOCK_READ; add rax, rdx
     code.emit(&[&[0x48, 0x69, 0xc0], &NANOS_PER_CLOCK_READ.to_le_bytes(), &[0x48, 0x01, 0xd0]]);
     // xor edx, edx; mov ecx, 1000000000; div rcx; mov [rsi], rax; mov [rsi + 8], rdx; xor eax, eax; ret
@@ -159,17 +165,21 @@ fn emit_clock_gettime(code: &mut Code, read_counter_address: u64) -> u64 {
     code.emit(&[&[0x83, 0xff, MAX_CLOCK_ID as u8]]);
     code.refer(JG, system_call);
     code.refer(LOAD_RDX, cpu_time);
+
     // lea ecx, [rdi - 2]; cmp ecx, 1
     code.emit(&[&[0x8d, 0x4f, 0xfe, 0x83, 0xf9, 0x01]]);
     code.refer(JBE, count);
+
     // test edi, edi
     code.emit(&[&[0x85, 0xff]]);
     code.refer(JS, count);
     code.refer(LOAD_RDX, monotonic_time);
+
     // mov ecx, WALL_CLOCK_IDS; bt ecx, edi
     code.emit(&[&[0xb9], &WALL_CLOCK_IDS.to_le_bytes(), &[0x0f, 0xa3, 0xf9]]);
     code.refer(JAE, count);
     code.refer(LOAD_RDX, wall_time);
+
     // test rdx, rdx
     code.emit(&[&[0x48, 0x85, 0xd2]]);
     code.refer(JE, system_call);
@@ -190,9 +200,11 @@ mod tests {
         let dynamic = 176;
         let symbols = 224;
         let strings = symbols + 24 * functions.len();
+
         // The identification of ELF, and the place, size and number of the program headers.
         let mut words =
             vec![(0, usize::from_le_bytes(*b"\x7fELF\x02\x01\x01\0")), (32, 64), (54, 56), (56, 2)];
+
         // PT_LOAD, PT_DYNAMIC, DT_STRTAB and DT_SYMTAB.
         words.extend([(64, 1), (104, loaded_size), (120, 2), (128, dynamic), (152, symbols - dynamic)]);
         words.extend([(dynamic, 5), (dynamic + 8, strings), (dynamic + 16, 6), (dynamic + 24, symbols)]);
@@ -204,10 +216,12 @@ mod tests {
             names += &format!("{name}\0");
             address += size;
         }
+
         let mut page = vec![0; PAGE_BYTES];
         for (offset, word) in words {
             page[offset..offset + 8].copy_from_slice(&word.to_le_bytes());
         }
+
         page[strings..strings + names.len()].copy_from_slice(names.as_bytes());
         page[TEXT..address].fill(0xcc);
         ElfImage(page)

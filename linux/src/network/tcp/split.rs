@@ -70,12 +70,14 @@ impl Split {
         if count < 2 {
             return;
         }
+
         let places = count as u64 - 1;
         self.held_bytes = match stream.below(4) {
             0 => 1 + stream.below(places.min(EDGE_BYTES)),
             1 => places - stream.below(places.min(EDGE_BYTES)),
             _ => 1 + stream.below(places),
         } as usize;
+
         self.deadline = Some(now + (MAX_DELAY_NANOS >> stream.below(MAX_DELAY_HALVINGS + 1)));
 
         let (early, late) = data.split_at(count - self.held_bytes);

@@ -117,12 +117,14 @@ impl Timers {
                 Expiry::Retransmit
             });
         }
+
         let Keepalive { idle_nanos, interval_nanos, probe_count } = timeouts.keepalive?;
         // TCP_USER_TIMEOUT replaces the number of probes.
         let is_dead = match timeouts.unacknowledged {
             Some(limit) => self.probe_count > 0 && idle_nanos + self.probe_count * interval_nanos >= limit,
             None => self.probe_count >= probe_count,
         };
+
         (self.idle_since, self.probe_count) = (now, self.probe_count + 1);
         Some(if is_dead { Expiry::GiveUp } else { Expiry::Probe })
     }
@@ -138,6 +140,7 @@ impl Timers {
                 (timeouts.unacknowledged.unwrap_or(DATA_TIMEOUT_NANOS), user_timeout)
             }
         };
+
         max_silent.saturating_sub(self.silent_nanos).min(max_stalled.saturating_sub(self.stalled_nanos))
     }
 }

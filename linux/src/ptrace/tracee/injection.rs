@@ -64,6 +64,7 @@ impl Injection {
             let result = registers.rax.cast_signed();
             let has_returned =
                 registers.rip != self.instruction && !is_at_entry(&registers) && result != RESTART_ALWAYS;
+
             match stop {
                 TraceStop::Syscall if has_returned && result < 0 => {
                     return Err(io::Error::from_raw_os_error(-result as i32));

@@ -299,6 +299,7 @@ mod tests {
             stable_hash(&(Some(1), None::<u8>)),
             stable_hash(&(None::<u8>, Some(1))),
         ];
+
         let distinct: std::collections::BTreeSet<u64> = hashes.into_iter().collect();
         assert_eq!(distinct.len(), hashes.len());
     }

@@ -9,12 +9,14 @@ fn golden_vectors_pin_the_key_scheme() {
     let mut stream = key.stream();
     expect!["[e7418e4deb7a4239, 5496befb8ad93c0f, 20d9fbf79bec4e30]"]
         .assert_eq(&format!("{:016x?}", [stream.next_word(), stream.next_word(), stream.next_word()]));
+
     let mut stream = Key::new(0, "node").stream();
     expect!["[7, 96, 10784276650080142953]"]
         .assert_eq(&format!("{:?}", [10, 1_000, u64::MAX].map(|bound| stream.below(bound))));
     let ms = Span::from_millis;
     let spans = [stream.span(ms(1), ms(100)), stream.exponential(ms(20)), stream.lognormal(ms(20), 0.5)];
     expect!["[8.789667ms, 39.451124ms, 6.268616ms]"].assert_eq(&format!("{spans:?}"));
+
     let mut order = [0, 1, 2, 3, 4, 5, 6, 7];
     stream.shuffle(&mut order);
     expect!["[4, 6, 5, 2, 0, 3, 7, 1]"].assert_eq(&format!("{order:?}"));
@@ -28,6 +30,7 @@ fn first_draws_of_neighbouring_keys_are_independent() {
     let mut counts = vec![0_u32; CELLS * CELLS];
     let mut previous = 0;
     let base = Key::new(1, "net");
+
     let mut draws = 0;
     for src in 0..64_u64 {
         for dst in 0..64_u64 {
@@ -40,6 +43,7 @@ fn first_draws_of_neighbouring_keys_are_independent() {
             }
         }
     }
+
     let mean = f64::from(draws) / counts.len() as f64;
     let chi_square: f64 = counts.iter().map(|c| (f64::from(*c) - mean) * (f64::from(*c) - mean) / mean).sum();
     let cells = counts.len() as f64;
@@ -66,6 +70,7 @@ fn distributions_have_their_means_and_medians() {
     let mean =
         (0..100_000).map(|_| stream.exponential(Span::from_millis(20)).as_secs_f64()).sum::<f64>() / 1e5;
     assert!((0.0197..0.0203).contains(&mean), "{mean}");
+
     let median = Span::from_millis(20);
     let above = (0..100_000).filter(|_| stream.lognormal(median, 0.5) > median).count();
     assert!((49_300..50_700).contains(&above), "{above}");
@@ -83,6 +88,7 @@ fn occurrence_counts_reset_at_each_instant() {
         assert_eq!(counter.count_and_record(now, (1, 2)), count);
         assert_eq!(counter.count_and_record(now, (count, 7)), 0);
     }
+
     assert_eq!(counter.count_and_record(later, (1, 2)), 0);
     counter.begin_batch(later, MayRepeat::No);
     assert_eq!((counter.count_and_record(later, (3, 4)), counter.count_and_record(later, (3, 4))), (0, 1));

@@ -33,6 +33,7 @@ pub fn to_os(text: &str) -> OsString {
                 None => bytes.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
             }
         }
+
         return std::os::unix::ffi::OsStringExt::from_vec(bytes);
     }
     text.into()

@@ -31,6 +31,7 @@ pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> V
                         link(&mut links, node, peer);
                         out_degree += 1;
                     }
+
                     if out_degree == outbound {
                         break;
                     }
@@ -49,6 +50,7 @@ pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> V
         }
         _ => {}
     }
+
     links.into_iter().map(|peers| peers.into_iter().map(NodeId).collect()).collect()
 }
 
@@ -81,16 +83,20 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
     let count = links.len();
     let mut ring: Vec<u32> = (0..count as u32).collect();
     stream.shuffle(&mut ring);
+
     let mut edges = Vec::new();
     for step in 1..=degree as usize / 2 {
         edges.extend((0..count).map(|i| [ring[i], ring[(i + step) % count]]));
     }
+
     if !degree.is_multiple_of(2) {
         edges.extend((0..count / 2).map(|i| [ring[i], ring[i + count / 2]]));
     }
+
     for [a, b] in &edges {
         link(links, *a, *b);
     }
+
     // The first `count` edges form the ring, and stay in place.
     let mut edges = edges.split_off(if degree >= 2 { count } else { 0 });
     for _ in 0..SWAPS_PER_LINK * edges.len() {
@@ -100,6 +106,7 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
         if stream.below(2) == 1 {
             (c, d) = (d, c);
         }
+
         if can_link(links, a, d) && can_link(links, c, b) {
             unlink(links, a, b);
             unlink(links, c, d);
@@ -136,13 +143,16 @@ mod tests {
                 is_even,
                 "{count} nodes, {degree} neighbours"
             );
+
             if !is_even {
                 continue;
             }
+
             let links = draw_links(topology, count, None);
             let has_degree = |peers: &Vec<NodeId>| peers.len() == degree as usize;
             assert!(links.iter().all(has_degree), "{count} nodes, {degree} neighbours");
             assert!(is_connected(&links) || degree == 1, "{count} nodes, {degree} neighbours");
+
             let is_mutual = |(node, peers): (usize, &Vec<NodeId>)| {
                 peers
                     .iter()

@@ -69,6 +69,7 @@ impl<'a> Canonicalizer<'a> {
             }
             self.write_value();
         }
+
         self.skip(']');
         self.output.push(']');
     }
@@ -81,18 +82,22 @@ impl<'a> Canonicalizer<'a> {
             if self.peek() == Some(',') {
                 self.skip(',');
             }
+
             let key = self.read_string();
             self.skip(':');
+
             // Write the value to an empty buffer, so that it can be sorted with its key.
             let outer_output = std::mem::take(&mut self.output);
             self.write_value();
             fields.push((key, std::mem::replace(&mut self.output, outer_output)));
         }
+
         self.skip('}');
         // `dedup_by` keeps the first of equal keys, so the last occurrence must come first.
         fields.reverse();
         fields.sort_by(|(a, _), (b, _)| a.cmp(b));
         fields.dedup_by(|(a, _), (b, _)| a == b);
+
         let fields: Vec<String> = fields.iter().map(|(key, value)| format!("{key}: {value}")).collect();
         _ = write!(self.output, "{{{}}}", fields.join(", "));
     }
@@ -106,6 +111,7 @@ impl<'a> Canonicalizer<'a> {
             is_escaped = c == '\\' && !is_escaped;
             is_end
         });
+
         // `end` does not count the two quotes.
         let string = self.take(end.map_or(self.input.len(), |end| end + 2));
         if string.contains('\\') { normalize_escapes(string) } else { string.to_owned() }
@@ -128,6 +134,7 @@ fn normalize_escapes(string: &str) -> String {
             }
             continue;
         }
+
         // `unread` now starts with the four hex digits of a `\u` escape, or with the ten bytes of a surrogate
         // pair such as `d83d\ude00`.
         let parse_hex = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
@@ -135,6 +142,7 @@ fn normalize_escapes(string: &str) -> String {
         let code_unit = parse_hex(unread).unwrap_or_default();
         let as_surrogate_pair = char::decode_utf16([code_unit, low_surrogate().unwrap_or_default()]).next();
         let as_single_unit = char::from_u32(code_unit.into());
+
         match (as_single_unit, as_surrogate_pair) {
             (Some(c), _) => {
                 push_escaped(&mut text, c);

@@ -49,11 +49,13 @@ impl Index {
         for values in new_values {
             self.hashes.extend(values.iter().map(fingerprint));
         }
+
         if self.hashes.len() >= self.heads.len() && self.heads.len() < MAX_CHAINS {
             let chains = (2 * self.hashes.len()).next_power_of_two().min(MAX_CHAINS);
             (self.heads, self.sums) = (vec![END; chains], vec![0; chains.div_ceil(CHAINS_PER_GROUP)]);
             self.prev.clear();
         }
+
         // Link each new position into its chain, and add its fingerprint to its group's sum.
         let start = self.prev.len();
         let Index { heads, sums, .. } = self;
@@ -82,6 +84,7 @@ impl Index {
             *bucket_sums = sum_by_bucket(hashes, modulus);
             return bucket_sums;
         }
+
         let (first_groups, later_groups) = group_sums.split_at(modulus as usize);
         bucket_sums.clear();
         bucket_sums.extend_from_slice(first_groups);
@@ -90,6 +93,7 @@ impl Index {
                 *sum = sum.wrapping_add(*term);
             }
         }
+
         for sum in bucket_sums.iter_mut() {
             *sum %= FINGERPRINTS;
         }
@@ -114,6 +118,7 @@ impl Index {
         if hashes.is_empty() {
             return Vec::new();
         }
+
         self.matches.clear(self.hashes.len());
         for hash in hashes {
             let mut pos = self.heads[*hash as usize & (self.heads.len() - 1)];
@@ -155,6 +160,7 @@ impl Index {
         /// Cost of visiting a chain, relative to scanning one fingerprint.
         /// It is high because of branch mispredictions.
         const COST_PER_CHAIN: usize = 16;
+
         const COST_PER_CHAIN_ENTRY: usize = 4;
         /// Maximum `modulus` for a scan, which needs a table with a flag for each bucket.
         const MAX_SCAN_BUCKETS: usize = 1_024;
@@ -162,6 +168,7 @@ impl Index {
         let chains_to_walk = self.heads.len() * buckets.len() / modulus as usize;
         let expected_matches = len * buckets.len() / modulus as usize;
         self.matches.clear(len);
+
         let is_scan_cheaper =
             len <= COST_PER_CHAIN * chains_to_walk + COST_PER_CHAIN_ENTRY * expected_matches;
         if self.has_aligned_buckets(modulus) && modulus as usize <= MAX_SCAN_BUCKETS && is_scan_cheaper {
@@ -170,10 +177,12 @@ impl Index {
             for bucket in in_range {
                 wanted[*bucket as usize] = 1;
             }
+
             let is_wanted = |hash: u64| u64::from(wanted[(hash & (modulus - 1)) as usize % MAX_SCAN_BUCKETS]);
             for (word, hashes) in self.matches.bits.iter_mut().zip(self.hashes.chunks(64)) {
                 *word = pack_bits(hashes, is_wanted);
             }
+
             self.matches.count = expected_matches;
         } else if self.has_aligned_buckets(modulus) {
             let Index { heads, prev, matches, .. } = self;

@@ -290,6 +290,7 @@ mod tests {
             assert_eq!(list.len(), plain.len());
             assert!(list.iter().eq(&plain));
             assert_eq!(format!("{list:?}"), format!("{plain:?}"));
+
             let json = serde_json::to_string(&list).unwrap();
             assert_eq!(json, serde_json::to_string(&plain).unwrap());
             assert_eq!(serde_json::from_str::<ValueList>(&json).unwrap(), list);
@@ -305,6 +306,7 @@ mod tests {
             assert_eq!(hash_of(&grown.to_list()), hash_of(&list(&values[..length])), "{length} values");
             grown.push(Value::from(values[length]));
         }
+
         for index in values.clone() {
             let mut others = values.clone();
             others[index as usize] = 1_000;
@@ -314,6 +316,7 @@ mod tests {
                 "lists that differ at index {index} have different hashes"
             );
         }
+
         assert_ne!(hash_of(&list(&values[..64])), hash_of(&list(&values[..63])));
     }
 
@@ -324,16 +327,19 @@ mod tests {
         for value in &plain[..130] {
             blocks.push(value.clone());
         }
+
         let first = blocks.to_list();
         for value in &plain[130..] {
             blocks.push(value.clone());
         }
+
         let second = blocks.to_list();
         assert!(second.iter().eq(&plain) && first.iter().eq(&plain[..130]));
         for start in [0, 1, 63, 64, 127, 128, 139, 140] {
             assert!(blocks.iter_from(start).eq(&plain[start..]), "beyond {start}");
             assert!(blocks.slices_from(start).flatten().eq(&plain[start..]), "slices beyond {start}");
         }
+
         assert!((0..140).all(|index| *blocks.get(index) == plain[index]));
         let shared = first.blocks().zip(second.blocks()).filter(|(a, b)| std::ptr::eq(*a, *b));
         assert_eq!(shared.count(), 2);

@@ -70,6 +70,7 @@ impl IndexedValues {
         if let Some(integer) = value.as_index().filter(|integer| *integer < max_slots) {
             let old_len = self.small_ints.len();
             self.small_ints.resize((integer + 1).next_power_of_two().max(MIN_SLOTS), 0);
+
             // Enter the integers that `small_ints` now covers.
             // Their hash table entries remain, but are no longer used.
             for (pos, member) in (1..).zip(self.values.iter_from(0)) {
@@ -79,16 +80,20 @@ impl IndexedValues {
                     *slot = pos;
                 }
             }
+
             return self.insert_full(value);
         }
+
         let pos = self.next_position();
         let IndexedValues { values, positions, .. } = self;
         let is_equal = |pos: &u32| values.get(*pos as usize) == value;
         let hash = |pos: &u32| hash_of(values.get(*pos as usize));
+
         match positions.entry(hash_of(value), is_equal, hash) {
             Entry::Occupied(entry) => return (*entry.get(), false),
             Entry::Vacant(vacant) => vacant.insert(pos),
         };
+
         values.push(value.clone());
         (pos, true)
     }

@@ -52,6 +52,7 @@ impl ValueSizes {
             Distribution::Exponential { mean } => stream().exponential(as_span(mean)),
             Distribution::Lognormal { median, sigma } => stream().lognormal(as_span(median), sigma),
         };
+
         ByteSize::from_bytes(bytes_as_span.as_nanos())
     }
 }

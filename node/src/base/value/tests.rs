@@ -21,6 +21,7 @@ fn a_value_is_echoed_as_it_was_written() {
         let value: Value = serde_json::from_str(text).unwrap();
         assert_eq!(serde_json::to_string(&value).unwrap(), text);
     }
+
     let spaced = Value::parse(" { \"b\" :[1,2 , \"x , y\"],\"a\":{} } ").unwrap();
     assert_eq!(spaced.text(), r#"{"b": [1, 2, "x , y"], "a": {}}"#);
     assert_eq!(std::mem::size_of::<Value>(), 16);
@@ -43,9 +44,11 @@ fn values_are_equal_when_every_library_reads_the_same() {
         assert!(!a.is_confusable_with(&b), "{a} {b}");
         assert_eq!([&a, &b].into_iter().cloned().collect::<ValueSet>().len(), 1);
     }
+
     for (a, b) in [("1", "1.0"), ("\"1\"", "1"), ("0", "0.0")] {
         assert!(value(a) != value(b) && value(a).is_confusable_with(&value(b)), "{a} {b}");
     }
+
     assert!(
         !value("1").is_confusable_with(&value("2")) && !value("\"a\"").is_confusable_with(&value("\"b\""))
     );
@@ -75,6 +78,7 @@ fn a_set_keeps_the_order_of_arrival_and_each_value_once() {
     for (number, is_new) in [(5, true), (5, false), (3, true), (5, false), (3, false), (9, true)] {
         assert_eq!(set.insert(Value::from(number)), is_new, "{number}");
     }
+
     assert_eq!(serde_json::to_string(&set).unwrap(), "[5,3,9]");
     assert_eq!(serde_json::from_str::<ValueSet>("[5,3,9,3]").unwrap(), set);
     assert!(set.contains(&Value::from(3)) && set.len() == 3);

@@ -48,10 +48,12 @@ impl Record {
         if format != FORMAT {
             return Err(DataError::UnknownFormat { file: file.to_owned(), format });
         }
+
         let Checked { crc32, data } = serde_json::from_slice(bytes).map_err(invalid)?;
         if crc32 != crc32fast::hash(data.get().as_bytes()) {
             return Err(damaged("its checksum does not match".to_owned()));
         }
+
         let record: Record = serde_json::from_str(data.get()).map_err(invalid)?;
         if record.starts == 0 {
             return Err(damaged("`starts` is 0".to_owned()));
@@ -73,6 +75,7 @@ pub(crate) fn encode_state<D: Data>(state: &D) -> Result<Box<RawValue>, DataErro
     let json = to_raw_value(state).map_err(|error| {
         refuse(format!("{error}; if a map has other keys than strings or numbers, use a list of pairs"))
     })?;
+
     let parsed: D =
         decode_state(&json).map_err(|error| refuse(format!("it cannot be read back: {error}")))?;
     if hash_of(&parsed) != hash_of(state) {
@@ -106,6 +109,7 @@ mod tests {
             Record { starts: 1, state: encode_state(&[17, 4]).unwrap(), ..Record::default() }.to_bytes();
         let parse = |bytes: &[u8]| Record::parse(bytes, Path::new("state.json"));
         assert_eq!(parse(&bytes).unwrap().state.get(), "[17,4]");
+
         for index in 0..bytes.trim_ascii_end().len() {
             assert!(parse(&bytes[..index]).is_err(), "{index} bytes");
             for bit in 0..8 {

@@ -100,6 +100,7 @@ fn only_the_effects_that_follow_a_sync_wait_for_its_store() {
             Action::Send(_, Message::Synced),
         ]
     );
+
     assert!(is_in_order, "{actions:?}");
 }
 

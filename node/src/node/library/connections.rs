@@ -191,6 +191,7 @@ impl<M: Clone> Connections<M> {
                 return arrivals;
             }
         }
+
         let connection = self.peers.get_mut(&from).expect("the connection is known or new");
         connection.remote_id = Some(ends.sender);
         connection.received_at = ctx.now();
@@ -217,6 +218,7 @@ impl<M: Clone> Connections<M> {
         let tick = Span::from_nanos((self.timeout.as_nanos() / TICKS_PER_TIMEOUT).max(1));
         let keep_alive_interval = Span::from_nanos(tick.as_nanos() * TICKS_PER_KEEP_ALIVE);
         ctx.set_timer(timer, tick);
+
         let has_expired = |since: Time| now.since(since) > self.timeout;
         let is_broken = |connection: &Connection<M>| {
             has_expired(connection.received_at)
@@ -227,6 +229,7 @@ impl<M: Clone> Connections<M> {
         for peer in &broken {
             self.close(ctx, *peer);
         }
+
         for (peer, connection) in &mut self.peers {
             let ends = connection.ends();
             let first_seq = connection.acked;
@@ -236,6 +239,7 @@ impl<M: Clone> Connections<M> {
                     ctx.send(*peer, Frame::Data { ends, number, content: outgoing.content.clone() });
                 }
             }
+
             // Keep-alive: without it, an idle connection would time out.
             if connection.remote_id.is_some() && now.since(connection.sent_at) >= keep_alive_interval {
                 connection.sent_at = now;

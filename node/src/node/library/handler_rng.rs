@@ -81,6 +81,7 @@ impl<'a, N: Node> Context<'a, N> {
                 CURRENT_RNG.set(self.0.take());
             }
         }
+
         // Derive a separate stream, because `action` may also draw from `ctx.rng()`.
         let stream = Key::new(self.rng().next_word(), "library").stream();
         let _restore = Restore(CURRENT_RNG.replace(Some(stream)));

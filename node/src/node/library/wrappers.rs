@@ -181,6 +181,7 @@ fn find_name(content: &dyn Debug) -> &'static str {
     if let Some(known) = names.get(name.as_str()) {
         return known;
     }
+
     let name = name.leak();
     names.insert(name);
     name

@@ -68,6 +68,7 @@ pub(super) fn take_role(role: &str, files: &mut Files) -> serde_json::Result<Box
     if let Some(state) = files.shift_remove(&format!("{role}.file")) {
         return Ok(state);
     }
+
     let prefix = format!("{role}/");
     let fields = files.extract_if(.., |name, _| name.starts_with(&prefix));
     to_raw_value(&fields.map(|(name, file)| (name[prefix.len()..].to_owned(), file)).collect::<Files>())

@@ -88,6 +88,7 @@ impl<R: RoleList> Hosted<R> {
             Effect::Emit(event) => Effect::Emit(event),
             Effect::Ask(service, question, ask) => Effect::Ask(service, question, ask),
         };
+
         outer.receivers.append(&mut self.outbox.receivers);
         outer.effects.extend(self.outbox.effects.drain(..).map(|effect| match effect {
             QueuedEffect::SendToMany(count, message) => QueuedEffect::SendToMany(count, message),

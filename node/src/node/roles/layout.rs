@@ -81,6 +81,7 @@ impl RoleLayout {
         if names.iter().all(|name| self.find_named_role(name).is_some()) {
             names.sort_by_key(|name| self.find_named_role(name).map(|role| role.ids.start));
         }
+
         for role in &self.0 {
             for node in role.nodes(names.len() as u32) {
                 let name = &names[node.index()];
@@ -127,6 +128,7 @@ impl RoleLayout {
                     "{name:?} cannot be the `NAME` of a role; use a word such as \"replica\""
                 ));
             }
+
             if self.0[..index].iter().any(|earlier| earlier.name == name) {
                 return Some(format!("two roles have the `NAME` {name:?}; rename one"));
             }

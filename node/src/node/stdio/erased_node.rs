@@ -182,6 +182,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         if !self.has_folder {
             self.driver().skip_stores();
         }
+
         let mut effects = Vec::new();
         while let Some(action) = self.driver().next_action() {
             let effect = match action {

@@ -73,6 +73,7 @@ pub fn serve(
     if let Some(error) = host.serialization_error() {
         return Err(error.clone().into());
     }
+
     let (sender, receiver) = sync_channel(MAX_UNREAD_LINES);
     // All handlers run on the current thread.
     let reader = std::thread::Builder::new().spawn(move || read_lines(input, &sender));
@@ -80,6 +81,7 @@ pub fn serve(
     #[expect(clippy::disallowed_methods, reason = "this host runs in real time")]
     let start = Instant::now();
     let age = host.folder.as_ref().map_or(Span::ZERO, DataFolder::age);
+
     loop {
         let now = || Time::from_nanos(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX)) + age;
         let timeout = host.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos()));
@@ -88,25 +90,30 @@ pub fn serve(
             Some(timeout) => receiver.recv_timeout(timeout),
         };
         let is_input_open = !matches!(event, Err(RecvTimeoutError::Disconnected));
+
         match event {
             Ok(ReaderEvent::Line(line)) => host.line(&line, now()),
             Ok(ReaderEvent::TooLong) => host.skip_long_line(),
             Ok(ReaderEvent::Failed(error)) => return Err(error.into()),
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
         }
+
         host.fire(now());
         let out = host.take_output();
         for line in &out.log {
             // Errors are ignored: stderr may be closed, and there is no other place to report an error.
             _ = writeln!(log, "rumormill: {line}");
         }
+
         for note in &out.notes {
             _ = log.write_all(format!("{note}\n").as_bytes());
         }
+
         match store_and_write(&mut host, &out.lines, output) {
             Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
             result => result?,
         }
+
         if let Some(error) = host.serialization_error() {
             return Err(error.clone().into());
         }
@@ -142,6 +149,7 @@ fn read_lines(input: Box<dyn Read + Send>, sender: &SyncSender<ReaderEvent>) {
             Ok(_) => ReaderEvent::Line(line),
             Err(error) => ReaderEvent::Failed(error),
         };
+
         let failed = matches!(event, ReaderEvent::Failed(_));
         if sender.send(event).is_err() || failed {
             return;

@@ -51,6 +51,7 @@ fn hash_parts<H: Hasher>(json: &str, state: &mut H) {
         }
         hash_parts(json, state);
     };
+
     if json.starts_with('[') {
         let items = serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
         for item in items {

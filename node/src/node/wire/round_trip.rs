@@ -80,12 +80,14 @@ impl RoundTripCheck<'_> {
             }
             text => text,
         })?;
+
         if body.len() > LONGEST_LINE {
             return Err(format!(
                 "it has {} bytes, but a line may have at most {LONGEST_LINE}; send smaller messages",
                 body.len()
             ));
         }
+
         // Send the body through a complete line.
         // If the envelope does not come back intact, a field of the payload has overwritten it.
         let mut line = Vec::new();
@@ -98,6 +100,7 @@ impl RoundTripCheck<'_> {
         if RESERVED_TYPES.contains(&tag.as_ref()) {
             return Err(format!("its type is {tag:?}, which Maelstrom reserves; choose another name"));
         }
+
         let reason = match (self.parse)(tag, parsed.body) {
             Ok((hash, _)) if hash == self.hash => return Ok(body),
             Ok((_, parsed)) => format!(
@@ -115,6 +118,7 @@ impl RoundTripCheck<'_> {
                 format!("it is serialized as {}, which cannot be parsed: {error}", abbreviate(&body))
             }
         };
+
         // If the round trip succeeds without the envelope, a payload field collides with an envelope key such
         // as `msg_id`.
         let passes_alone = (self.parse)(tag, &body).is_ok_and(|(hash, _)| hash == self.hash);

@@ -22,6 +22,7 @@ impl Listed {
         if !ids.is_sorted() {
             ids.sort_unstable();
         }
+
         let mut ranges: Vec<(u32, u32)> = Vec::new();
         for id in ids {
             match ranges.last_mut() {
@@ -71,6 +72,7 @@ impl<'de> Deserialize<'de> for Listed {
                 Ok(Listed::from_ids(nodes))
             }
         }
+
         deserializer.deserialize_seq(NodeNamesVisitor)
     }
 }

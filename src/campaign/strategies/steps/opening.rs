@@ -30,6 +30,7 @@ pub(super) fn list_lines(aim: &Aim<'_>, tasks: &[UsualTask], stream: &mut Stream
     let to_outage = |cue, absence, node| {
         Line::new(cue, Effect::Absence(absence), Target::Node(node), scale(aim.unit, OUTAGE_UNITS))
     };
+
     // Replicas would bring back what one of them has lost.
     let power_loss = [Absence::CrashOfRole, Absence::Crash].into_iter().find(|absence| has(*absence));
     let kill = has(Absence::Kill).then_some(Absence::Kill);
@@ -39,6 +40,7 @@ pub(super) fn list_lines(aim: &Aim<'_>, tasks: &[UsualTask], stream: &mut Stream
     let cues = list_acknowledgements(tasks);
     let power_losses = power_loss.into_iter().cycle().take(count_repeats(cues.len()));
     let outages: Vec<_> = kill.into_iter().chain(power_losses).collect();
+
     for nodes in list_storing_roles(aim, tasks) {
         for cue in &cues {
             lines.extend(
@@ -82,6 +84,7 @@ fn list_acknowledgements(tasks: &[UsualTask]) -> Vec<Cue> {
         });
         cues.extend(response.map(|index| Cue::At(task.to_anchor(index))));
     }
+
     cues.truncate(MAX_TYPES);
     if cues.is_empty() { vec![Cue::Now] } else { cues }
 }

@@ -58,6 +58,7 @@ pub(super) fn list_pairs(planner: &Planner<'_>) -> Vec<Pair> {
         absences: planner.list_absences(),
         replicas: planner.list_replicas(),
     };
+
     let mut pairs = Vec::new();
     for (task, usual) in planner.measured.calm.tasks.iter().enumerate() {
         let steps: Vec<_> = usual.steps.iter().map(|(step, _)| *step).collect();
@@ -89,6 +90,7 @@ impl Rules<'_> {
                 && self.absences.contains(&absence)
                 && absence.is_allowed(step.node, &self.scope)
         };
+
         let is_in_scope = step.is_of_node() && self.scope.nodes.contains(step.node);
         let previous = steps.iter().rposition(|other| other.at < step.at);
 
@@ -123,6 +125,7 @@ impl Rules<'_> {
             }
             _ => return None,
         };
+
         let before_sending = steps.iter().rposition(|other| other.at < arrival.sent);
         let is_from_node = matches!(arrival.src, PacketHost::Node(_));
         let is_whole = matches!(arrival.transport, Transport::Datagram | Transport::Message);
@@ -225,10 +228,12 @@ impl Aim<'_> {
         let (step, _) = task.steps[pair.step];
         let (trigger, _) = task.steps[pair.trigger];
         let role = self.list_role(step.node);
+
         let mut lasts = stream.pick_one(&list_lengths(pair.fault, self.unit, self.scenario.timeout));
         if pair.fault.is_outage() && lasts <= scale(self.unit, QUICK_UNITS) {
             lasts = stream.span(TICK, lasts);
         }
+
         // The fault must last until the step, also if that is the one of the next repetition.
         let is_next = pair.fault.hits_message() && pair.trigger == pair.step;
         lasts = lasts + if is_next { task.period } else { step.at.since(trigger.at) };
@@ -252,6 +257,7 @@ impl Aim<'_> {
                 given(self.to_message_fault(pair.fault, step, trigger.node)?)
             }
         };
+
         Some(Line::new(Cue::At(task.to_anchor(pair.trigger)), effect, Target::Actor, lasts))
     }
 
@@ -262,10 +268,12 @@ impl Aim<'_> {
             |host| if let PacketHost::Node(node) = host { Some(self.list_role(node)) } else { None };
         let senders = to_role(src);
         let receivers = to_role(dst);
+
         // If another node triggers the fault, any node of the role may be the one that deals with the client.
         let to_served = |role: NodeSet| {
             if step.node == trigger { NodeSet::from_nodes(role.iter().next()) } else { role }
         };
+
         Some(match (fault, senders, receivers) {
             (StepFault::Reset, Some(senders), receivers) => {
                 let mut reset = self.scope.connections_of(senders.iter().next()?)?;

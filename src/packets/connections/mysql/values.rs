@@ -57,6 +57,7 @@ impl Parameters {
         if self.count == 0 {
             return Some(values);
         }
+
         let nulls = body.take(self.count.div_ceil(8))?;
         if body.take_byte()? == 1 {
             self.types.clear();
@@ -120,12 +121,14 @@ pub(super) fn take_row(mut body: Bytes<'_>, columns: &[Column], format: RowForma
         RowFormat::Binary => body.take((FIRST_NULL_BIT + columns.len()).div_ceil(8) as u64)?,
         RowFormat::Text => &[],
     };
+
     let take_value = |(index, column): (usize, &Column)| match format {
         RowFormat::Binary if has_bit(nulls, FIRST_NULL_BIT + index) => Some(NULL.to_owned()),
         RowFormat::Binary => take_binary(&mut body, column.type_id),
         RowFormat::Text if body.0.starts_with(&[0xfb]) => body.take(1).map(|_| NULL.to_owned()),
         RowFormat::Text => take_string(&mut body).map(to_literal),
     };
+
     columns.iter().enumerate().map(take_value).collect()
 }
 
@@ -142,6 +145,7 @@ fn take_binary(body: &mut Bytes<'_>, type_id: u64) -> Option<String> {
         }
         _ => return take_string(body).map(to_literal),
     };
+
     let bits = body.take_little_endian(width)?;
     Some(if type_id & UNSIGNED_TYPE == 0 { to_signed(bits, width).to_string() } else { bits.to_string() })
 }

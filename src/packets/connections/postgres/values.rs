@@ -51,6 +51,7 @@ pub(super) fn describe_binary(data: &[u8], type_id: Option<u64>) -> String {
         (type_id, _) if ARRAYS.contains(&type_id) => describe_array(Bytes(data)),
         _ => None,
     };
+
     text.unwrap_or_else(|| to_literal(data))
 }
 
@@ -67,6 +68,7 @@ fn format_date(days: i64) -> String {
             }
             day -= length;
         }
+
         year += 1;
     }
 }
@@ -81,6 +83,7 @@ fn describe_numeric(mut data: Bytes<'_>) -> Option<String> {
         0x4000 => "-",
         _ => return None,
     };
+
     let decimals = data.take_big_endian(2)? as usize;
     let digits: Vec<u64> = (0..count).map(|_| data.take_big_endian(2)).collect::<Option<_>>()?;
 
@@ -102,6 +105,7 @@ fn describe_array(mut data: Bytes<'_>) -> Option<String> {
     if dimensions > 1 || ARRAYS.contains(&item_type) {
         return None;
     }
+
     data.take(8 * dimensions)?;
 
     let mut items = Vec::new();
@@ -112,5 +116,6 @@ fn describe_array(mut data: Bytes<'_>) -> Option<String> {
             describe_binary(data.take(length)?, Some(item_type))
         });
     }
+
     Some(format!("ARRAY[{}]", items.join(", ")))
 }

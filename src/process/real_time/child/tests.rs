@@ -11,6 +11,7 @@ fn read_events(chunks: &[&[u8]]) -> Vec<String> {
     let chunks = chunks
         .iter()
         .fold(Box::new(io::empty()) as Box<dyn Read>, |reader, chunk| Box::new(reader.chain(*chunk)));
+
     read_stdout(chunks, |event| {
         events.borrow_mut().push(match event {
             StdoutEvent::Line(line) => format!("line {}", String::from_utf8_lossy(&line)),

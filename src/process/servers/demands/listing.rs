@@ -86,6 +86,7 @@ impl Part {
                 Some(_) | None => (vec![String::new()], Some(Defect::NoBody(json.to_owned()))),
             }
         };
+
         Part { pages, earlier_pages, key, read: Some(position), defect }
     }
 
@@ -157,6 +158,7 @@ impl Listing {
             !reads_one_page
                 || matches!(defect, Defect::Truncated | Defect::NoBody(_) | Defect::Gap(Gap::Encoded(_)))
         };
+
         let shorter = "send fewer requests, or let the check run a command";
         let (words, advice) = match self.parts.iter().flat_map(|part| &part.defect).find(matters)? {
             Defect::Truncated => ("has more than 1 MiB".to_owned(), shorter),
@@ -184,6 +186,7 @@ impl Listing {
                 "let the client print {\"status\": 200, \"body\": TEXT}, and an error for any other status",
             ),
         };
+
         Some(Objection::Unclear {
             text: format!("the response to {} {words}", self.name),
             advice: advice.to_owned(),
@@ -237,6 +240,7 @@ impl Listing {
             if check.equal && to_compared(&part.earlier_pages, check) != part.to_compared(check) {
                 return true;
             }
+
             let writes = list_writes(history, check.of(), &|_| true);
             let finder = IdFinder::new(writes.iter().map(|write| write.id.as_str()).collect());
             let count = |pages: &[String]| {
@@ -245,11 +249,14 @@ impl Listing {
                     check.layout.ids.as_ref(),
                 )
             };
+
             check.demand.is_about_writes() && count(&part.earlier_pages) != count(&part.pages)
         };
+
         if !self.parts.iter().filter(|part| !part.earlier_pages.is_empty()).any(has_changed) {
             return None;
         }
+
         Some(Objection::Unclear {
             text: format!("{} changed while its pages were read", self.name),
             advice: String::new(),
@@ -267,11 +274,13 @@ impl Listing {
         let quote = |lines: &[&str]| {
             lines.get(index).map_or("nothing".to_owned(), |line| format!("`{}`", shorten(line)))
         };
+
         let place = if lines.len().max(expected.len()) > 1 {
             format!(" in line {}", index + 1)
         } else {
             String::new()
         };
+
         Some(Mismatch {
             text: format!("{} has {}{place}, but should have {}", self.name, quote(&lines), quote(&expected)),
             // A smaller run must not get from too much to too little, which it may print only because it has
@@ -307,6 +316,7 @@ impl Listing {
             quote(&our_text),
             quote(&their_text)
         );
+
         let cited = ours.read.into_iter().chain(theirs.read).collect();
         Some((
             Mismatch {
@@ -377,11 +387,13 @@ pub(in crate::process::servers) fn list_responses(
         history.iter().filter(|entry| entry.phase == Phase::Final).map(|entry| entry.node).collect();
     let served = clients.outcomes.with_serving_nodes(history);
     let kind = shorten(&template.kind());
+
     let mut listings = Vec::new();
     for node in &asked {
         let parts = find_responses(site, *node, template, history)?;
         let servers: Vec<_> = parts.iter().filter_map(|part| Some(served[part.read?].node)).collect();
         let failure = clients.outcomes.last_failures.get(node);
+
         let mut listing = Listing {
             name: format!("`{kind}`"),
             parts,
@@ -390,17 +402,21 @@ pub(in crate::process::servers) fn list_responses(
             may_repeat_parts: !template.has_key(),
             doubt: None,
         };
+
         if asked.len() > 1 {
             listing.name += &format!(" on {}", servers[0]);
         }
+
         if servers.iter().any(|server| server != node)
             && let Some((_, failure)) = failure
         {
             let text = format!("does not cover {node}, which did not serve `{kind}`: {failure}");
             listing.doubt = Some(printable(&text));
         }
+
         listings.push(listing);
     }
+
     (!listings.is_empty()).then_some(listings)
 }
 
@@ -417,6 +433,7 @@ fn find_responses(
                 && HttpRequest::from_json(&entry.request.text)
                     .is_some_and(|request| request.is_same_as(&read))
         })?;
+
         let Outcome::Ok(response) = &history[position].outcome else { return None };
         Some(Part::of_response(&response.text, read.key, position))
     };

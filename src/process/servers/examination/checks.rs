@@ -109,6 +109,7 @@ impl Examiner<'_, '_> {
             self.record_pass(passed.name, passed.doubt);
             self.warn_of_omitted_writes(passed.name, passed.check);
         }
+
         for mut failing in results.failing {
             self.record_coverage(failing.name, failing.check, &failing.timed.failure.cited);
             self.compare_with_run_without_faults(&mut failing);
@@ -134,6 +135,7 @@ impl Examiner<'_, '_> {
         {
             return;
         }
+
         let Some(other) = self.run.find_failure_without_faults(failing.name) else { return };
 
         // What more time cannot change, such as a record that is there twice, is not explained by a listing
@@ -141,6 +143,7 @@ impl Examiner<'_, '_> {
         if other.outlook != failure.outlook {
             return;
         }
+
         if !is_caused_by_node(&other.problem) {
             *failure = other;
             failing.first_sentence = failure.problem.text.clone();
@@ -194,6 +197,7 @@ impl Examiner<'_, '_> {
                 failing.iter().enumerate().filter_map(|(index, check)| Some((check.next_time()?, index)));
             let Some((time, index)) = times.min() else { return Ok(()) };
             self.wait_until(time)?;
+
             if let Some(passed) = self.retry(&mut failing[index], history)? {
                 failing.remove(index);
                 results.passed.push(passed);
@@ -287,11 +291,13 @@ impl Examiner<'_, '_> {
                     "the check {} passed when it was repeated, but not in a second run in which it began that late",
                     printable(name)
                 );
+
                 self.servers()
                     .site
                     .run
                     .check_warnings
                     .push((text, WarningKind::of(&("unconfirmed pass", name))));
+
                 failing.timed.failure.outlook = Outlook::Final;
             }
             Answer::Wrong(wrong) if wrong.failure.problem.text != failing.timed.failure.problem.text => {
@@ -340,6 +346,7 @@ impl Examiner<'_, '_> {
         if let Some((heading, lines)) = quote {
             run.incidents.add_quote_of_check(&failure.problem.kind, heading.to_owned(), lines);
         }
+
         if first_sentence != failure.problem.text {
             let heading = format!("{FIRST_ANSWER_HEADING} {name} said");
             run.incidents.add_quote_of_check(&failure.problem.kind, heading, vec![first_sentence]);
@@ -350,6 +357,7 @@ impl Examiner<'_, '_> {
             Some(_) => format_span(retries.waited()),
             None => self.patience.name_limit(),
         };
+
         match failure.outlook {
             Outlook::Lagging if retries.is_changing() => {
                 let text = format!(
@@ -372,6 +380,7 @@ impl Examiner<'_, '_> {
             }
             Outlook::Lagging | Outlook::Open | Outlook::Final => {}
         }
+
         self.result.failures.push(timed);
     }
 
@@ -387,6 +396,7 @@ impl Examiner<'_, '_> {
                 list_responses(&servers.site, &servers.clients, template, &history.entries)
             })
             .unwrap_or_default();
+
         for position in listings.iter().flat_map(Listing::list_reads) {
             let first = &history.entries[position];
             let later =
@@ -424,6 +434,7 @@ impl Examiner<'_, '_> {
                 Err(failure) => to_wrong_answer(failure, None, 0),
             },
         };
+
         if let Answer::Wrong(wrong) = &mut answer {
             for position in &mut wrong.failure.cited {
                 *position = history.positions[*position];
@@ -444,6 +455,7 @@ impl Examiner<'_, '_> {
         else {
             return Answer::Missing;
         };
+
         match servers.checks.judge_listings(
             &servers.site,
             name,
@@ -472,6 +484,7 @@ impl Examiner<'_, '_> {
         self.with_servers(|servers| {
             servers.checks.begin_check(&mut servers.site, name, check, &history.lines, start)
         });
+
         loop {
             self.pause(stretch_pause(POLL_INTERVAL, self.now().since(start)))?;
             let waited = self.now().since(start);
@@ -497,6 +510,7 @@ impl Examiner<'_, '_> {
                     )
                 }
             };
+
             if waited >= self.patience.limit {
                 servers.checks.abandon_check(&mut servers.site);
                 let failure = to_failure(name, text, "did not end".to_owned(), &[host]);
@@ -516,6 +530,7 @@ impl Examiner<'_, '_> {
         if let Some((host, end)) = results.iter().find(|(_, end)| end.status != 0) {
             let Findings { sentence, cause, cited, is_complete } =
                 parse_findings(check, end, history.entries.len());
+
             // `to_identity` rewrites words, after which the masking would not find a secret.
             let cause = self.servers().site.run.secrets.mask(&cause);
             let identity = to_identity(&cause, &list_data_words(&history.entries));
@@ -524,9 +539,11 @@ impl Examiner<'_, '_> {
             if check.command().is_some_and(|command| advise_on_shell_status(command, end.status).is_some()) {
                 failure.outlook = Outlook::Final;
             }
+
             let quote = (!is_complete).then(|| ("The check printed", end.last_lines()));
             return to_wrong_answer(failure, quote, output_hash);
         }
+
         if check.equal
             && let Some((text, hosts)) = find_difference(results)
         {

@@ -30,6 +30,7 @@ impl Examiner<'_, '_> {
         if !check.demand.is_about_writes() || check.of().is_some() {
             return;
         }
+
         let (covered, omitted) = self.divide_writes(name);
         if omitted.is_empty() {
             return;
@@ -40,6 +41,7 @@ impl Examiner<'_, '_> {
             "the check {name} leaves out `{}`, which it does not list without faults",
             omitted.join("` and `")
         );
+
         let kinds = list_kinds(&covered);
         // If all checks have `of`, nothing tells that one of them keeps deleted ids.
         let can_confirm = !kinds.is_empty() && !kinds.iter().any(|kind| listed.keeps_deleted(name, kind));
@@ -53,6 +55,7 @@ impl Examiner<'_, '_> {
             let advice = format!("if that is right, add of = {value}");
             text += &format!(". {}", self.deployment.advise(&format!("checks.{name}"), &advice));
         }
+
         let kind = WarningKind::about(WarningTopic::LeftOut, &("omitted writes", name));
         self.servers().site.run.check_warnings.push((printable(&text), kind));
     }
@@ -62,6 +65,7 @@ impl Examiner<'_, '_> {
         if !check.demand.is_about_writes() || check.of().is_some() {
             return;
         }
+
         let (mut covered, omitted) = self.divide_writes(name);
         covered.extend(omitted.into_iter().filter(|write| cited.contains(&write.position)));
 

@@ -38,6 +38,7 @@ pub(super) struct Findings {
 pub(super) fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usize) -> Findings {
     let mut cited = Vec::new();
     let mut others = Vec::new();
+
     // With a demand, stdout is data, and does not say why the command has failed.
     let stdout = if matches!(check.demand, Demand::Nothing) { &end.stdout[..] } else { &[] };
     for line in stdout.iter().map(|line| decode_log_line(line)) {
@@ -50,6 +51,7 @@ pub(super) fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usiz
             None => others.push(line),
         }
     }
+
     let advice = check.command().and_then(|command| advise_on_shell_status(command, end.status));
     let words = match (others.first().cloned().or_else(|| exit_cause(&end.stderr)), advice) {
         (Some(words), None) => words,
@@ -65,6 +67,7 @@ pub(super) fn parse_findings(check: &Check, end: &TaskEnd, operation_count: usiz
         }
         Some(_) | None => clean_log_line(&words),
     };
+
     Findings {
         sentence,
         cause,
@@ -91,12 +94,14 @@ pub(super) fn explain_empty_pass(
             quote(line)
         ));
     }
+
     let is_error = |line: &&String| ERROR_WORDS.iter().any(|word| line.to_lowercase().contains(word));
     if matches!(check.demand, Demand::Prints(_))
         && let Some(line) = results.iter().flat_map(|(_, end)| &end.stderr).find(is_error)
     {
         return Some(format!("it printed what it should, but stderr has {}", quote(line)));
     }
+
     if !check.equal {
         return None;
     }
@@ -117,6 +122,7 @@ pub(super) fn explain_empty_pass(
     } else {
         return None;
     };
+
     let cause = exit_cause(&first.stderr).map(|line| format!("; stderr has {}", quote(&line)));
     Some(format!("it printed {output} on all nodes{}", cause.unwrap_or_default()))
 }
@@ -129,6 +135,7 @@ pub(super) fn find_difference(results: &[(NodeId, TaskEnd)]) -> Option<(String, 
     let quote = |end: &TaskEnd| {
         end.stdout.get(index).map_or("missing".to_owned(), |line| format!("`{}`", shorten_line(line)))
     };
+
     let text = format!(
         "the replicas differ: line {} is {} on {first}, but {} on {other}",
         index + 1,

@@ -75,6 +75,7 @@ impl Examiner<'_, '_> {
             is_load_shrunk: self.servers().checks.is_load_shrunk,
             templates: self.deployment.clients.list_kinds(),
         };
+
         let mut probed = Probed { ending, control: None, stuck_clients: Vec::new() };
 
         let outcome = self.collect_ending(&mut probed);
@@ -86,6 +87,7 @@ impl Examiner<'_, '_> {
             self.result.doubts.push((text, WarningKind::of(&"exit after a duplicate")));
             return Ok(());
         }
+
         outcome?;
 
         for doubt in probed.judge() {
@@ -130,6 +132,7 @@ impl Examiner<'_, '_> {
         nodes.retain(|node| {
             !self.servers().site.is_gone(*node) && !self.run.may_stay_unready(*node, self.deployment)
         });
+
         self.watch_quitting_servers(&nodes);
         for node in &nodes {
             require_ready_again(&mut self.servers().site, *node, start);
@@ -162,9 +165,11 @@ impl Examiner<'_, '_> {
             if now >= start + MAX_WAIT_BESIDE_FROZEN && nodes.iter().any(|node| unready.contains(node)) {
                 servers.clients.release_frozen(&mut servers.site, now);
             }
+
             for node in &nodes {
                 await_unless_ready(&mut servers.site, *node, now);
             }
+
             drop(guard);
             self.pause(stretch_pause(POLL_INTERVAL, now.since(start)))?;
         }
@@ -209,6 +214,7 @@ impl Examiner<'_, '_> {
             }
             attempts.push(attempt);
         }
+
         let answers = Answers::new(
             attempts,
             servers.site.list_reachable(),
@@ -262,6 +268,7 @@ impl Examiner<'_, '_> {
                 Some(_) if round_start >= deadline => break,
                 Some(_) => {}
             }
+
             // A node that serves must show a series of successes, which needs no pauses.
             let is_serving = |doubt: &Doubt| match doubt.symptom {
                 Symptom::SilentNode(index) | Symptom::UnservedType(index) | Symptom::Unproven(index) => {
@@ -270,6 +277,7 @@ impl Examiner<'_, '_> {
                 Symptom::NeverServed(_) => false,
                 Symptom::DownServer | Symptom::StuckClient(_) => true,
             };
+
             if doubts.iter().all(is_serving) {
                 continue;
             }
@@ -324,15 +332,18 @@ impl Examiner<'_, '_> {
             let node = requests.find_failing_node(&answers.list_unproven_nodes(requests))?;
             Some(requests.choose_known_request(node).clone())
         };
+
         let plan = ControlPlan {
             requests: answers.types.iter().filter_map(find_failing_request).collect(),
             // The faults may have left a stock or a queue emptier, by at most one for each such request.
             repeat_count: (2 + answers.count_differing_requests()).min(MAX_CONTROL_REPEATS),
         };
+
         // If that run breaks, what has worked in this one must do.
         let Some(ControlHistory { run, probes, .. }) = self.run.run_control(&plan) else {
             return Some(Baseline::before_faults(answers));
         };
+
         let of_run = run.iter().enumerate().map(|(position, entry)| Attempt::of_run(position, entry));
         let of_probes =
             probes.iter().zip(run.len()..).map(|(entry, position)| Attempt::of_probe(position, entry));
@@ -343,6 +354,7 @@ impl Examiner<'_, '_> {
     pub(super) fn follow_plan(&mut self, plan: &ControlPlan) -> ControlHistory {
         let run: Vec<Entry<Body, Body>> =
             self.servers().clients.outcomes.with_serving_nodes(&self.cluster.history());
+
         // A program that dies of a duplicate ends the probes, and the history shows that as a failure.
         _ = self.list_passing_checks(Time::ZERO).and_then(|_| {
             let answers = self.begin_requests();
@@ -353,6 +365,7 @@ impl Examiner<'_, '_> {
                 .iter()
                 .try_for_each(|request| self.exhaust(request, &answers.nodes, plan.repeat_count))
         });
+
         let exited = self.servers().exits.crashes.list_exited();
         ControlHistory { probes: self.cluster.history()[run.len()..].to_vec(), run, exited }
     }
@@ -367,6 +380,7 @@ impl Examiner<'_, '_> {
                 self.pause(LONG_PAUSE)?;
                 failing = self.list_failing_nodes(request, &failing)?;
             }
+
             serving.retain(|node| !failing.contains(node));
             if serving.is_empty() {
                 break;
@@ -404,6 +418,7 @@ impl Examiner<'_, '_> {
         if probed.ending.has_lasting_faults {
             failure.problem.text.insert_str(0, "perhaps because of lasting faults: ");
         }
+
         self.result
             .doubts
             .push((failure.problem.text, WarningKind::of(&(failure.problem.kind, failure.identity))));
@@ -417,11 +432,13 @@ impl Examiner<'_, '_> {
             Severity::Unknown | Severity::Failure => self.patience.name_limit(),
         };
         let (mut words, logs) = describe_unready(&servers.site, &doubt.nodes, &limit);
+
         if let Some(crashes) = servers.exits.crashes.describe_crashes_since(node, self.run.past.storm_end) {
             words = format!("{node} did not stay up within {limit}: {crashes}");
         } else if servers.site.role_of(node).ready.is_some() {
             words += ". If that command can succeed only during the boot, write one that holds whenever the server is healthy";
         }
+
         if doubt.severity > Severity::Warning {
             for (heading, lines) in logs {
                 servers.site.run.incidents.add_quote(heading, lines);
@@ -447,6 +464,7 @@ impl Examiner<'_, '_> {
             }
             Some(_) | None => first.words.clone(),
         };
+
         let text = format!("no `{name}` succeeded, so the run has not tested it. The first {words}");
         CheckFailure {
             wrong_writes: Default::default(),
@@ -472,6 +490,7 @@ impl Examiner<'_, '_> {
             }
             .to_owned();
         }
+
         if doubt.severity > Severity::Warning {
             advice = format!(". {}{advice}", self.patience.advise_on_recovery());
         }
@@ -513,6 +532,7 @@ impl Examiner<'_, '_> {
                 ),
             ),
         };
+
         let last_success = requests.latest_on(doubt.nodes[0]).find(|attempt| attempt.is_served());
         CheckFailure {
             problem: match doubt.severity {

@@ -42,10 +42,12 @@ impl StuckClient {
             Severity::Warning => "To fail such runs, set clients.must_recover in a system file".to_owned(),
             Severity::Unknown | Severity::Failure => format!("It had {}", patience.name_limit()),
         };
+
         let name = ClientId(*number);
         let text = format!(
             "the client {name} of {node} did not recover: {words}, but a new process succeeded. {advice}"
         );
+
         CheckFailure {
             problem: Problem::new(ViolationKind::StuckClient, text),
             identity: String::new(),
@@ -81,12 +83,14 @@ impl Examiner<'_, '_> {
                             &requests.name,
                             self.now(),
                         ));
+
                 drop(servers);
                 if is_needed && stuck.is_none() {
                     self.announce(requests);
                     stuck = self.ask_survivor(index, node, requests, request)?;
                 }
             }
+
             if let Some(stuck) = self.find_hung_process(index).or(stuck) {
                 return Ok(Some(stuck));
             }
@@ -125,6 +129,7 @@ impl Examiner<'_, '_> {
         let timeout = self.run.scenario.timeout;
         let limit = if self.deployment.clients.must_recover { self.patience.limit } else { RECOVERY_TIME };
         let start = self.now();
+
         let mut failure_count = 0;
         loop {
             let now = self.now();
@@ -132,6 +137,7 @@ impl Examiner<'_, '_> {
             {
                 break;
             }
+
             self.with_servers(|servers| servers.clients.thaw(&mut servers.site, index, now));
             let entry = self.ask(request, &[node], limit.max(timeout))?.remove(0);
             let attempt = Attempt::of_probe(self.cluster.history().len() - 1, &entry);
@@ -159,11 +165,13 @@ impl Examiner<'_, '_> {
                     }
                 }
             }
+
             if is_last {
                 let words = format!("at {}, it still {}", format_time(now), attempt.words);
                 let number = self.servers().clients.list[index].number;
                 return Ok(Some(StuckClient { number, node, words, cited: Some(attempt.position) }));
             }
+
             self.pause(stretch_pause(RETRY_DELAY, now.since(start + RECOVERY_TIME)))?;
         }
         Ok(None)

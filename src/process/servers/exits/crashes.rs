@@ -61,6 +61,7 @@ impl Crashes {
             uptime: now.since(record.started_at),
             cause: Cause::Fault,
         };
+
         if record.must_stay_up {
             record.crashes.push(exit);
         } else {

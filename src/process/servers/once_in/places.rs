@@ -48,6 +48,7 @@ impl Places {
                     } else {
                         format!("{path}[{}]", serde_json::Value::from(key.as_str()))
                     };
+
                     self.add_text(id, key, &format!("a key of {path}"));
                     self.add_json(id, value, &inner);
                 }

@@ -55,6 +55,7 @@ impl<'a> IdFinder<'a> {
                 |record| self.count_mentions(&to_text(&record)).into_keys().map(|id| (id, 1)).collect();
             return add_up(records.map(count));
         }
+
         // A link only refers to a record, unless the listing has nothing else of it.
         let mut counts = self.count_records(outputs);
         for (id, count) in (IdFinder { skips_links: true, ..self.clone() }).count_records(outputs) {
@@ -93,6 +94,7 @@ impl<'a> IdFinder<'a> {
                         listed.push(take_greater(self.count_in_lines(key), self.count_in_json(value)));
                     }
                 }
+
                 let mut counts = add_up(singles);
                 counts.extend(add_up(listed));
                 counts
@@ -114,6 +116,7 @@ impl<'a> IdFinder<'a> {
             }
             Json::Object(_) => self.has_own_id(item),
         };
+
         if is_record { to_one_record(counts) } else { counts }
     }
 

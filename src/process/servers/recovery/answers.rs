@@ -102,6 +102,7 @@ impl Reply {
         }
         let Some(error) = find_rejection(entry) else { return Reply::TimedOut };
         let status = find_status(entry);
+
         if matches!(status, Some(404 | 410)) {
             // A DELETE of what an earlier one has removed can get no other answer.
             let request = HttpRequest::from_json(&entry.request.text);
@@ -159,6 +160,7 @@ impl Attempt {
             Some(id) => stable_hash(&json.replace(&id, "")),
             None => stable_hash(json),
         };
+
         let reply = Reply::of(entry);
         Attempt {
             position,
@@ -249,6 +251,7 @@ impl RequestType {
                 open_failures.insert(attempt.content, attempt);
             }
         }
+
         let in_short_series = if series.is_long_enough() { None } else { last_failure };
         open_failures.into_values().next_back().or(in_short_series).or(Some(last))
     }
@@ -324,6 +327,7 @@ impl Answers {
         for attempt in attempts {
             by_name.entry(type_tag(&attempt.request.text)).or_default().push(attempt);
         }
+
         let mut types: Vec<_> =
             by_name.into_iter().map(|(name, attempts)| RequestType::new(name, attempts, healed_at)).collect();
         types.sort_by_cached_key(|requests| {
@@ -374,6 +378,7 @@ impl Answers {
     pub(crate) fn list_unproven_nodes(&self, requests: &RequestType) -> Vec<NodeId> {
         let find_last = |node: NodeId| requests.find_decisive(node);
         let lasts: Vec<_> = self.nodes.iter().filter_map(|node| find_last(*node)).collect();
+
         // While one node fails, the others must keep showing that there is nothing to wait for, such as a
         // job.
         if requests.is_repeatable
@@ -395,6 +400,7 @@ impl Answers {
             None if requests.is_repeatable => !self.is_live(*node),
             None => self.types.iter().all(|any| any.last_reply_of(*node).is_none()),
         };
+
         self.nodes.iter().copied().filter(|node| is_unproven(node) || self.may_be_dead(*node)).collect()
     }
 
@@ -412,11 +418,13 @@ impl Answers {
                 && !earlier
                     .any(|other| other.key == request.key && other.steps().any(|step| is_write(&step.method)))
         };
+
         let is_unprovoked = |attempt: &&Attempt| {
             attempt.origin == Origin::Load
                 && self.faults.is_none_or(|faults| attempt.ended < faults.start)
                 && !may_lack_key(attempt)
         };
+
         // With faults, the requests that could have succeeded may be those that came later.
         let needed = if self.faults.is_some() { MIN_SERIES } else { 1 };
         requests.attempts.iter().filter(is_unprovoked).nth(needed - 1).is_some()

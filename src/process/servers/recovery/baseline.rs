@@ -83,6 +83,7 @@ fn find_habit(requests: &RequestType, attempts: &[&Attempt]) -> Option<Habit> {
     let Some(first_success) = attempts.iter().position(|attempt| attempt.is_served()) else {
         return Some(Habit::Never(last.reply));
     };
+
     let last_success = attempts.iter().rposition(|attempt| attempt.is_served())?;
     let Some(first_failure) = attempts.get(last_success + 1) else {
         if attempts.iter().any(|attempt| attempt.origin == Origin::Probe && attempt.reply >= Reply::Failed) {

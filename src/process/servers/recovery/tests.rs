@@ -40,15 +40,18 @@ fn list_attempts(name: &str, load: Load, nodes: &[&str]) -> Vec<Attempt> {
                     continue;
                 }
             };
+
             let origin = if letter.is_ascii_uppercase() { Origin::Probe } else { Origin::Load };
             let content = match (load, origin) {
                 (Load::Same, _) => 0,
                 (Load::Unique, Origin::Probe) => served_content,
                 (Load::Unique, _) => 1 + attempts.len() as u64,
             };
+
             if reply == Reply::Served {
                 served_content = content;
             }
+
             attempts.push(Attempt {
                 position: 0,
                 node,
@@ -67,6 +70,7 @@ fn list_attempts(name: &str, load: Load, nodes: &[&str]) -> Vec<Attempt> {
             });
         }
     }
+
     attempts.sort_by_key(|attempt| attempt.sent);
     attempts
 }
@@ -248,6 +252,7 @@ fn servers_and_clients_fail_a_run_as_their_keys_say_and_lasting_faults_excuse_al
         |may_exit| Ending { down_servers: vec![DownServer { node: NodeId(0), may_exit }], ..healthy() };
     let with_client =
         |must_clients_recover| Ending { stuck_clients: vec![0], must_clients_recover, ..healthy() };
+
     for (ending, severity) in [
         (with_server(false), Severity::Failure),
         (with_server(true), Severity::Warning),

@@ -46,6 +46,7 @@ impl LockstepPool {
         let mut probe = pool.spawn().map_err(StartError::NotStarted)?;
         let Some(can_reset) = probe.offer_lockstep(members)? else { return Ok(None) };
         pool.can_reset = can_reset;
+
         if can_reset && let Some(text) = probe.find_startup_stderr(members) {
             pool.startup_stderr = text;
             pool.release(probe);
@@ -111,12 +112,14 @@ impl Machines for LockstepMachines {
         let (Some(lockstep), StepInput::Line(line)) = (self.processes.get_mut(&ctx.me()), input) else {
             return Ok(StepOutput::default());
         };
+
         // The main thread alone determines the output, so other threads are not pinned.
         if let Some(processor) = run.begin_step(&mut lockstep.process, input, ctx)
             && let Some(pid) = lockstep.process.handle.pid()
         {
             pin_thread(pid, processor);
         }
+
         let stray_output = lockstep.take_stray_output()?;
         let output = lockstep.step(line)?;
         if let Some(stray_output) = stray_output {

@@ -71,6 +71,7 @@ impl MessageNodes {
         if node.stage != StartupStage::Ready && self.run.startups[ctx.me().index()].start_count == 1 {
             return node.queued_requests.push((client, request, call));
         }
+
         let operation = call.number() as usize;
         let msg_id =
             self.open_requests.add_request(client, RequestKind::Operation(operation), ctx.host_time());
@@ -95,12 +96,14 @@ impl MessageNodes {
                 return self.run.report_violation(kind, text, ctx);
             }
         };
+
         if let Some(timeout) = self.run.client_timeout.filter(|timeout| latency > *timeout) {
             let request = self.calls.get(&operation).map(|(_, request)| request);
             let is_disconnected = request.is_some_and(|request| !judge.waits_on(judge.effect(request)));
             let (kind, text) = describe_late_reply(client, latency, timeout, is_disconnected, body);
             self.run.report_violation(kind, text, ctx);
         }
+
         let Some((call, _)) = self.calls.swap_remove(&operation) else { return };
         match parse_response(judge, body) {
             Ok(Ok(response)) => ctx.reply(call, response),
@@ -148,6 +151,7 @@ impl MessageNodes {
                     [] => String::new(),
                     line => format!("; it printed this without an end of line: {}", shorten_line(line)),
                 };
+
                 let text = format!(
                     "never answered {request}; answer it with {request}_ok, set in_reply_to to its msg_id, and flush stdout after each line{detail}"
                 );

@@ -33,6 +33,7 @@ fn answers_init(system: &System) -> bool {
     else {
         return false;
     };
+
     let mut now = Time::ZERO;
     let mut input = StepInput::Line(INIT);
     for _ in 0..MAX_STEPS {

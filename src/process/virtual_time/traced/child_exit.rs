@@ -40,15 +40,18 @@ impl ChildExits {
         if summary.verdict == Verdict::Pass {
             return;
         }
+
         let lacks_reason = summary.verdict == Verdict::Unknown && summary.problems.is_empty();
         let last_exit = self.0.last().filter(|_| lacks_reason).cloned();
         self.0.retain(|(exit, _)| !exit.status.success());
         let exits = if self.0.is_empty() { last_exit.into_iter().collect::<Vec<_>>() } else { self.0 };
+
         for (index, (exit, context)) in exits.into_iter().take(MAX_NAMED_EXITS).enumerate() {
             let end = match exit.status.signal() {
                 Some(signal) => format!("was ended by signal {signal}"),
                 None => format!("exited with status {}", exit.status.code().unwrap_or_default()),
             };
+
             let name = printable(&exit.name);
             let time = format_time(context.at.unwrap_or_default());
             let text = format!("a child of {} ({name}) {end} at {time}", context.node);

@@ -47,6 +47,7 @@ impl LoopWatch {
             self.window = None;
             return false;
         }
+
         let window = self.window.get_or_insert(Window { start: tracer.now(), ..Window::default() });
         window.unsampled_time += elapsed;
         if window.unsampled_time < SAMPLE_INTERVAL {
@@ -66,12 +67,14 @@ impl LoopWatch {
         if self.has_announced || used < STEP_TIMEOUT || limit <= STEP_TIMEOUT {
             return;
         }
+
         self.has_announced = true;
         let Some((host, thread)) = tracer.host_name().zip(tracer.name_busy_thread()) else { return };
         let note = format!(
             "on {host}, {thread} computes and never waits, so virtual time stands still; the run ends after {} s of that",
             limit.as_secs()
         );
+
         // A failed write to stderr cannot be reported anywhere.
         _ = writeln!(io::stderr(), "{}", escape_commands(&note));
     }

@@ -114,11 +114,13 @@ impl ForkServerState {
         let Incarnation { node, restart_count, seed, start_date, .. } = incarnation;
         let shared_key = (node, restart_count, None, start_date);
         let seed_key = (node, restart_count, Some(seed), start_date);
+
         // A template starts more slowly than a plain process, and many tests of servers need only one long
         // run.
         if self.invocation.launch == Launch::WithSockets && self.requested_starts.insert(shared_key) {
             return None;
         }
+
         self.retire_if_stale(shared_key);
         self.retire_if_stale(seed_key);
         if !self.templates.contains_key(&shared_key) && self.try_make_room() {
@@ -130,12 +132,14 @@ impl ForkServerState {
                     fork_point,
                 )
             };
+
             // Try to run past the seeding of Python's generators.
             // If the startup draws from a generator, stop before the seeding.
             let fork_point = ForkPoint::for_all_seeds(self.unstable_paths.clone(), self.started_at);
             let template = start(fork_point.past_python_seeding()).or_else(|| start(fork_point));
             self.add_template(shared_key, template);
         }
+
         // If the shared template stopped at its first random number, each fork must do the rest of the
         // startup itself. To save this work, a seed gets its own template at its second request.
         if self.find_template(shared_key)?.template.fork_point.is_at_random_number()
@@ -148,6 +152,7 @@ impl ForkServerState {
             let fork_point = shared.template.fork_point.for_one_seed();
             self.add_template(seed_key, ForkTemplate::start(process, fork_point));
         }
+
         let key = if self.find_template(seed_key).is_some() { seed_key } else { shared_key };
         self.find_template(key)?.fork(incarnation).ok()
     }

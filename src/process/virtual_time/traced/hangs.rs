@@ -63,10 +63,12 @@ impl TracedMachines {
                 && find_silence(*node).last_success.is_none()
                 && !self.list_waits(run, *node, Time::ZERO, None, now).0.is_empty()
         };
+
         let (node, request) = match hung.min_by_key(|(_, request)| request.invoked) {
             Some((node, request)) => (node, Some(request)),
             None => (nodes().find(is_stuck_since_restart)?, None),
         };
+
         let idle_from =
             |request: &Entry<Body, Body>| request.invoked.at.min(self.processes[&node].started_at + MIN_WAIT);
         let last_good = find_silence(node).last_success.or(request.map(idle_from)).unwrap_or(Time::ZERO);
@@ -75,9 +77,11 @@ impl TracedMachines {
         if waits.is_empty() && request.is_some_and(may_have_been_refused) {
             return None;
         }
+
         for peer in nodes().filter(|peer| *peer != node && peers.contains(peer)) {
             waits.extend(self.list_waits(run, peer, last_good, None, now).0);
         }
+
         Some(Hang {
             node,
             observed_at: now,
@@ -106,6 +110,7 @@ impl TracedMachines {
             let lasted = node_time.as_nanos().saturating_sub(waiter.since?);
             Some(Time::from_nanos(now.as_nanos().saturating_sub(lasted)))
         };
+
         // An older wait looks like that of an idle thread, unless several others have since got stuck behind
         // it.
         let is_followed = |waiter: &Waiter| {
@@ -113,28 +118,34 @@ impl TracedMachines {
                 |other: &&Waiter| other.futex == waiter.futex && find_start(other) >= Some(last_good);
             waiter.futex.is_some() && waiters.iter().filter(is_later).count() > 1
         };
+
         let mut counted = Vec::new();
         for waiter in &waiters {
             let holds_mutex = waiters.iter().any(|other| find_holder(&other.blocker) == Some(waiter.kind));
             let Some(weight) = holds_mutex.then_some(Weight::Certain).or(weigh(&waiter.blocker)) else {
                 continue;
             };
+
             let is_telling = |start: Time| {
                 start + MIN_WAIT <= now
                     && (weight == Weight::Certain || start >= last_good || is_followed(waiter))
             };
+
             if holds_mutex || find_start(waiter).is_none_or(is_telling) {
                 counted.push((weight, waiter));
             }
         }
+
         counted.sort_by_key(|(weight, waiter)| (*weight, find_start(waiter)));
         if counted.first().is_some_and(|(weight, _)| *weight != Weight::Doubtful) {
             counted.retain(|(weight, _)| *weight != Weight::Doubtful);
         }
+
         let mut groups: IndexMap<String, Vec<&Waiter>> = IndexMap::default();
         for (_, waiter) in &counted {
             groups.entry(describe_blocker(waiter, &waiters)).or_default().push(waiter);
         }
+
         let estimate_start =
             |waiter: &Waiter| hung_at.filter(|_| weigh(&waiter.blocker) == Some(Weight::Certain));
         let to_wait = |(awaited, group): (String, Vec<&Waiter>)| Wait {
@@ -143,6 +154,7 @@ impl TracedMachines {
             awaited: printable(&awaited),
             since: group.iter().copied().filter_map(find_start).min().or(estimate_start(group[0])),
         };
+
         let peers = counted.iter().filter_map(|(_, waiter)| find_peer(&waiter.blocker)?.host).collect();
         (groups.into_iter().map(to_wait).collect(), peers)
     }
@@ -171,16 +183,19 @@ fn describe_waiters(waiters: &[&Waiter]) -> String {
     for waiter in waiters {
         *counts.entry(&waiter.place).or_default() += 1;
     }
+
     let noun = match waiters[0].kind {
         WaiterKind::Thread(_) => "thread",
         WaiterKind::Goroutine => "goroutine",
         WaiterKind::Connection => "connection",
     };
+
     let mut parts = Vec::new();
     for (place, count) in counts.iter().take(MAX_PLACES) {
         let count = if parts.is_empty() { format_count(*count, noun) } else { count.to_string() };
         parts.push(count + &describe_place(place));
     }
+
     let others: u64 = counts.values().skip(MAX_PLACES).sum();
     parts.extend((others > 0).then(|| format!("{others} elsewhere")));
     parts.join(", ")

@@ -128,9 +128,11 @@ impl HostFaults {
             excuses: Excuses::default(),
             pending_step: None,
         };
+
         for fault in &setup.faults {
             faults.add(fault);
         }
+
         for deviation in &setup.deviations {
             if let Deviation::Pause(pause) = deviation {
                 faults.releases.insert((pause.at + pause.lasts).min(setup.storm_end));
@@ -145,6 +147,7 @@ impl HostFaults {
         if keeps_input_waiting(&fault.fault) {
             self.releases.insert(end);
         }
+
         if is_of_tracer(&fault.fault) {
             self.periods.push(Period {
                 time: start..end,
@@ -188,6 +191,7 @@ impl HostFaults {
                 clocks.wall_offset_nanos = clocks.wall_offset_nanos.saturating_add(step.by_nanos);
                 period.has_hit = true;
             }
+
             if period.time.end < Time::MAX {
                 clocks.next_change = clocks.next_change.into_iter().chain([period.time.end - now]).min();
             }
@@ -211,6 +215,7 @@ impl HostFaults {
             }
             _ => None,
         });
+
         process.has_queued_input |= process.tracer.set_socket_faults(connections.collect(), lookups);
 
         let space = self.list_active(now).find_map(|(id, period)| match &period.fault {
@@ -221,6 +226,7 @@ impl HostFaults {
             }),
             _ => None,
         });
+
         if let Some(disks) = &self.disks {
             disks.set_space_fault(host.id, space);
         }
@@ -228,6 +234,7 @@ impl HostFaults {
         let waiting = self
             .list_active(now)
             .find_map(|(id, period)| Some((id, period.find_step(host).filter(|step| step.reads_left > 0)?)));
+
         if let Some((id, step)) = waiting {
             self.pending_step = Some(id);
             process.tracer.replace_pending_step(Some(step));
@@ -253,9 +260,11 @@ impl HostFaults {
                 self.excuse_exit(id, host.id, ExitCause::FailedLookup);
             }
         }
+
         if let Some(id) = self.disks.as_ref().and_then(|disks| disks.take_space_hit(host.id)) {
             self.excuse_exit(id, host.id, ExitCause::FullDisk);
         }
+
         let Some(id) = self.pending_step.take() else { return 0 };
         let period = &mut self.periods[id];
         let reads_before = period.find_step(host).map_or(0, |step| step.reads_left);
@@ -274,12 +283,14 @@ impl HostFaults {
             FaultKind::Split(target) => (ConnectionEffect::Split, target),
             _ => return None,
         };
+
         let is_target = target.nodes.contains(host.id);
         let is_other_end = if host.is_client() { target.has_clients() } else { target.has_peer(host.id) };
         let is_peer = |peer: &NodeId| {
             (is_target && target.has_peer(*peer))
                 || (effect == ConnectionEffect::Split && is_other_end && target.nodes.contains(*peer))
         };
+
         Some(ConnectionFault {
             id,
             effect,

@@ -102,6 +102,7 @@ impl TracedMachines {
             program: Program::supervised(SHELL.into(), Vec::new()),
             ..Invocation::of_node(run.system)
         };
+
         let describe = |error| UnsupportedProgram::from(error).to_string();
         let mut shell =
             TracedProcess::spawn(&invocation, self.incarnation(node, RESTART_COUNT), self.disks.as_ref())
@@ -114,15 +115,18 @@ impl TracedMachines {
             queue: Some(inspection.log.clone()),
             sink: None,
         });
+
         shell.boot(run.read_clocks(node, start)).map_err(describe)?;
         let mut input = StepInput::Script(&script);
         let mut now = start;
         let cancellation = Cancellation::new();
+
         while inspection.end.is_none() && now < start + MAX_COMMAND_TIME && cancellation.check().is_none() {
             let mut output = shell
                 .step(run.read_clocks(node, now), input)
                 .map_err(|failure| shell.describe_failure(failure))?;
             inspection.take_lines(&mut output.lines, now);
+
             let syncing = self.disks.as_ref().filter(|disks| disks.take_new_syncs(node) > 0);
             syncing.inspect(|disks| disks.end_syncs_of(node));
             (input, now) = (
@@ -130,6 +134,7 @@ impl TracedMachines {
                 now + syncing.map(|_| SYNC_TIME).or(output.wake_up).unwrap_or(MAX_COMMAND_TIME),
             );
         }
+
         shell.process.stderr_log.flush();
         Ok(())
     }

@@ -99,11 +99,13 @@ impl TracedMachines {
         {
             options.model = DiskModel::Strict;
         }
+
         let disks = options.as_ref().map(Disks::new);
         let host = SharedHost::default();
         for id in 0..setup.members.id_count() {
             host.subnet().add(NodeId(id));
         }
+
         TracedMachines {
             pool,
             seed: setup.seed,
@@ -142,10 +144,12 @@ impl TracedMachines {
         if let Some(processor) = run.begin_step(&mut traced.process, input, ctx) {
             traced.tracer.pin_to(processor);
         }
+
         traced.tracer.set_stall_pace(self.stalls[me.index()].pace_at(now).filter(|_| traced.may_stall));
         if self.separates_changes && traced.may_stall {
             traced.tracer.separate_changes();
         }
+
         let host = Host::of_node(me);
         let mut clocks = run.read_clocks(me, now);
         if run.boot_time.is_some() {
@@ -153,6 +157,7 @@ impl TracedMachines {
             self.faults.begin_step(traced, host, now);
             clocks = self.faults.apply_steps(host, now, clocks);
         }
+
         let mut result = traced.step(clocks, input);
         let read_count = self.faults.end_step(traced, host, now);
         if read_count > 0
@@ -160,12 +165,14 @@ impl TracedMachines {
         {
             lock_driver(driver).see_clock_reads(now, me, read_count);
         }
+
         traced.report_splits(None, &run.secrets, ctx);
         if let Some(inspection) = run.inspection.as_mut().filter(|inspection| inspection.is_running_on(me))
             && let Ok(output) = &mut result
         {
             inspection.take_lines(&mut output.lines, now);
         }
+
         add_new(&mut self.gaps, me, traced.tracer.take_gaps());
         self.report_disk_use(ctx);
         Some(result)
@@ -184,6 +191,7 @@ impl TracedMachines {
         for exit in std::mem::take(&mut output.child_exits) {
             self.child_exits.add(exit, || ProgramError { node, at, stderr: log.lines_of_step() });
         }
+
         log.end_step();
         self.record_caveats_and_stalls(&mut output, ctx);
         StepOutput {
@@ -250,8 +258,10 @@ impl Machines for TracedMachines {
         if run.boot_time.is_some() && log.now > Time::ZERO {
             self.faults.excuses.note_restart(me, log.now);
         }
+
         self.faults.prepare_start(me, log.now, &self.host.subnet());
         let incarnation = self.incarnation(me, run.count_start(me)?);
+
         // A template has read the host name and the address with which the node began.
         let may_fork =
             run.spawn_mode == SpawnMode::Fork && !self.host.is_renamed(me) && incarnation.move_count == 0;
@@ -260,8 +270,10 @@ impl Machines for TracedMachines {
             Some(fork) => fork,
             None => TracedProcess::spawn(&self.pool.invocation, incarnation, self.disks.as_ref())?,
         };
+
         let host = Host::of_node(me);
         let mut clocks = run.read_clocks(me, log.now);
+
         // A template may have run part of the start, and a fork must act like a new process.
         // Programs with disks have none.
         if run.boot_time.is_some() {
@@ -270,9 +282,11 @@ impl Machines for TracedMachines {
                 self.faults.begin_step(&mut traced, host, log.now);
             }
         }
+
         if let Some(disks) = &self.disks {
             self.host.start_kernel(me, disks.count_power_losses(me), clocks.monotonic);
         }
+
         traced.started_at = log.now;
         traced.join_run(self.host.clone(), clocks);
         traced.process.stderr_log.assign_to(log);
@@ -280,6 +294,7 @@ impl Machines for TracedMachines {
             Some(_) => traced.boot(clocks),
             None => traced.run_until_reading(),
         };
+
         self.faults.end_step(&mut traced, host, ctx.host_time());
         started?;
         if let Some(orphans) = self.orphans.swap_remove(&me) {
@@ -288,6 +303,7 @@ impl Machines for TracedMachines {
         if self.pool.has_rdrand && self.caveats.is_empty() {
             self.caveats.push((me, Caveat::ProcessorRandom));
         }
+
         self.processes.insert(me, traced);
         Ok(())
     }
@@ -387,11 +403,13 @@ impl Machines for TracedMachines {
             summary,
             Concern::WrittenFile.with(self.host.describe_written_file(self.disks.as_ref())),
         );
+
         let Some(disks) = &self.disks else { return };
         let [full_disk, inherited_file] = disks.list_warnings();
         add_warnings(summary, Concern::FullDisk.with(full_disk));
         add_warnings(summary, Concern::InheritedFile.with(inherited_file));
         summary.stories.extend(disks.describe_losses());
+
         let kept = self.pool.kept_disks.keep(disks, seed, summary.digest.to_string());
         add_warnings(summary, Concern::KeptDisks.with(kept));
     }

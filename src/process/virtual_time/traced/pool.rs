@@ -89,6 +89,7 @@ impl Launcher for TracedPool {
                 self.invocation = direct;
             }
         }
+
         self.fork_server = probe.tracer.can_fork().then(|| ForkServer::start(&self.invocation)).flatten();
         *lock(&self.probe) = matches!(self.invocation.launch, Launch::SameAs(_)).then_some(probe);
     }
@@ -103,6 +104,7 @@ impl Launcher for TracedPool {
         let machines = TracedMachines::new(self, &run, &setup, scenario);
         let disks = machines.disks.clone().map(|disks| Arc::new(disks) as _);
         let with_hardware = |state| SharedRunState { has_sockets: system.has_sockets, disks, ..state };
+
         match &system.software {
             Software::Program(_) => {
                 let config = with_hardware(MessageNodes::share(run, Box::new(machines), &setup));
@@ -115,6 +117,7 @@ impl Launcher for TracedPool {
                 {
                     run.report_preparation_error(error);
                 }
+
                 let servers = Arc::new(Mutex::new(Servers::new(deployment, run, machines, scenario, &setup)));
                 let state = SharedRunState {
                     client_hosts: Some(servers.clone()),

@@ -33,12 +33,14 @@ pub(super) fn has_rdrand(pid: i32) -> bool {
     let path = format!("/proc/{pid}/exe");
     let is_small = std::fs::metadata(&path).is_ok_and(|metadata| metadata.len() <= MAX_EXECUTABLE_BYTES);
     let code = if is_small { std::fs::read(path).unwrap_or_default() } else { Vec::new() };
+
     // The opcode (0F C7 Fx) also occurs by chance.
     // Real uses test the carry flag next, with JC, JNC, CMOVC, CMOVNC or SETC.
     let uses_carry = |bytes: &[u8]| matches!(bytes, [0x0f, 0x42 | 0x43 | 0x92]);
     let tests_carry = |next_code: &[u8]| {
         matches!(next_code, [0x72 | 0x73, ..]) || next_code.windows(2).take(16).any(uses_carry)
     };
+
     memmem::find_iter(&code, b"\x0f\xc7")
         .any(|offset| matches!(&code[offset + 2..], [0xf0..=0xff, next_code @ ..] if tests_carry(next_code)))
 }
@@ -50,6 +52,7 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
     let memory = File::open(format!("/proc/{pid}/mem")).ok()?;
     let pagemap = File::open(format!("/proc/{pid}/pagemap")).ok();
     let mut remaining_bytes = MAX_SCANNED_BYTES;
+
     // Chunks overlap, so that a word on a boundary is found.
     let mut chunk = vec![0; CHUNK_BYTES + 2 * word.len()];
     for Mapping { start, end, permissions, is_file_backed, name } in mappings {
@@ -59,6 +62,7 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
         if !permissions.starts_with('r') || name == "[stack]" || is_too_large {
             continue;
         }
+
         remaining_bytes -= end - start;
         for address in (start..end).step_by(CHUNK_BYTES) {
             let length = usize::try_from(end - address).unwrap_or(usize::MAX).min(chunk.len());
@@ -67,6 +71,7 @@ fn memory_contains(pid: i32, word: &[u8; 8]) -> Option<bool> {
             if !is_file_backed && pagemap.as_ref().is_some_and(is_chunk_unused) {
                 continue;
             }
+
             let bytes = &mut chunk[..length];
             // Some pages that the kernel maps cannot be read.
             if memory.read_exact_at(bytes, address).is_ok() && contains_word(bytes, word) {

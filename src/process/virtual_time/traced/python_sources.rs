@@ -21,11 +21,13 @@ pub(super) fn note_compilation(tracer: &Tracer) {
         if test_mode::is_on() {
             return;
         }
+
         let note = format!(
             "note: Python compiles more than {MAX_QUIET_SOURCES} modules at each start, such as {}. For faster \
              runs, use `python3 -m compileall FOLDER` once on your code and its libraries",
             printable(&example.to_string_lossy())
         );
+
         // A failed write to stderr cannot be reported anywhere.
         _ = writeln!(io::stderr(), "{}", escape_commands(&note));
     });

@@ -42,6 +42,7 @@ impl NodeStalls {
                 periods.push(Period { time: start..end, one_in: stall.one_in, longest: stall.longest });
             }
         }
+
         periods.sort_by_key(|period| period.time.start);
         let key = Key::new(seed, "stall").with(node.0.into());
         NodeStalls { key, periods, begun_count: 0, active: Vec::new() }

@@ -103,6 +103,7 @@ fn describe_machine(system: &System) -> MachineOptions {
         for (id, name) in (0..).zip(file.node_names()) {
             machine.host_names.add(NodeId(id), &name);
         }
+
         for role in file.role_ids() {
             machine.host_names.add(file.first_node(role), file.role_name(role));
             for alias in &file.role(role).aliases {
@@ -134,11 +135,13 @@ impl Invocation {
             Launch::SameAs(pid) => args.push(format!("--like={pid}")),
             Launch::WithSockets => args.push("--sockets".to_owned()),
         }
+
         if let Some(disk) = disk {
             args.push(format!("--disk={}", from_os(disk.start_folder().as_os_str())));
             let folders = disk.list_writable_folders();
             args.extend(folders.iter().map(|folder| format!("--writable={}", from_os(folder.as_os_str()))));
         }
+
         args.extend(file_limit_option());
         // "0" is a placeholder for the runner's pid, which `--held` does not use.
         args.extend(["0".to_owned(), "--".to_owned(), from_os(self.program.path.as_os_str())]);
@@ -186,15 +189,18 @@ impl TracedProcess {
         if invocation.launch == Launch::WithSockets {
             variables.extend([("RUMORMILL_NODE", &*name), ("RUMORMILL_ADDRESS", &*address)]);
         }
+
         if let Some(folder) = &folder {
             variables.extend(DISK_ENV);
             variables.push(("PWD", folder));
         }
+
         let held_program = invocation.to_held_program(disk.as_ref());
         let environment = invocation
             .variables
             .environment_with_paths(&variables, &|path| disk.as_ref()?.to_fixed_path(path));
         let process = Process::start(&held_program, environment).map_err(NotStarted)?;
+
         let mut traced_process =
             TracedProcess::attach(process, |pid| Tracer::attach(pid, incarnation, machine, disk))?;
         if invocation.launch == Launch::WithSockets {
@@ -227,6 +233,7 @@ impl TracedProcess {
             if let Some(pid) = process.handle.pid().filter(is_stopped) {
                 break pid;
             }
+
             if process.handle.exit_status().is_some() || timeout.is_expired(&process.handle) {
                 _ = process.read_output();
                 if let Some(error) = process.spawn_error() {
@@ -235,6 +242,7 @@ impl TracedProcess {
                 if is_emulated() {
                     return Err(Unready(EMULATED.to_owned()));
                 }
+
                 let text = process.describe_failure(ProcessFailure::Ended);
                 return Err(if let Some(status) = process.handle.exit_status() {
                     Exited(text, to_process_end(Some(status)))
@@ -242,14 +250,17 @@ impl TracedProcess {
                     Unready(text)
                 });
             }
+
             std::thread::sleep(POLL_INTERVAL);
         };
+
         let tracer = attach_tracer(pid).map_err(|error| match error.kind() {
             kind if kind == io::ErrorKind::Unsupported || is_emulated() => Unready(EMULATED.to_owned()),
             io::ErrorKind::PermissionDenied => Unready(PTRACE_DENIED.to_owned()),
             io::ErrorKind::Other => Unready(format!("cannot run in virtual time: {error}")),
             _ => NotStarted(error),
         })?;
+
         tracer.pin_to(sched_getcpu());
         Ok(TracedProcess {
             process,
@@ -299,6 +310,7 @@ impl TracedProcess {
             self.tracer.expire_next();
             self.run_until_idle(timeout).map_err(|failure| self.startup_error(failure))?;
         }
+
         self.tracer.reset_time();
         Ok(())
     }
@@ -327,6 +339,7 @@ impl TracedProcess {
         if let Some(error) = self.process.spawn_error() {
             return NotStarted(error);
         }
+
         let error = self.tracer.take_error();
         let has_ended = error.is_none() && failure == ProcessFailure::Ended;
         let text = match (error, failure) {
@@ -338,12 +351,15 @@ impl TracedProcess {
             ),
             (None, failure) => self.describe_failure(failure),
         };
+
         let text = match list_gaps(&self.tracer.take_gaps()) {
             Some(gaps) => format!("{text}\nit {gaps}"),
             None => text,
         };
+
         let tail = format_stderr_tail("its", &self.process.stderr_log.last_lines());
         let text = tail.map_or(text.clone(), |tail| format!("{text}\n{tail}"));
+
         // A process that has only closed its pipes has no exit status.
         if has_ended && let Some(status) = self.process.handle.exit_status() {
             Exited(text, to_process_end(Some(status)))

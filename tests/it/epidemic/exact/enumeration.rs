@@ -41,10 +41,12 @@ pub(super) fn enumerate(setting: &Setting, rounds: u32) -> Enumerated {
             for node in 0..nodes {
                 informed_by = turn(setting, cluster, node, informed_by, &mut seen.sent, *p);
             }
+
             for (informed_by, q) in informed_by {
                 *next.entry(next_state(setting, cluster, &informed_by)).or_insert(0.0) += p * q;
             }
         }
+
         clusters = next;
         seen.informed.push(informed(&clusters, nodes));
     }
@@ -66,6 +68,7 @@ fn next_state(setting: &Setting, cluster: &[Node], informed_by: &[Option<usize>]
         Mode::PushOnce(_) => 1,
         Mode::Limited { copies } => copies,
     };
+
     let one = |(node, from): (&Node, &Option<usize>)| match (node, from) {
         (Some((age, from)), _) => Some(((age + 1).min(oldest), *from)),
         // The sender is only stored if the mode needs it.
@@ -73,6 +76,7 @@ fn next_state(setting: &Setting, cluster: &[Node], informed_by: &[Option<usize>]
         (None, Some(_)) => Some((0, 0)),
         (None, None) => None,
     };
+
     cluster.iter().zip(informed_by).map(one).collect()
 }
 
@@ -88,6 +92,7 @@ fn turn(
     let mut next = BTreeMap::new();
     let draws = subsets(&candidates(setting, cluster, node), contacts(setting, cluster, node));
     let pushes = cluster[node].is_some() && setting.mode != Mode::Pull;
+
     for draw in &draws {
         let share = 1.0 / draws.len() as f64;
         sent.messages += p * share * draw.len() as f64;
@@ -95,6 +100,7 @@ fn turn(
             let answering = draw.iter().filter(|&&peer| cluster[peer].is_some()).count() as f64;
             sent.answers += p * share * (1.0 - loss) * answering;
         }
+
         // Each pattern of loss, for pushes, requests and answers.
         let legs = if pushes { 1 } else { 2 };
         for pattern in 0_u32..1 << (legs * draw.len()) {
@@ -111,6 +117,7 @@ fn turn(
                         _ => {}
                     }
                 }
+
                 *next.entry(after).or_insert(0.0) += q * share * chance;
             }
         }

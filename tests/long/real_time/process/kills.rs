@@ -33,9 +33,11 @@ fn run_with_trace(fault: &str, more: &[&str]) -> Option<Vec<Value>> {
     if skip_without(&["python3"]) {
         return None;
     }
+
     let workspace = Workspace::with("node.py", NODE);
     let faults = format!(r#"faults=[{{ "at": "1s", "for": "1s", "fault": {{ "{fault}": ["n0"] }} }}]"#);
     let test = ["test", "-w", "broadcast", "--node-count", "2", "--rate", "100", "--concurrency", "20n"];
+
     // Clients that wait for a node send no other requests.
     let rest =
         ["--timeout", "0.2", "--time-limit", "4", "--settle", "0", "--trace", "t.jsonl", "--set", &faults];
@@ -45,6 +47,7 @@ fn run_with_trace(fault: &str, more: &[&str]) -> Option<Vec<Value>> {
     if more.contains(&"--virtual") && skip_without(&[support::TRACING]) {
         return None;
     }
+
     assert!(!output.contains("ended"), "{output:?}");
     Some(workspace.read("t.jsonl").lines().map(|line| serde_json::from_str(line).unwrap()).collect())
 }
@@ -62,11 +65,13 @@ fn count_inputs(trace: &[Value], from: &str, to: &str) -> (usize, usize) {
         let sent = trace.iter().filter(is_it).filter_map(|line| line["sent_ns"].as_u64());
         sent.filter(|sent| meanwhile.contains(sent)).count()
     };
+
     let is_sent_meanwhile = |request: &Value| {
         let mut invocations = trace.iter().filter(|line| line["kind"] == "invoke");
         let sent = invocations.find(|line| line["operation"] == request["operation"]).unwrap();
         meanwhile.contains(&sent["at_ns"].as_u64().unwrap())
     };
+
     let requests = |kind: &str| {
         let is_it = |line: &&Value| line["kind"] == kind && line["dst"] == "n0" && is_sent_meanwhile(line);
         trace.iter().filter(is_it).count()
@@ -89,6 +94,7 @@ fn assert_ten_inputs(fault: &str, [from, to]: [&str; 2], more: &[&str]) -> Optio
         }
         counts.push((delivered, dropped));
     }
+
     panic!("{more:?}: delivered and dropped {counts:?}");
 }
 
@@ -99,6 +105,7 @@ fn a_killed_program_gets_ten_messages_or_requests_and_no_topology() {
         let told = |line: &&Value| {
             line["kind"] == "deliver" && line["body"]["type"] == "told" && line["src"] == "n0"
         };
+
         let mut knows: Vec<bool> =
             trace.iter().filter(told).map(|line| line["body"]["near"] == true).collect();
         knows.dedup();

@@ -34,20 +34,24 @@ fn a_node_receives_the_messages_of_maelstrom() {
     let received = received(&output);
     let ids: Vec<u64> = received.iter().map(|message| message["id"].as_u64().unwrap()).collect();
     assert!(ids.iter().copied().eq(0..received.len() as u64), "each message has a number: {ids:?}");
+
     let (inits, operations) = received.split_at(5);
     let mut greeters: Vec<&str> = inits.iter().map(|init| init["src"].as_str().unwrap()).collect();
     greeters.sort_unstable();
     assert_eq!(greeters, ["c0", "c1", "c2", "c3", "c4"], "each init comes from a client of its own");
+
     for init in inits {
         let names = serde_json::json!(["n1", "n2", "n3", "n4", "n5"]);
         assert_eq!((&init["body"]["node_ids"], &init["body"]["msg_id"]), (&names, &1.into()), "{init}");
     }
+
     // There are no answers, so each client sends one request.
     assert!(!operations.is_empty(), "{output:?}");
     for operation in operations {
         let client: u32 = operation["src"].as_str().unwrap()[1..].parse().unwrap();
         assert!(client >= 10 && operation["body"]["msg_id"] == 1, "{operation}");
     }
+
     assert!(
         output.stderr.contains(r#"{"type":"echo","echo":"Please echo "#),
         "there is no space: {output:?}"
@@ -93,6 +97,7 @@ fn mistakes_that_maelstrom_refuses_are_reported_with_their_effect() {
         let output = run_faulty(mistake, &[]);
         assert!(output.code == 1 && output.contains(expected), "{mistake}: {output:?}");
     }
+
     // Both nodes make the mistake.
     let output = run_faulty("extra-key", &["--edn"]);
     assert_eq!(
@@ -100,6 +105,7 @@ fn mistakes_that_maelstrom_refuses_are_reported_with_their_effect() {
         1,
         "{output:?}"
     );
+
     assert!(output.contains("more like this, also by n"), "{output:?}");
     let has_only_unknown_outcomes = output.contains(":ok-count 0,")
         && output.contains(":fail-count 0,")
@@ -182,6 +188,7 @@ fn failures_on_an_overloaded_machine_are_unknown() {
     if skip_without(&["python3"]) {
         return;
     }
+
     let workspace = Workspace::with("node.py", CROWDED);
     let test =
         ["test", "-w", "echo", "--node-count", "1", "--rate", "20", "--time-limit", "1", "--settle", "0"];
@@ -189,6 +196,7 @@ fn failures_on_an_overloaded_machine_are_unknown() {
         let output = workspace.run_verbose(test.into_iter().chain(["--bin", "python3", "node.py"]));
         output.code == 2 && output.contains("this machine was too busy for a reliable verdict")
     };
+
     // The busy processes may begin too late for a run of one second.
     assert!((0..5).any(is_unknown));
 }
@@ -198,6 +206,7 @@ fn run_unusual_node(way: &str, workload: &str) -> Vec<CommandOutput> {
     if skip_without(&["python3"]) {
         return Vec::new();
     }
+
     let workspace = Workspace::with("node.py", UNUSUAL);
     let test = ["test", "-w", workload, "--node-count", "2", "--concurrency", "4", "--rate", "20"];
     let rest = ["--time-limit", "1", "--settle", "0", "--bin", "python3"];
@@ -248,6 +257,7 @@ fn messages_to_nodes_without_init_are_reported() {
             [ $peer = $me ] || echo "{\"src\": \"$me\", \"dest\": \"$peer\", \"body\": {\"type\": \"hello\"}}"
         done && "#,
     );
+
     let output = test(&["-w", "echo", "--node-count", "3", "--log-stderr"], &["sh", "--", "-c", &talks]);
     assert!(output.contains("which has not answered init yet"), "{output:?}");
     let early = received(&output).iter().position(|message| message["body"]["type"] == "hello");
@@ -261,14 +271,17 @@ fn libraries_keep_messages_that_arrive_before_init() {
         let name = file.rsplit('/').next().unwrap();
         workspace.write(name, std::fs::read(root().join("contrib/nodes").join(file)).unwrap());
     }
+
     workspace.write(
         "node.py",
         "from gossip_node import run\n\ndef setup(node):\n    node.on('hello', lambda msg: node.send('n1', type='welcome'))\n\nrun(setup)\n",
     );
+
     workspace.write(
         "node.js",
         "require('./gossip_node').run(node => node.on('hello', () => node.send('n1', { type: 'welcome' })));\n",
     );
+
     let early = r#"{"src": "n1", "dest": "n0", "body": {"type": "hello"}}"#;
     let init = r#"{"src": "c1", "dest": "n0", "body": {"type": "init", "node_id": "n0", "node_ids": ["n0"], "msg_id": 1}}"#;
     for program in ["python3 node.py", "node node.js"] {
@@ -324,6 +337,7 @@ fn headline_exit_code_and_map_agree() {
         let test = ["test", "--time-limit", "5", "--node-count", "3", "--edn"];
         Workspace::new().run_verbose(test.iter().chain(more).copied())
     };
+
     let cut = ["--nemesis", "partition", "--nemesis-interval", "30", "--profile", "maelstrom"];
     let forgets = ["-w", "broadcast", "--set", "protocol.gossip.anti_entropy=null", "--settle", "1"];
     for (output, agreed) in [

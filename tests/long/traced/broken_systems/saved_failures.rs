@@ -55,6 +55,7 @@ impl Case<'_> {
             (format!("cd {OTHER_FOLDER} && {regress} 0"), 1),
             (format!("cd {OTHER_FOLDER} && {fix} && {regress} {neighbours}"), 0),
         ];
+
         steps.iter().find_map(|(command, code)| {
             let output = workspace.shell(command);
             (output.code != *code).then(|| format!("{command}\n{}{}", output.stdout, output.stderr))
@@ -68,6 +69,7 @@ fn the_saved_failures_of_the_table_stand_for_their_bugs() {
     let broken = BEHAVIOURS.iter().filter(|(_, nature)| *nature == Nature::Broken);
     let mut cells: Vec<_> =
         broken.flat_map(|(behaviour, _)| LOADS.iter().map(move |load| (*behaviour, *load))).collect();
+
     // The ids of a server do not depend on what it remembers.
     cells.retain(|(behaviour, load)| *behaviour != "forgetful" || !load.contains("unique-ids"));
     stream.shuffle(&mut cells);
@@ -82,6 +84,7 @@ fn the_saved_failures_of_the_table_stand_for_their_bugs() {
         let violation = case.find_violation(&workspace);
         violations.extend(violation.map(|report| format!("{behaviour} on {node_count}, {load:?}: {report}")));
     }
+
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
@@ -99,6 +102,7 @@ fn the_saved_failures_of_planted_systems_stand_for_their_bugs() {
         };
         violations.extend(case.find_violation(&workspace).map(|report| format!("{bug}: {report}")));
     }
+
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 

@@ -25,6 +25,7 @@ fn fail_fast_stops_at_the_lowest_failing_seed_with_any_number_of_jobs() {
     let all = run(&workspace, &format!("{SOME_FAIL} --seeds 37..60 --json")).json();
     let failed = all["failed_seeds"].as_array().unwrap();
     assert!(failed.len() > 5 && all["failures"] == failed.len() && failed[0] != 37, "{all}");
+
     let fast = format!("{SOME_FAIL} --fail-fast --seeds 37..1000000");
     let json = check_repeat(&workspace, &fast, "fail_fast");
     assert_eq!((&json["failed_seeds"], &json["complete"]), (&json!([failed[0]]), &json!(true)));

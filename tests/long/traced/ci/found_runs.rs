@@ -10,6 +10,7 @@ fn more_retries_do_not_pass_a_shrunk_partition() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let scenario = json!({
         "name": "cut", "nodes": 2, "settle": "1s", "workload": { "broadcast": { "time_limit": "21s" } },
         "operations": [{ "at": "0s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
@@ -26,6 +27,7 @@ fn more_retries_do_not_pass_a_shrunk_partition() {
             ),
         )
     };
+
     assert_says(&run_with("shrink cut.json --budget 8runs --out half.json", 3), 0, &[]);
     assert_says(&run_with("shrink half.json --budget 0s --out small.json", 3), 0, &[]);
     let small: Value = serde_json::from_str(&workspace.read("small.json")).unwrap();
@@ -47,6 +49,7 @@ fn a_fault_needs_no_effect_if_it_had_none_in_the_failing_run() {
         "operations": [{ "at": "0s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
         "faults": [{ "at": "500ms", "for": "1ms", "fault": { "partition": [["n0"], ["n1"]] } }],
     });
+
     let workspace = Workspace::with("idle.json", scenario.to_string());
     assert_says(&run(&workspace, "shrink idle.json --budget 0s --out small.json"), 0, &[]);
 

@@ -29,6 +29,7 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
     if skip_without(&["pytest", "python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     assert_eq!(run(&workspace, "new --system").code, 0);
     let server = workspace.read("server.py");
@@ -37,6 +38,7 @@ fn the_workflow_and_the_pytest_are_red_until_the_fix() {
         "tests/test_cluster.py",
         listing("python").replace(r#""regress","#, r#""regress", "--neighbours=1","#),
     );
+
     let workflow = listing("yaml");
     let steps = workflow.lines().filter_map(|line| line.trim().strip_prefix("- run: rumormill "));
     let [regress, search, _nightly] = steps.collect::<Vec<_>>()[..] else { panic!("{workflow}") };
@@ -66,16 +68,19 @@ fn the_go_test_is_red_until_the_fix() {
     if skip_without(&["go", TRACING]) {
         return;
     }
+
     let node = std::fs::read_to_string(root().join("tests/fixtures/ci/echo/main.go")).unwrap();
     let workspace = Workspace::with("main.go", &node);
     workspace.write("go.mod", "module node\n\ngo 1.18\n");
     workspace
         .write("cluster_test.go", listing("go").replace(r#""regress","#, r#""regress", "--neighbours=1","#));
+
     let find = "go build && rumormill test -w echo --node-count 1 --time-limit 1 --bin ./node --virtual";
     assert_eq!(shell(&workspace, &format!("{find}; mkdir testdata && mv failures testdata")).code, 0);
     let red = shell(&workspace, "go test -count=1");
     assert!(red.code == 1 && red.contains("still fails"), "{red:?}");
     workspace.write("main.go", node.replace("hasBug = true", "hasBug = false"));
+
     let green = shell(&workspace, "go test -count=1");
     assert_eq!(green.code, 0, "{green:?}");
 }

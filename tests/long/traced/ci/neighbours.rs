@@ -42,6 +42,7 @@ fn a_crash_follows_the_sync_that_it_hit() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let program = |words: &str| format!("--client 'python3 {} {words}'", fixture("file_set.py"));
     let aimed = json!({ "aimed": { "fault": "kill", "nodes": ["n0"], "during": "sync", "down": "1ms" } });
     let deviation = json!({ "crash": { "node": "n0", "at": "201ms", "when": "after sync", "for": "1ms" } });
@@ -60,11 +61,13 @@ fn a_partition_waits_for_a_slower_node() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace = with_saved(&json!({
         "nodes": 2, "workload": { "broadcast": { "time_limit": "102ms" } },
         "operations": [request("100ms", &json!({ "type": "broadcast", "message": 1 }))],
         "faults": [{ "at": "99ms", "for": "3ms", "fault": { "partition": [["n0"], ["n1"]] } }],
     }));
+
     let program = |words: &str| format!("--bin python3 --virtual --disk -- {} {words}", fixture("node.py"));
     assert_red_until_fixed(&workspace, program, "sends-once", "slow=0.02");
 }
@@ -169,6 +172,7 @@ fn lost_messages_of_rust_nodes_are_found_again() {
     saved["network"]["client_latency"] = json!("3ms");
     workspace.write("saved.json", saved.to_string());
     assert_eq!(run(&workspace, "regress saved.json --neighbours 0").code, 2);
+
     let [one, many] = [1, 4]
         .map(|jobs| run(&workspace, &format!("regress saved.json --json --junit red.xml --jobs {jobs}")));
     assert_eq!((one.code, &one.stdout), (1, &many.stdout));
@@ -178,6 +182,7 @@ fn lost_messages_of_rust_nodes_are_found_again() {
         rerun.ends_with(file["saved"].as_str().unwrap()) && workspace.read("red.xml").contains(rerun),
         "{file}"
     );
+
     assert_eq!(workspace.shell(rerun).code, 1);
 
     saved["protocol"] = json!({ "gossip": { "anti_entropy": "100ms" } });
@@ -196,6 +201,7 @@ fn a_file_whose_faults_test_nothing_has_no_verdict() {
         }));
         run(&workspace, "regress saved.json")
     };
+
     let no_effect = regress(json!({ "at": "0s", "fault": { "partition": [["n0"], ["n1"]] } }));
     assert!(no_effect.code == 2 && no_effect.contains("none of its faults took effect"), "{no_effect:?}");
     let no_answer = regress(json!({ "at": "500ms", "for": "ever", "fault": { "crash": ["n0", "n1"] } }));

@@ -24,6 +24,7 @@ fn it_fails_where_run_finds_what_it_expects() {
     let as_expected = run(&workspace, "run kept/small.json");
     assert_eq!((as_expected.code, workspace.shell(as_expected.row("in CI")).code), (0, 1));
     assert_eq!(run(&workspace, "run kept/old/fixed.json").code, 1);
+
     let fixed = run(&workspace, "regress kept/old");
     assert!(fixed.code == 0 && fixed.stdout.starts_with("PASS  1 of 1 saved failure passes"), "{fixed:?}");
 
@@ -34,6 +35,7 @@ fn it_fails_where_run_finds_what_it_expects() {
         [1, 4].map(|jobs| run(&workspace, &format!("regress kept ./kept/small.json --jobs {jobs}")));
     assert_eq!((one.code, &one.stdout), (1, &many.stdout));
     assert!(one.stdout.starts_with("FAIL  1 of 2 saved failures still fails · 1 passes"), "{one:?}");
+
     let json = run(&workspace, "regress kept/small.json kept --fail-fast --json").json();
     assert_eq!([&json["files"][0]["result"], &json["files"][1]["result"]], ["fail", "skipped"]);
 }
@@ -43,6 +45,7 @@ fn a_fix_that_answers_after_the_saved_crash_gets_more_time() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
+
     let workspace =
         Workspace::with("client.py", include_str!("../../../../examples/servers/sqlite/client.py"));
     let scenario = json!({
@@ -51,12 +54,14 @@ fn a_fix_that_answers_after_the_saved_crash_gets_more_time() {
         "faults": [{ "at": "2ms", "for": "1ms", "fault": { "crash": ["n0"] } }],
     });
     workspace.write("lost.json", scenario.to_string());
+
     let run = |command: &str, setting: &str| {
         workspace.shell(&format!(
             "\"$RUMORMILL\" {command} lost.json --client 'python3 client.py' -- synchronous={setting}"
         ))
     };
     assert_eq!((run("regress", "OFF").code, run("run", "EXTRA").code), (1, 2));
+
     let fixed = run("regress --neighbours 8", "EXTRA");
     assert!(fixed.code == 0 && fixed.contains("only its neighbours count"), "{fixed:?}");
 }
@@ -67,6 +72,7 @@ fn what_proves_nothing_does_not_pass() {
     std::fs::create_dir(workspace.path("empty")).unwrap();
     workspace.write("cut.json", &LOSSY[..50]);
     workspace.write("idle.json", LOSSY.replace("\"rate\": 30", "\"rate\": 0"));
+
     let program = r#""tested_program": { "bin": "touch", "arguments": ["started"] }, "nodes""#;
     workspace.write("program.json", workspace.read("kept/old/fixed.json").replacen("\"nodes\"", program, 1));
     for (path, code, words) in [
@@ -83,6 +89,7 @@ fn what_proves_nothing_does_not_pass() {
         );
         assert_eq!(run(&workspace, &format!("regress {path} kept")).code, 1);
     }
+
     assert!(!workspace.path("started").exists());
 }
 
@@ -91,11 +98,13 @@ fn a_built_in_protocol_does_not_pass_in_place_of_a_program() {
     if support::skip_without(&["python3", support::TRACING]) {
         return;
     }
+
     let workspace = with_saved_failures();
     std::fs::copy(support::root().join("examples/forwards_once.py"), workspace.path("node.py")).unwrap();
     let mut written: Value = serde_json::from_str(&workspace.read("kept/old/fixed.json")).unwrap();
     written["expect"] = json!({});
     workspace.write("written.json", written.to_string());
+
     let regress =
         |path| run(&workspace, &format!("regress {path} --bin ./node.py --virtual --json --neighbours 0"));
     assert_eq!(regress("written.json").json()["files"][0]["protocol"], "node.py");

@@ -26,8 +26,10 @@ fn each_run_is_a_case() {
     if skip_without(&[JUNIT_PARSER]) {
         return;
     }
+
     let workspace = Workspace::with("lossy.json", LOSSY);
     let stored = "sweep lossy.json --out stored";
+
     // The last command only reads the stored runs.
     for command in [SOME_FAIL, stored, stored] {
         let json = run(&workspace, &format!("{command} --seeds 0..20 --json --junit report.xml")).json();
@@ -36,6 +38,7 @@ fn each_run_is_a_case() {
         let cases = parse_junit(&workspace);
         assert!(cases.len() == 20 && !failed.is_empty(), "{json}");
         assert_eq!(names_with(&cases, "Failure"), failed);
+
         let text = cases.iter().rev().find_map(|case| case["text"].as_str()).unwrap();
         let rerun = text.lines().find_map(|line| line.trim().strip_prefix("rerun")).unwrap();
         assert_eq!(workspace.shell(rerun).code, 1, "{text}");
@@ -62,6 +65,7 @@ fn an_error_replaces_an_earlier_result_but_never_an_input() {
     for command in ["sweep lossy.json --seeds 0..2", "regress ."] {
         assert_eq!(run(&workspace, &format!("{command} --junit lossy.json")).code, 64);
     }
+
     assert_eq!(workspace.read("lossy.json"), LOSSY);
 }
 
@@ -70,6 +74,7 @@ fn names_and_logs_stay_text() {
     if skip_without(&[JUNIT_PARSER, "python3", TRACING]) {
         return;
     }
+
     let workspace = Workspace::new();
     std::fs::copy(root().join("tests/fixtures/ci/garbled.py"), workspace.path("node.py")).unwrap();
     let program = "--bin ./node.py --virtual";
@@ -91,6 +96,7 @@ fn names_and_logs_stay_text() {
         annotation.starts_with(r#"::error file=failures/<a&b>"\u{1}\n\xe9%2C%3A%25.json,title="#),
         "{annotation}"
     );
+
     assert!(annotation.contains("%0A") && annotation.contains("100%25"), "{annotation}");
     let is_command = |line: &str| line.trim_start().starts_with("::") || line.contains("##[");
     assert!(output.contains("forged") && !output.stdout.lines().any(is_command), "{output:?}");

@@ -13,18 +13,21 @@ fn a_failure_shrinks_to_the_cited_request_and_the_settings_that_it_needs() {
     else {
         return;
     };
+
     let output = run(&workspace, "test --seeds 0..8 --fail-fast --shrink --html page.html");
     assert_says(
         &output,
         1,
         &["check: paid", "put 7 → ok ✗", "FAIL <b>7</b> is paid twice.", "settings BAD=yes · OTHER=1"],
     );
+
     let saved = read_saved(&workspace, &output);
     assert_eq!(saved["operations"].as_array().unwrap().len(), 1);
     assert_eq!(
         (&saved["operations"][0]["request"], &saved["system"]["final_requests"]),
         (&json!({"type": "put", "n": 7}), &json!([{"type": "get"}]))
     );
+
     assert!(!workspace.read("page.html").contains("<b>7"));
     // The file has its requests, and its digest.
     workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace("seq -f", "false"));
@@ -38,6 +41,7 @@ fn a_check_asks_the_servers_and_reads_a_history_that_judge_reads() {
     workspace.write("history.jsonl", "");
     assert_says(&run(&workspace, "test"), 0, &["checks passed ask · copy"]);
     assert_says(&run(&workspace, "judge history.jsonl -w g-set"), 0, &["PASS"]);
+
     let first: serde_json::Value =
         serde_json::from_str(workspace.read("history.jsonl").lines().next().unwrap()).unwrap();
     assert_eq!(
@@ -84,6 +88,7 @@ fn checks_wait_for_requests_that_are_sent_late_and_for_actions() {
     let Some(backlog) = system(&format!("[roles.db]\n[clients]\n{client}\n{requests}\n{check}")) else {
         return;
     };
+
     assert_says(&run(&backlog, "test"), 0, &["checks passed idle"]);
 
     let action = "[actions]\nslow = 'touch busy; sleep $TIME; rm -f busy'";
@@ -115,6 +120,7 @@ fn wrong_requests_are_an_error_before_any_server_starts() {
         )) else {
             return;
         };
+
         let output = run(&workspace, "test --log-stderr");
         assert_says(&output, 1, &["error: clients.requests ", words]);
         assert!(!output.stderr.contains("started") && !workspace.path("failures").exists(), "{output:?}");
@@ -129,12 +135,14 @@ fn patterns_apply_to_the_logs_of_servers_after_the_boot() {
     )) else {
         return;
     };
+
     assert_says(&run(&workspace, "test"), 0, &["never seen recovery · failover"]);
     assert_says(
         &run(&workspace, "test --env 'LINE=a FATAL end'"),
         1,
         &["db logged a line that matches logs.never: a FATAL end"],
     );
+
     let action = r#"{"at": "1s", "fault": {"action": {"name": "noisy", "nodes": ["db"]}}}"#;
     assert_says(&run_faults(&workspace, action), 0, &["db: noisy: PANIC"]);
     let seeds = run(&workspace, "test --nemesis kill-all --seeds 0..2");
@@ -184,6 +192,7 @@ fn a_load_that_hangs_for_good_without_a_fault_proves_nothing_but_one_that_is_ref
         let Some(workspace) = system(&format!("[roles.db]\n{IDLE}{clients}[checks]\nc = 'true'")) else {
             return;
         };
+
         assert_says(&run(&workspace, "test --rate 10"), status, &[text]);
     }
 }
@@ -196,6 +205,7 @@ fn a_pass_names_the_client_whose_requests_never_work_again_after_a_fault() {
     let Some(workspace) = system(&text) else { return };
     let kill = json!({"at": "0.1s", "for": "0.1s", "fault": {"kill": ["db"]}});
     workspace.write("s.json", json!({"name": "s", "faults": [kill]}).to_string());
+
     let [stuck, recovered] = [1000, 14].map(|last| run(&workspace, &format!("run s.json --env LAST={last}")));
     assert_says(&stuck, 0, &["the client c0 of db did not recover"]);
     assert_says(&recovered, 0, &["PASS"]);
@@ -218,17 +228,20 @@ fn a_scenario_that_lists_operations_is_told_that_it_has_no_final_requests() {
 fn a_kill_that_must_hit_a_rare_file_operation_moves_to_the_first_one() {
     let rotates = "cd $RUMORMILL_DATA; ! ls new.* || exit 1; while sleep 0.2; do : >new.$((n+=1)); sleep 0.004; mv new.$n log; done";
     let Some(workspace) = system(&format!("[roles.db]\nrun = '{rotates}'\nready = 'true'")) else { return };
+
     // Each pause delays all later rotations.
     let mut faults =
         ["0.31s", "0.87s"].map(|at| json!({"at": at, "for": "0.23s", "fault": {"pause": ["db"]}})).to_vec();
     workspace.write("s.json", json!({"name": "s", "faults": faults}).to_string());
     assert_says(&run(&workspace, "run s.json --trace t.jsonl"), 0, &["PASS"]);
+
     let trace = workspace.read("t.jsonl");
     let creation = trace.lines().find(|line| line.contains("new.6")).unwrap();
     let at =
         serde_json::from_str::<serde_json::Value>(creation).unwrap()["at_ns"].as_u64().unwrap() + 2_000_000;
     faults.push(json!({"at": format!("{at}ns"), "for": "0.1s", "fault": {"kill": ["db"]}}));
     workspace.write("s.json", json!({"name": "s", "faults": faults}).to_string());
+
     let output = run(&workspace, "shrink s.json --budget 60runs");
     assert_says(&output, 0, &["server exited, after a kill of db"]);
     assert_eq!(read_saved(&workspace, &output)["faults"].as_array().unwrap().len(), 1);

@@ -88,6 +88,7 @@ fn each_strategy_draws_them_and_one_remains_after_shrinking() {
                     "test --nemesis {strategy}{kind} --nemesis-interval 0.5 --seeds 0..20 --fail-fast --shrink"
                 ),
             );
+
             assert_says(&output, 1, &[words]);
             let faults = &read_saved(&workspace, &output)["faults"];
             assert!(faults[0]["fault"][kind].is_object() && faults[1].is_null(), "{faults}");
@@ -101,6 +102,7 @@ fn each_strategy_draws_silent_drops_and_one_remains_after_shrinking() {
     let Some(workspace) = pair(check) else { return };
     workspace.write("rumormill.toml", workspace.read("rumormill.toml").replace("0.0.1", "0.0.1 2>lines"));
     assert_says(&run(&workspace, "test"), 0, &[]);
+
     for strategy in ["swarm", "reactive"] {
         let test = format!("test --nemesis silent-drop,{strategy} --nemesis-interval 0.5 --seeds 0..20");
         let output = run(&workspace, &format!("{test} --fail-fast --shrink"));
@@ -123,6 +125,7 @@ fn a_saved_run_repeats_its_reactive_resets_and_stops() {
         assert_eq!(first["digest"].as_str().unwrap(), second["digest"]);
         saved += &first["faults"].to_string();
     }
+
     assert!(saved.contains("reset") && saved.contains("stop"), "{saved}");
 }
 

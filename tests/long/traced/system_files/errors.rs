@@ -42,11 +42,13 @@ fn an_error_names_the_line_the_key_and_what_to_do() {
         let workspace = Workspace::with("rumormill.toml", format!("{VALID}{more}"));
         assert_says(&run(&workspace, "test"), 65, &["error: rumormill.toml", words]);
     }
+
     assert_says(
         &run(&Workspace::with("rumormill.toml", "#".repeat(2 << 20)), "test"),
         65,
         &["at most 1 MiB"],
     );
+
     assert_says(&run(&Workspace::new(), "test --system none.toml"), 64, &["new --system` writes one"]);
 }
 
@@ -61,6 +63,7 @@ fn a_file_from_windows_reads_the_same() {
             &["db, app0, app1."],
         );
     }
+
     let Some(workspace) = super::system("") else { return };
     workspace
         .write("rumormill.toml", "[roles.db]\r\nrun = '''true\r\nsleep 1000\r\n'''\r\nready = 'true'\r\n");

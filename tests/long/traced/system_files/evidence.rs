@@ -124,6 +124,7 @@ fn a_further_check_takes_no_write_from_a_saved_failure_and_a_pass_names_what_it_
     workspace
         .write("rumormill.toml", workspace.read("rumormill.toml") + "all = { once_in = 'GET /list/audit' }");
     assert_says(&run(&workspace, "regress failures --neighbours 1"), 1, &["id00001 was acknowledged"]);
+
     let pin = r#"checks.notes: if that is right, add of = "POST /notes""#;
     assert_says(&run(&workspace, "test"), 0, &["the check notes leaves out `POST /users`", pin]);
 

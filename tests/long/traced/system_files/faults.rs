@@ -15,10 +15,12 @@ fn list_targets(keys_of_cache: &str, limits: &str, kinds: &str) -> Option<BTreeS
     let workspace = system(&format!(
         "{roles}{CLIENTS}talk_to = 'app'\n[actions]\nflush = {{ on = 'db', run = 'true' }}\n{limits}"
     ))?;
+
     run(
         &workspace,
         &format!("test --nemesis {kinds} --nemesis-interval 0.02 --save saved.json --set max_events=1"),
     );
+
     let saved: Value = serde_json::from_str(&workspace.read("saved.json")).unwrap();
     let describe = |fault: &Value| {
         let (kind, targets) = fault["fault"].as_object().unwrap().iter().next().unwrap();
@@ -27,6 +29,7 @@ fn list_targets(keys_of_cache: &str, limits: &str, kinds: &str) -> Option<BTreeS
             .filter(|role| targets.to_string().contains(&format!("\"{role}")));
         format!("{} {}", kind.replace("partition", "cut"), roles.collect::<Vec<_>>().join(" "))
     };
+
     Some(saved["faults"].as_array().unwrap().iter().map(describe).collect())
 }
 
@@ -40,6 +43,7 @@ fn random_faults_keep_to_the_roles_and_links_of_the_file() {
         limited,
         to_set(&["action db", "crash db", "cut app cache", "cut_clients app", "kill db", "link app cache"])
     );
+
     let gentle = list_targets("", limits, "reset,split,stop").unwrap();
     assert_eq!(gentle, to_set(&["reset app", "reset app cache", "split app", "split app cache", "stop db"]));
     let spared = list_targets("spared = true", "", "partition,crash").unwrap();
@@ -52,15 +56,18 @@ fn a_cut_of_responses_leaves_the_client_in_doubt_about_a_write_that_happens() {
     else {
         return;
     };
+
     let count_read = |direction: &str| {
         workspace.write("history", "");
         let add = |at: &str, element: u32| {
             format!(r#"{{"at": "{at}", "node": "set0", "request": {{"type": "add", "element": {element}}}}}"#)
         };
+
         let read = r#"{"at": "1.5s", "client": 1, "node": "set1", "request": {"type": "read"}}"#;
         let cut = format!(
             r#"{{"at": "0.2s", "fault": {{"cut_clients": {{"nodes": ["set0"], "direction": "{direction}"}}}}}}"#
         );
+
         workspace.write(
             "cut.json",
             format!(
@@ -69,12 +76,14 @@ fn a_cut_of_responses_leaves_the_client_in_doubt_about_a_write_that_happens() {
                 add("0.3s", 2)
             ),
         );
+
         assert_says(&run(&workspace, "run cut.json"), 0, &[]);
         let history: Vec<Value> =
             workspace.read("history").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         assert_eq!(history[1]["outcome"], "info");
         history[2]["value"].as_array().unwrap().len()
     };
+
     assert_eq!((count_read("responses"), count_read("requests")), (2, 1));
 }
 
@@ -94,12 +103,14 @@ fn an_action_may_fail_but_then_proves_nothing() {
     else {
         return;
     };
+
     let action = |name: &str| {
         run_faults(
             &workspace,
             &format!(r#"{{"at": "1s", "fault": {{"action": {{"name": "{name}", "nodes": ["db"]}}}}}}"#),
         )
     };
+
     assert_says(&action("fails"), 0, &["no fault took effect", "its command failed, or did not end"]);
     assert_says(&action("missing"), 1, &["actions.missing exited with status 127"]);
 }
@@ -113,10 +124,12 @@ fn clocks_step_only_on_request_and_a_pass_says_so() {
         0,
         &["not tried", "clock-step", "--nemesis all", "--disk=strict"],
     );
+
     let hunt = |seed| format!("hunt --seed {seed} --budget 0s");
     let with_option = |seed| run(&workspace, &format!("{} --nemesis all", hunt(seed)));
     let (seed, output) = find_seed(expect!["1"], &["FAIL", "clock steps"], with_option);
     assert_says(&output, 1, &[]);
+
     let with_key = system(&format!("{role}[faults]\nkinds = ['all']")).unwrap();
     assert_says(&run(&with_key, &hunt(seed)), 1, &["clock steps"]);
 }

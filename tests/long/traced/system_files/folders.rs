@@ -28,6 +28,7 @@ fn a_run_is_the_same_in_folders_of_any_length_and_depth() {
         assert_eq!(output.stderr, "");
         output.digest().to_owned()
     });
+
     assert_eq!(digests[0], digests[1]);
 }
 
@@ -39,6 +40,7 @@ fn a_member_of_a_workspace_keeps_its_name_wherever_the_workspace_lies() {
     else {
         return;
     };
+
     let digests = [("a", ".git"), ("somewhere/else", "go.work")].map(|(top, marker)| {
         let output = workspace.shell(&format!(
             "mkdir -p {top}/crates/api; touch {top}/{marker}; ln -s crates/api {top}/link
@@ -47,6 +49,7 @@ fn a_member_of_a_workspace_keeps_its_name_wherever_the_workspace_lies() {
         assert_says(&output, 0, &[]);
         output.digest().to_owned()
     });
+
     assert_eq!(digests[0], digests[1]);
 }
 
@@ -56,6 +59,7 @@ fn the_real_path_and_the_folders_above_the_project_keep_working() {
     let real = workspace.path("top/project");
     std::fs::create_dir_all(&real).unwrap();
     workspace.write("top/above", "");
+
     let steps = [
         "cd $(pwd -P)".to_owned(),
         format!("echo new >$PWD/file; grep -q new {}/file", real.display()),
@@ -65,6 +69,7 @@ fn the_real_path_and_the_folders_above_the_project_keep_working() {
         "echo >$PWD/shared".to_owned(),
         "(cd /usr; test $(pwd -P) = /usr)".to_owned(),
     ];
+
     let file = format!(
         "real_paths = ['shared']\nroles.db = {{ run = 'sleep 1000', ready = 'true' }}\nchecks.paths = 'set -ex; {}'",
         steps.join("; ")
@@ -82,6 +87,7 @@ fn computed_relative_paths_lead_to_the_disk_and_the_machine_from_any_depth() {
     else {
         return;
     };
+
     for folder in ["a", "a/b/c/d/e/f", "a/b/c/d/e/f/g/h/i"] {
         let command = format!("mkdir -p {folder}; cp rumormill.toml {folder}; cd {folder}; $RUMORMILL test");
         assert_says(&workspace.shell(&command), 0, &[]);

@@ -24,6 +24,7 @@ fn service(rest: &str) -> Option<Workspace> {
     if skip_without(&["cc", TRACING]) {
         return None;
     }
+
     let workspace = Workspace::with("bytes", &*SERVER);
     workspace.shell("cp bytes server && chmod +x server && touch history");
     let file = format!(
@@ -59,6 +60,7 @@ fn a_request_fails_only_if_no_attempt_can_have_had_an_effect() {
         ("DELETE /404", "info 404"),
         ("POST /502", "info 502"),
     ];
+
     let with_retries = [
         ("POST /503/drop/201", "ok 201"),
         ("POST /hang/hang/201", "ok 201"),
@@ -68,6 +70,7 @@ fn a_request_fails_only_if_no_attempt_can_have_had_an_effect() {
         ("POST /drop/400", "info 400"),
         ("POST /409", "fail 409"),
     ];
+
     for (retries, rows) in [(0, &without_retries[..]), (2, &with_retries)] {
         let send: Vec<_> = rows.iter().map(|(request, _)| format!("{request} $ID")).collect();
         // The second check ends the run before its probes.
@@ -76,6 +79,7 @@ fn a_request_fails_only_if_no_attempt_can_have_had_an_effect() {
         else {
             return;
         };
+
         run(&workspace, "test");
         let history = read_history(&workspace);
         for (request, expected) in rows {
@@ -118,6 +122,7 @@ fn templates_fill_paths_bodies_and_headers() {
             "GET /k2 ",
         ],
     );
+
     assert!(!output.stderr.contains("Host: web"));
     for (index, line) in read_history(&workspace)[..10].iter().enumerate() {
         let key = line["key"].as_u64().unwrap();
@@ -174,6 +179,7 @@ fn a_listed_request_gets_the_id_that_a_header_needs() {
     let Some(workspace) = service(&format!("headers.Token = '$ID'\nsend = ['PUT /200']\n{ONCE}")) else {
         return;
     };
+
     let operation = r#"{"at": "1s", "client": 0, "node": "web", "request": {"type": "put", "method": "PUT", "path": "/200"}}"#;
     workspace.write("s.json", format!(r#"{{"operations": [{operation}]}}"#));
     assert_says(
@@ -277,6 +283,7 @@ fn a_correct_service_passes_with_resets_splits_and_kills_and_repeats() {
     let Some(workspace) = service(&format!("rate = 20\nsend = ['POST /store-200 $ID']\n{ONCE}")) else {
         return;
     };
+
     let faults = "--nemesis reset,split,kill,partition --nemesis-interval 0.3 --nemesis-delay 0.5";
     assert_says(&run(&workspace, &format!("test {faults} --seeds 0..4 --jobs 1")), 0, &[]);
     assert_says(
@@ -305,6 +312,7 @@ fn a_failure_shrinks_to_its_request_and_passes_when_it_is_fixed() {
     else {
         return;
     };
+
     let saved = read_saved(&workspace, &run(&workspace, "test --shrink"));
     assert_eq!(saved["operations"].as_array().unwrap().len(), 1);
     let regress = || run(&workspace, "regress failures/*.small.json --neighbours 1");

@@ -37,6 +37,7 @@ pub(super) fn notes(rest: &str) -> Option<Workspace> {
     if skip_without(&["python3", TRACING]) {
         return None;
     }
+
     let workspace =
         Workspace::with_quick_json("server.py", include_str!("../../../fixtures/notes_server.py"));
     let times = "name = 'demo'\ntime_limit = '2s'\nsettle = '1s'\npatience = '20s'";
@@ -68,6 +69,7 @@ fn a_session_that_a_restart_forgets_causes_no_false_loss() {
             output.in_one_line().matches("leaves out").count(),
             "{output:?}"
         );
+
         // One session for the load before the restart, one after it, and one for the checks.
         assert_eq!(output.stderr.matches("new session").count(), 3, "{output:?}");
     }
@@ -113,6 +115,7 @@ fn a_flow_shrinks_to_its_beginning_and_its_saved_failure_needs_no_kept_value() {
         notes.once_in = "GET /notes""#;
     let Some(workspace) = notes(&format!("{TOKEN}\n{rest}")) else { return };
     assert_says(&test(&workspace, "token"), 0, &["3 of 3 requests succeeded"]);
+
     let options = "--nemesis kill --nemesis-interval 0.5 --seeds 0..9 --fail-fast --jobs 1 --shrink";
     let output = run(&workspace, &format!("test {options} --env MODE='token forgets-notes' {PASSWORD}"));
     let saved = read_saved(&workspace, &output);
@@ -270,6 +273,7 @@ fn only_a_delete_of_its_own_record_removes_an_id_and_not_from_an_audit_log() {
         [checks]
         notes.once_in = "GET /notes"
         audit.once_in = "GET /list/audit""#;
+
     let Some(workspace) = notes(rest) else { return };
     assert_says(&test(&workspace, ""), 0, &["the check audit does not cover deletes of `POST /notes`"]);
     assert_says(&with_kill(&workspace, "run", "1999ms", "forgets-deletes"), 1, &["id00001 was deleted"]);

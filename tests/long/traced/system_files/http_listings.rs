@@ -86,6 +86,7 @@ bodies = []
 for request in map(json.loads, sys.stdin):
     bodies.append(request.get("body"))
     print(json.dumps(RESPONSE if request["method"] == "GET" else {}), flush=True)"#;
+
     let Some(workspace) = with_check("once_in = 'GET /notes'") else { return };
     replace_in_file(&workspace, "http = 80", "run = 'python3 -S client.py'");
     for (response, code, words) in [

@@ -15,9 +15,11 @@ fn app(command: &str, tables: &str) -> Option<Workspace> {
     if skip_without(&["cc"]) {
         return None;
     }
+
     let workspace = system(&format!(
         "[roles.db]\n{IDLE}[roles.app]\nrun = '{command}'\nready = 'true'\n[logs]\nnever = ['wrong']\n{tables}"
     ))?;
+
     if command.contains("./user") {
         workspace.write("user.c", include_str!("../../../fixtures/machine_user.c"));
         assert_says(&workspace.shell("cc -o user user.c"), 0, &[]);
@@ -58,6 +60,7 @@ fn a_saved_run_repeats_its_reactive_faults() {
     else {
         return;
     };
+
     for kind in ["clock-step", "full-disk", "lookups", "new-address", "kill-child", "one-client"] {
         let test =
             format!("test --nemesis reactive,{kind} --nemesis-interval 0.2 --seed 1 --save {kind}.json");
@@ -123,6 +126,7 @@ fn a_program_of_bin_starts_again_after_a_full_disk() {
             echo x > file || exit 1
             echo "$line" | sed -E 's/"src"/"to"/; s/"dest"/"src"/; s/"to"/"dest"/; s/"msg_id"/"in_reply_to"/; s/("type": ?"[a-z]*)/\1_ok/'
         done"#);
+
     let full =
         |at| format!(r#"{{"at": "{at}", "for": "1s", "fault": {{"full_disk": {{"nodes": ["n0"]}}}}}}"#);
     let options = format!("--set 'faults=[{}, {}]' --timeout 0.5 --log-stderr", full("1s"), full("1.5s"));
@@ -167,11 +171,13 @@ fn a_clock_step_can_hit_only_the_clients() {
     else {
         return;
     };
+
     assert_says(
         &run_fault(&workspace, "clock_step", "app", r#", "by": "1h", "on": "clients""#),
         0,
         &["stepped"],
     );
+
     assert_says(&run_fault(&workspace, "clock_step", "app", r#", "by": "1h""#), 1, &["a clock step by"]);
 }
 
@@ -296,6 +302,7 @@ fn traces_and_pages_name_each_fault() {
         ("stop", "", "stopped by a signal"),
         ("new_address", "", "moves to a new address"),
     ];
+
     let faults = kinds.map(|(kind, keys, _)| {
         format!(r#"{{"at": "1s", "for": "0.5s", "fault": {{"{kind}": {{"nodes": ["app"]{keys}}}}}}}"#)
     });

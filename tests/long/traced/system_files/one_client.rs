@@ -10,6 +10,7 @@ fn only_one_client_waits_for_the_end_of_its_pause_or_cut() {
             r#"{{"at": "0.5s", "for": "1s", "fault": {{"one_client": {{"nodes": ["set"], {keys}}}}}}}"#
         );
         workspace.write("one.json", format!(r#"{{"name": "one", "faults": [{fault}]}}"#));
+
         let output = run(&workspace, "run one.json --log-stderr --log-net-send");
         assert_says(&output, 0, &[]);
 
@@ -19,6 +20,7 @@ fn only_one_client_waits_for_the_end_of_its_pause_or_cut() {
         silent.retain(|client| {
             !output.stderr.lines().filter(is_late_in_fault).any(|line| line.contains(&format!("{client}: ")))
         });
+
         assert_eq!(silent.len(), 1, "{keys}: {}", output.stderr);
         assert_says(&output, 0, &[&format!("the client {} is", silent[0])]);
         assert!(silent == ["c2"] || !keys.contains("client"), "{silent:?}");
@@ -61,6 +63,7 @@ fn each_strategy_pauses_a_client_within_its_lease_and_one_pause_remains_after_sh
             start=$(date +%s%3N); sleep 0.1
             test $(date +%s%3N) -gt $((start + 250)) && echo lease is over >&2; echo {}
         done'''";
+
     let Some(workspace) = system(clients) else { return };
     assert_says(&run(&workspace, "test"), 0, &[]);
     for strategy in ["swarm", "reactive"] {

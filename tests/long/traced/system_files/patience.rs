@@ -39,6 +39,7 @@ fn grace_forgives_the_last_writes_before_a_power_loss() {
     let rest = format!(
         "[env]\nSTORE = 'cat >>$RUMORMILL_DATA/jobs'\n{WRITERS}[checks]\njobs.once_in = 'cat $RUMORMILL_DATA/jobs'"
     );
+
     let crash = r#"{"at": "1s", "for": "1ms", "fault": {"wipe": ["db"]}}, {"at": "1s", "for": "1ms", "fault": {"crash": ["db"]}}"#;
     for (grace, code) in [("2s", 0), ("1ms", 1)] {
         let Some(workspace) = system(&format!("grace = '{grace}'\n{rest}")) else { return };

@@ -13,12 +13,14 @@ fn nodes_have_the_names_of_their_roles_and_start_after_the_setup_of_others() {
     )) else {
         return;
     };
+
     let output = run(&workspace, "test --log-stderr --logs logs --trace trace.jsonl --html page.html");
     assert_says(
         &output,
         0,
         &["demo · requests · 3 nodes", "app1: 03 app1 app 1 of app0 app1, my-db 10.0.2.1 it's $(not) run"],
     );
+
     assert!(workspace.read("logs/app0.log").contains("app0 app 0"));
     assert!(workspace.read("page.html").contains(r#""names":["app0","app1","my-db"]"#));
     assert_says(&run(&workspace, "replay trace.jsonl"), 0, &["n2"]);
@@ -43,6 +45,7 @@ fn a_server_may_exit_only_if_its_role_says_so() {
     };
     let Some(strict) = test("count = 2") else { return };
     assert_says(&strict, 1, &["the server of job0 exited with status 3"]);
+
     let output = test("count = 2\nmay_exit = true").unwrap();
     assert_says(&output, 0, &["1 server ended with an error, first at", "job0 exited with status 3"]);
     assert_eq!(output.stderr.matches("job0: up").count(), 1, "{output:?}");
@@ -110,10 +113,12 @@ fn an_upgrade_stops_a_server_behind_a_script_and_skips_a_node_that_is_gone() {
     ) else {
         return;
     };
+
     workspace.write("server.sh", "trap 'sleep 1; echo clean exit; exit' TERM; sleep 1000 & wait");
     let faults = r#"{"at": "0s", "for": "ever", "fault": {"crash": ["db0"]}},
         {"at": "1s", "fault": {"action": {"name": "upgrade", "nodes": ["db"]}}}"#;
     workspace.write("f.json", format!(r#"{{"name": "f", "faults": [{faults}]}}"#));
+
     let output = run(&workspace, "run f.json --log-stderr --env 'NEW=sleep 1000'");
     assert_says(&output, 0, &["db1: clean exit", "db2: clean exit"]);
     assert_says(&run(&workspace, "test --env NEW=missing"), 1, &["the server of db0 exited with status 127"]);
@@ -137,6 +142,7 @@ fn a_fatal_signal_fails_the_run_also_in_a_child_or_a_client() {
         1,
         &["fatal signal", "a process of db (sh) died of SIGSEGV"],
     );
+
     assert_says(&run(&workspace, "test --env SIGNAL=TERM"), 0, &[]);
     let embedded = system(
         "[clients]\nrun = 'read -r _; echo {}; read -r _; kill -ABRT $$'\nrequests = 'echo {}; echo {} #'",
@@ -153,12 +159,14 @@ fn an_upgrade_replaces_one_server_after_the_other_on_its_disk() {
     ) else {
         return;
     };
+
     let output = run(&workspace, "test --log-stderr");
     let steps = output
         .stderr
         .lines()
         .filter_map(|line| Some(line.split_once(' ')?.1))
         .filter(|line| line.matches(':').count() == 1);
+
     let expected = ["db0", "db1"]
         .map(|node| ["old stops", "new has kept", "new is up"].map(|step| format!("{node}: {step}")));
     assert_eq!(
@@ -177,12 +185,14 @@ fn prepare_fills_each_disk_once_for_all_seeds() {
                 prepare = 'echo $RUMORMILL_NODE | tee -a calls >$RUMORMILL_DATA/id; sync; sleep 100; $THEN'";
     let Some(workspace) = system(role) else { return };
     workspace.write("calls", "");
+
     let output = run(&workspace, "test --seeds 0..3 --log-stderr");
     assert_eq!(
         (output.stderr.matches("db1: db1").count(), &*workspace.read("calls")),
         (3, "db0\ndb1\n"),
         "{output:?}"
     );
+
     assert_says(
         &run(&workspace, "test --env 'THEN=ls nothing'"),
         1,
@@ -199,6 +209,7 @@ fn each_seed_draws_a_count_and_settings() {
         assert_says(&output, 0, &["not checked: the responses"]);
         output.stderr.lines().filter_map(|line| Some(line.split_once("db0: drawn ")?.1.to_owned())).collect()
     };
+
     let all =
         ["1", "a b"].map(|size| ["db0", "db0 db1", "db0 db1 db2"].map(|nodes| format!("{size} {nodes}")));
     assert_eq!(draws("--seeds 0..20"), all.into_iter().flatten().collect());

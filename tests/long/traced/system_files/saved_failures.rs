@@ -66,6 +66,7 @@ fn a_failure_keeps_its_disk_in_every_command() {
     let check = "[checks]\nkept = { run = 'test -e $RUMORMILL_DATA/order', on = 'disk' }";
     let Some(workspace) = with_client(script, check) else { return };
     write_scenario(&workspace, &["buy"], outage("crash"));
+
     let shrink = "shrink large.json --budget 0runs --out strict.json --disk=strict --disk-size 9MB";
     find_seed(expect!["1"], &["check: kept"], |seed| run(&workspace, &format!("{shrink} --seed {seed}")));
 
@@ -126,6 +127,7 @@ fn a_failure_of_a_single_program_needs_its_variable_too() {
                                s/"msg_id"/"in_reply_to"/; s/("type": *"[a-z]*)/\1_ok/'
     done"#;
     workspace.write("node.sh", script);
+
     let program = "--virtual --bin sh -- node.sh";
     let failure =
         run(&workspace, &format!("test -w echo --node-count 1 --time-limit 1 --env BUG=1 {program}"));
@@ -167,6 +169,7 @@ fn an_older_file_passes_if_the_fix_rejects_its_only_request() {
     let Some(workspace) = with_client("read -r _; echo twice >&2", "[logs]\nnever = ['twice']") else {
         return;
     };
+
     write_scenario(&workspace, &["poison"], json!([]));
     edit(&workspace, "large.json", r#""final_requests":[]"#, r#""final_requests":[{"type":"buy"}]"#);
     run(&workspace, "shrink large.json --budget 0runs --out small.json");
@@ -192,6 +195,7 @@ fn a_loss_is_a_bug_even_if_its_fault_also_fails_a_request() {
         "[roles.disk]",
         "[roles.disk]\nrun = ': >$RUMORMILL_DATA/sold; sleep 1000'\nready = 'true'",
     );
+
     assert_says(&run(&workspace, "regress large.json --neighbours 0"), 1, &["should have `3`"]);
 }
 

@@ -19,6 +19,7 @@ fn commands_that_name_their_nodes_ignore_the_file() {
         let expected = run(&without, command);
         assert_eq!((output.code, &output.stdout), (0, &expected.stdout), "{output:?}");
     }
+
     assert_says(&run(&with_file, "test -w echo --time-limit 1"), 0, &["rumormill.toml is not used"]);
     assert_says(&run(&without, "test"), 64, &["--workload"]);
 }
@@ -45,6 +46,7 @@ fn a_scenario_that_names_what_the_file_lacks_starts_nothing() {
             assert_says(&run(&workspace, &format!("{command} stranger.json")), 65, &[words]);
         }
     }
+
     // A saved failure cannot name the file either.
     std::fs::rename(workspace.path("rumormill.toml"), workspace.path("other.toml")).unwrap();
     let saved = json!({ "name": "stranger", "nodes": 1, "workload": { "requests": {} }, "tested_program": { "system": "other.toml" } });
@@ -56,6 +58,7 @@ fn a_scenario_that_names_what_the_file_lacks_starts_nothing() {
             &["needs the commands of a system file"],
         );
     }
+
     assert!(!workspace.path("started").exists());
     assert_says(&run(&workspace, "run stranger.json --system other.toml"), 0, &[]);
     assert!(workspace.path("started").exists());
@@ -72,6 +75,7 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
     let report = failure.json();
     let file = failure.json()["saved"][0].as_str().unwrap().to_owned();
     assert_eq!(run(&workspace, &format!("run {file} --json")).json()["digest"], report["digest"]);
+
     let shrunk = run(&workspace, &format!("shrink {file} --out small.json"));
     assert_eq!(read_saved(&workspace, &shrunk)["faults"][0]["fault"], json!({ "kill": ["db"] }));
     for (command, code, words) in [
@@ -83,6 +87,7 @@ fn a_saved_failure_works_with_every_command_and_survives_a_new_role() {
     ] {
         assert_says(&run(&workspace, command), code, &[words]);
     }
+
     workspace.write("rumormill.toml", format!("[roles.first]\n{IDLE}{db}{rest}"));
     assert_says(&run(&workspace, "regress small.json"), 1, &["check: once", "db is killed"]);
 }

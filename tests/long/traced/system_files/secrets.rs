@@ -48,6 +48,7 @@ fn no_output_of_any_kind_of_failure_has_a_secret() {
                 "view out/trace --out out/view",
             ],
         );
+
         assert!(workspace.read("out/terminal").contains(words), "{}", workspace.read("out/terminal"));
     }
 }
@@ -67,6 +68,7 @@ fn no_command_shows_a_secret() {
             "hunt --seeds 0..1 --budget 0runs OPTIONS --out out/hunt --junit out/junit",
         ],
     );
+
     let terminal = workspace.read("out/terminal");
     assert!(terminal.contains("--env PASSWORD --env KEY") && !terminal.contains("\nerror:"), "{terminal}");
 }
@@ -90,6 +92,7 @@ fn the_value_of_a_variable_changes_no_time_and_drops_no_event() {
     let Some(workspace) = notes(rest) else { return };
     let kill = r#"{"at": "1.100000001s", "for": "1ms", "fault": {"kill": ["web"]}}"#;
     workspace.write("kill.json", format!(r#"{{"name": "kill", "faults": [{kill}]}}"#));
+
     let traces = ["2345", "1000"].map(|amount| {
         assert_says(&run(&workspace, &format!("run kill.json --env AMOUNT={amount} --trace out")), 0, &[]);
         let trace = workspace.read("out");

@@ -25,6 +25,7 @@ fn shrink_lost_order() -> Option<Workspace> {
     if skip_without(&["cc"]) {
         return None;
     }
+
     let workspace = system(SERVICE)?;
     workspace.write("service.c", include_str!("../../../fixtures/claimed_orders.c"));
     assert_says(&workspace.shell("cc -o service service.c"), 0, &[]);
@@ -37,6 +38,7 @@ fn shrink_lost_order() -> Option<Workspace> {
         "operations": (1..=20).map(order).collect::<Vec<_>>(),
         "faults": [{"at": "2415ms", "for": "100ms", "fault": {"kill": ["app1"]}}],
     });
+
     workspace.write("large.json", scenario.to_string());
     assert_says(
         &run(&workspace, "shrink large.json --budget 5runs --out small.json"),
@@ -64,6 +66,7 @@ fn the_second_candidate_keeps_the_request_with_which_the_cited_client_connects()
         run = 'read -r _; echo {}; while read -r r; do case $r in *15*) echo {\"stale\": 1};; *) echo {};; esac; done'
         [checks]
         fresh = '''! grep stale | sed 's/.*"id": *\([0-9]*\).*/a response is stale\ncite \1/' | grep .'''"#;
+
     let Some(workspace) = system(text) else { return };
     let output = run(&workspace, "test --time-limit 5 --shrink --budget 2runs");
     assert_says(&output, 1, &["a response is stale", "to 3 requests"]);

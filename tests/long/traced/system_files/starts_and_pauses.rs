@@ -39,6 +39,7 @@ fn every_command_begins_with_default_signals_however_rumormill_was_started() {
         on_host = "TEST"
         on_node = { run = "TEST", on = "db" }
         own_choice = "trap '' INT; grep -q '^SigIgn:.*2$' /proc/self/status""#;
+
     let Some(workspace) = system(&text.replace("TEST", HAS_DEFAULT_SIGNALS)) else { return };
     let action = r#"{"at": "1s", "fault": {"action": {"name": "look", "nodes": ["db"]}}}"#;
     let plain = run_faults(&workspace, action);
@@ -66,6 +67,7 @@ fn a_server_reads_all_that_has_waited_at_once() {
                 roles.source = { run = './program transmit sink', ready = 'true', after = ['sink'] }";
     let Some(workspace) = with_fixture(text) else { return };
     assert!(!run_faults(&workspace, "").stderr.contains("backlog"));
+
     for fault in
         [r#""pause": ["sink"]"#, r#""suspend": ["sink"]"#, r#""hold": {"from": ["source"], "to": ["sink"]}"#]
     {
@@ -93,6 +95,7 @@ fn a_step_of_the_clock_cancels_the_timers_that_ask_for_it() {
     let Some(workspace) = with_fixture("roles.db = { run = './program timer', ready = 'true' }") else {
         return;
     };
+
     let output =
         run_faults(&workspace, r#"{"at": "1s", "fault": {"clock_step": {"nodes": ["db"], "by": "5s"}}}"#);
     assert_says(

@@ -27,6 +27,7 @@ fn sigterm_reaches_a_server_below_a_script_and_a_daemon() {
         let Some(workspace) = server(command, "echo draining; sleep 0.1; echo drained; exit", "") else {
             return;
         };
+
         let output = run_faults(&workspace, STOP);
         assert_says(&output, 0, &[]);
         let counts =

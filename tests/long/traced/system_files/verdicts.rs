@@ -22,6 +22,7 @@ fn a_type_of_request_that_hangs_for_good_without_a_fault_leaves_no_verdict() {
     let Some(workspace) = system(&format!("[clients]\nrun = '{client}'\nrequests = '{load}'")) else {
         return;
     };
+
     assert_says(&run(&workspace, "test"), 2, &["answered other requests, but no `put`"]);
     // It may be waiting for a job, so a fault that ends before its last success changes nothing.
     assert_says(

@@ -58,6 +58,7 @@ pub fn list_pages(folder: &str) -> Vec<String> {
             pages.push(path);
         }
     }
+
     pages.sort();
     pages
 }

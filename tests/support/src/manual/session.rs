@@ -41,6 +41,7 @@ impl Session {
                 _ => {}
             }
         }
+
         expect_file![root().join(path)].assert_eq(&(updated + &lines[copied..].concat()));
     }
 
@@ -62,6 +63,7 @@ impl Session {
             let output = self.run(&command);
             assert!(output.code == 0 || !output.stdout.is_empty(), "cannot run {command}: {}", output.stderr);
             assert!(shown.is_empty() || !output.stdout.is_empty(), "no output of {command}{}", output.stderr);
+
             // The prose around a block depends on its verdict, so not even an update may change that.
             assert!(
                 shown.is_empty() || find_verdict(&shown) == find_verdict(&output.stdout),
@@ -91,6 +93,7 @@ impl Session {
         bash.args(["-c", &script]).current_dir(self.resolve("."));
         bash.env("PATH", std::env::join_paths(folders).unwrap());
         bash.env("MANUAL_PROGRAM", program()).env("MANUAL_STATE", self.workspace.path("."));
+
         let output = CommandOutput::new(bash.output().unwrap());
 
         // A pipe hides the exit code, so the stand-in for rumormill records its errors in a file.
@@ -108,6 +111,7 @@ fn split_console(block: &str) -> Vec<(String, String)> {
             commands.push((command.to_owned(), String::new()));
             continue;
         }
+
         let (command, shown) = commands.last_mut().expect("a console block begins with a command");
         if command.ends_with("\\\n") {
             *command += line;

@@ -22,6 +22,7 @@ pub(super) fn trace_child() -> Result<(), Lack> {
         waitpid(pid, None)?;
         ptrace::getregs(pid)
     });
+
     check_call("ptrace", registers, REMEDY)
 }
 

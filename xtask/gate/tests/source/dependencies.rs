@@ -33,6 +33,7 @@ fn all_licences_are_compatible() {
             assert_eq!(package["source"], Value::Null, "{} has no licence", package["name"]);
             continue;
         };
+
         let words = || licence.split([' ', '/', '(', ')']);
         let beside = licence.split(" AND ").skip(1).all(|other| other == "Unicode-3.0");
         assert!(words().any(|word| LICENCES.contains(&word)) && beside, "{}: {licence}", package["name"]);

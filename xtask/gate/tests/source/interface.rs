@@ -56,6 +56,7 @@ fn find_interface(library: &Library) -> Interface {
         depth: 0,
         path: "rumormill".to_owned(),
     };
+
     let mut queue = BTreeSet::from([(start, library.items_at("main", &["rumormill".to_owned()])[0])]);
     while let Some((route, id)) = queue.pop_first() {
         if interface.items.contains_key(&id) {
@@ -64,6 +65,7 @@ fn find_interface(library: &Library) -> Interface {
             }
             continue;
         }
+
         let item = &library.items[id];
         let names = (item.keyword == "mod").then(|| library.names(&item.path));
         for (module, binding) in names.into_iter().flatten().filter(|(_, binding)| binding.is_public) {
@@ -72,10 +74,12 @@ fn find_interface(library: &Library) -> Interface {
             let mut next =
                 Route { is_unnamed: false, is_hidden, is_renamed: false, depth: route.depth + 1, path };
             let mut targets = library.targets(module, binding);
+
             // Of a private module and a function with its name, only the function is re-exported.
             if targets.len() > 1 {
                 targets.retain(|target| matches!(target, Target::Item(id) if library.items[*id].is_public));
             }
+
             assert!(!targets.is_empty(), "cannot resolve {}", next.path);
             for target in targets {
                 if let Target::Item(id) = target {
@@ -88,6 +92,7 @@ fn find_interface(library: &Library) -> Interface {
                 }
             }
         }
+
         for signature in item.members.iter().map(|member| &member.signature).chain([&item.signature]) {
             for id in types_in(library, signature).into_iter().filter(|&id| library.items[id].is_public) {
                 let path = format!("(no path) {}", library.items[id].path.split_once("::").unwrap().1);
@@ -97,6 +102,7 @@ fn find_interface(library: &Library) -> Interface {
                 ));
             }
         }
+
         interface.items.insert(id, route);
     }
     interface
@@ -121,6 +127,7 @@ fn render(library: &Library) -> String {
         let path = path.strip_prefix("rumormill::").unwrap_or(path);
         lines.insert(format!("{path}  {description}{}\n", if is_hidden { "  (hidden)" } else { "" }));
     };
+
     for (&id, route) in &interface.items {
         let item = &library.items[id];
         add(&route.path, &describe(item), route.is_hidden);
@@ -132,6 +139,7 @@ fn render(library: &Library) -> String {
             );
         }
     }
+
     for (route, target) in &interface.aliases {
         match target {
             Target::Item(id) => add(&route.path, &format!("= {}", interface.items[id].path), route.is_hidden),
@@ -154,6 +162,7 @@ fn released_items(library: &Library) -> BTreeSet<ItemId> {
             }
         }
     }
+
     let mut ids = BTreeSet::new();
     for path in paths {
         let segments: Vec<String> = path.split_terminator("::").map(str::to_owned).collect();
@@ -168,6 +177,7 @@ fn the_list_of_the_public_interface_is_up_to_date() {
     if std::env::var("UPDATE_EXPECT").is_ok_and(|update| update == "1") {
         std::fs::write(root().join(LIST), &now).unwrap();
     }
+
     let committed = read(LIST).unwrap();
     let [old, new] = [&committed, &now].map(|text| text.lines().collect::<BTreeSet<_>>());
     assert!(
@@ -191,11 +201,13 @@ fn new_structs_and_enums_are_non_exhaustive() {
             exhaustive.push(route.path);
         }
     }
+
     // A node must answer every request, so it matches all of them. These types get no new variants.
     for workload in ["channel", "convergence", "replicated_log"] {
         let closed = ["Request", "Response"].map(|name| format!("rumormill::workload::{workload}::{name}"));
         exhaustive.retain(|path| !closed.contains(path));
     }
+
     // Likewise, an event loop must perform every action.
     exhaustive.retain(|path| path != "rumormill::driver::Action");
     // Users build and match the wrappers of their own types, which have nothing else.
@@ -216,6 +228,7 @@ fn the_types_in_the_signatures_of_shown_items_are_shown() {
         let members = item.members.iter().filter(|member| !member.is_hidden);
         let signatures =
             members.map(|member| (format!("{}::{}", route.path, member.name), &member.signature));
+
         for (user, signature) in signatures.chain([(route.path.clone(), &item.signature)]) {
             for used in types_in(&LIBRARY, signature) {
                 // A type without a path is sealed or opaque on purpose.
@@ -225,6 +238,7 @@ fn the_types_in_the_signatures_of_shown_items_are_shown() {
             }
         }
     }
+
     assert!(
         missing.is_empty(),
         "show each of these types in the docs, or hide the items that use it: {missing:#?}"
@@ -251,6 +265,7 @@ fn the_list_has_all_that_users_can_reach_and_nothing_else() {
         #[doc(hidden)] pub use Square as Quad;
         pub trait Draw { fn draw(); #[doc(hidden)] fn erase() {} }
         mod kinds { #[non_exhaustive] pub enum Kind { Round { radius: u8 } } pub struct Unused; }";
+
     let library = library_of(&[
         ("core/src/lib.rs", "pub mod shapes; pub mod internal { pub fn secret() {} }"),
         ("core/src/shapes.rs", shapes),
@@ -259,6 +274,7 @@ fn the_list_has_all_that_users_can_reach_and_nothing_else() {
             "pub mod shapes { #[doc(hidden)] pub use rumormill_core::shapes::*; pub use rumormill_core::shapes::{Draw, Square}; }",
         ),
     ]);
+
     let expected = "\
 (no path) shapes::kinds::Kind  enum non_exhaustive  (hidden)
 (no path) shapes::kinds::Kind::Round  variant  (hidden)
@@ -274,5 +290,6 @@ shapes::Square::kind  fn
 shapes::Square::side  field
 shapes::Square::sort  fn  (hidden)
 ";
+
     assert_eq!(render(&library), expected);
 }

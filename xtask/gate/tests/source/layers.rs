@@ -59,6 +59,7 @@ fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<Strin
         if targets.is_empty() {
             lines.insert(format!("{file}: cannot resolve {path}"));
         }
+
         for target in targets {
             let Target::Item(id) = target else { continue };
             let other = &library.items[id].file;
@@ -67,6 +68,7 @@ fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<Strin
             else {
                 continue;
             };
+
             let own = part_of(parts, own);
             let theirs = part_of(parts, theirs);
             if theirs.layer >= own.layer && theirs != own {
@@ -94,6 +96,7 @@ fn the_parts_of_the_tracer_import_only_from_lower_layers_and_know_no_workload() 
     assert!(violations.is_empty(), "{violations:#?}");
     let mentions: Vec<_> = LIBRARY.mentions.iter().filter(|it| it.file.starts_with("linux/src/")).collect();
     assert!(mentions.len() > 500, "{}", mentions.len());
+
     for mention in mentions {
         for target in LIBRARY.resolve(&mention.module, &mention.path) {
             let Target::Item(id) = target else { continue };
@@ -122,6 +125,7 @@ fn every_form_of_import_is_seen() {
         ]);
         violations(&library, &parts, "")
     };
+
     for code in [
         "use crate::{base::Id, high::{run as go}};",
         "use super::high::run;",
@@ -138,6 +142,7 @@ fn every_form_of_import_is_seen() {
     ] {
         assert_eq!(violations_of(code).len(), 1, "{code}: {:?}", violations_of(code));
     }
+
     for code in ["use crate::base::Id; use std::fmt;", "#[cfg(test)] mod tests { use crate::high::run; }"] {
         assert_eq!(violations_of(code), BTreeSet::new(), "{code}");
     }
@@ -172,6 +177,7 @@ fn the_two_packages_have_no_module_name_twice() {
         }
         names
     };
+
     let core = modules_of("rumormill_core::");
     let outer = modules_of("rumormill::");
     assert!(core.contains("sim") && outer.contains("cli"), "{core:?} {outer:?}");

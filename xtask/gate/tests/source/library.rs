@@ -133,11 +133,13 @@ impl Library {
             let Some((parent, _)) = module.rsplit_once("::") else { return Vec::new() };
             return self.resolve_within(parent, rest);
         }
+
         // A function may have the name of its module: `pub use explicit::explicit`.
         let child = format!("{module}::{first}");
         if !rest.is_empty() && self.scopes.contains_key(&child) {
             return self.resolve_within(&child, rest);
         }
+
         let mut found = Vec::new();
         for (module, binding) in self.names(module).filter(|(_, binding)| binding.name == *first) {
             for target in self.targets(module, binding) {

@@ -37,12 +37,14 @@ fn links_between_pages_point_to_existing_files_and_headings() {
             if link.starts_with("https://") {
                 continue;
             }
+
             let target = if file.is_empty() { path.clone() } else { path.with_file_name(file) };
             if !target.exists() || !(anchor.is_empty() || has_anchor(&target, anchor)) {
                 dead.push(format!("{} links to {link}", path.display()));
             }
         }
     }
+
     assert!(dead.is_empty(), "{}", dead.join("\n"));
 }
 
@@ -59,12 +61,14 @@ fn pages_that_messages_and_comments_name_exist() {
             if !page.starts_with("docs/") || !page.ends_with(".md") {
                 continue;
             }
+
             let target = root().join(page);
             if !target.exists() || !(anchor.is_empty() || has_anchor(&target, anchor)) {
                 dead += &format!("{file} names {link}\n");
             }
         }
     }
+
     assert!(dead.is_empty(), "{dead}");
 }
 
@@ -97,6 +101,7 @@ fn files_named_in_the_pages_exist() {
             .iter()
             .any(|top| it.starts_with(top))
         });
+
         for path in paths.filter(|path| !path.contains("NAME") && !path.contains('*') && !path.contains(' '))
         {
             assert!(

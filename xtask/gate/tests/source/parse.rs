@@ -33,8 +33,10 @@ pub(crate) fn parse_library(read: Read<'_>) -> Library {
             file: file.to_owned(),
             ..Item::default()
         });
+
         parser.parse_file(&place);
     }
+
     let Parser { mut library, impls, glob_exports, .. } = parser;
     let mut globs = BTreeMap::new();
     for (module, path) in glob_exports {
@@ -44,6 +46,7 @@ pub(crate) fn parse_library(read: Read<'_>) -> Library {
             "this test knows only one `pub use` of `*` in a module"
         );
     }
+
     library.globs = globs;
     for block in impls {
         if let Some(&id) = library.items_at(&block.module, &block.type_path).first() {
@@ -150,6 +153,7 @@ impl Parser<'_> {
         } else {
             place.file.trim_end_matches(".rs")
         };
+
         let file = if item.content.is_some() {
             place.file.clone()
         } else if let Some(path) = item.attrs.iter().find(|attr| attr.path().is_ident("path")) {
@@ -160,6 +164,7 @@ impl Parser<'_> {
             let file = files.into_iter().find(|file| (self.read)(file).is_some());
             file.unwrap_or_else(|| panic!("{}: the module {name} has no file", place.file))
         };
+
         self.define(place, "mod", name, &item.vis, &item.attrs).file = file.clone();
         let inner = Place { module: format!("{}::{name}", place.module), file };
         match &item.content {
@@ -175,12 +180,14 @@ impl Parser<'_> {
             } else {
                 self.library.mentions.push(place.mention(path.clone()));
             }
+
             let binding = Binding {
                 name,
                 is_public: is_public(vis),
                 is_hidden: is_hidden(attrs),
                 source: Source::Import(path),
             };
+
             self.library.scopes.get_mut(&place.module).unwrap().push(binding);
         }
     }
@@ -209,11 +216,13 @@ impl Parser<'_> {
             is_hidden: false,
             source: Source::Definition(id),
         };
+
         self.library.scopes.get_mut(&place.module).unwrap().push(binding);
         let mut derived = Found::default();
         for traits in attrs.iter().filter_map(derived_traits) {
             scan(traits, &mut derived);
         }
+
         self.library.items.push(Item {
             keyword,
             path: format!("{}::{name}", place.module),
@@ -275,6 +284,7 @@ impl Parser<'_> {
         let type_path = self_type.path.segments.iter().map(|segment| segment.ident.to_string()).collect();
         let trait_name =
             block.trait_.as_ref().map(|(path, _)| path.segments.last().unwrap().ident.to_string());
+
         let mut members = Vec::new();
         for item in &block.items {
             let mut member = match item {
@@ -290,9 +300,11 @@ impl Parser<'_> {
                 }
                 _ => continue,
             };
+
             member.is_hidden |= is_hidden(&block.attrs);
             members.push(member);
         }
+
         self.impls.push(ImplBlock { module: place.module.clone(), type_path, trait_name, members });
     }
 
@@ -305,10 +317,12 @@ impl Parser<'_> {
                 "{}: tell this test what {name}! defines",
                 place.file
             );
+
             let mut module = place.module.as_str();
             if has_word(&item.attrs, "macro_export") {
                 module = module.split("::").next().unwrap();
             }
+
             let place = Place { module: module.to_owned(), file: place.file.clone() };
             self.define(&place, "macro", name, &Visibility::Inherited, &item.attrs);
         } else if is_call_of(&item.mac, "identifiers") {

@@ -48,6 +48,7 @@ pub(crate) fn scan(tokens: TokenStream, found: &mut Found) {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let is_punct =
         |at: usize, mark: char| matches!(tokens.get(at), Some(TokenTree::Punct(it)) if it.as_char() == mark);
+
     let mut at = 0;
     while at < tokens.len() {
         match &tokens[at] {
@@ -69,6 +70,7 @@ pub(crate) fn scan(tokens: TokenStream, found: &mut Found) {
                     path.push(next.to_string());
                     at += 3;
                 }
+
                 found.paths.push(path);
             }
             TokenTree::Punct(_) | TokenTree::Literal(_) => {}

@@ -22,6 +22,7 @@ pub(crate) fn list_files(folder: &str) -> Vec<String> {
             }
         }
     }
+
     let mut found = Vec::new();
     walk(&root().join(folder), &mut found);
     found.iter().map(|path| path.strip_prefix(root()).unwrap().display().to_string()).collect()
@@ -120,6 +121,7 @@ fn list_long_literals(code: TokenStream) -> Vec<String> {
             TokenTree::Ident(_) | TokenTree::Punct(_) => {}
         }
     }
+
     literals.retain(|literal| literal.contains('\n'));
     literals
 }
@@ -142,6 +144,7 @@ fn list_wide_comments(source: &str) -> Vec<&str> {
             is_in_block = false;
             continue;
         };
+
         let text = text.trim_start_matches(['/', '!']);
         if text.trim_start().starts_with("```") {
             is_in_block = !is_in_block;

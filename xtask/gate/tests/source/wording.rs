@@ -51,17 +51,20 @@ fn deciding_literals(code: &str) -> Vec<&str> {
             if !is_prose || !has_word {
                 continue;
             }
+
             let before = before
                 .trim_end_matches("&format!(")
                 .trim_end_matches(['&', 'b'])
                 .trim_end_matches("Some(")
                 .trim_end();
+
             let after = after.trim_start_matches([')', ' ']);
             let is_searched = SEARCHES.split(' ').any(|method| before.ends_with(&format!(".{method}(")));
             let is_compared = ["==", "!="].iter().any(|sign| before.ends_with(sign))
                 || ["==", "!=", "=>", "| \""].iter().any(|sign| after.starts_with(sign))
                 || before.ends_with("\" |")
                 || (before.contains('[') && after.contains("].contains("));
+
             // A single word that is compared as a whole is a key, a tag or a name.
             let is_message = literal.contains(' ') || line.contains("problem.");
             if is_searched || (is_compared && is_message) || before.ends_with("Problem::new(") {
@@ -88,6 +91,7 @@ fn the_library_does_not_read_its_own_messages() {
             }
         }
     }
+
     assert!(offences.is_empty(), "decide by an enum, and make the text from it:\n{}", offences.join("\n"));
     assert!(unused.is_empty(), "remove these exceptions: {unused:?}");
 }

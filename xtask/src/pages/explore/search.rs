@@ -33,6 +33,7 @@ pub(crate) fn explored(protocol: &dyn Protocol, text: &str, bounds: Bounds, scal
     let made = Cell::new(0);
     let mut found = ExploreResults::default();
     let goes_on = || made.replace(made.get() + 1) < scale.choose(MOST_RUNS, 3);
+
     for deviations in 0..=most {
         for part in 0..PARTS {
             found.add(deviations, explorer.part(deviations, part, &goes_on));
@@ -66,6 +67,7 @@ pub(crate) fn at_random(protocol: &dyn Protocol, text: &str, scale: Scale) -> St
         let values: Vec<_> = summary.problems.iter().filter_map(|problem| problem.value.clone()).collect();
         summary.verdict == Verdict::Fail && !no_disk_left(protocol, &scenario, &values)
     };
+
     let mut broken: Vec<u64> = Vec::new();
     for begin in (0..scale.seeds(MOST_STORMS)).step_by(STORMS as usize) {
         broken.par_extend((begin..begin + scale.seeds(STORMS)).into_par_iter().filter(is_broken));
@@ -73,10 +75,12 @@ pub(crate) fn at_random(protocol: &dyn Protocol, text: &str, scale: Scale) -> St
             break;
         }
     }
+
     broken.truncate(SEARCHES);
     let before = std::iter::once(0).chain(broken.iter().map(|seed| seed + 1));
     let mut lengths: Vec<u64> = broken.iter().zip(before).map(|(seed, before)| seed + 1 - before).collect();
     lengths.sort_unstable();
+
     match lengths.len() {
         0 => format!("none of {}", grouped(MOST_STORMS)),
         SEARCHES => grouped(lengths[SEARCHES / 2]),

@@ -101,6 +101,7 @@ fn guarded(
                {{ "at": "700ms", "node": "n1", "request": {{ "type": "broadcast", "message": 2 }} }}
            ]"#
     );
+
     let bounds = Bounds { lasting: Span::from_millis(300), ..Bounds::new(20, kinds.iter().copied()) };
     let kinds: Vec<&str> = kinds.iter().map(|kind| kind.name()).collect();
     let name = format!("{name} without `{without}` ({})", kinds.join(", "));

@@ -158,12 +158,14 @@ impl Row {
             Network::Whole => "",
             Network::Cut => r#"{ "at": "5s", "for": "10s", "fault": { "partition": "halves" } }"#,
         };
+
         let profile_name = profile_name(profile);
         let text = format!(
             r#"{{ "name": "frontier", "seed": {seed}, "nodes": {nodes}, "protocol": {{ "{name}": {knobs} }},
                   "network": {{ "latency": {{ "constant": "100ms" }} }}, "profile": "{profile_name}", "faults": [{faults}],
                   "workload": {{ "broadcast": {{ "rate": 100, "time_limit": "{STORM}", "workers": "rotating" }} }} }}"#
         );
+
         let protocol = all().find(name).expect("it is in the registry").protocol;
         let scenario = read(protocol, "a row", &text).expect("it is a scenario");
         let is_weighed = network == Network::Whole && profile == Profile::Maelstrom;
@@ -178,10 +180,12 @@ fn outcome(summary: &Summary, scales: Option<&Scales>) -> Outcome {
     let Some(Metric::Number(msgs_per_op)) = summary.metric("msgs_per_op") else {
         unreachable!("every run has messages per operation")
     };
+
     let millis = |name| {
         let Some(Metric::Span(span)) = summary.metric(name) else { unreachable!("values were stable") };
         span.as_millis() as f64
     };
+
     Outcome {
         msgs_per_op,
         median: millis("stable_latency_p50"),
@@ -222,6 +226,7 @@ impl Observer for Scales {
         let (TraceEvent::Deliver(passage, message) | TraceEvent::Drop(passage, _, message)) = record else {
             return;
         };
+
         let bytes = message.body().len() as u64;
         self.bytes += bytes;
         let Envelope { src, dst, sent } = passage;

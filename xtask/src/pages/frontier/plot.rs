@@ -44,11 +44,13 @@ fn axes(drawing: &mut Drawing, top: u32) {
         _ = write!(grid, "M{LEFT} {}H{RIGHT}", y(messages));
         drawing.text(LEFT - 80, top + y(messages) + 4, Anchor::End, "quiet", &messages.to_string());
     }
+
     for step in 0..=5 {
         let millis = LATEST * f64::from(step) / 5.0;
         _ = write!(grid, "M{} 0v{HEIGHT}", x(millis));
         drawing.text(x(millis), top + HEIGHT + 14, Anchor::Middle, "quiet", &format!("{millis} ms"));
     }
+
     drawing.paths(top, HEIGHT, &[("grid", &grid)]);
 }
 
@@ -89,10 +91,12 @@ fn family(
         _ = write!(path, "{}{x} {y}", if place == 0 { 'M' } else { 'L' });
         _ = write!(dots, "M{x} {y}h0");
     }
+
     let line = class(family);
     let dot = format!("{} dots", class(family));
     drawing.paths(top, HEIGHT, &[(line, &path), (&dot, &dots)]);
     let last = points.last()?;
+
     // A line that leaves its end to the right has its name above it.
     let goes_right =
         points.iter().rev().nth(1).is_some_and(|before| before.median_ms.mean > last.median_ms.mean);
@@ -145,21 +149,25 @@ pub fn svg(records: &[Record]) -> String {
          reported for them ({others})."
     );
     drawing.paragraph("quiet", &about, 130);
+
     for size in SIZES {
         drawing.leave(22);
         drawing.text(0, drawing.height(), Anchor::Start, "strong", &format!("{} nodes", size.nodes));
         let top = drawing.height() + 4;
         axes(&mut drawing, top);
+
         // The limits are for so many nodes.
         if size.nodes == 25 {
             challenges(&mut drawing, top);
         }
+
         let ends = Family::ALL
             .into_iter()
             .filter_map(|it| family(&mut drawing, top, records, size.nodes, it))
             .collect();
         names(&mut drawing, top, ends);
     }
+
     const { assert!(RIGHT < WIDTH, "there is room for names") };
     drawing.file(860, &answer)
 }

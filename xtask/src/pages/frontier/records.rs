@@ -142,6 +142,7 @@ impl Record {
                 mean_messages: figure(14)?,
             })
         };
+
         Some(Record {
             experiment,
             valid: figure(0)? as usize,
@@ -162,6 +163,7 @@ pub fn to_csv(records: &[Record]) -> String {
         for Spread { mean, min, max } in [record.msgs_per_op, record.median_ms, record.slowest_ms] {
             _ = write!(csv, ",{}", [mean, min, max].map(number).join(","));
         }
+
         let load = record.load.map(|load| {
             [load.bytes_per_op, load.busiest_messages, load.busiest_bytes / 1e3, load.mean_messages]
                 .map(number)

@@ -22,6 +22,7 @@ pub fn fill(page: &str, records: &[Record]) -> String {
     let mut table =
         "| protocol, setting | msgs-per-op | median ms | slowest ms | meets |\n|---|---|---|---|---|\n"
             .to_owned();
+
     for record in records.iter().filter(|record| record.is_shown_for(25)) {
         let Record { experiment, msgs_per_op, median_ms, slowest_ms, .. } = record;
         let row = experiment.row;
@@ -30,5 +31,6 @@ pub fn fill(page: &str, records: &[Record]) -> String {
             _ = writeln!(table, "| {} | {msgs_per_op} | {median_ms} | {slowest_ms} | {met} |", row.name());
         }
     }
+
     section::replace(page, "frontier", &table)
 }

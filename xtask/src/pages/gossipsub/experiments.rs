@@ -183,11 +183,13 @@ pub fn simulate(scenario: &Value, values: &Values, seeds: u64) -> Vec<Run> {
         let node = format!("n{}", value % node_count);
         json!({ "at": time, "node": node, "request": { "type": "broadcast", "message": value } })
     };
+
     scenario["name"] = "gossipsub".into();
     scenario["topology_seed"] = "run".into();
     scenario["operations"] = (0..count).map(operation).collect();
     scenario["workload"] =
         json!({ "broadcast": { "time_limit": format!("{}s", 20 + count * interval_secs), "size": size } });
+
     let protocol = rumormill::protocol::built_in("gossipsub").protocol;
     let scenario =
         read(protocol, "the experiment", &scenario.to_string()).unwrap_or_else(|error| panic!("{error}"));
@@ -199,6 +201,7 @@ pub fn simulate(scenario: &Value, values: &Values, seeds: u64) -> Vec<Run> {
         assert!(count == 0 || summary.verdict == Verdict::Pass, "seed {seed}: {:?}", summary.problems);
         Run { summary, counts }
     };
+
     (0..seeds).into_par_iter().map(run).collect()
 }
 
@@ -220,12 +223,14 @@ pub fn simsub(seeds: u64) -> Vec<Comparison> {
         });
         simulate(&scenario, &Values { count: 10, interval_secs: 1, size: None }, seeds)
     };
+
     let plain = run(false, 0.0);
     let flooding = run(true, 0.25);
     let versions = [
         ("1.0", &plain, [6_280.0, 7_212.0, 44.0], &[(100.0, 15.8), (200.0, 88.7), (300.0, 100.0)][..]),
         ("1.1", &flooding, [6_738.0, 9_516.0, 30.0], &[(100.0, 53.2), (200.0, 100.0)]),
     ];
+
     let mut comparisons = Vec::new();
     for (version, runs, [copies, ihaves, iwants], percent_in_time) in versions {
         comparisons.extend([
@@ -270,17 +275,20 @@ pub fn waku(
         "network": { "latency": "100ms", "bandwidth": { "node": "38Mbit/s", "queue": "1min" } },
     });
     let runs = simulate(&scenario, &Values { count: 10, interval_secs: 10, size: Some(size) }, seeds);
+
     // For large sizes the published figures leave out the first value, which meets cold connections.
     let skipped = usize::from(size != "10kB");
     let statistics = |run: &Run| {
         let delays = run.counts.delays(skipped);
         [delays[0], mean(&delays), delays[delays.len() * 95 / 100], delays[delays.len() - 1]]
     };
+
     let comparison = |(index, name): (usize, &str)| {
         compare(&format!("{size}: {name}, ms"), published[index], percent, &runs, |run| {
             PUBLISHING_MS + statistics(run)[index]
         })
     };
+
     ["first delivery", "mean delivery", "95 % of the deliveries", "last delivery"]
         .into_iter()
         .enumerate()
@@ -303,16 +311,19 @@ pub fn vac(seeds: u64, scale: Scale) -> Vec<Comparison> {
         });
         simulate(&scenario, &values, seeds)
     };
+
     let mut comparisons = Vec::new();
     for (share, note) in [(false, ""), (true, ", `share`")] {
         let values = Values { count: 7, interval_secs: 10, size: Some("150kB") };
         let runs = run(3_000, [40, 80, 120, 160, 200], values, Some("1kB"), share);
         let figure = format!("3,000 nodes, 150kB{note}: `rmr`");
         comparisons.push(compare(&figure, 4.7, 25.0, &runs, |run| run.figure("rmr")));
+
         let run = |size, idontwant| {
             let values = Values { count: 12, interval_secs: 4, size: Some(size) };
             run(2_000, [50, 75, 100, 125, 150], values, idontwant, share)
         };
+
         let name = |size: &str, figure: &str| format!("2,000 nodes, {size}{note}: {figure}");
         let last_delay = |run: &Run| mean(&run.counts.last_delays(WARM_UP));
         let saving = |figure: String, [least, most]: [f64; 2], with: &[Run], without: &[Run]| {
@@ -321,6 +332,7 @@ pub fn vac(seeds: u64, scale: Scale) -> Vec<Comparison> {
             let samples = with.iter().zip(without).map(percent).collect();
             Comparison { figure, published: least.midpoint(most), tolerance: (most - least) / 2.0, samples }
         };
+
         let small = run("50kB", Some("1kB"));
         let [with, without] = [Some("1kB"), None].map(|idontwant| run("500kB", idontwant));
         let [huge_with, huge_without] = [Some("1kB"), None].map(|idontwant| run("1MB", idontwant));
@@ -344,11 +356,13 @@ pub fn whiteblock(seeds: u64) -> Vec<Comparison> {
         let scenario = json!({ "nodes": 95, "topology": dials(peers), "protocol": { "gossipsub": {} }, "network": { "latency": latency } });
         simulate(&scenario, &Values { count: 95, interval_secs: 1, size: None }, seeds)
     };
+
     let median_last_hop = |run: &Run| {
         let mut hops: Vec<u32> = run.counts.values.values().map(|spread| spread.last_hop).collect();
         hops.sort_unstable();
         f64::from(hops[hops.len() / 2])
     };
+
     let mut comparisons =
         vec![compare("100 ms, 6 dialled: last hop, median", 4.0, 0.0, &run(6, "100ms"), median_last_hop)];
     for (peers, published) in [(2, 1_296.0), (6, 834.0), (12, 620.0)] {

@@ -13,6 +13,7 @@ pub fn two_nodes(phi: u32, secs: u32, fails: bool, seed: u64) -> String {
     } else {
         String::new()
     };
+
     format!(
         r#"{{ "name": "late", "nodes": 2, "protocol": {{ "heartbeat": {{ "period": "1s", "phi": {phi} }} }},
              "network": {{ "latency": {{ "lognormal": {{ "median": "700ms", "sigma": 0.2 }} }} }},

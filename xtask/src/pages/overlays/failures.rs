@@ -12,6 +12,7 @@ pub fn after_failures(nodes: u32, percent: u32, wait: u32, seed: u64) -> String 
     const FAILURE: u32 = 20;
     let all = shuffled(nodes, seed);
     let (victims, live) = all.split_at((nodes * percent / 100) as usize);
+
     let mut operations = String::new();
     for (value, node) in (0_u32..20).zip(live.iter().cycle()) {
         let at = 1_000 * (FAILURE + wait) + 100 * value;
@@ -21,6 +22,7 @@ pub fn after_failures(nodes: u32, percent: u32, wait: u32, seed: u64) -> String 
             r#"{comma}{{ "at": "{at}ms", "node": "{node}", "request": {{ "type": "broadcast", "message": {value} }} }}"#
         );
     }
+
     format!(
         r#"{{ "name": "failures", "nodes": {nodes}, "protocol": {{ "plumtree": {{ "hyparview": {{}}, "anti_entropy": null }} }},
              "network": {{ "latency": {{ "uniform": {{ "min": "5ms", "max": "50ms" }} }} }}, "warmup": "{}s",

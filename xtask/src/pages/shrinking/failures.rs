@@ -99,14 +99,17 @@ pub(super) fn in_python() -> Vec<Failure> {
         "workload": { "broadcast": { "rate": 5, "time_limit": "60s", "workers": "rotating" } },
         "nodes": 5, "nemesis": { "kinds": ["partition"] }
     });
+
     let kills = json!({
         "workload": { "broadcast": { "rate": 5, "time_limit": "10s", "workers": "rotating" } },
         "nodes": 3, "nemesis": { "kinds": ["kill"], "interval": "3s" }
     });
+
     let transactions = json!({
         "workload": { "txn-rw-register": { "rate": 1000, "time_limit": "300ms", "workers": "rotating" } },
         "nodes": 2, "concurrency": 8
     });
+
     vec![
         program("examples/forwards_once.py", &[], "gossip", partitions),
         program("examples/forwards_again.py", &[], "gossip", kills),
@@ -156,6 +159,7 @@ fn program(file: &str, arguments: &[&str], protocol: &str, mut scenario: Value) 
     scenario["name"] = "program".into();
     scenario["protocol"] = json!({ protocol: {} });
     scenario["profile"] = "maelstrom".into();
+
     let protocol = protocols.find(protocol).expect("the protocol is built in").protocol;
     Failure { name, protocol, text: scenario.to_string() }
 }

@@ -18,6 +18,7 @@ fn missing_values_are_pulled_from_one_peer_after_another() {
         SetTimer(Patience(n0), 650ms)
     "#]]
     .assert_eq(&elapse(&mut leaf, 200));
+
     expect![[r#"
         Patience(n0)
         SetTimer(Probe(n0), 1.069412081s)
@@ -30,6 +31,7 @@ fn missing_values_are_pulled_from_one_peer_after_another() {
         SetTimer(Patience(n1), 650ms)
     "#]]
     .assert_eq(&elapse(&mut leaf, 1_000));
+
     let answer =
         Relayed { answer: Some(0), data: vec![Batch { hops: None, ..batch(3, 0, 30..31) }], ..report(0, 1) };
     let expected = expect![[r#"
@@ -39,6 +41,7 @@ fn missing_values_are_pulled_from_one_peer_after_another() {
         n1 <- {"disk":2369787263975613,"hub":1,"count":1,"have":[[3,9,1]],"clock":"1.2s"}
         SetTimer(Overdue, 730ms)
     "#]];
+
     check(&expected, &deliver(&mut leaf, 3, answer));
     let mut leaf = node(2);
     let expected = expect![[r#"
@@ -63,6 +66,7 @@ fn trusted_peers_are_queried_first() {
         let queried = pulls.flat_map(|(_, effects)| queries(effects)).map(|(to, _)| to);
         queried.collect::<Vec<NodeId>>()
     };
+
     deliver(&mut leaf, 0, report(0, 1));
     assert_eq!(pulls(&mut leaf), [HUB], "no other node has the missing value");
     assert!(leaf.node().suspects(HUB));
@@ -99,6 +103,7 @@ fn a_suspect_is_probed_until_it_answers_a_query() {
             to_hub.then_some((tenth * 100, queried))
         })
         .collect();
+
     let times: Vec<u64> = queried.iter().map(|(time, _)| *time).collect();
     expect!["[1000, 1900, 4000, 6000, 7700]"].assert_eq(&format!("{times:?}"));
     assert!(leaf.node().suspects(HUB) && leaf.node().hub == NodeId(1), "the node has no hub");
@@ -106,11 +111,13 @@ fn a_suspect_is_probed_until_it_answers_a_query() {
     assert_eq!(queries(&early_probe).len(), 1, "the link may work in both directions again");
     assert_eq!(queries(&deliver(&mut leaf, 0, report(0, 0))), [], "a second message causes no further query");
     assert!(leaf.node().suspects(HUB), "a message proves only that one direction of the link works");
+
     let first_id = queried[0].1[0].1;
     deliver(&mut leaf, 0, Relayed { answer: Some(first_id - 1), ..report(0, 0) });
     assert!(leaf.node().suspects(HUB), "the answer is to a query from before the suspicion");
     let effects = deliver(&mut leaf, 0, Relayed { answer: Some(first_id), ..report(0, 0) });
     assert!(!leaf.node().suspects(HUB) && leaf.node().hub == HUB);
+
     let expected = expect![[r#"
         CancelTimer(Patience(n0))
         CancelTimer(Probe(n0))
@@ -118,6 +125,7 @@ fn a_suspect_is_probed_until_it_answers_a_query() {
         SetTimer(Patience(n0), 650ms)
         SetTimer(Overdue, 730ms)
     "#]];
+
     check(&expected, &effects);
 }
 
@@ -141,10 +149,12 @@ fn values_with_an_overdue_ack_go_to_the_fallback_once() {
         SetTimer(Patience(n0), 1.04s)
         SetTimer(Overdue, 260ms)
     "#]].assert_eq(&elapse(&mut leaf, 479));
+
     expect![[r#"
         Overdue
         n1 <- {"disk":5032745906640890,"hub":0,"count":3,"have":[[4,9,1]],"data":[{"node":3,"disk":5032745906640890,"start":1,"hops":1,"messages":[2]}]}
     "#]].assert_eq(&elapse(&mut leaf, 1));
+
     expect![[r#""#]].assert_eq(&elapse(&mut leaf, 300));
 }
 
@@ -158,6 +168,7 @@ fn the_fallback_forwards_values_to_the_hub_and_sends_no_ack() {
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 730ms)
     "#]];
+
     check(&expected, &deliver(&mut fallback, 3, Relayed { data, ..report(0, 1) }));
     deliver(&mut fallback, 0, Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) });
     expect![[r#""#]].assert_eq(&elapse(&mut fallback, 3_000));
@@ -177,6 +188,7 @@ fn a_digest_from_an_unrelated_peer_is_not_acknowledged() {
     deliver(&mut leaf, 0, flush);
     leaf.elapse(Span::from_secs(3));
     check(&expect![[""]], &deliver(&mut leaf, 4, Relayed { have: vec![(NodeId(3), 9, 1)], ..report(0, 1) }));
+
     let data = vec![batch(4, 0, 40..41)];
     let from_a_root = Relayed { data, flush: Some(Span::from_millis(440)), ..report(1, 2) };
     let expected = expect![[r#"
@@ -187,6 +199,7 @@ fn a_digest_from_an_unrelated_peer_is_not_acknowledged() {
         SetTimer(Patience(n0), 1.09s)
         SetTimer(Overdue, 290ms)
     "#]];
+
     check(&expected, &deliver(&mut leaf, 1, from_a_root));
 }
 
@@ -209,6 +222,7 @@ fn after_silence_a_follower_queries_its_hub_and_a_root_any_peer() {
         }
         format!("{queried:?}")
     };
+
     expect!["[(3, n3), (13, n3), (33, n1)]"].assert_eq(&queries_of(0));
     expect!["[(3, n0), (13, n2), (33, n2)]"].assert_eq(&queries_of(4));
 }
@@ -226,6 +240,7 @@ fn a_node_queries_at_once_after_a_crash_and_soon_after_a_wipe() {
         n0 <- {"disk":2369787263975613,"hub":0,"count":1,"data":[{"node":2,"disk":2369787263975613,"start":0,"hops":1,"messages":[1]}],"clock":"10ms"}
         SetTimer(Overdue, 730ms)
     "#]].assert_eq(&elapse(&mut leaf, 0));
+
     let old_disk = leaf.node().disk;
     leaf.wipe_and_restart();
     assert_ne!(leaf.node().disk, old_disk, "a blank disk gets a new nonce");

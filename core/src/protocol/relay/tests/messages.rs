@@ -9,6 +9,7 @@ fn large_batches_are_split_at_the_size_limit() {
         let text = format!("\"{number}{}\"", "x".repeat(400_000));
         hub.request(Request::Broadcast { message: Value::parse(&text).unwrap() });
     }
+
     let value_counts = |effects: &[EffectOf<Relay>]| {
         let messages = effects.iter().filter_map(|effect| match effect {
             Effect::Send(NodeId(2), Message::Relay(message)) => Some(message),
@@ -18,12 +19,14 @@ fn large_batches_are_split_at_the_size_limit() {
             .map(|message| message.data.iter().map(|batch| batch.messages.len()).sum())
             .collect::<Vec<usize>>()
     };
+
     let flushes: Vec<Vec<usize>> = (0..3)
         .map(|_| {
             hub.elapse(Span::from_millis(440)).iter().flat_map(|(_, effects)| value_counts(effects)).collect()
         })
         .collect();
     assert_eq!(flushes, [vec![2], vec![2], vec![]], "the first value was sent at once");
+
     let query = |have| Relayed { have, want: Some(5), ..disk_report(11, 0, 0) };
     let effects = deliver(&mut hub, 2, query(vec![]));
     assert_eq!(value_counts(&effects), [2], "only two values fit into the answer");
@@ -57,6 +60,7 @@ fn malformed_messages_do_no_harm() {
         },
         disk_report(max, 3, 3),
     ];
+
     for me in 0..3 {
         let mut node = node(me);
         for round in 0..3 {
@@ -68,9 +72,11 @@ fn malformed_messages_do_no_harm() {
             node.request(broadcast(round));
             node.elapse(Span::from_secs(2));
         }
+
         let Some(Effect::Reply(_, Response::ReadOk { messages })) = node.request(Request::Read).pop() else {
             panic!("the node did not answer the read")
         };
+
         assert!((0..3).all(|number| messages.contains(&Value::from(number))), "{messages:?}");
     }
 }

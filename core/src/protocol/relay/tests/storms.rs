@@ -22,6 +22,7 @@ fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span
         effect: ReadOrWrite::Changes,
         phase: Phase::Storm,
     };
+
     let nemesis = Nemesis { kinds, interval: Span::from_secs(1), ..Nemesis::default() };
     let faults: Vec<Fault> =
         nemesis.draw(seed, storm_length, &Members::all(nodes).without(&NodeSet::default()), Profile::Ideal);
@@ -36,6 +37,7 @@ fn storm(seed: u64, nodes: u32, kinds: Vec<NemesisKind>, latency: u64, end: Span
         end: Time::ZERO + end,
         ..Setup::<Relay>::new(seed, nodes, Config::default())
     };
+
     let mut sim = Sim::new(setup, ());
     assert_eq!(sim.run(), RunOutcome::Done);
     sim
@@ -63,6 +65,7 @@ fn check_invariants(sim: &Sim<Relay, ()>, nodes: u32) {
         let stream_values = |(_, stream)| node.durable.values_from(0, stream);
         let values: BTreeSet<&Value> = node.durable.streams().flat_map(stream_values).collect();
         assert_eq!(values, node.durable.values().iter().collect(), "{id} has the values of its streams");
+
         for (other, peer) in &node.peers {
             assert!(ours.covers(&peer.reported), "{id} reported more values to {other} than it has");
             let expects_acks =
@@ -71,15 +74,18 @@ fn check_invariants(sim: &Sim<Relay, ()>, nodes: u32) {
                 !expects_acks || peer.unacked_lengths().is_empty() || !peer.awaiting_ack.is_empty(),
                 "{id} has no timeout for values that it sent to {other}"
             );
+
             let is_timeout_valid = peer.awaiting_ack.is_empty() || expects_acks;
             assert!(is_timeout_valid, "{id} has a timeout for {other}, which need not acknowledge values");
         }
+
         for (other, peer) in live_nodes().filter(|(other, _)| *other != id) {
             let known = node.peers.get(&other).filter(|known| known.is_latest_disk(peer.disk));
             let theirs = lengths(peer);
             let has = |(stream, length): (Stream, u64)| theirs.get(&stream).is_some_and(|has| length <= *has);
             let known = known.map_or_else(BTreeMap::new, |known| by_stream(node, &known.known));
             assert!(known.into_iter().all(has), "{id} assumes that {other} has values that it lacks");
+
             let stream = Stream { node: other, disk: peer.disk };
             let [replica_len, origin_len] = [node, peer].map(|node| lengths(node).get(&stream).copied());
             assert!(

@@ -21,6 +21,7 @@ impl FaultKind {
             FaultKind::OneClient(one) => vec![FaultKind::OneClient(OneClient { nth: 1, ..one.clone() })],
             _ => Vec::new(),
         };
+
         faults.retain(|fault| fault != self);
         faults
     }

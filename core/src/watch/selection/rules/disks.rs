@@ -35,5 +35,6 @@ pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<
         let is_read = reads.iter().any(|read| entry.paths.contains(&entries[*read].paths[0]));
         (!is_read, !entry.is_on_file_of(losses))
     });
+
     [rules.at_positions(reads.first()), last, rules.at_positions(reads.iter().take(FEW))].concat()
 }

@@ -141,9 +141,11 @@ fn a_rate_is_from_0_to_a_million() {
     for rate in [0.0, 1e-9, 5.0, 1e6] {
         assert_eq!(problem(rate), None, "{rate}");
     }
+
     for rate in [-1e-9, -1.0, 1_000_000.1, f64::INFINITY, f64::NAN] {
         assert_eq!(problem(rate).unwrap().0, "rate", "{rate}");
     }
+
     assert!(draw(&config(0.0, Span::from_secs(1)), 1).is_empty());
     expect!["-1 is not a valid rate; write operations per second, from 0 to 1000000"]
         .assert_eq(&problem(-1.0).unwrap().1);

@@ -38,6 +38,7 @@ fn judge_faulty_run() -> Judged<Figures> {
                 30.000000000s read n0 ok 30s [1 3 4 10 11 12 13] final
                 30.000000001s read n1 ok 31s [1 4 11 12 13] final
                 30.000000002s read n2 ok 31s [1 3 10 11 12 13] final";
+
     let members = Members::all(4);
     let story = story(text);
     let mut log = collect_events(&members, &story);
@@ -47,6 +48,7 @@ fn judge_faulty_run() -> Judged<Figures> {
     for _ in 0..3 {
         log.see(late, NodeId(3), &Event::Redundant { value: value.clone() });
     }
+
     Broadcast::judge(&history(&story), &log, &story.run_context(&members))
 }
 
@@ -63,6 +65,7 @@ fn problems_are_listed_worst_first() {
         Some(value) => format!("{} (the story of {value})", problem.text),
         None => problem.text.clone(),
     });
+
     let expected = expect![[r#"
         n2 acknowledged value 3, but n1 never got it (the story of 3)
         n0 acknowledged value 4, but n2 had it and then lost it (the story of 4)
@@ -72,6 +75,7 @@ fn problems_are_listed_worst_first() {
         a read of n0 shows value 4 twice
         a read of n3 shows value 99, which no client sent
     "#]];
+
     assert_lines(&expected, problems);
 }
 
@@ -81,6 +85,7 @@ fn metrics_match_the_declared_names_and_order() {
     let names: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
     let declared = Broadcast::METRICS.iter().filter(|figure| figure.unit != Unit::Within);
     assert_eq!(names, declared.map(|figure| figure.name).collect::<Vec<_>>());
+
     let expected = expect![[r#"
         time_to_all_p50 never
         time_to_all_p95 never
@@ -124,6 +129,7 @@ fn metrics_match_the_declared_names_and_order() {
         repaired 1
         redundant 3
     "#]];
+
     assert_lines(&expected, judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}")));
 }
 
@@ -149,6 +155,7 @@ fn figures_use_maelstroms_format() {
         valid false
         worst_stale [{"element":3,"known":{"at_ns":36000000,"index":7},"last_absent":{"at_ns":30000000001,"index":36},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":29964000000},{"element":10,"known":{"at_ns":81000000,"index":26},"last_absent":{"at_ns":30000000001,"index":36},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":29919000000},{"element":1,"known":{"at_ns":12000000,"index":1},"last_absent":{"at_ns":62000000,"index":16},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":50000000},{"element":11,"known":{"at_ns":54000000,"index":13},"last_absent":{"at_ns":62000000,"index":16},"lost_latency_ns":null,"outcome":"stable","stable_latency_ns":8000000}]
     "#]];
+
     assert_lines(&expected, figures.iter().map(|(name, figure)| format!("{name} {figure}")));
 }
 
@@ -165,6 +172,7 @@ fn each_quantile_and_share_has_the_right_name() {
             log.deliver(time, NodeId(node), &Value::from(interval_ms as i64), Some(node));
         }
     }
+
     let members = Members::all(200);
     let run_context = RunContext::new(&members);
     let to_all = PropagationTimes::new(vec![]);
@@ -174,10 +182,12 @@ fn each_quantile_and_share_has_the_right_name() {
         {"0":0,"0.5":500000000,"0.95":950000000,"0.99":990000000,"1":999000000}
         [{"max_ns":396000000,"median_ns":297000000,"percent":50},{"max_ns":756000000,"median_ns":567000000,"percent":95},{"max_ns":788000000,"median_ns":591000000,"percent":99},{"max_ns":796000000,"median_ns":597000000,"percent":100}]
     "#]];
+
     assert_lines(
         &expected,
         [&figures["stable_latencies_ns"], &figures["spread"]["to"]].map(ToString::to_string),
     );
+
     let prefixes = ["stable_latency", "spread_to"];
     let metrics =
         judged.metrics.iter().filter(|(name, _)| prefixes.iter().any(|prefix| name.starts_with(prefix)));
@@ -192,6 +202,7 @@ fn each_quantile_and_share_has_the_right_name() {
         spread_to_99 591ms
         spread_to_100 597ms
     "#]];
+
     assert_lines(&expected, metrics.map(|(name, metric)| format!("{name} {metric}")));
     let expected = expect![[r#"
         :     50 %    95 %    99 %  99.9 %     max
@@ -200,6 +211,7 @@ fn each_quantile_and_share_has_the_right_name() {
         spread: nodes reached, median of the values: 50 % in 297.0 ms, 95 % in 567.0 ms, 99 % in 591.0 ms, 100 % in 597.0 ms
         deliveries: 796 first deliveries, 0 of them by repair; 0 redundant (0.00 per first delivery); maximum hops 199
     "#]];
+
     assert_lines(&expected, judged.rows.iter().map(|(label, text)| format!("{label}: {text}")));
 }
 
@@ -221,6 +233,7 @@ fn report_rows_summarize_the_run() {
         spread: nodes reached, median of the values: 50 % in 5.0 ms, 95 % never, 99 % never, 100 % never
         deliveries: 7 first deliveries, 1 of them by repair; 3 redundant (0.43 per first delivery); maximum hops 3
     "#]];
+
     assert_lines(&expected, judge_faulty_run().rows.iter().map(|(label, text)| format!("{label}: {text}")));
     let quiet = judge(1, "10ms add 1 n0 ok 12ms\n 30s read n0 ok 30s [1] final");
     let expected = expect![[r#"

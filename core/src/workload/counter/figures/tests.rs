@@ -45,6 +45,7 @@ fn collect_events(members: &Members, story: &SetStory) -> Ledger {
                 Event::Added { slot, delta, extent: *extent }
             }
         };
+
         ledger.see(*time, *node, &event);
     }
     ledger
@@ -113,12 +114,15 @@ fn the_judge_agrees_with_a_search_of_all_sums() {
                 "info" => unknown.push(delta),
                 _ => {}
             }
+
             sum += if outcome == "ok" || stream.below(2) == 0 { delta } else { 0 };
         }
+
         let finals = [sum, sum + if stream.below(4) == 0 { 1 } else { 0 }];
         for (node, value) in finals.iter().enumerate() {
             story += &format!("30s read n{node} ok 30s [{value}] final\n");
         }
+
         let subset = |bits: u32| (0..unknown.len()).filter(move |i| bits & (1 << i) != 0);
         let sums = (0..1 << unknown.len()).map(|bits| known + subset(bits).map(|i| unknown[i]).sum::<i64>());
         let is_correct = finals[0] == finals[1] && sums.into_iter().any(|sum| sum == finals[0]);
@@ -126,6 +130,7 @@ fn the_judge_agrees_with_a_search_of_all_sums() {
         assert_eq!(judged.strict != Verdict::Fail, is_correct, "{:?}\n{story}", judged.problems);
         *if is_correct { &mut valid } else { &mut invalid } += 1;
     }
+
     assert!(valid > 1_000 && invalid > 500, "{valid} right, {invalid} wrong");
 }
 
@@ -137,6 +142,7 @@ fn any_other_sum_fails_both_verdicts() {
              20ms add -5 n0 ok 22ms
              30s read n0 ok 30s [{sum}] final"
         );
+
         let expected =
             format!("fail fail: the final read of n0 shows {sum}, but the acknowledged adds sum up to -2");
         assert_eq!(summary(1, &story), expected);
@@ -157,9 +163,11 @@ fn a_read_during_the_load_must_be_a_sum_of_requested_adds() {
         );
         summary(1, &story)
     };
+
     for value in [0, 3, -5, -2, 100, 98] {
         assert_eq!(with_read(value), CLEAN, "{value}");
     }
+
     for value in [-987_654, 1, 6, 10, 1_000] {
         let expected = format!("pass fail: a read of n0 at 0.060 s shows {value}, but no set of the adds");
         assert!(with_read(value).starts_with(&expected), "{}", with_read(value));
@@ -216,6 +224,7 @@ fn final_reads_that_disagree_fail_strictly_though_each_is_acceptable() {
                  30s read n0 ok 30s [5] final
                  30s read n1 ok 30s [2] final";
     assert_eq!(summary(2, story), "pass fail: final reads disagree: 2 at n1, 5 at n0");
+
     let by_one_node = "9ms add 2 n0 ok 10ms
                        10ms add 3 n0 info 5.01s
                        30s read n0 ok 30s [5] final
@@ -273,10 +282,12 @@ fn an_add_wiped_before_any_other_node_knew_is_forgiven() {
     assert_eq!(judge_missing_add("11ms has 3 n0\n 20ms wipe n0\n 20.001ms has 3 n1"), FORGIVEN);
     let events = "11ms has 3 n0\n 12ms has 3 n0\n 20ms wipe n0";
     assert_eq!(judge_missing_add(events), FORGIVEN, "n0 is not another node");
+
     let after_another_wipe = "5ms wipe n0\n 11ms has 3 n0\n 20ms wipe n0";
     assert_eq!(judge_missing_add(after_another_wipe), FORGIVEN);
     let before_the_ack = "11ms has 3 n0\n 11.5ms wipe n0";
     assert_eq!(judge_missing_add(before_the_ack), FORGIVEN, "n0 answered before the wipe");
+
     for accepted_at in ["10ms", "12ms"] {
         let story = format!("{accepted_at} has 3 n0\n 20ms wipe n0");
         let verdict = judge_missing_add(&story);
@@ -335,11 +346,13 @@ fn only_unreplicated_adds_are_forgiven() {
              30s read n1 ok 30s [{value}] final"
         )
     };
+
     assert_eq!(summary(2, &story(3)), FORGIVEN);
     assert_eq!(summary(2, &story(7)), CLEAN, "a forgiven add may still count");
     for lost in [0, 4] {
         assert!(summary(2, &story(lost)).starts_with("fail fail"), "{lost}");
     }
+
     assert_eq!(metric(2, &story(3), "forgiven"), Metric::Count(1));
     assert_eq!(metric(2, &story(3), "unacceptable"), Metric::Count(0));
     assert_eq!(metric(2, &story(0), "unacceptable"), Metric::Count(2));
@@ -406,6 +419,7 @@ fn rows_list_at_most_eight_ranges() {
         let text: Vec<String> = adds.chain(["30s read n0 ok 30s [0] final".to_owned()]).collect();
         rows(&text.join("\n"))[1].clone()
     };
+
     let prefix = "final reads: 0 at n0; acknowledged adds sum up to 0, acceptable:";
     assert_eq!(acceptable(&[1, 2, 9]), format!("{prefix} 0 to 3, 9 to 12"));
     assert_eq!(acceptable(&[2, 4, 8]), format!("{prefix} 0, 2, 4, 6, 8, 10, 12, 14"));
@@ -422,10 +436,12 @@ fn figures_rows_and_metrics_describe_a_faulty_run() {
                  20ms wipe n0
                  30s read n0 ok 30s [33] final
                  30s read n2 ok 30s [2] final";
+
     let judged = judge_story(&Members::all(3), story);
     expect![[r#"{"valid":false,"errors":[{"value":2,"nodes":[2]},{"value":33,"nodes":[0]}],"final_reads":[33,2],"acceptable":[[5,5],[35,35]],"strict":{"attempt_count":3,"acknowledged_count":2,"indeterminate_count":1,"errors":[{"value":33,"nodes":[0]}],"acceptable":[[2,2],[5,5],[32,32],[35,35]],"forgiven":[{"delta":3,"node":0}],"silent":[1]}}"#]].assert_eq(&serde_json::to_string(&judged.figures).unwrap());
     expect![[r#"[("adds", "3 sent, 2 acknowledged, 1 without an answer, 1 forgiven (a disk was wiped before any other node knew of them)"), ("final reads", "2 at n2, 33 at n0; acknowledged adds sum up to 5, acceptable: 2, 5, 32, 35")]"#]].assert_eq(&format!("{:?}", judged.rows));
     expect![[r#"[("time_to_all_p50", None), ("time_to_all_p95", None), ("time_to_all_p99", None), ("time_to_all_p999", None), ("time_to_all_max", None), ("asked_to_all_p50", None), ("asked_to_all_p95", None), ("asked_to_all_p99", None), ("asked_to_all_p999", None), ("asked_to_all_max", None), ("elapsed_to_all_p50", None), ("elapsed_to_all_p95", None), ("elapsed_to_all_p99", None), ("elapsed_to_all_p999", None), ("elapsed_to_all_max", None), ("idle_messages", None), ("idle_rate", None), ("attempts", Count(3)), ("acknowledged", Count(2)), ("indeterminate", Count(1)), ("forgiven", Count(1)), ("unacceptable", Count(1)), ("final_values", Count(2)), ("silent", Count(1))]"#]].assert_eq(&format!("{:?}", judged.metrics));
+
     let declared = METRICS.iter().filter(|figure| figure.unit != Unit::Within).map(|figure| figure.name);
     let names = judged.metrics.iter().map(|(name, _)| *name).collect::<Vec<_>>();
     assert_eq!(names, declared.collect::<Vec<_>>());

@@ -45,6 +45,7 @@ fn random_history(stream: &mut Stream) -> History {
     let mut history = History::new();
     let mut sent = 0;
     let operations = 3 + stream.below(6);
+
     for step in 0..operations {
         let is_final = step + 1 == operations;
         let client = if is_final { 2 } else { stream.below(2) as usize };
@@ -64,10 +65,12 @@ fn random_history(stream: &mut Stream) -> History {
                     1 => (Outcome::Info(Reason::TimedOut), stream.below(2) == 0),
                     _ => (ok, !triggers(matches!(fault, Some(LogFault::Loses)), stream)),
                 };
+
                 let msg = Value::from(sent);
                 if is_appended {
                     log.push((offset, msg.clone()));
                 }
+
                 (Request::Send { key, msg }, outcome)
             }
             2 if !is_final => {
@@ -76,6 +79,7 @@ fn random_history(stream: &mut Stream) -> History {
                 if triggers(matches!(fault, Some(LogFault::CommitsMore)), stream) {
                     *offsets.entry(key.clone()).or_insert(4) += 5;
                 }
+
                 let from = next[client].get(&key).copied().unwrap_or(0);
                 next[client] = [(key.clone(), from)].into();
                 let response = Response::ListCommittedOffsetsOk { offsets };
@@ -91,6 +95,7 @@ fn random_history(stream: &mut Stream) -> History {
                     if !is_final {
                         entries.truncate(1 + stream.below(3) as usize);
                     }
+
                     let index = stream.below(entries.len().max(1) as u64) as usize;
                     match fault {
                         Some(LogFault::Skips) if entries.len() > 1 => _ = entries.remove(index),
@@ -102,6 +107,7 @@ fn random_history(stream: &mut Stream) -> History {
                     }
                     (key.clone(), entries)
                 };
+
                 let mut msgs: BTreeMap<String, Entries> = offsets.iter().map(poll_key).collect();
                 msgs.retain(|_, entries| !entries.is_empty());
                 for (key, entries) in &msgs {
@@ -111,9 +117,11 @@ fn random_history(stream: &mut Stream) -> History {
                         next[client].insert(key.clone(), last + 1);
                     }
                 }
+
                 (Request::Poll { offsets }, Outcome::Ok(Response::PollOk { msgs }))
             }
         };
+
         let stamp = |index| HistoryIndex { index, at: Time::ZERO + Span::from_millis(index) };
         let client = ClientId(client as u32);
         let phase = if is_final { Phase::Final } else { Phase::Storm };
@@ -138,6 +146,7 @@ fn is_correct(history: &History) -> bool {
             logs.entry(key).or_default().extend(entries.iter().map(|(offset, message)| (*offset, message)));
         }
     }
+
     for log in logs.values_mut() {
         log.sort_unstable();
         log.dedup();
@@ -148,6 +157,7 @@ fn is_correct(history: &History) -> bool {
             return false;
         }
     }
+
     let rank = |key: &str, message: &Value| logs[key].iter().position(|(_, other)| *other == message);
     let mut seen: BTreeMap<(ClientId, &str), usize> = BTreeMap::new();
     let mut commits: Vec<(&str, i64)> = Vec::new();
@@ -182,6 +192,7 @@ fn is_correct(history: &History) -> bool {
             );
         }
     }
+
     let last = polled_messages(history.last().expect("a final poll")).expect("the final poll is answered");
     logs.iter().all(|(key, log)| last.get(*key).map_or(0, Vec::len) == log.len())
 }
@@ -198,5 +209,6 @@ fn the_judge_agrees_with_the_reference_checker() {
         assert_eq!(judged.strict != Verdict::Fail, is_correct, "{seed}: {:?}\n{history:#?}", judged.problems);
         *if is_correct { &mut valid } else { &mut invalid } += 1;
     }
+
     assert!(valid > 2_000 && invalid > 700, "{valid} right, {invalid} wrong");
 }

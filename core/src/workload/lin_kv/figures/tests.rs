@@ -21,11 +21,13 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
         let key = value(words[0].strip_prefix("key=").unwrap_or("7"));
         words.retain(|word| !word.starts_with("key="));
         let [invoked, completed, node, name, values @ ..] = &words[..] else { panic!("{line}") };
+
         // The index is derived from the time, so that both have the same order.
         let stamp = |at: &str| {
             let at: crate::base::time::Time = at.parse().unwrap();
             HistoryIndex { index: at.as_nanos() * 100 + u64::from(index), at }
         };
+
         let rejected = |code| Reason::Rejected(Rejection { code, text: String::new() });
         let (request, response) = match *name {
             "read" => (Request::Read { key }, Response::ReadOk { value: value(values[0]) }),
@@ -33,6 +35,7 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
             "write" => (Request::Write { key, value: value(values[0]) }, Response::WriteOk),
             _ => (Request::Cas { key, from: value(values[0]), to: value(values[1]) }, Response::CasOk),
         };
+
         let outcome = match words.last() {
             Some(&"gone") => Outcome::Fail(rejected(ErrorCode::KeyDoesNotExist)),
             Some(&"?") if LinKv::is_read(&request) => Outcome::Fail(Reason::TimedOut),
@@ -40,6 +43,7 @@ fn history(text: &str) -> Vec<EntryOf<LinKv>> {
             Some(&"!") => Outcome::Fail(rejected(ErrorCode::PreconditionFailed)),
             _ => Outcome::Ok(response),
         };
+
         let node = NodeId(node[1..].parse().unwrap());
         let invoked = stamp(invoked);
         let completed = stamp(completed);
@@ -131,6 +135,7 @@ fn a_refused_cas_is_an_observation_for_the_strict_verdict() {
     ] {
         assert_eq!(verdicts(text), PASS, "{text}: {}", problem_texts(text));
     }
+
     let mut problems = String::new();
     for rest in [
         "3ms 4ms n1 cas 1 2 !\n 5ms 6ms n0 read 1",
@@ -141,6 +146,7 @@ fn a_refused_cas_is_an_observation_for_the_strict_verdict() {
         assert_eq!(verdicts(&text), (Verdict::Pass, Verdict::Fail), "{text}");
         problems += &problem_texts(&text);
     }
+
     expect![[r#"
         no order: a cas via n1 was refused at 0.004 s as if key 7 did not hold 1 (error 22), but 1 had been written at 0.002 s
         no order: a cas via n1 was refused at 0.004 s as if key 7 did not exist (error 20), but 1 had been written at 0.002 s
@@ -182,24 +188,30 @@ fn a_failure_lists_a_minimal_set_of_operations() {
         no order: a read of key 7 via n2 returned 1 at 0.016 s, but 2 had been written at 0.014 s
     "#]]
     .assert_eq(&text("11ms 12ms n1 read 1\n 13ms 14ms n0 write 2\n 15ms 16ms n2 read 1"));
+
     expect![[r#"
         no order: a read of key 7 via n2 returned 1 at 0.016 s, but that fits no order with these operations: a write of 1 via n1 succeeded at 0.010 s; a write of 2 via n0 succeeded at 0.030 s; a read via n1 returned 2 at 0.014 s
     "#]].assert_eq(&text("11ms 30ms n0 write 2\n 13ms 14ms n1 read 2\n 15ms 16ms n2 read 1"));
+
     expect![[r#"
         no order: a cas of key 7 from 1 to 3 via n2 succeeded at 0.021 s, but that fits no order with these operations: a write of 1 via n1 succeeded at 0.010 s; a cas from 1 to 2 via n1 succeeded at 0.020 s
     "#]].assert_eq(&text("11ms 20ms n1 cas 1 2\n 12ms 21ms n2 cas 1 3"));
+
     expect![[r#"
         invented: a read of key 7 via n1 returned 9 at 0.012 s, but no client had tried to write 9 there
     "#]]
     .assert_eq(&text("11ms 12ms n1 read 9"));
+
     expect![[r#"
         no order: a read of key 7 via n1 returned null at 0.012 s, but 1 had been written at 0.010 s
     "#]]
     .assert_eq(&text("11ms 12ms n1 read null"));
+
     expect![[r#"
         no order: a read via n1 found no key 7 at 0.012 s, but 1 had been written at 0.010 s
     "#]]
     .assert_eq(&text("11ms 12ms n1 gone"));
+
     expect![[r#"
         no order: a read of key 7 via n0 returned 1 at 9.00 s, but a read via n1 had already returned 2 at 7.00 s
     "#]]
@@ -216,6 +228,7 @@ fn figures_use_maelstroms_names() {
     let metrics: Vec<&str> = judged.metrics.iter().map(|(name, _)| *name).collect();
     let declared = METRICS.iter().filter(|figure| figure.unit != crate::base::figure::Unit::Within);
     assert!(metrics.iter().copied().eq(declared.map(|figure| figure.name)), "{metrics:?}");
+
     let metrics = judged.metrics.iter().map(|(name, metric)| format!("{name} {metric}"));
     let rows = judged.rows.iter().map(|(label, text)| format!("{label}: {text}"));
     let figures = serde_json::to_string_pretty(&judged.figures).unwrap();

@@ -30,6 +30,7 @@ pub(super) fn last_needs(ops: &[Op]) -> Option<IndexMap<u32, u64>> {
             (RegisterAction::Read(_), None) | (RegisterAction::Write(_), _) => {}
         }
     }
+
     // Backwards, because a value is nearly always written before it is replaced. One round is then enough.
     let mut has_changed = true;
     while std::mem::take(&mut has_changed) {

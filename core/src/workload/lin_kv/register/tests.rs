@@ -30,6 +30,7 @@ fn random_history(stream: &mut Stream, count: usize, values: u64, length: u64) -
     for [kind, ..] in &mut actions {
         *kind = stream.below(3) as u32;
     }
+
     // All times are different, because the last digit is the position in the list.
     let mut instants: Vec<[u64; 3]> = (0..count as u64)
         .map(|i| {
@@ -38,6 +39,7 @@ fn random_history(stream: &mut Stream, count: usize, values: u64, length: u64) -
             [0, 1, 2].map(|part| (times[part] + part as u64) * count as u64 + i)
         })
         .collect();
+
     instants.sort_unstable_by_key(|[_, effect_time, _]| *effect_time);
     let mut current = NULL;
     let op = |([invoked, _, ended], [kind, from, to]): ([u64; 3], [u32; 3])| {
@@ -47,6 +49,7 @@ fn random_history(stream: &mut Stream, count: usize, values: u64, length: u64) -
             _ if from == current => RegisterAction::Cas(from, to),
             _ => RegisterAction::Differs(from),
         };
+
         // Some operations have no response, and some of those have no effect.
         let roll = stream.below(8);
         let certainty =
@@ -54,9 +57,11 @@ fn random_history(stream: &mut Stream, count: usize, values: u64, length: u64) -
         if certainty == Certainty::Definite || roll == 0 {
             current = action.apply(current).unwrap();
         }
+
         let ended = (certainty == Certainty::Definite || stream.below(3) == 0).then_some(ended);
         Op { action, invoked, ended, certainty }
     };
+
     instants.into_iter().zip(actions).map(op).collect()
 }
 
@@ -85,12 +90,14 @@ fn the_search_agrees_with_brute_force() {
         let ops = random_history(&mut stream, count, values, length);
         let result = search(&ops, 100_000);
         assert!(matches!(result, Linearization::Valid(_)), "{seed}: a real register: {ops:#?}");
+
         let ops = mutated(ops, &mut stream);
         let expected = has_order(&ops, NULL, 0);
         let result = search(&ops, 100_000);
         assert_eq!(matches!(result, Linearization::Valid(_)), expected, "{seed}: {result:?} {ops:#?}");
         *if expected { &mut valid } else { &mut invalid } += 1;
     }
+
     assert!(valid > 2_000 && invalid > 2_000, "{valid} with an order, {invalid} without");
 }
 
@@ -105,15 +112,18 @@ fn shortcuts_keep_the_verdict_and_excerpts_keep_every_order() {
         if seed % 2 == 0 {
             ops.retain(|op| !matches!(op.action, RegisterAction::Differs(_)));
         }
+
         let is_valid = |ops: &[Op]| matches!(search(ops, 100_000), Linearization::Valid(_));
         let expected = has_order(&ops, NULL, 0);
         let bounded = with_deadlines(&ops);
         assert_eq!(is_valid(&bounded), expected, "{seed}: {ops:#?}");
+
         let pruned = search_pruned(&ops, 100_000, UniqueValues::find(&ops).as_ref());
         assert_eq!(matches!(pruned, Linearization::Valid(_)), expected, "{seed}: {ops:#?}");
         with_deadline += usize::from(bounded != ops);
         let mut ends: Vec<u64> = ops.iter().filter_map(|op| op.ended).collect();
         ends.sort_unstable();
+
         for pair in ends.windows(4) {
             let whole = excerpt(&ops, pair[0], pair[3]);
             for part in [with_one_reader(whole.clone(), seed as usize % 7), whole] {
@@ -123,6 +133,7 @@ fn shortcuts_keep_the_verdict_and_excerpts_keep_every_order() {
             }
         }
     }
+
     assert!(with_deadline > 50 && refuted > 200, "{with_deadline} with a deadline, {refuted} refuted");
 }
 
@@ -143,11 +154,13 @@ fn the_search_reports_the_first_non_linearizable_operation() {
             };
             ops.iter().filter_map(cut).collect()
         };
+
         let end = ops[last].ended.unwrap();
         assert!(!has_order(&prefix_until(end), NULL, 0), "{seed}");
         assert!(has_order(&prefix_until(end - 1), NULL, 0), "{seed}");
         checked += 1;
     }
+
     assert!(checked > 500, "{checked}");
 }
 
@@ -169,17 +182,20 @@ fn long_history(count: usize, concurrency: u64, values: u64, unknown: u64, seed:
             4 if to != current => RegisterAction::Differs(to),
             _ => RegisterAction::Cas(current, to),
         };
+
         let is_unknown = unknown_left > 0 && !action.is_read_only() && stream.below(3) == 0;
         unknown_left -= u64::from(is_unknown);
         if !is_unknown || stream.below(2) == 0 {
             current = action.apply(current).unwrap();
         }
+
         if is_unknown {
             Op { action, invoked, ended: None, certainty: Certainty::Indeterminate }
         } else {
             Op { action, invoked, ended: Some(ended), certainty: Certainty::Definite }
         }
     };
+
     let mut ops: Vec<Op> = (0..count).map(op).collect();
     // All times are different.
     let mut instants: Vec<(u64, usize, bool)> = Vec::new();
@@ -187,6 +203,7 @@ fn long_history(count: usize, concurrency: u64, values: u64, unknown: u64, seed:
         instants.push((op.invoked, i, false));
         instants.extend(op.ended.map(|ended| (ended, i, true)));
     }
+
     instants.sort_unstable();
     for (index, (_, i, is_end)) in instants.into_iter().enumerate() {
         if is_end { ops[i].ended = Some(index as u64) } else { ops[i].invoked = index as u64 }
@@ -215,6 +232,7 @@ fn a_wrong_read_late_in_a_long_history_is_found_and_explained_in_few_operations(
         let i = (900..1_000).find(|i| matches!(ops[*i].action, RegisterAction::Read(_))).unwrap();
         let RegisterAction::Read(value) = ops[i].action else { continue };
         ops[i].action = RegisterAction::Read(value % 5 + 1);
+
         match search(&ops, 1_000_000) {
             Linearization::Valid(_) => {}
             Linearization::Invalid(last) => {
@@ -225,6 +243,7 @@ fn a_wrong_read_late_in_a_long_history_is_found_and_explained_in_few_operations(
             Linearization::GaveUp(_) => panic!("{seed}"),
         }
     }
+
     assert!(explained >= 5, "{explained}");
 }
 
@@ -242,5 +261,6 @@ fn the_minimal_conflict_is_not_linearizable() {
         assert!(!has_order(&conflict, NULL, 0), "{seed}: {conflict:#?}");
         total_len += conflict.len();
     }
+
     assert!(total_len > 300, "{total_len}");
 }

@@ -34,6 +34,7 @@ impl UniqueValues {
                 *last = op.invoked.max(*last);
             }
         }
+
         last_readers.keys().any(|value| *value != NULL).then_some(UniqueValues(last_readers))
     }
 

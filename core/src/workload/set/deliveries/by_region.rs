@@ -33,6 +33,7 @@ impl RegionLog {
                 region_of[node.index()] = Some(region);
             }
         }
+
         let new_region = |(name, nodes): &(String, NodeSet)| Region {
             name: name.clone(),
             node_count: nodes.iter().count() as u32,
@@ -40,6 +41,7 @@ impl RegionLog {
             times_to_majority: Vec::new(),
             times_to_all: Vec::new(),
         };
+
         RegionLog { regions: regions.iter().map(new_region).collect(), region_of }
     }
 
@@ -50,6 +52,7 @@ impl RegionLog {
         if region.holder_counts.len() <= value_index {
             region.holder_counts.resize(value_index + 1, 0);
         }
+
         region.holder_counts[value_index] += 1;
         let count = region.holder_counts[value_index];
         if count == (region.node_count * MAJORITY_PERCENT).div_ceil(100) {
@@ -71,21 +74,25 @@ impl RegionLog {
             let median = times.get(value_count / 2);
             median.map_or("never".to_owned(), |time| format!("after {:.0} ms", time.as_nanos() as f64 / 1e6))
         };
+
         let format_row = |region: &Region| {
             let Region { name, times_to_majority, times_to_all, node_count, .. } = region;
             if *node_count == 0 {
                 return format!("{name}: none of its nodes is left");
             }
+
             let incomplete_note = match value_count - times_to_all.len() {
                 0 => String::new(),
                 count => format!("; {count} of {value_count} values never reached all"),
             };
+
             let majority = format_median(times_to_majority);
             let all = format_median(times_to_all);
             format!(
                 "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){incomplete_note}"
             )
         };
+
         self.regions.iter().map(format_row).collect()
     }
 }
@@ -102,6 +109,7 @@ mod tests {
         for (node, ms) in [(0, 0), (1, 5), (2, 7), (3, 40), (5, 50)] {
             log.record_arrival(0, NodeId(node), Span::from_millis(ms));
         }
+
         let expected = [
             "eu: 67 % of its nodes after 7 ms, all after 7 ms (median of the values)",
             "us: 67 % of its nodes never, all never (median of the values); 1 of 1 values never reached all",

@@ -137,16 +137,19 @@ impl Figures {
             values.sort_unstable();
             values
         };
+
         let at_nodes =
             |value: &Value, nodes: &[NodeId]| ValueAtNodes { value: value.clone(), nodes: nodes.to_vec() };
         let with_lacking_nodes = |values: &[(Value, Vec<NodeId>)]| {
             values.iter().map(|(value, nodes)| at_nodes(value, nodes)).collect()
         };
+
         let share_figures = |index: usize| {
             let ShareLatency { median, max } = share_latencies[index];
             let median_ns = if let Metric::Span(median) = median { Some(median.as_nanos()) } else { None };
             ShareFigures { percent: SHARES[index], median_ns, max_ns: max.map(Span::as_nanos) }
         };
+
         Figures {
             worst_stale: set_full.worst_stale.iter().map(WorstStale::from).collect(),
             duplicated_count: set_full.duplicated.len() as u64,

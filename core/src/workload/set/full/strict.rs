@@ -51,6 +51,7 @@ impl SetHistory<'_> {
         let duplicated = self.duplicated.keys().cloned().collect();
         let invented = self.invented.keys().cloned().collect();
         let mut strict = Strict { duplicated, invented, ..Strict::default() };
+
         // For each element, the nodes whose final read lacks it.
         let mut lacking: Vec<Vec<NodeId>> = vec![Vec::new(); self.elements.len()];
         // Only acknowledged values must be in the final reads.
@@ -58,11 +59,13 @@ impl SetHistory<'_> {
             self.elements.values().map(|element| element.acknowledgements.is_empty()).collect();
         let required_count = is_optional.iter().filter(|is_optional| !**is_optional).count();
         let final_reads = last_final_reads(self.reads);
+
         for node in run_context.survivors().iter() {
             let Some(Some(final_read)) = final_reads.get(node.index()) else {
                 strict.silent.push(node);
                 continue;
             };
+
             let mut is_satisfied = is_optional.clone();
             let mut missing_count = required_count;
             for value in final_read.values.iter() {
@@ -70,14 +73,17 @@ impl SetHistory<'_> {
                 let is_new = !std::mem::replace(&mut is_satisfied[index], true);
                 missing_count -= usize::from(is_new);
             }
+
             if missing_count == 0 {
                 continue;
             }
+
             let missing = lacking.iter_mut().zip(&is_satisfied).filter(|(_, is_satisfied)| !**is_satisfied);
             for (nodes, _) in missing {
                 nodes.push(node);
             }
         }
+
         let wipes = run_context.disk_losses();
         for (element, lacking) in self.elements.values().zip(lacking).filter(|(_, nodes)| !nodes.is_empty()) {
             let is_forgiven =

@@ -63,15 +63,18 @@ fn a_value_that_survives_the_crash_of_its_sole_holder_is_kept() {
         let strict = set.strict(&run_context, |value| story.first_two(value));
         set.survived_only_on_disk(&strict, &story.wipes, |value| story.first_two(value)).len()
     };
+
     let prefix = "10ms add 1 n0 ok 10ms\n10ms has 1 n0\n15ms wipe n0\n20ms has 1 n1\n";
     let read = "30s read n0 ok 30s [1] final\n30s read n1 ok 30s [1] final";
     assert_eq!(kept(&format!("{prefix}{read}")), 1);
     let story = format!("{prefix}30s read n0 ok 30s [1] final\n30s read n1 ok 30s [] final");
     assert_eq!(kept(&story), 0, "value 1 is lost");
+
     let story = format!("10ms add 1 n0 ok 10ms\n10ms has 1 n0\n12ms has 1 n1\n15ms wipe n0\n{read}");
     assert_eq!(kept(&story), 0);
     let story = format!("10ms add 1 n0 info 5s\n10ms has 1 n0\n15ms wipe n0\n20ms has 1 n1\n{read}");
     assert_eq!(kept(&story), 0);
+
     let another_is_lost = format!("{prefix}11ms add 2 n1 ok 12ms\n{read}");
     assert_eq!(kept(&another_is_lost), 1, "the loss of 2 does not affect 1");
 }
@@ -141,6 +144,7 @@ fn a_value_is_known_by_its_acknowledgement_or_by_the_first_read_whichever_is_ear
              30ms read n1 ok 31ms [1]"
         ))
     };
+
     assert_eq!(latency("ok 12ms", "15ms"), "1 stable after 8 ms", "known since the acknowledgement");
     assert_eq!(latency("ok 16ms", "15ms"), "1 stable after 5 ms", "known since the read");
     assert_eq!(latency("info 12ms", "15ms"), "1 stable after 5 ms", "an indeterminate add does not count");
@@ -183,6 +187,7 @@ fn the_input_order_of_reads_does_not_matter() {
         "40ms read n1 ok 41ms [1 2]",
         "50ms read n1 ok 51ms [1]",
     ];
+
     let backwards: Vec<&str> = lines.iter().rev().copied().collect();
     for story in [lines.join("\n"), backwards.join("\n")] {
         assert_eq!(outcomes(&story), "1 stable after 18 ms, 2 lost");
@@ -198,6 +203,7 @@ fn a_read_that_lacks_a_value_counts_if_it_completed_after_the_add_was_invoked() 
              10ms add 1 n0 ok 12ms"
         ))
     };
+
     assert_eq!(absent("8ms read n2 ok 9ms []"), "1 stable after 0 ms", "the read completed before the add");
     assert_eq!(absent("8ms read n2 ok 10ms []"), "1 stable after 0 ms", "the read completed just before");
     assert_eq!(absent("8ms read n2 ok 11ms []"), "1 never read", "the read completed after the request");
@@ -245,6 +251,7 @@ fn a_known_value_that_the_latest_invoked_read_lacks_is_lost() {
                         20ms read n1 ok 21ms [1]
                         30ms read n1 ok 31ms []";
     assert_eq!(outcomes(shown_before), "1 lost");
+
     let known_by_a_read_alone = "10ms add 1 n0 info 5.01s
                                  20ms read n1 ok 21ms [1]
                                  30ms read n1 ok 31ms []";
@@ -270,18 +277,22 @@ fn at_one_instant_the_order_of_the_history_decides() {
     let invoked_first = "12ms read n1 ok 13ms []
                          10ms add 1 n0 ok 12ms";
     assert_eq!(outcomes(invoked_first), "1 never read");
+
     let absent_first = "10ms add 1 n0 ok 12ms
                         20ms read n1 ok 21ms []
                         20ms read n2 ok 21ms [1]";
     assert_eq!(outcomes(absent_first), "1 stable after 8 ms");
+
     let present_first = "10ms add 1 n0 ok 12ms
                          20ms read n2 ok 21ms [1]
                          20ms read n1 ok 21ms []";
     assert_eq!(outcomes(present_first), "1 lost");
+
     let completed_first = "1ms read n1 ok 40ms [1]
                            8ms read n2 ok 10ms []
                            10ms add 1 n0 ok 12ms";
     assert_eq!(outcomes(completed_first), "1 stable after 0 ms");
+
     let added_first = "10ms add 1 n0 ok 12ms
                        1ms read n1 ok 40ms [1]
                        8ms read n2 ok 10ms []";
@@ -351,10 +362,12 @@ fn worst_stale_lists_the_eight_greatest_latencies_first() {
         story += &format!("10ms add {number} n0 ok 12ms\n");
         story += &format!("{}ms read n0 ok 50ms [{}]\n", 20 + number, values_below(number));
     }
+
     let figures = set_full(&(story + "90ms read n0 ok 91ms [0 1 2 3 4 5 6 7 8 9]"));
     let worst = figures.worst_stale.iter().map(|stale| (stale.value.to_string(), stale.latency));
     let expected = (0..8).map(|index| ((9 - index).to_string(), 17 - index));
     assert_eq!(worst.collect::<Vec<_>>(), expected.collect::<Vec<_>>());
+
     let first = &figures.worst_stale[0];
     assert_eq!((first.known.at, first.last_absent.at), (at(12), at(29)));
 }
@@ -378,6 +391,7 @@ fn maelstrom_fails_if_a_value_is_lost_and_does_not_know_if_none_is_stable() {
     let stable = "10ms add 1 n0 ok 12ms
                   20ms read n1 ok 21ms [1]";
     assert_eq!(verdict(stable), Verdict::Pass);
+
     let lost = "10ms add 1 n0 ok 12ms
                 20ms read n1 ok 21ms []";
     assert_eq!(verdict(lost), Verdict::Fail);
@@ -387,11 +401,13 @@ fn maelstrom_fails_if_a_value_is_lost_and_does_not_know_if_none_is_stable() {
                        20ms read n1 ok 21ms [1]";
     assert_eq!(outcomes(one_of_each), "1 stable after 0 ms, 2 lost, 3 never read");
     assert_eq!(verdict(one_of_each), Verdict::Fail, "a stable value does not make up for a lost one");
+
     let unread = "10ms add 1 n0 ok 12ms
                   20ms read n1 ok 21ms [1]
                   30ms add 2 n0 ok 32ms";
     assert_eq!(outcomes(unread), "1 stable after 0 ms, 2 never read");
     assert_eq!(verdict(unread), Verdict::Pass, "a value that no read could show is no problem");
+
     let stale_twice_and_invented = "10ms add 1 n0 ok 12ms
                                     20ms read n1 ok 21ms []
                                     30ms read n1 ok 31ms [1 1 9]";

@@ -50,14 +50,17 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
             }
         }
     }
+
     if values.is_empty() {
         return values;
     }
+
     // A rejection proves nothing if another add of the same value may have succeeded.
     for (value, invoked) in indeterminate.into_iter().rev() {
         let state = &mut values[value];
         (state.rejection, state.add) = (None, Some(invoked));
     }
+
     for operation in history {
         if let (Outcome::Ok(_), Some(value)) = (&operation.outcome, W::added_value(&operation.request)) {
             values.swap_remove(value);
@@ -78,6 +81,7 @@ pub(crate) fn problems<'a>(
     if values.is_empty() {
         return problems;
     }
+
     let final_reads = last_final_reads(reads);
     for node in run_context.survivors().iter() {
         let Some(Some(final_read)) = final_reads.get(node.index()) else { continue };
@@ -85,12 +89,14 @@ pub(crate) fn problems<'a>(
         for state in values.values_mut() {
             state.lacking.push(node);
         }
+
         for value in final_read.values.iter() {
             if let Some(state) = values.get_mut(value) {
                 state.lacking.pop_if(|last| *last == node);
             }
         }
     }
+
     values.retain(|_, state| state.rejection.is_some() || !state.lacking.is_empty());
     record_first_reads(reads, &mut values);
     let wipes = run_context.disk_losses();
@@ -103,6 +109,7 @@ pub(crate) fn problems<'a>(
             is_lost_before_replication(holders(), &wipes, log.first_two(value))
                 || holders().all(|(node, time)| run_context.is_in_grace(&wipes, node, time))
         };
+
         let (kind, text) = match state.rejection {
             Some((node, error)) => {
                 (ProblemKind::RejectedButAdded, describe_rejected(value, first_read, node, error))
@@ -110,6 +117,7 @@ pub(crate) fn problems<'a>(
             None if is_forgiven() => continue,
             None => (ProblemKind::Vanished, describe_vanished(value, first_read, &state.lacking)),
         };
+
         let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
         problems.push(run_context.cite(problem, || {
             let value = value.to_short_text();
@@ -121,6 +129,7 @@ pub(crate) fn problems<'a>(
                     lacking.noting(format!("lacks {value}")).with_nodes(state.lacking.iter().copied());
                 lacking.with(first_read.invoked)
             };
+
             citation.noting(format!("has {value}")).with_all(state.add)
         }));
     }
@@ -132,6 +141,7 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
     if values.is_empty() {
         return;
     }
+
     // Successive reads of a node share most blocks, so pointer equality skips the blocks already scanned.
     let mut last_blocks: Vec<Vec<(&[Value], HistoryIndex)>> = Vec::new();
     for read in reads {
@@ -140,11 +150,13 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
             if previous.get(index).is_some_and(|(scanned, _)| std::ptr::eq(*scanned, block)) {
                 continue;
             }
+
             // The last block is a copy. Comparing its start is cheaper than looking up each value again.
             let earlier = previous.get(index).filter(|(_, completed)| *completed <= read.completed);
             let new_values = earlier.and_then(|(scanned, _)| block.strip_prefix(*scanned)).unwrap_or(block);
             previous.truncate(index);
             previous.push((block, read.completed));
+
             for value in new_values {
                 if let Some(state) = values.get_mut(value) {
                     let first = state.first_reads.entry(read.node).or_insert(read);

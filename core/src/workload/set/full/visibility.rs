@@ -79,6 +79,7 @@ impl VisibilityMatrix {
         if self.scope == IndexScope::StrictRules {
             return;
         }
+
         let rank = self.by_invocation.ranks[read_id] + 1;
         let completed = read.completed.index;
         let elements = self.last_absent.iter_mut().zip(&self.last_read).zip(&self.add_invoked);

@@ -65,12 +65,14 @@ fn can_complete<S: Store>(
         let Request::Txn { txn } = &history[txn].request;
         txn
     };
+
     let written_keys =
         |txn| steps_of(txn).iter().filter(|step| matches!(step, Step::Write { .. })).map(Step::key);
     let is_next = |txn: usize| {
         if remaining.iter().any(|other| is_ordered(history, ordering, *other, txn)) {
             return false;
         }
+
         let steps = steps_of(txn);
         let mut state = states[commits.len()].clone();
         let on_latest = state.run(steps);
@@ -80,6 +82,7 @@ fn can_complete<S: Store>(
             Snapshot | Prefix => is_ordered(history, ordering, *other, txn),
             Committed | Uncommitted => false,
         };
+
         let oldest = commits.iter().rposition(must_see).map_or(0, |index| index + 1);
         let is_explained = answer_of(history, txn).is_none_or(|answer| {
             let candidates: Vec<_> = states[oldest..].iter().map(|state| state.clone().run(steps)).collect();
@@ -91,6 +94,7 @@ fn can_complete<S: Store>(
                     && candidates.iter().any(|candidate| candidate[index] == answer[index])
             }) && (reads == Committed || candidates.iter().any(|candidate| candidate == answer))
         });
+
         is_explained
             && can_complete(
                 history,
@@ -99,6 +103,7 @@ fn can_complete<S: Store>(
                 &[states, &[state]].concat(),
             )
     };
+
     remaining.iter().all(|txn| answer_of(history, *txn).is_none())
         || remaining.iter().any(|txn| is_next(*txn))
 }
@@ -120,6 +125,7 @@ fn compare_all_models<S: Store>() {
                 rejected += u64::from(!is_valid);
             }
         }
+
         assert!(rejected > 0, "the weaker stores never break {model:?}");
     }
 }
@@ -170,10 +176,12 @@ impl Closure {
                     return false;
                 }
             }
+
             if pairs.len() == count {
                 break;
             }
         }
+
         let Some(pair) = pairs.pop() else { return true };
         pair.into_iter().any(|edge| {
             let mut closure = self.clone();
@@ -196,10 +204,12 @@ fn is_serializable(history: &History<Registers>) -> bool {
             }
         }
     }
+
     let reads: Vec<_> = reads
         .into_iter()
         .map(|(txn, key, seen)| (txn, key, seen.as_ref().map(|value| writes[key][value])))
         .collect();
+
     let is_committed =
         |txn: usize| answer_of(history, txn).is_some() || reads.iter().any(|read| read.2 == Some(txn));
     let mut edges = Vec::new();
@@ -215,6 +225,7 @@ fn is_serializable(history: &History<Registers>) -> bool {
             }
         }
     }
+
     let mut closure = Closure(vec![[0; 5]; history.len()]);
     edges.into_iter().all(|edge| closure.add(edge)) && closure.can_choose(pairs)
 }
@@ -232,6 +243,7 @@ fn snapshot_isolation_fails_serializable_in_every_run_without_a_serial_order() {
         assert!(judged.problems.iter().all(|problem| problem.kind == "G2-item"), "{:?}", judged.problems);
         rejected += u64::from(expected == Verdict::Fail);
     }
+
     assert!(rejected >= 5, "only {rejected} runs have no order");
 }
 

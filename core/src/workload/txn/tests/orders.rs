@@ -28,6 +28,7 @@ fn has_serial_order<S: Store>(
     if !remaining.iter().any(is_required) {
         return true;
     }
+
     (0..remaining.len()).any(|index| {
         let id = remaining[index];
         let is_before = |other: &Entry<_, _>| {
@@ -37,6 +38,7 @@ fn has_serial_order<S: Store>(
         if remaining.iter().any(|other| is_required(other) && is_before(&history[*other])) {
             return false;
         }
+
         let Request::Txn { txn: steps } = &history[id].request;
         let mut next_state = state.clone();
         let answer = next_state.run(steps);
@@ -44,6 +46,7 @@ fn has_serial_order<S: Store>(
             Outcome::Ok(Response::TxnOk { txn }) => *txn == answer,
             _ => true,
         };
+
         matches_response && {
             remaining.remove(index);
             let is_valid = has_serial_order(history, remaining, &next_state, ordering);
@@ -139,10 +142,12 @@ fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
             (from + stream.below(length + 1), from, from + length)
         })
         .collect();
+
     times.sort_unstable();
     let mut states = vec![Serial::<S>::default()];
     let mut history = History::<S>::new();
     let is_faulty = stream.below(2) == 0;
+
     for (client, (_, from, to)) in times.into_iter().enumerate() {
         let mut steps = Vec::new();
         for _ in 0..1 + stream.below(3) {
@@ -151,11 +156,13 @@ fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
             if !writes || mode == Writes::AfterReads {
                 steps.push(Step::Read { key: key.clone(), seen: None });
             }
+
             if writes {
                 next_value += 1;
                 steps.push(Step::Write { key, value: Value::from(next_value) });
             }
         }
+
         let status = match stream.below(7) {
             0 => "fail",
             1 if mode == Writes::Blind => "info",
@@ -169,11 +176,13 @@ fn random_history<S: Store>(stream: &mut Stream, mode: Writes) -> History<S> {
         let old = &states[states.len().saturating_sub(3)];
         let steps = if commits { run_with_fault(&mut state, old, &steps, fault, stream) } else { steps };
         states.push(state);
+
         // All times are different.
         let from = from * 100 + client as u64;
         let to = to * 100 + 50 + client as u64;
         history.push(entry(client as u32, (from, to), status, steps));
     }
+
     history.sort_by_key(|entry| entry.invoked);
     if !is_faulty && stream.below(3) == 0 {
         for _ in 0..=stream.below(2) {
@@ -196,9 +205,11 @@ fn corrupt_read<S: Store>(history: &mut History<S>, stream: &mut Stream) {
             }
         }
     }
+
     if reads.is_empty() {
         return;
     }
+
     let (id, index) = reads[stream.below(reads.len() as u64) as usize];
     let Outcome::Ok(Response::TxnOk { txn }) = &mut history[id].outcome else { return };
     let Step::Read { key, seen } = &mut txn[index] else { return };
@@ -212,11 +223,13 @@ fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) {
     let mut invalid = 0;
     let ordering = model::required_ordering(&[model]);
     let config = Config { consistency_models: vec![model], ..Config::default() };
+
     for seed in 0..case_count(3_000) {
         let mut history = random_history::<S>(&mut Key::new(seed, name).stream(), mode);
         if ordering == TxnOrdering::Process {
             share_clients(&mut history);
         }
+
         let judged = judge_history(&config, &history);
         let details = || format!("{name} {seed}: {:?}\n{history:#?}", judged.problems);
         match (is_serializable(&history, ordering), judged.strict) {
@@ -226,6 +239,7 @@ fn compare_with_search<S: Store>(name: &str, mode: Writes, model: Model) {
             (true, Verdict::Fail) => panic!("the judge is too strict; {}", details()),
         }
     }
+
     assert!(valid > 1_000 && invalid > 500, "{valid} right, {invalid} wrong, {model:?}");
 }
 

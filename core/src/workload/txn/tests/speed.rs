@@ -52,9 +52,11 @@ fn long_history<S: Store>(mode: ReadMode) -> History<S> {
                 }
             }
         }
+
         // Even times are for requests, odd ones for responses.
         entry((txn % 20) as u32, (2 * txn, 2 * txn + 39), "ok", steps)
     };
+
     (0..10_000).map(run_txn).collect()
 }
 

@@ -47,6 +47,7 @@ pub(super) fn history_of<S: Store>(
 ) -> History<S> {
     let mut keys = TxnKeyPool::new(&size.config);
     let requests: Vec<Vec<Step<S>>> = (0..size.txns).map(|_| keys.draw_txn(stream)).collect();
+
     // Every content that a key has had, with the transaction that wrote it.
     let mut versions: BTreeMap<Value, Vec<(u64, S::Held)>> = BTreeMap::new();
     let mut timed = Vec::new();
@@ -54,6 +55,7 @@ pub(super) fn history_of<S: Store>(
         let content_before = |key: &Value, end: u64| {
             Some(versions.get(key)?.iter().rfind(|(writer, _)| *writer < end)?.1.clone())
         };
+
         let begin = txn - stream.below(size.lag + 1).min(txn);
         let mut written: BTreeMap<Value, S::Held> = BTreeMap::new();
         for step in &mut steps {
@@ -70,6 +72,7 @@ pub(super) fn history_of<S: Store>(
                         Reads::Committed | Reads::Uncommitted => begin + stream.below(txn - begin + 1),
                     };
                     *seen = content_before(key, end);
+
                     let next = requests.get(txn as usize + 1).into_iter().flatten();
                     if reads == Reads::Uncommitted
                         && let Some(Step::Write { value, .. }) = { next }.find(|other| other.key() == key)
@@ -79,29 +82,35 @@ pub(super) fn history_of<S: Store>(
                 }
             }
         }
+
         let has_changed = |key: &Value| content_before(key, begin) != content_before(key, txn);
         let reads_own_write = |key: &Value| {
             let from_write =
                 steps.iter().skip_while(|step| step.key() != key || matches!(step, Step::Read { .. }));
             { from_write }.any(|step| step.key() == key && matches!(step, Step::Read { .. }))
         };
+
         let has_conflict = match reads {
             Reads::Snapshot => written.keys().any(has_changed),
             // A list that ends with the transaction's own element would show more than the snapshot.
             Reads::Prefix => written.keys().any(|key| has_changed(key) && reads_own_write(key)),
             Reads::Latest | Reads::Committed | Reads::Uncommitted => false,
         };
+
         let (status, commits) = match stream.below(10) {
             0 => ("info", !has_conflict && stream.below(2) == 0),
             draw if draw == 1 || has_conflict => ("fail", false),
             _ => ("ok", true),
         };
+
         for (key, content) in written.into_iter().filter(|_| commits) {
             versions.entry(key).or_default().push((txn, content));
         }
+
         let delay = if ordering == TxnOrdering::Data { stream.below(2 * size.lag + 1) } else { 0 };
         timed.push((begin + delay, txn + delay + stream.below(2), status, steps));
     }
+
     // Each transaction goes to the first client that is free.
     // In session order, each client has a clock of its own.
     timed.sort_by_key(|(from, ..)| *from);
@@ -114,12 +123,14 @@ pub(super) fn history_of<S: Store>(
             clients.len() - 1
         });
         clients[client].0 = to;
+
         // All times are different.
         let time = |slot: u64, half: u64| (2 * (slot + clients[client].1) + half) * size.txns + index;
         let mut entry = entry(0, (time(from, 0), time(to, 1)), status, steps);
         entry.client = ClientId(client as u32);
         history.push(entry);
     }
+
     history.sort_by_key(|entry| entry.invoked);
     history
 }

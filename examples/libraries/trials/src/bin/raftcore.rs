@@ -65,6 +65,7 @@ impl Node for Server {
                 if reply.term == self.raft.current_term && self.voters.contains(&from) {
                     return;
                 }
+
                 let mut votes = self.voters.len() + 1;
                 if reply.term == self.raft.current_term && reply.vote_granted {
                     self.voters.insert(from);
@@ -93,6 +94,7 @@ impl Node for Server {
             ctx.set_timer(Timer::Heartbeat, Span::from_millis(100));
             return self.replicate(ctx);
         }
+
         wait(ctx);
         if self.raft.state != NodeState::Leader {
             self.voters.clear();

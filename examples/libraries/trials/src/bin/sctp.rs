@@ -34,6 +34,7 @@ impl Node for End {
         let mut endpoint = Endpoint::new(Arc::default(), Some(Arc::default()));
         let association =
             (ctx.me() < peer).then(|| endpoint.connect(ClientConfig::new(), address(peer)).unwrap().1);
+
         // Later try: without a handshake (SNAP), so that the first TSN can be just below 2^32.
         let association = if std::env::var_os("SNAP").is_none() {
             association
@@ -44,9 +45,11 @@ impl Node for End {
                 token[16..20].copy_from_slice(&(u32::MAX - 30).to_be_bytes());
                 token.into()
             };
+
             let config = ClientConfig::new().with_snap(token(ctx.me()), token(peer));
             Some(endpoint.connect(config, address(peer)).unwrap().1)
         };
+
         let mut end = End { endpoint, association, peer, inbox: Inbox::default(), up: false };
         end.flush(ctx);
         end
@@ -55,11 +58,13 @@ impl Node for End {
         let Some(association) = self.association.as_mut().filter(|_| self.up) else {
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "no connection");
         };
+
         association
             .stream(0)
             .unwrap()
             .write_with_ppi(&message.to_bytes(), PayloadProtocolIdentifier::Binary)
             .unwrap();
+
         ctx.reply(call, Response::SendOk);
         self.flush(ctx);
     }
@@ -73,6 +78,7 @@ impl Node for End {
             }
             _ => {}
         }
+
         self.flush(ctx);
     }
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
@@ -103,17 +109,20 @@ impl End {
                 _ => {}
             }
         }
+
         while let Some(chunks) = association.stream(0).ok().and_then(|mut stream| stream.read().unwrap()) {
             let mut bytes = vec![0; chunks.len()];
             chunks.read(&mut bytes).unwrap();
             self.inbox.receive(&bytes, ctx);
         }
+
         while let Some(transmit) = association.poll_transmit(Instant::now()) {
             let Payload::RawEncode(packets) = transmit.payload else { unreachable!() };
             for bytes in packets.iter() {
                 ctx.send(self.peer, Packet::new(bytes.to_vec()));
             }
         }
+
         if let Some(at) = association.poll_timeout() {
             ctx.set_timer((), at.saturating_duration_since(Instant::now()).into());
         }

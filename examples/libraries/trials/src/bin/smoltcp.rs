@@ -75,6 +75,7 @@ impl Node for End {
         let mut wire = Wire::default();
         let mut config = Config::new(HardwareAddress::Ip);
         config.random_seed = ctx.rng().below(u64::MAX);
+
         let mut iface = Interface::new(config, &mut wire, now(ctx));
         iface.update_ip_addrs(|addrs| addrs.push(IpCidr::new(ip(ctx.me()), 24)).unwrap());
         let mut socket = Socket::new(SocketBuffer::new(vec![0; 8192]), SocketBuffer::new(vec![0; 16384]));
@@ -83,6 +84,7 @@ impl Node for End {
         } else {
             socket.listen(80).unwrap();
         }
+
         let mut sockets = SocketSet::new(vec![]);
         let socket = sockets.add(socket);
         let mut end = End { wire, iface, sockets, socket, peer, inbox: Inbox::default(), up: false };
@@ -119,13 +121,16 @@ impl End {
             self.up = !self.up;
             ctx.emit(if self.up { Event::Connected } else { Event::Disconnected });
         }
+
         while socket.can_recv() {
             socket.recv(|bytes| (bytes.len(), self.inbox.receive(bytes, ctx))).unwrap();
         }
+
         for bytes in self.wire.tx.drain(..) {
             let text = TcpPacket::new_unchecked(&bytes[20..]).to_string();
             ctx.send(self.peer, Packet::new(bytes).with_text(text));
         }
+
         if let Some(delay) = self.iface.poll_delay(now(ctx), &self.sockets) {
             ctx.set_timer((), Span::from(std::time::Duration::from(delay)));
         }

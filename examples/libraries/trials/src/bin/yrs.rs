@@ -61,6 +61,7 @@ impl Node for Replica {
             let entries = map.iter(&txn).map(|(key, value)| (key.into(), value.to_string(&txn))).collect();
             return ctx.reply(call, Response::ReadOk { state: (entries, text.get_string(&txn)) });
         };
+
         let len = text.len(&txn);
         match update {
             Edit::Put { key, value } => _ = map.insert(&mut txn, key.to_string(), value.to_string()),
@@ -69,12 +70,14 @@ impl Node for Replica {
             Edit::Delete { at } if len > 0 => text.remove_range(&mut txn, at % len, 1),
             Edit::Delete { .. } => {}
         }
+
         let id = self.log.len();
         let bytes = txn.encode_update_v1();
         for peer in ctx.peers() {
             self.unacked.insert((peer, id));
             ctx.send(peer, Message::Update { id, bytes: bytes.clone() });
         }
+
         self.log.push((true, bytes));
         ctx.reply(call, Response::UpdateOk);
     }

@@ -9,6 +9,7 @@ fn a_value_is_duplicated_if_one_read_shows_it_twice() {
                         20ms read n1 ok 21ms [1]
                         30ms read n1 ok 31ms [1]";
     assert_eq!(duplicated(in_two_reads), []);
+
     let in_one = "10ms add 1 n0 ok 12ms
                   10ms add 2 n0 ok 12ms
                   20ms read n1 ok 21ms [2 1 2]";
@@ -72,6 +73,7 @@ fn a_value_added_twice_counts_once_with_the_earliest_times() {
                                       30ms read n0 ok 31ms []
                                       40ms read n0 ok 41ms [1]";
     assert_eq!(outcomes(acknowledged_by_the_second), "1 stable after 8 ms");
+
     let figures = set_full(acknowledged_by_the_second);
     assert_eq!((figures.attempts, figures.acknowledged), (1, 1));
     for (first, second) in [("ok 22ms", "ok 25ms"), ("ok 25ms", "ok 22ms"), ("ok 22ms", "info 5.01s")] {
@@ -81,9 +83,11 @@ fn a_value_added_twice_counts_once_with_the_earliest_times() {
              30ms read n0 ok 31ms []
              40ms read n0 ok 41ms [1]"
         );
+
         assert_eq!(outcomes(&story), "1 stable after 8 ms", "{first}, {second}");
         assert_eq!(set_full(&story).acknowledged, 1, "{first}, {second}");
     }
+
     let absent_between_the_adds = "1ms read n1 ok 40ms [1]
                                    10ms add 1 n0 info 5.01s
                                    15ms read n2 ok 16ms []

@@ -35,6 +35,7 @@ pub fn story(text: &str) -> SetStory {
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
         story.parse_line(line);
     }
+
     let stamps = story.entries.iter_mut().flat_map(|entry| [&mut entry.invoked, &mut entry.completed]);
     let mut stamps: Vec<&mut HistoryIndex> = stamps.collect();
     stamps.sort_by_key(|stamp| stamp.at);
@@ -61,6 +62,7 @@ impl SetStory {
                 Outcome::Info(reason) => Outcome::Info(reason),
                 Outcome::Open => Outcome::Open,
             };
+
             let request = if let SetRequest::Add(value) = request { add(value) } else { read.clone() };
             Entry { client, node, request, phase, invoked, completed, outcome }
         });
@@ -78,6 +80,7 @@ impl SetStory {
             None => (line, Phase::Storm),
         };
         let words: Vec<&str> = line.split([' ', '[', ']']).filter(|word| !word.is_empty()).collect();
+
         match words[..] {
             [at, "has", value, node] => self.holders.push((time(at), parse_node(node), parse_value(value))),
             [at, "wipe", node] => self.wipes.push((parse_node(node), time(at))),

@@ -122,6 +122,7 @@ fn the_strict_verdict_fails_for_each_reason_and_is_unknown_if_nothing_was_acknow
     assert_eq!(clean().verdict(1), Verdict::Pass);
     assert_eq!(clean().verdict(0), Verdict::Unknown);
     assert_eq!(Strict { forgiven: list(), ..clean() }.verdict(1), Verdict::Pass);
+
     for faulty in [
         Strict { lost: list(), ..clean() },
         Strict { silent: vec![NodeId(0)], ..clean() },
@@ -184,6 +185,7 @@ fn a_value_wiped_before_the_acknowledgement_or_elsewhere_or_never_is_lost() {
                                       20ms wipe n0
                                       30s read n0 ok 30s [] final";
     assert_eq!(strict_verdict(1, known_but_not_acknowledged), "fail: 1 lost at [n0]");
+
     let elsewhere = "10ms has 1 n0\n 20ms wipe n1";
     assert_eq!(verdict_if_missing_at_the_end(elsewhere), LOST);
 }
@@ -200,6 +202,7 @@ fn without_events_a_wipe_within_the_grace_period_forgives() {
         assert_eq!(verdict_if_missing_at_the_end(&format!("grace 1s\n {wipe}")), expected, "{wipe}");
         assert_eq!(verdict_if_missing_at_the_end(wipe), LOST, "without a grace: {wipe}");
     }
+
     let twice = "grace 1s\n 14ms add 1 n1 ok 15ms\n 20ms wipe n0";
     assert_eq!(verdict_if_missing_at_the_end(twice), LOST, "n1 acknowledged it, too");
     assert_eq!(verdict_if_missing_at_the_end(&format!("{twice}\n 30ms wipe n1")), FORGIVEN);
@@ -268,6 +271,7 @@ fn the_node_that_acknowledged_is_the_one_whose_wipe_excuses() {
         );
         strict_verdict(2, &story)
     };
+
     assert_eq!(wiped("n1"), FORGIVEN);
     assert_eq!(wiped("n0"), LOST, "n0 never acknowledged it");
 }

@@ -29,8 +29,10 @@ pub(in super::super) fn scan_incrementally(
         if matrix.scope == IndexScope::Everything {
             growing_reads.record_present(matrix);
         }
+
         remaining.extend_from_slice(&node_reads[scanned_count..]);
     }
+
     remaining.sort_unstable();
     remaining
 }
@@ -69,6 +71,7 @@ impl<'a> GrowingReads<'a> {
             self.first_reads.truncate(old_len);
             return false;
         }
+
         self.reads.push(read_id as u32);
         if matrix.scope == IndexScope::Everything {
             self.record_missing(matrix.by_invocation.ranks[read_id] + 1, matrix);
@@ -88,14 +91,17 @@ impl<'a> GrowingReads<'a> {
         let position = self.reads.len() as u32;
         let is_in_order = completed >= std::mem::replace(&mut self.completed, completed);
         self.present.resize(matrix.add_invoked.len(), false);
+
         let mut block_count = 0;
         for (index, block) in read.values.blocks().enumerate() {
             block_count += 1;
             let previous = self.blocks.get(index).copied().unwrap_or_default();
+
             // Successive reads share most blocks, so compare pointers first.
             if std::ptr::eq(previous, block) {
                 continue;
             }
+
             for value in block.strip_prefix(previous)? {
                 let element = look_up(value).filter(|element| matrix.add_invoked[*element] < completed)?;
                 if std::mem::replace(&mut self.present[element], true) {
@@ -103,11 +109,13 @@ impl<'a> GrowingReads<'a> {
                 }
                 self.first_reads.push((element as u32, position));
             }
+
             match self.blocks.get_mut(index) {
                 Some(last) => *last = block,
                 None => self.blocks.push(block),
             }
         }
+
         (is_in_order && block_count >= self.blocks.len()).then_some(())
     }
 
@@ -119,6 +127,7 @@ impl<'a> GrowingReads<'a> {
             missing.push(*add_count as u32);
             *add_count += 1;
         }
+
         missing.retain(|element| !present.get(*element as usize).is_some_and(|present| *present));
         for element in missing {
             let last_absent = &mut matrix.last_absent[*element as usize];
@@ -149,6 +158,7 @@ impl<'a> GrowingReads<'a> {
                 first_rank = first_rank.min(matrix.by_completion.ranks[read]);
                 last_rank = last_rank.max(matrix.by_invocation.ranks[read] + 1);
             }
+
             end = end.min(position as usize);
             let present = &mut matrix.present[element as usize];
             present.first = present.first.min(first_rank);
