@@ -100,7 +100,7 @@ fn point_to(finding: &mut Finding, copy: PathBuf) {
         *command = command.replacen(&old, &new, 1);
     };
     redirect(&mut finding.rerun, "run");
-    for command in &mut finding.continue_command {
+    if let Some(command) = &mut finding.continue_command {
         redirect(command, "shrink");
     }
 }

@@ -81,7 +81,7 @@ pub fn id(scenario: &Scenario) -> String {
 
     let mut text = serde_json::to_string(&relevant).expect("a scenario can be written as JSON");
     // The program of the nodes is given on the command line, so it is not part of the serialized scenario.
-    for program in &scenario.program {
+    if let Some(program) = &scenario.program {
         text += program;
     }
 

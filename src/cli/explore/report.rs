@@ -180,7 +180,7 @@ fn format_text(
     );
 
     let mut row = |label: &str, value: &str| text += &format_row(label, &printable(value));
-    for remaining_runs in &remaining_runs {
+    if let Some(remaining_runs) = &remaining_runs {
         row("missing", remaining_runs);
     }
 

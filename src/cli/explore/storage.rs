@@ -105,7 +105,7 @@ impl StoredPart {
     }
 
     pub(super) fn add_to(&self, results: &mut ExploreResults, deviations: u32) {
-        for runs in &self.runs {
+        if let Some(runs) = &self.runs {
             results.add(deviations, runs.clone());
         }
     }

@@ -68,7 +68,7 @@ pub(super) fn inline_graph(
     let network = links::read(&file.text, count, &LatencyChoice { column: latency, unit })
         .map_err(|error| file.to_failure(&error))?;
     let guess = network.guess.map(|guess| format!("{}; {advice}", file.format_note(&guess)));
-    for guess in &guess {
+    if let Some(guess) = &guess {
         print_once(format!("note: {guess}"));
     }
 

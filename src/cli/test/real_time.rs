@@ -211,7 +211,7 @@ impl RealTimeTest<'_> {
             judgement.problems.insert(0, Problem::new(ProblemKind::TooBusy, text));
         }
 
-        for copy_counter in &copy_counter {
+        if let Some(copy_counter) = &copy_counter {
             copy_counter.add_figures(&mut judgement);
         }
 

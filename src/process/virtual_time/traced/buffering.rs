@@ -37,7 +37,7 @@ fn answers_init(system: &System) -> bool {
     let mut now = Time::ZERO;
     let mut input = StepInput::Line(INIT);
     for _ in 0..MAX_STEPS {
-        for disks in &disks {
+        if let Some(disks) = &disks {
             disks.end_syncs_of(NodeId(0));
         }
         match process.step(ClockReading::correct(now), input) {
