@@ -23,45 +23,49 @@ pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
-pub use crate::run::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
-pub use crate::run::anchors::{AnchoredRun, find_anchors, run_anchored};
-pub use crate::run::determinism::find_differing_event;
-pub use crate::run::explicit::{ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults};
-pub use crate::run::explore::recovery::can_crash_in_recovery;
-pub use crate::run::fault_effects::{
+pub use crate::run::execution::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
+pub use crate::run::execution::supervision::report::{
+    StuckHandler, report_stuck_handlers_with, write_without_lock,
+};
+pub use crate::run::judging::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };
-pub use crate::run::lookahead::{Lookahead, with_lookahead};
-pub use crate::run::neighbours::{add_neighbours, run_with_timeline};
-pub use crate::run::outdated::{find_unasked_path, find_unknown_setting};
-pub use crate::run::patience::{DEFAULT_PATIENCE, DEFAULT_QUIET_TIME, Retries, find_chosen_settle};
-pub use crate::run::recovery::{
+pub use crate::run::judging::patience::{DEFAULT_PATIENCE, DEFAULT_QUIET_TIME, Retries, find_chosen_settle};
+pub use crate::run::judging::recovery::{
     EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, RecoveryLimit, check_recovery,
     check_simulation,
 };
-pub use crate::run::role_names::{show_role_names, with_role_names};
-pub use crate::run::run_options::additions_of;
-pub use crate::run::shrink::load::{may_depend_on_load, with_only_requests};
-pub use crate::run::shrink::position::SearchPosition;
-pub use crate::run::shrink::search::{Search, SearchError, Shrunk};
-pub use crate::run::summary::hang::{Hang, StackDump, Wait};
-pub use crate::run::summary::programs::{
+pub use crate::run::judging::summary::hang::{Hang, StackDump, Wait};
+pub use crate::run::judging::summary::programs::{
     Forwarding, LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
     WrongWrites, format_stderr_tail, list_wrong_writes, set_wrong_writes,
 };
-pub use crate::run::summary::{
+pub use crate::run::judging::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
 };
-pub use crate::run::summary::{find_unmasked, mask_summary};
-pub use crate::run::summary::{list_nodes_without_clients, summarize_excusing};
-pub use crate::run::supervision::report::{StuckHandler, report_stuck_handlers_with, write_without_lock};
-pub use crate::run::type_erasure::{run_until, run_with_guard, stop_evidence};
-pub use crate::run::variation::{
+pub use crate::run::judging::summary::{find_unmasked, mask_summary};
+pub use crate::run::judging::summary::{list_nodes_without_clients, summarize_excusing};
+pub use crate::run::judging::warnings::{WarningKind, WarningTopic, add_warnings};
+pub use crate::run::search::anchors::{AnchoredRun, find_anchors, run_anchored};
+pub use crate::run::search::explicit::{
+    ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults,
+};
+pub use crate::run::search::explore::recovery::can_crash_in_recovery;
+pub use crate::run::search::lookahead::{Lookahead, with_lookahead};
+pub use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
+pub use crate::run::search::outdated::{find_unasked_path, find_unknown_setting};
+pub use crate::run::search::protocol::options::additions_of;
+pub use crate::run::search::protocol::role_names::{show_role_names, with_role_names};
+pub use crate::run::search::protocol::typed::{run_until, run_with_guard, stop_evidence};
+pub use crate::run::search::shrink::load::{may_depend_on_load, with_only_requests};
+pub use crate::run::search::shrink::position::SearchPosition;
+pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
+pub use crate::run::search::variation::{
     Alternatives, describe_untried_paths, describe_variation, list_alternatives, list_untried_paths,
     rare_path_uses,
 };
-pub use crate::run::walks::{ChosenWalk, FailingWalk, Walks};
-pub use crate::run::warnings::{WarningKind, WarningTopic, add_warnings};
+pub use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
+pub use crate::run::testing::determinism::find_differing_event;
 use crate::scenario::document::Document;
 pub use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::scenario::links::{Link, Links};

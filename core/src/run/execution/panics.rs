@@ -1,0 +1,188 @@
+//! Runs that do not end normally.
+//! If a handler panics, only its run fails, and the report names the node and the time.
+
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::marker::PhantomData;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Once;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use crate::base::hash::IndexMap;
+use crate::base::rounded::format_time;
+use crate::base::time::Time;
+use crate::node::wire::Payload;
+use crate::sim::handler_status::HandlerStatus;
+use crate::sim::{Envelope, RunOutcome};
+use crate::watch::descriptions::payload_type;
+use crate::workload::Problem;
+use crate::workload::problem_kind::ProblemKind;
+
+/// How a run ended, and the details that are needed to report an abnormal end.
+pub(crate) struct RunEnd<'a> {
+    pub(crate) outcome: Result<RunOutcome, Box<dyn Any + Send>>,
+    pub(crate) handler: &'a HandlerStatus,
+    pub(crate) now: Time,
+    pub(crate) max_events: u64,
+    /// If the events are used up, the messages that have not arrived, in the order of sending.
+    pub(crate) messages: Vec<(Envelope, &'a dyn Payload)>,
+}
+
+impl RunEnd<'_> {
+    /// Returns the problem that ended the run early, if any.
+    pub(crate) fn into_problem(self) -> Option<Problem> {
+        match self.outcome {
+            Ok(RunOutcome::Done) => None,
+            Ok(RunOutcome::Livelock(time)) => {
+                let time = format_time(time);
+                let cause = "events cause each other without end, so the virtual time does not advance";
+                let last = self.handler.latest_call();
+                let last = format!("In the end {} was handling {}", last.node, last.input.describe());
+                let advice = "Look for messages or timers without delay that are repeated forever";
+                Some(Problem::new(
+                    ProblemKind::Livelock,
+                    format!("livelock: at {time}, {cause}. {last}. {advice}"),
+                ))
+            }
+            Ok(RunOutcome::MaxEvents(time)) => {
+                let time = format_time(time);
+                let limit = self.max_events;
+                let cause = describe_latest_messages(&self.messages);
+                let text = format!(
+                    "the run was stopped at {time}, after max_events = {limit} events. {cause}If the run needs more, increase max_events"
+                );
+                Some(Problem::new(ProblemKind::MaxEvents, text))
+            }
+            Ok(RunOutcome::Stranded(error)) => {
+                Some(Problem::new(ProblemKind::NotSerializable, error.to_string()))
+            }
+            Err(panic) => {
+                let message = panic_message(&*panic);
+                let time = format_time(self.now);
+                let location = PANICKED_AT.take();
+                let at = location.as_ref().map_or_else(String::new, |location| format!(" at {location}"));
+                let detail = format!("{message}{}{at}", if location.is_some() { "," } else { "" });
+                let lines: Vec<&str> =
+                    message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+                let event = match self.handler.describe_unfinished() {
+                    Some((node, input)) => format!("{node} panicked{at}, handling {input} at {time}"),
+                    None => format!("there was a panic{at}, outside the handlers, at {time}"),
+                };
+
+                let kind = ProblemKind::Panic.with_detail(&without_numbers(&detail));
+                Some(Problem::new(kind, format!("{event}: {}", lines.join(", "))))
+            }
+        }
+    }
+}
+
+/// Names the most frequent type among the latest messages, in sentences. Older ones may only be held back.
+fn describe_latest_messages(messages: &[(Envelope, &dyn Payload)]) -> String {
+    const LATEST_COUNT: usize = 100;
+    let mut counts: IndexMap<String, usize> = IndexMap::default();
+    for (_, message) in &messages[messages.len().saturating_sub(LATEST_COUNT)..] {
+        *counts.entry(payload_type(*message)).or_default() += 1;
+    }
+
+    counts.iter().max_by_key(|(_, count)| **count).map_or_else(String::new, |(name, _)| {
+        format!(
+            "The nodes were mostly sending `{name}`. Look for a message that they repeat or pass around without end; a latency makes that cheaper. "
+        )
+    })
+}
+
+/// Masks the numbers in a panic message ("index 7 is out" becomes "index # is out"), so that similar failures
+/// get one fingerprint.
+fn without_numbers(message: &str) -> String {
+    message.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect::<Vec<_>>().join("#")
+}
+
+/// Returns the text of a caught panic.
+fn panic_message(panic: &(dyn Any + Send)) -> &str {
+    let text = panic.downcast_ref::<&str>().copied();
+    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("without a message")
+}
+
+thread_local! {
+    /// Whether this thread is running a node, so that panics are caught.
+    static RUNS_A_NODE: Cell<bool> = const { Cell::new(false) };
+    /// Location of the last caught panic of this thread.
+    static PANICKED_AT: RefCell<Option<String>> = const { RefCell::new(None) };
+    /// Number of live [`QuietThread`] guards of this thread.
+    static THREAD_GUARDS: Cell<usize> = const { Cell::new(0) };
+}
+
+/// Number of live [`QuietPanics`] guards.
+static PROCESS_GUARDS: AtomicUsize = AtomicUsize::new(0);
+
+/// Runs code that calls nodes, and catches their panics.
+pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
+    PANICKED_AT.set(None);
+    let ran_a_node = RUNS_A_NODE.replace(true);
+    let result = catch_unwind(AssertUnwindSafe(work));
+    RUNS_A_NODE.set(ran_a_node);
+    result
+}
+
+/// Wraps the panic hook of the process, once.
+/// The wrapper is never removed, because that would race with other threads.
+fn install_hook() {
+    static INSTALLED: Once = Once::new();
+    // The panic hook cannot be changed by a thread that is panicking.
+    if std::thread::panicking() {
+        return;
+    }
+
+    INSTALLED.call_once(|| {
+        let previous_hook = std::panic::take_hook();
+        std::panic::set_hook(Box::new(move |info| {
+            let is_quiet = THREAD_GUARDS.get() > 0 || PROCESS_GUARDS.load(Ordering::Relaxed) > 0;
+            if is_quiet && RUNS_A_NODE.get() {
+                PANICKED_AT.set(info.location().map(ToString::to_string));
+            } else {
+                previous_hook(info);
+            }
+        }));
+    });
+}
+
+/// A guard that keeps panics of nodes on all threads off stderr, and saves their source locations for the
+/// report.
+///
+/// All other panics go to the hook that was set before the first guard.
+/// A hook that is set later gets all panics.
+#[derive(Debug)]
+pub struct QuietPanics(());
+
+impl QuietPanics {
+    /// Keeps panics of nodes quiet until the guard is dropped. Guards may overlap.
+    pub fn begin() -> QuietPanics {
+        install_hook();
+        PROCESS_GUARDS.fetch_add(1, Ordering::Relaxed);
+        QuietPanics(())
+    }
+}
+
+impl Drop for QuietPanics {
+    fn drop(&mut self) {
+        PROCESS_GUARDS.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// A guard like [`QuietPanics`] for the current thread only, so that it does not affect tests that run in
+/// parallel.
+pub(crate) struct QuietThread(PhantomData<*const ()>);
+
+impl QuietThread {
+    pub(crate) fn begin() -> QuietThread {
+        install_hook();
+        THREAD_GUARDS.set(THREAD_GUARDS.get() + 1);
+        QuietThread(PhantomData)
+    }
+}
+
+impl Drop for QuietThread {
+    fn drop(&mut self) {
+        THREAD_GUARDS.set(THREAD_GUARDS.get() - 1);
+    }
+}

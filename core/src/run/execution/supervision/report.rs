@@ -1,0 +1,170 @@
+//! The report of a handler that does not return. Commands print it in their own way; the default suits tests.
+
+use std::io::{self, Write};
+use std::sync::Mutex;
+use std::time::Duration;
+
+use rumormill_node::internal::NodeLabels;
+
+use super::Recipe;
+use super::SupervisedRun;
+use super::input::Repeater;
+use super::watchdog::LIMIT_VARIABLE;
+use crate::base::rounded::format_time;
+use crate::base::text::shell_word;
+use crate::base::thread_pool::lock;
+use crate::run::testing::test_failure::{RUN, ScenarioText};
+use crate::scenario::Scenario;
+use crate::sim::handler_status::HandlerCall;
+
+/// The exit code of a test program with a failed test.
+const TEST_FAILED: u8 = 101;
+
+/// Maximum wait for the input of a handler, and the same while the memory is filling up.
+const INPUT_TIMEOUT: Duration = Duration::from_secs(5);
+const URGENT_INPUT_TIMEOUT: Duration = Duration::from_millis(300);
+
+static REPORTER: Mutex<fn(&StuckHandler) -> u8> = Mutex::new(report_in_test);
+
+/// What is wrong with a call of a handler.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Symptom {
+    CpuTime(Duration),
+    RealTime(Duration),
+    Memory,
+    StackOverflow,
+    Abort,
+    /// This is no failure: the handler may print to a pager.
+    Waits,
+}
+
+impl Symptom {
+    fn to_title(self) -> &'static str {
+        match self {
+            Symptom::CpuTime(_) | Symptom::RealTime(_) | Symptom::Memory | Symptom::Waits => {
+                "handler does not return"
+            }
+            Symptom::StackOverflow => "stack overflow",
+            Symptom::Abort => "abort",
+        }
+    }
+
+    fn describe(self, call: HandlerCall, input: &str) -> String {
+        let advice = format!("If the handler is only slow, raise the limit, as with {LIMIT_VARIABLE}=10m");
+        let outcome = match self {
+            Symptom::CpuTime(limit) => {
+                format!("did not return within {limit:?} of CPU time. Look for an endless loop. {advice}")
+            }
+            Symptom::RealTime(limit) => {
+                format!(
+                    "did not return within {limit:?}. Look for a deadlock, a sleep or an endless loop. {advice}"
+                )
+            }
+            Symptom::Memory => format!(
+                "did not return, while the process grew by gigabytes. Look for an endless loop. {advice}"
+            ),
+            Symptom::StackOverflow => "overflowed its stack. Look for an endless recursion".to_owned(),
+            Symptom::Abort => "aborted the process. It may have run out of stack or memory".to_owned(),
+            Symptom::Waits => {
+                "is still waiting. Look for a lock, a sleep, or output that nothing reads".to_owned()
+            }
+        };
+
+        format!("{} was handling {input} at {}, and {outcome}.", call.node, format_time(call.at))
+    }
+}
+
+/// A handler that loops or has overflowed its stack.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct StuckHandler {
+    /// A few words, such as "stack overflow".
+    pub title: &'static str,
+    /// The node, its input and what to look for, in sentences.
+    pub message: String,
+    /// The seed of the run.
+    pub seed: u64,
+    /// The scenario that repeats the run, if one does.
+    pub scenario: Option<Scenario>,
+    thread_name: Option<String>,
+}
+
+/// Sets the function that reports a stuck handler, and returns the exit code of the process.
+pub fn report_stuck_handlers_with(reporter: fn(&StuckHandler) -> u8) {
+    *lock(&REPORTER) = reporter;
+}
+
+pub(super) fn end_process(
+    run: &SupervisedRun,
+    call: HandlerCall,
+    symptom: Symptom,
+    repeater: &Repeater,
+) -> ! {
+    if symptom == Symptom::StackOverflow {
+        // The overflow of another thread may end the process before the report is complete.
+        write_to_stderr(&format!("note: the stack has overflowed in the run of seed {}\n", run.seed));
+    }
+
+    let _labels = NodeLabels::show(run.labels.clone());
+    let recipe = lock(&run.recipe).clone().map(Recipe::with_fired_faults);
+    let timeout = if symptom == Symptom::Memory { URGENT_INPUT_TIMEOUT } else { INPUT_TIMEOUT };
+    let input = recipe.clone().and_then(|recipe| repeater.describe_input(recipe, call, timeout));
+
+    let stuck = StuckHandler {
+        title: symptom.to_title(),
+        message: symptom.describe(call, input.as_deref().unwrap_or(call.input.describe())),
+        seed: run.seed,
+        scenario: recipe.filter(|recipe| recipe.reseed.is_none()).map(|recipe| recipe.scenario),
+        thread_name: run.thread.name.clone(),
+    };
+
+    let reporter = *lock(&REPORTER);
+    let code = reporter(&stuck).into();
+
+    // The usual exit cleans up, for which it needs a lock that a stack overflow leaves taken.
+    #[cfg(unix)]
+    signal_hook::low_level::exit(code);
+    #[cfg(not(unix))]
+    std::process::exit(code);
+}
+
+pub(super) fn warn(run: &SupervisedRun, call: HandlerCall, symptom: Symptom) {
+    let _labels = NodeLabels::show(run.labels.clone());
+    write_to_stderr(&format!(
+        "warning: seed {}: {}\n",
+        run.seed,
+        symptom.describe(call, call.input.describe())
+    ));
+}
+
+fn report_in_test(stuck: &StuckHandler) -> u8 {
+    let mut text = format!("\nFAIL  seed {}: {}\n", stuck.seed, stuck.message);
+    text += "      A handler cannot be stopped, so this ends all tests of the process.\n\n";
+    if let Some(test) = stuck.thread_name.as_ref().filter(|name| *name != "main") {
+        text += &format!("  test    cargo test -- --exact {}\n", shell_word(test));
+    }
+    if let Some(scenario) = &stuck.scenario {
+        text += &ScenarioText::new(scenario.to_concise_json()).save(&[RUN]);
+    }
+
+    write_to_stderr(&text);
+    TEST_FAILED
+}
+
+pub(super) fn write_to_stderr(text: &str) {
+    write_without_lock(io::stderr(), text);
+}
+
+/// Writes to stdout or stderr, even if a stuck handler holds its lock. Errors are ignored.
+#[cfg(unix)]
+pub fn write_without_lock(stream: impl std::os::fd::AsFd, text: &str) {
+    if let Ok(copy) = stream.as_fd().try_clone_to_owned() {
+        _ = std::fs::File::from(copy).write_all(text.as_bytes());
+    }
+}
+
+/// Writes to stdout or stderr. Errors are ignored.
+#[cfg(not(unix))]
+pub fn write_without_lock(mut stream: impl Write, text: &str) {
+    _ = stream.write_all(text.as_bytes());
+}

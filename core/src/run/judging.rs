@@ -1,0 +1,12 @@
+//! Decides the verdict of one run, and builds its [`Summary`].
+//! It does not know who has asked for the run, or how its scenario was found.
+
+pub(crate) mod fault_effects;
+pub(crate) mod figures;
+pub(crate) mod patience;
+pub(crate) mod recovery;
+pub(crate) mod stats;
+pub(crate) mod summary;
+pub(crate) mod warnings;
+
+pub(crate) use summary::Summary;

@@ -1,0 +1,189 @@
+//! How long a run waits for what must hold eventually, and when it looks again.
+//! This module knows neither what is awaited nor the engine.
+
+use super::Summary;
+use crate::base::rounded::format_span;
+use crate::base::time::{Span, Time};
+use crate::scenario::{DEFAULT_SETTLE, Scenario};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Problem, Verdict};
+
+pub(crate) mod simulated;
+
+/// The longest wait for an answer that keeps changing, unless a system file has another.
+pub const DEFAULT_PATIENCE: Span = Span::from_secs(600);
+
+/// Time for which a wrong answer must stay the same before it counts, unless the user has set `settle`.
+pub const DEFAULT_QUIET_TIME: Span = Span::from_secs(120);
+
+/// Minimum pause before a wrong answer is asked for again.
+const MIN_RETRY_PAUSE: Span = Span::from_secs(2);
+
+/// Maximum of that pause.
+const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
+
+/// Returns the time to settle if the user has evidently chosen it.
+/// A scenario does not say where its `settle` comes from, but a hunt never shortens the default, and
+/// lengthens it only for programs.
+pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
+    let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
+    let is_chosen = scenario.settle < DEFAULT_SETTLE || (scenario.settle > DEFAULT_SETTLE && !is_of_programs);
+    is_chosen.then_some(scenario.settle)
+}
+
+/// Returns whether more time may remove a problem of a judge.
+fn is_eventual(problem: &Problem) -> bool {
+    use ProblemKind::{
+        Disagree, GhostListed, LiveNodeMissing, MissingCommit, NeverArrived, NeverShown, Unacceptable,
+        Undelivered,
+    };
+
+    let kinds = [
+        Disagree,
+        GhostListed,
+        LiveNodeMissing,
+        MissingCommit,
+        NeverArrived,
+        NeverShown,
+        Unacceptable,
+        Undelivered,
+    ];
+
+    ProblemKind::of(problem).is_some_and(|kind| kinds.contains(&kind))
+}
+
+/// The limit at which a run has stopped waiting.
+#[derive(Clone, Copy)]
+pub(crate) enum Limit {
+    /// The user has chosen `settle`.
+    Settle,
+    /// After this time beyond `settle`, the states had stopped changing.
+    Quiet(Span),
+    /// After this time beyond `settle`, the states were still changing.
+    Changing(Span),
+    /// The events were used up after this time beyond `settle`.
+    Events(Span),
+    /// The load went on for `settle` and this time.
+    Load(Span),
+}
+
+impl Limit {
+    fn describe(self, scenario: &Scenario) -> String {
+        let settle = format!("`settle` ({})", format_span(scenario.settle));
+        let with = |more: Span| format!("{settle} and another {}", format_span(more));
+        match self {
+            Limit::Settle => format!("Nodes had {settle}"),
+            Limit::Quiet(more) => format!("Nodes had {}", with(more)),
+            Limit::Changing(more) => format!("Nodes had {}, and were still changing", with(more)),
+            Limit::Events(more) => format!("Nodes had {}; more would take too many events", with(more)),
+            Limit::Load(Span::ZERO) => format!("Clients kept sending for {settle}"),
+            Limit::Load(more) => format!("Clients kept sending for {}", with(more)),
+        }
+    }
+}
+
+impl Summary {
+    /// Returns whether the judge fails the run only for problems that more time may remove.
+    pub(crate) fn has_only_eventual_problems(&self) -> bool {
+        self.verdict == Verdict::Fail && !self.problems.is_empty() && self.problems.iter().all(is_eventual)
+    }
+
+    /// Adds to the first problem which limit has decided it.
+    pub(crate) fn name_limit(&mut self, limit: Limit, scenario: &Scenario) {
+        let Some(mut problem) = self.problems.first().cloned() else { return };
+        let evidence = self.evidence_of(&problem).cloned();
+        problem.text += &format!(". {}", limit.describe(scenario));
+        if let Some(evidence) = evidence {
+            self.set_evidence(problem.clone(), evidence);
+        }
+        self.problems[0] = problem;
+    }
+}
+
+/// The attempts at a question whose answers have been wrong so far.
+#[derive(Debug)]
+pub struct Retries {
+    limit: Span,
+    quiet_time: Span,
+    first_at: Time,
+    changed_at: Time,
+    last_at: Time,
+}
+
+impl Retries {
+    /// Begins the retries after a wrong answer at this time. They end after `limit` at the latest.
+    pub fn new(limit: Span, chosen_settle: Option<Span>, now: Time) -> Retries {
+        let quiet_time =
+            chosen_settle.map_or(DEFAULT_QUIET_TIME, |settle| settle.max(MIN_RETRY_PAUSE)).min(limit);
+        Retries { limit, quiet_time, first_at: now, changed_at: now, last_at: now }
+    }
+
+    /// Returns when to ask again, or `None` if the latest answer counts.
+    pub fn next_time(&self) -> Option<Time> {
+        let deadline = self.first_at + self.limit;
+        let is_quiet = self.last_at.since(self.changed_at) >= self.quiet_time;
+        if is_quiet || self.last_at >= deadline {
+            return None;
+        }
+
+        let pause = Span::from_nanos(3 * self.waited().as_nanos()).clamp(MIN_RETRY_PAUSE, MAX_RETRY_PAUSE);
+        // The pauses grow even if the answer keeps changing, because a long listing costs real time.
+        let has_changed = self.changed_at > self.first_at;
+        let latest = if has_changed { deadline } else { self.first_at + self.quiet_time };
+        Some((self.last_at + pause).min(latest))
+    }
+
+    /// Records an answer that is the same as the one before, or an attempt without an answer.
+    pub fn note_same_answer(&mut self, now: Time) {
+        self.last_at = now;
+    }
+
+    /// Records an answer that differs from the one before.
+    pub fn note_other_answer(&mut self, now: Time) {
+        self.last_at = now;
+        self.changed_at = now;
+    }
+
+    /// Returns whether the latest answer differs from the one before.
+    pub fn is_changing(&self) -> bool {
+        self.changed_at == self.last_at && self.changed_at > self.first_at
+    }
+
+    /// Returns the time from the first answer to the latest one.
+    pub fn waited(&self) -> Span {
+        self.last_at.since(self.first_at)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the seconds at which an answer is asked for again, if it changes until this second.
+    fn list_retries(chosen_settle: Option<Span>, changes_until: u64) -> Vec<u64> {
+        let mut retries = Retries::new(DEFAULT_PATIENCE, chosen_settle, Time::ZERO);
+        let mut seconds = Vec::new();
+        while let Some(time) = retries.next_time() {
+            if seconds.last().copied().unwrap_or(0) < changes_until {
+                retries.note_other_answer(time);
+            } else {
+                retries.note_same_answer(time);
+            }
+            seconds.push(time.since(Time::ZERO).as_millis() / 1000);
+        }
+        seconds
+    }
+
+    #[test]
+    fn an_answer_that_stays_the_same_counts_after_two_minutes_or_after_a_chosen_settle() {
+        assert_eq!(list_retries(None, 0), [2, 8, 32, 120]);
+        assert_eq!(list_retries(Some(Span::from_secs(5)), 0), [2, 5]);
+        assert_eq!(list_retries(Some(Span::ZERO), 0), [2]);
+    }
+
+    #[test]
+    fn an_answer_that_changes_is_asked_for_until_the_limit() {
+        assert_eq!(list_retries(Some(Span::from_secs(5)), 20), [2, 8, 32, 122]);
+        assert_eq!(list_retries(None, 1000).last(), Some(&600));
+    }
+}

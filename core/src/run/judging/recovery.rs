@@ -1,0 +1,392 @@
+//! The check that a cluster has recovered: after a run, clients read what they wrote, asking every node, and
+//! write once more.
+//!
+//! The check begins when all results of the run have been taken, so it changes no figure. Only if it finds a
+//! problem do its events count as part of the run, for the digest and for observers. This module knows no
+//! engine and no particular workload.
+
+use std::borrow::Cow;
+use std::mem::discriminant;
+
+use super::Summary;
+use super::warnings::WarningKind;
+use crate::base::id::{Members, NodeId, abbreviate_nodes};
+use crate::base::ratio::Chance;
+use crate::base::rounded::format_span;
+use crate::base::time::{Span, Time};
+use crate::scenario::Scenario;
+use crate::scenario::roles::RoleMembers;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::{Digest, Observer};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::remarks::Remark;
+use crate::workload::{Citation, Entry, Evidence, Phase, Problem, ReadOrWrite, Verdict, Workload};
+
+mod erased;
+mod held_events;
+mod rounds;
+mod simulated;
+
+use erased::{CheckedCluster, Outline, PlanShape, PlannedRequest, TypedCluster};
+pub use held_events::HeldEvents;
+use rounds::{CheckError, LostWrites, Rounds};
+pub use simulated::check_simulation;
+
+/// Time that a cluster has to recover in addition to `settle`, unless it has a [`RecoveryLimit`].
+pub const RECOVERY_TIME: Span = Span::from_secs(60);
+
+/// A cluster whose run has ended, and which takes further requests.
+/// A method returns `None` if the cluster cannot run on.
+pub trait EndedCluster<Q: Clone, A: Clone> {
+    /// Returns the earliest time of a further request.
+    fn now(&self) -> Time;
+
+    /// Returns the operations of the run and of the check.
+    fn history(&self) -> Cow<'_, [Entry<Q, A>]>;
+
+    /// Returns the number that traces give to each operation of the history.
+    fn operation_indices(&self) -> Vec<usize>;
+
+    /// Waits until the faults have ended, and until restarted servers are ready or have had their time.
+    /// Returns those that are not ready.
+    fn await_nodes(&mut self) -> Option<Vec<NodeId>>;
+
+    /// Lets virtual time pass. A cluster in real time cannot.
+    fn run_until(&mut self, _end: Time) -> Option<()> {
+        None
+    }
+
+    /// Returns the digest of all events so far. A cluster in real time has none.
+    fn digest(&self) -> Option<Digest> {
+        None
+    }
+
+    /// Sends a request at each of these times and to each of these nodes, each from a new client.
+    /// Returns the ended operations in that order.
+    fn ask(
+        &mut self,
+        request: &Q,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+        timeout: Span,
+    ) -> Option<Vec<Entry<Q, A>>>;
+}
+
+/// What has happened to a cluster in its run.
+#[derive(Clone, Debug)]
+pub struct PastFaults {
+    /// Members of the cluster.
+    pub members: Members,
+    /// The faults, including those that deviations have added.
+    pub faults: Vec<Fault>,
+    /// Nodes that lost their disks, each with the time.
+    pub wipes: Vec<(NodeId, Time)>,
+    /// End of the storm.
+    pub storm_end: Time,
+    /// Whether the run had deviations.
+    pub has_deviations: bool,
+    /// Whether client programs send the requests.
+    pub has_client_programs: bool,
+    /// The limit of a system. Other clusters have [`RECOVERY_TIME`].
+    pub limit: Option<RecoveryLimit>,
+}
+
+/// The time by which a cluster must have recovered.
+#[derive(Clone, Debug)]
+pub struct RecoveryLimit {
+    /// The time from which a request that fails is not repeated.
+    pub deadline: Time,
+    /// A sentence that names the limit, and says how to raise it.
+    pub advice: String,
+}
+
+impl PastFaults {
+    /// Returns whether the load may have missed something: the damage of a fault, or a node that no client
+    /// has asked.
+    fn needs_check(&self, scenario: &Scenario) -> bool {
+        !self.faults.is_empty()
+            || self.has_deviations
+            || self.has_client_programs
+            || scenario.client_count() < self.members.present_count()
+    }
+
+    /// Returns whether a correct cluster may never serve again: a fault or a lossy network lasts forever, or
+    /// half of the disks are gone.
+    pub fn excuses_outage(&self, scenario: &Scenario) -> bool {
+        let is_permanent =
+            |fault: &Fault| fault.lasts == Some(Span::FOREVER) && !matches!(fault.fault, FaultKind::Join(_));
+        let network = &scenario.network;
+        let mut losses = network.links.iter().filter_map(|link| link.loss).chain([network.loss]);
+        let is_lossy = losses.any(|loss| loss != Chance::NEVER) || network.has_send_limits();
+        let wiped_count = self.members.iter().filter(|node| self.is_wiped(*node)).count();
+        let node_count = self.members.present_count() as usize;
+        self.faults.iter().any(is_permanent)
+            || (node_count > 1 && (is_lossy || 2 * wiped_count >= node_count))
+    }
+
+    fn find_deadline(&self, scenario: &Scenario) -> Time {
+        self.limit.as_ref().map_or(self.storm_end + scenario.settle + RECOVERY_TIME, |limit| limit.deadline)
+    }
+
+    fn describe_limit(&self, scenario: &Scenario) -> String {
+        if let Some(limit) = &self.limit {
+            return limit.advice.clone();
+        }
+        let settle = format_span(scenario.settle);
+        let more = format_span(RECOVERY_TIME);
+        format!("Nodes have {settle} and another {more} to recover; --settle extends that")
+    }
+
+    /// Returns whether a role that may need a majority has lost half of its disks.
+    fn has_wiped_quorum(&self, roles: &RoleMembers) -> bool {
+        roles
+            .with_quorum
+            .iter()
+            .any(|role| 2 * role.iter().filter(|node| self.is_wiped(**node)).count() >= role.len())
+    }
+
+    fn is_wiped(&self, node: NodeId) -> bool {
+        self.wipes.iter().any(|(wiped, _)| *wiped == node)
+    }
+
+    /// Returns the members that are not down forever.
+    pub(crate) fn survivors(&self) -> Vec<NodeId> {
+        let gone: Vec<_> = self.faults.iter().filter_map(Fault::permanently_down).collect();
+        self.members.iter().filter(|node| gone.iter().all(|nodes| !nodes.contains(*node))).collect()
+    }
+}
+
+/// The result of the check. The default is that of a check that was not needed.
+#[derive(Debug, Default)]
+pub struct Recovery {
+    problems: Vec<(Problem, Option<Evidence>)>,
+    /// Number of the first problems that do not depend on what happens later.
+    certain_count: usize,
+    /// Why the judge could not decide whether the responses of the check are right.
+    undecided: Option<Problem>,
+    /// Whether the run had faults, and the cluster has recovered from them.
+    has_succeeded: bool,
+    /// Whether the cluster has served the check, and the judge must see the events that this has caused.
+    pub(crate) awaits_events: bool,
+    /// Says what the check could not confirm, although that is no failure.
+    pub warning: Option<(String, WarningKind)>,
+    ended: Time,
+    /// The digest of the run together with the check. `None` in real time.
+    digest: Option<Digest>,
+}
+
+impl Recovery {
+    /// Returns whether the check has found a problem.
+    pub fn has_failed(&self) -> bool {
+        !self.problems.is_empty()
+    }
+
+    /// Returns whether the check keeps its run from passing.
+    pub(crate) fn prevents_pass(&self) -> bool {
+        self.has_failed() || self.undecided.is_some()
+    }
+
+    /// Returns the problems that the check has found.
+    pub fn list_problems(&self) -> Vec<Problem> {
+        self.problems.iter().map(|(problem, _)| problem.clone()).collect()
+    }
+
+    /// Keeps reports from saying that the cluster has recovered, because a part of it may not have.
+    pub fn withdraw_success(&mut self) {
+        self.has_succeeded = false;
+    }
+
+    /// Adds problems that were certain at `ended`, when the run had this digest.
+    /// Observers get no later event.
+    pub fn add_certain(&mut self, problems: Vec<(Problem, Evidence)>, ended: Time, digest: Option<Digest>) {
+        self.problems.extend(problems.into_iter().map(|(problem, evidence)| (problem, Some(evidence))));
+        self.certain_count = self.problems.len();
+        self.ended = ended;
+        self.digest = digest;
+        self.warning = None;
+    }
+
+    /// Adds the problems that have stopped the check, if there are any. They replace the findings that may be
+    /// their consequence.
+    pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
+        let Some((first, _)) = problems.first() else { return };
+        let is_interrupted = ProblemKind::of(first) == Some(ProblemKind::Interrupted);
+        self.problems.truncate(if is_interrupted { 0 } else { self.certain_count });
+        self.add_certain(problems, ended, None);
+    }
+
+    /// Fails the run if the check has failed. Adds a row if it has failed or succeeded.
+    pub fn judge(&self, summary: &mut Summary) {
+        if self.has_failed() {
+            summary.verdict = Verdict::Fail;
+        }
+        self.list_findings(summary);
+    }
+
+    /// Adds the problems of the check and its row to a summary, and leaves it to the caller to fail the run.
+    /// A pass becomes unknown if the check is undecided.
+    pub fn list_findings(&self, summary: &mut Summary) {
+        if !self.has_failed() {
+            if let Some(problem) = &self.undecided
+                && summary.verdict == Verdict::Pass
+            {
+                summary.verdict = Verdict::Unknown;
+                summary.problems.push(problem.clone());
+                summary.set_evidence(problem.clone(), Evidence::at(summary.ended, Vec::new()));
+            }
+
+            let row = (Remark::Recovered.id(), "the cluster served again after the faults".to_owned());
+            summary.rows.extend(self.has_succeeded.then_some(row));
+            return;
+        }
+
+        summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
+        summary.problems.splice(..0, self.list_problems());
+        for (problem, evidence) in &self.problems {
+            if let Some(evidence) = evidence {
+                summary.set_evidence(problem.clone(), evidence.clone());
+            }
+        }
+    }
+
+    /// Makes a failed check a part of its run, and shows its events to the observer.
+    /// Call this after all figures have been computed.
+    pub fn extend_run(&self, summary: &mut Summary, events: HeldEvents, observer: Option<&mut dyn Observer>) {
+        if !self.has_failed() {
+            return;
+        }
+        summary.ended = self.ended;
+        summary.digest = self.digest.unwrap_or(summary.digest);
+        if let Some(observer) = observer {
+            events.replay_until(self.ended, observer);
+        }
+    }
+}
+
+/// Checks that a cluster has kept its data, and serves again.
+/// Does nothing if the workload has no plan for that.
+pub fn check_recovery<W: Workload>(
+    scenario: &Scenario,
+    config: &W::Config,
+    past: &PastFaults,
+    cluster: &mut dyn EndedCluster<W::Request, W::Response>,
+) -> Recovery {
+    check_recovery_of_roles::<W>(scenario, &RoleMembers::default(), config, past, cluster)
+}
+
+/// Like [`check_recovery`], for nodes that may have roles.
+pub(crate) fn check_recovery_of_roles<W: Workload>(
+    scenario: &Scenario,
+    roles: &RoleMembers,
+    config: &W::Config,
+    past: &PastFaults,
+    cluster: &mut dyn EndedCluster<W::Request, W::Response>,
+) -> Recovery {
+    let Some(plan) = W::recovery_plan(config, &cluster.history()) else { return Recovery::default() };
+    if !plan.needs_verdict && !past.needs_check(scenario) {
+        return Recovery::default();
+    }
+    check_cluster(scenario, roles, past, &mut TypedCluster::<W> { config, plan, cluster })
+}
+
+/// Returns false for a cluster that has failed its final requests, or did not serve even before its faults.
+/// Each is reported as such.
+fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> bool {
+    let shows_service = |entry: &&Outline| entry.phase == Phase::Final || !shape.has_final_request;
+    // Servers were ready when the run began, so a request that a fault has met says nothing against them.
+    let chances =
+        history.iter().map(|entry| if past.has_client_programs { entry.completed } else { entry.invoked });
+    let first_chance = chances.min().map(|index| index.at);
+    let had_no_chance = !shape.has_final_request
+        && past.faults.iter().any(|fault| first_chance.is_some_and(|at| fault.at <= at));
+    had_no_chance || history.iter().filter(shows_service).any(|entry| entry.has_result)
+}
+
+fn check_cluster(
+    scenario: &Scenario,
+    roles: &RoleMembers,
+    past: &PastFaults,
+    cluster: &mut dyn CheckedCluster,
+) -> Recovery {
+    let shape = cluster.shape();
+    if !is_checkable(shape, past, &cluster.list_outlines()) {
+        return Recovery::default();
+    }
+
+    let mut rounds = Rounds::new(scenario, &roles.all, past, cluster);
+    let setback = follow_plan(shape, past, scenario, &mut rounds).err();
+
+    // Warnings are alike if the check has ended in the same way.
+    let kind = WarningKind::of(&setback.as_ref().map(discriminant));
+    let mut recovery = Recovery::default();
+    let mut warning = rounds.describe_silence();
+
+    // The judges of workloads with a final request expect no write after it.
+    let judged = if shape.read_count == 0 { Ok(Vec::new()) } else { cluster.judge_again(past) };
+    recovery.undecided = judged.as_ref().err().cloned();
+    let mut problems = judged.unwrap_or_default();
+    match setback {
+        Some(CheckError::Failed(problem, _))
+            if past.excuses_outage(scenario) || past.has_wiped_quorum(roles) =>
+        {
+            warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
+        }
+        Some(CheckError::Failed(mut problem, citation)) => {
+            problem.text += &format!(". {}", past.describe_limit(scenario));
+            let evidence = cluster.resolve(*citation);
+            problems.push((problem, Some(evidence)));
+        }
+        Some(CheckError::Stopped) => {
+            warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
+        }
+        None if recovery.undecided.is_some() => {}
+        None => {
+            recovery.has_succeeded = !past.faults.is_empty() && !past.survivors().is_empty();
+            recovery.awaits_events = shape.is_judged_by_events;
+        }
+    }
+
+    recovery.warning = warning.map(|text| (text, kind));
+    if !problems.is_empty() {
+        let numbers = cluster.operation_indices();
+        for evidence in problems.iter_mut().flat_map(|(_, evidence)| evidence) {
+            evidence.renumber(&numbers);
+        }
+        recovery = Recovery { problems, ended: cluster.now(), ..Recovery::default() };
+    }
+    recovery
+}
+
+fn follow_plan(
+    shape: PlanShape,
+    past: &PastFaults,
+    scenario: &Scenario,
+    rounds: &mut Rounds<'_>,
+) -> Result<(), CheckError> {
+    let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
+    let may_lose_writes = !past.wipes.is_empty() || past.excuses_outage(scenario);
+    let reads: Vec<_> = (0..shape.read_count).map(PlannedRequest::Read).collect();
+    rounds.read(&reads, if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
+    if !unready.is_empty() {
+        require_ready(&unready, &rounds.cluster.list_outlines())?;
+    }
+
+    if shape.has_write {
+        rounds.write()?;
+        if shape.has_read_back {
+            rounds.read(&[PlannedRequest::ReadBack], LostWrites::Ignore)?;
+        }
+    }
+    Ok(())
+}
+
+/// Fails if a server that is not ready has not served a final request either.
+fn require_ready(unready: &[NodeId], history: &[Outline]) -> Result<(), CheckError> {
+    let has_served = |node: NodeId| {
+        history.iter().any(|entry| entry.node == node && entry.phase == Phase::Final && entry.has_result)
+    };
+    let dead: Vec<NodeId> = unready.iter().copied().filter(|node| !has_served(*node)).collect();
+    let Some(&first) = dead.first() else { return Ok(()) };
+    let text = format!("after the faults, {} did not get ready again", abbreviate_nodes(&dead));
+    Err(CheckError::Failed(Problem::new(ProblemKind::Silent, text), Box::new(Citation::of_silence(first))))
+}

@@ -1,0 +1,130 @@
+//! Lets the check of recovery use the simulator. This module is compiled again for each node type.
+
+use std::borrow::Cow;
+
+use super::{EndedCluster, Recovery};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::node::{EventOf, Node, RequestOf, ResponseOf};
+use crate::run::execution::panics::{RunEnd, catch_node_panic};
+use crate::run::search::protocol::typed::{Guard, stop_evidence};
+use crate::sim::{Digest, RunOutcome, Sim};
+use crate::workload::{Entry, EventCollector, Problem, ReadOrWrite};
+
+/// Maximum number of events of a check. The `max_events` of the scenario is meant for the run alone.
+const MAX_EVENTS: u64 = 20_000_000;
+
+/// Virtual time between two looks at whether the servers are ready.
+const READINESS_INTERVAL: Span = Span::from_millis(100);
+
+/// A check of a cluster of these nodes.
+type Check<'c, N> = &'c dyn Fn(&mut dyn EndedCluster<RequestOf<N>, ResponseOf<N>>) -> Recovery;
+
+/// Runs a check on a simulation that has ended. `abort` may stop it after any event.
+/// The invariants of the nodes are not checked.
+pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &mut Sim<'a, N, W>,
+    abort: Option<Guard<'_, 'a, N, W>>,
+    check: Check<'_, N>,
+) -> Recovery {
+    let mut cluster = EndedSim { sim, abort, problem: None };
+    let mut recovery = check(&mut cluster);
+    let EndedSim { sim, problem, .. } = cluster;
+    let with_evidence = |problem: Problem| {
+        let evidence = stop_evidence(sim, &problem, Time::MAX);
+        (problem, evidence)
+    };
+    recovery.stop_at(sim.now(), problem.map(with_evidence).into_iter().collect::<Vec<_>>());
+    if recovery.has_failed() {
+        recovery.digest.get_or_insert_with(|| sim.final_digest());
+    }
+    recovery
+}
+
+struct EndedSim<'s, 'g, 'a, N: Node, W> {
+    sim: &'s mut Sim<'a, N, W>,
+    abort: Option<Guard<'g, 'a, N, W>>,
+    /// The problem that has stopped the simulation.
+    problem: Option<Problem>,
+}
+
+impl<'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'_, '_, 'a, N, W> {
+    /// Runs until `end`, and until all operations have ended.
+    /// Returns `None` if the simulation stops before that.
+    fn advance_to(&mut self, end: Time) -> Option<()> {
+        let EndedSim { sim, abort, problem } = self;
+        sim.postpone_end(end);
+        let outcome = catch_node_panic(|| match abort {
+            None => sim.run(),
+            Some(abort) => {
+                let may_go_on = |sim: &Sim<'a, N, W>| {
+                    *problem = abort(sim);
+                    problem.is_none()
+                };
+                sim.run_with_checks(may_go_on).unwrap_or(RunOutcome::Done)
+            }
+        });
+
+        sim.report_logs();
+        if problem.is_some() || matches!(outcome, Ok(RunOutcome::MaxEvents(_))) {
+            return None;
+        }
+
+        *problem = RunEnd {
+            messages: Vec::new(),
+            outcome,
+            handler: sim.handler_status(),
+            now: sim.now(),
+            max_events: MAX_EVENTS,
+        }
+        .into_problem();
+        problem.is_none().then_some(())
+    }
+}
+
+impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, ResponseOf<N>>
+    for EndedSim<'_, '_, '_, N, W>
+{
+    fn now(&self) -> Time {
+        self.sim.end()
+    }
+
+    fn history(&self) -> Cow<'_, [Entry<RequestOf<N>, ResponseOf<N>>]> {
+        Cow::Borrowed(self.sim.history())
+    }
+
+    fn operation_indices(&self) -> Vec<usize> {
+        self.sim.operation_indices()
+    }
+
+    fn await_nodes(&mut self) -> Option<Vec<NodeId>> {
+        let end_of_faults = self.sim.prepare_continuation(MAX_EVENTS);
+        self.advance_to(end_of_faults)?;
+        let Some(hosts) = self.sim.client_hosts() else { return Some(Vec::new()) };
+        hosts.begin_check(self.now());
+        while self.sim.client_hosts()?.requests_wait_until() > self.now() {
+            self.advance_to(self.now() + READINESS_INTERVAL)?;
+        }
+        Some(self.sim.client_hosts()?.unready_servers())
+    }
+
+    fn run_until(&mut self, end: Time) -> Option<()> {
+        self.advance_to(end.max(self.now()))
+    }
+
+    fn digest(&self) -> Option<Digest> {
+        Some(self.sim.final_digest())
+    }
+
+    fn ask(
+        &mut self,
+        request: &RequestOf<N>,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+        timeout: Span,
+    ) -> Option<Vec<Entry<RequestOf<N>, ResponseOf<N>>>> {
+        let operations = self.sim.add_final_requests(request, effect, targets, timeout);
+        self.advance_to(self.now())?;
+        operations.map(|operation| self.sim.operation(operation).cloned()).collect()
+    }
+}

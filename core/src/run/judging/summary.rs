@@ -1,0 +1,472 @@
+//! Builds the summary of a run from its history, its counters and the judge's verdict.
+//! Simulated and real runs share this code.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use super::figures::push_common_metrics;
+use super::stats::Stats;
+use super::warnings::{WarningKind, WarningTopic, add_warnings};
+use crate::base::figure::{Figure, Metric, Unit, key};
+use crate::base::hash::IndexMap;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::text::format_count;
+use crate::base::time::Time;
+use crate::scenario::Scenario;
+use crate::scenario::expect::valid_bounds;
+use crate::sim::aimed_faults::AimedHit;
+use crate::sim::fault::Fault;
+use crate::sim::{Counters, Digest, DiskCounters};
+use crate::watch::descriptions::payload_type;
+use crate::workload::citation::{CitationLog, WithCitations};
+use crate::workload::problem_kind::{Fingerprint, ProblemKind};
+use crate::workload::remarks::Remark;
+use crate::workload::time_to_all::Idle;
+use crate::workload::{
+    Citation, EntryOf, EventCollector as _, HistoryIndex, Judged, Outcome, Phase, Problem, Reason,
+    RunContext, RunFigures, Synopsis, Times, Verdict, Workload, format_metric,
+};
+
+mod evidence;
+mod final_answers;
+pub(crate) mod hang;
+mod masking;
+pub(crate) mod programs;
+
+pub use evidence::resolve_citation;
+use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
+pub(crate) use final_answers::FinalAnswers;
+pub use final_answers::{describes_state, excuse_refusals, require_final_answers};
+pub use masking::{find_unmasked, mask_summary};
+
+/// The judged result of a run.
+#[derive(Clone, Debug)]
+pub struct Summary {
+    /// The strict verdict. It is also fail if a handler panicked or if the run did not end.
+    pub verdict: Verdict,
+    /// The verdict by Maelstrom's rules, which consider only what clients observed.
+    pub maelstrom: Verdict,
+    /// Number of nodes in the cluster.
+    pub nodes: u32,
+    /// Whether Maelstrom has the workload.
+    pub is_in_maelstrom: bool,
+    /// Whether Maelstrom would abort this run without a verdict, because a node exited or did not start.
+    pub aborts: bool,
+    /// Whether Maelstrom would have stopped reading the output of a node, so that its verdict is unknown.
+    pub mutes: bool,
+    /// Reasons why the run fails, the worst first.
+    pub problems: Vec<Problem>,
+    /// The evidence for the problems. [`evidence_of`](Summary::evidence_of) looks it up.
+    #[doc(hidden)]
+    pub evidence_table: EvidenceTable,
+    /// For each of the first few lost values, a text that tells what happened to it.
+    pub stories: Vec<String>,
+    /// The failures and errors of external programs.
+    #[doc(hidden)]
+    pub programs: programs::ProgramIncidents,
+    /// Reasons why a passing verdict proves little, one sentence each: for example a fault without effect, or
+    /// few responses.
+    pub warnings: Vec<String>,
+    /// The kind of each warning, by its text.
+    /// A warning that has none is about the nodes, and is like no other.
+    #[doc(hidden)]
+    pub warning_kinds: IndexMap<String, WarningKind>,
+    /// What each of the `warnings` is about, in their order.
+    /// Version 0.1.3 had it in place of `warning_kinds`.
+    #[doc(hidden)]
+    pub warning_topics: Vec<WarningTopic>,
+    /// All figures, except those with a time limit in their name, such as `time_to_all_within_2s`.
+    pub metrics: Vec<(Figure, Metric)>,
+    /// Distributions of durations, from which figures such as `time_to_all_within_2s` are computed on demand.
+    pub times: Vec<Times>,
+    /// Conditions that [should hold sometimes](crate::node::Invariants::sometimes), and whether they did in
+    /// this run.
+    pub reached: Vec<(&'static str, bool)>,
+    /// Figures of the workload, formatted for the report.
+    pub rows: Vec<(&'static str, String)>,
+    /// The workload's [`synopsis`](Workload::synopsis), which is called only for a report.
+    #[doc(hidden)]
+    pub synopsis_of: fn(&RunFigures<'_>) -> Synopsis,
+    /// The workload's part of the results, as JSON: Maelstrom's figures together with ours.
+    pub workload: String,
+    /// Number of operations by name and outcome.
+    #[doc(hidden)]
+    pub stats: Stats,
+    /// Number of setup messages, such as `init` and `init_ok`, that Maelstrom would exchange with the nodes
+    /// before the run.
+    pub greetings: u64,
+    /// Counters of the simulator.
+    pub counters: Counters,
+    /// Counters of the disks, for nodes that sync.
+    #[doc(hidden)]
+    pub disk: DiskCounters,
+    /// The traffic after the last value had spread. `None` if the workload spreads no values.
+    #[doc(hidden)]
+    pub idle: Option<Idle>,
+    /// All faults of the run, with their random choices made.
+    pub faults: Vec<Fault>,
+    /// For each fault, the number of messages that it dropped by cutting their links.
+    pub cut_by: Vec<u64>,
+    /// Indices of the faults that met no message, input, sync or stall, ascending.
+    /// `fault_effects` interprets them.
+    #[doc(hidden)]
+    pub untouched: Vec<usize>,
+    /// Where the aimed faults have hit, for the shrinker.
+    #[doc(hidden)]
+    pub aimed_hits: Vec<AimedHit>,
+    /// Indices of the deviations that had no effect, because their message or input did not occur.
+    pub missed: Vec<usize>,
+    /// End of the storm.
+    pub storm_end: Time,
+    /// End of the settling time, when the final reads begin.
+    pub settled: Time,
+    /// Virtual time at the end of the run.
+    pub ended: Time,
+    /// Digest of all events of the run.
+    /// [`Digest::NONE`] if the run was in real time, or if hashing was turned off.
+    pub digest: Digest,
+}
+
+impl Summary {
+    /// Lets a run without client requests pass: the judge has nothing to check, so the invariants decide.
+    pub(crate) fn pass_by_invariants(&mut self) {
+        self.verdict = Verdict::Pass;
+        self.problems.clear();
+        self.rows.push(("invariants", "they alone decide, because clients asked nothing".to_owned()));
+    }
+
+    /// Deals with what the judge did not see: fails the run if final answers are missing, and warns of
+    /// everything else that was left out. Returns the number of new warnings.
+    pub(crate) fn check_coverage(&mut self, scenario: &Scenario) -> u64 {
+        let earlier_count = self.warnings.len();
+        let excused = require_final_answers(self, scenario);
+        add_warnings(self, excused);
+        let omissions = self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id());
+
+        // A judge may leave out different things in different seeds, so only equal omissions are of one kind.
+        let to_warning =
+            |(_, text)| (format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text));
+        let warnings: Vec<_> = omissions.map(to_warning).collect();
+        add_warnings(self, warnings);
+        (self.warnings.len() - earlier_count) as u64
+    }
+
+    pub(crate) fn set_disk_counters(&mut self, disk: DiskCounters) {
+        self.disk = disk;
+        if disk != DiskCounters::default() {
+            let syncs = format_count(disk.syncs, "sync");
+            let crashes = disk.lossy_crashes;
+            self.rows.push(("disks", format!("{syncs}; crashes that lost unsynced writes: {crashes}")));
+        }
+    }
+
+    /// Returns a short reason why the run fails, or `None` if it passes.
+    ///
+    /// The reason names the judge and the kind of the worst problem, or the first violated bound. Runs that
+    /// fail in the same way have the same reason, so the shrinker can compare them. If the scenario expects a
+    /// failure and the run passes, the bounds are ignored, because they describe the expected failure.
+    ///
+    /// For a system, the reason also has the forbidden pattern that a log has matched, or the sentence of a
+    /// check without its data.
+    pub fn fingerprint(&self, scenario: &Scenario) -> Option<String> {
+        let workload = &scenario.workload.name;
+        let kind_or =
+            |default: ProblemKind| self.problems.first().map_or(default.id(), |problem| &problem.kind);
+        let fingerprint = match self.verdict {
+            Verdict::Pass if self.passes_unexpectedly(scenario) => return None,
+            Verdict::Pass => {
+                let (figure, _) = valid_bounds(&scenario.expect.bounds).find(|(name, bound)| {
+                    !bound.is_satisfied_by(self.metric(name).unwrap_or(Metric::None))
+                })?;
+                Fingerprint::Bound { figure }
+            }
+            Verdict::Unknown => {
+                let [_, fail, info] = self.stats.outcomes();
+                let reason = if fail + info == 0 {
+                    ProblemKind::NothingWasAsked
+                } else {
+                    ProblemKind::NothingWasAnswered
+                };
+                Fingerprint::Unknown { workload, kind: kind_or(reason) }
+            }
+            Verdict::Fail => Fingerprint::Fail { workload, kind: kind_or(ProblemKind::Unspecified) },
+        };
+
+        let words = self.problems.first().and_then(|problem| self.programs.identity_of(&problem.kind));
+        Some(match words {
+            Some(words) => format!("{fingerprint}: {words}"),
+            None => fingerprint.to_string(),
+        })
+    }
+
+    /// Returns whether the run stopped at the event that made it fail, such as a broken invariant or a panic.
+    pub fn stopped_at_failure(&self) -> bool {
+        self.verdict == Verdict::Fail && self.ended < self.settled
+    }
+
+    /// Returns whether the run passes although the scenario expects another verdict.
+    pub fn passes_unexpectedly(&self, scenario: &Scenario) -> bool {
+        self.verdict == Verdict::Pass
+            && scenario.expect.verdict.is_some_and(|verdict| verdict != Verdict::Pass)
+    }
+
+    /// Returns all figures by their JSON keys.
+    /// A figure such as `time_to_all_within_2s` is included only if it is `requested` or the scenario has a
+    /// bound for it.
+    #[doc(hidden)]
+    pub fn by_key<'a>(
+        &self,
+        scenario: &'a Scenario,
+        requested: impl Iterator<Item = &'a str>,
+    ) -> IndexMap<String, Metric> {
+        let mut metrics = IndexMap::default();
+        for (figure, metric) in &self.metrics {
+            metrics.insert(key(figure.name, figure.unit), *metric);
+        }
+
+        for name in requested.chain(valid_bounds(&scenario.expect.bounds).map(|(name, _)| name)) {
+            if let Some(metric) = self.metric_with_limit(name) {
+                metrics.insert(name.to_owned(), metric);
+            }
+        }
+        metrics
+    }
+
+    /// Returns the value of a figure. The name may end in a time limit, as in `time_to_all_within_2s`.
+    pub fn metric(&self, name: &str) -> Option<Metric> {
+        let plain = self.metrics.iter().find(|(figure, _)| figure.name == name).map(|(_, metric)| *metric);
+        plain.or_else(|| self.metric_with_limit(name))
+    }
+
+    fn metric_with_limit(&self, name: &str) -> Option<Metric> {
+        self.times.iter().find_map(|times| times.metric_by_name(name))
+    }
+}
+
+/// Returns what the workload says about a run.
+pub fn synopsis(summary: &Summary) -> Synopsis {
+    let [succeeded, fail, info] = summary.stats.outcomes();
+    let rows = summary.rows.iter().filter(|(label, _)| Remark::from_id(label).is_none());
+    (summary.synopsis_of)(&RunFigures {
+        succeeded,
+        unsuccessful: fail + info,
+        rows: &rows.cloned().collect::<Vec<_>>(),
+        metrics: &summary.metrics,
+        node_count: summary.nodes,
+        served_role: summary.programs.served_role,
+        has_permanent_outage: summary.faults.iter().any(|fault| fault.permanently_down().is_some()),
+    })
+}
+
+/// Judges a history. The caller fills in the fields that describe the run itself, such as `faults`, `ended`
+/// and `digest`. If `requested` names some figures, the judge may omit all others, and [`Summary::workload`]
+/// is empty.
+pub fn summarize<W: Workload>(
+    config: &W::Config,
+    history: &[EntryOf<W>],
+    collector: &W::Witness,
+    run_context: &RunContext<'_>,
+    counters: Counters,
+    requested: Option<&[&str]>,
+) -> Summary {
+    summarize_excusing::<W>(BTreeSet::new(), config, history, collector, run_context, counters, requested)
+}
+
+/// Returns the nodes of the scenario's groups without clients, and the `inner` ones, whose roles have none.
+pub fn list_nodes_without_clients(scenario: &Scenario, inner: &NodeSet) -> BTreeSet<NodeId> {
+    inner.iter().chain(crate::scenario::groups::nodes_without_clients(scenario)).collect()
+}
+
+/// Like [`summarize`], but the `excused` nodes need not answer the final request. If one does, its answer is
+/// judged.
+pub fn summarize_excusing<W: Workload>(
+    mut excused: BTreeSet<NodeId>,
+    config: &W::Config,
+    history: &[EntryOf<W>],
+    collector: &W::Witness,
+    run_context: &RunContext<'_>,
+    counters: Counters,
+    requested: Option<&[&str]>,
+) -> Summary {
+    for entry in
+        history.iter().filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
+    {
+        excused.remove(&entry.node);
+    }
+
+    let mut masked_history = Cow::Borrowed(history);
+    let mut wrong_answers = Vec::new();
+    for (index, entry) in history.iter().enumerate() {
+        if let Some(response) = response_of_wrong_type::<W>(entry) {
+            wrong_answers
+                .push(((entry.node, W::function(&entry.request), payload_type(response)), entry.invoked));
+            // As in Maelstrom, the outcome of such an operation is unknown.
+            masked_history.to_mut()[index].outcome = Outcome::Info(Reason::NoAnswer);
+        }
+    }
+
+    let citations = CitationLog::default();
+    let fault_log =
+        &WithCitations { faults: run_context.fault_log, citations: &citations, excused: &excused };
+    let run_context = &RunContext { fault_log, ..run_context.clone() };
+    let Judged { strict, maelstrom, problems, figures, metrics, times, rows } = match requested {
+        None => W::judge_by(config, &masked_history, collector, run_context),
+        Some(requested) => W::judge_for(config, &masked_history, collector, run_context, requested),
+    };
+
+    let figures = match requested {
+        None => serde_json::to_string(&figures).expect("figures can be written as JSON"),
+        Some(_) => String::new(),
+    };
+
+    let result = WorkloadResult {
+        name: W::NAME,
+        declared_figures: W::METRICS,
+        synopsis_of: W::synopsis,
+        is_in_maelstrom: W::IS_IN_MAELSTROM,
+        greetings_per_node: W::GREETINGS,
+        judged: Judged { strict, maelstrom, problems, figures, metrics, times, rows },
+        wrong_answers: describe_wrong_answers(wrong_answers, run_context),
+        stats: Stats::from_history::<W>(&masked_history),
+        last_update: collector.last_news(),
+    };
+
+    let mut summary = result.into_summary(run_context.members.present_count(), counters);
+    let ended = run_context.ended;
+    if !excused.is_empty() && !history.is_empty() {
+        summary.stats.final_answers.excuse_unused(run_context);
+    }
+
+    let citations = citations.into_citations();
+    if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
+        let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
+        summary.resolve_citations(citations, CitationResolver::new(history, &entry_at, ended));
+    }
+    summary
+}
+
+/// A response of the wrong type: the node, the type of the request, and the type of the response.
+type WrongAnswer = (NodeId, &'static str, String);
+
+/// What a workload contributes to a summary.
+/// It has no type parameter, so the code that builds the summary is compiled only once.
+struct WorkloadResult {
+    name: &'static str,
+    declared_figures: &'static [Figure],
+    synopsis_of: fn(&RunFigures<'_>) -> Synopsis,
+    is_in_maelstrom: bool,
+    greetings_per_node: u64,
+    /// The judge's result, with its figures as JSON.
+    judged: Judged<String>,
+    wrong_answers: Vec<Problem>,
+    stats: Stats,
+    /// The last time at which a node learned something new, and the number of messages that had been sent by
+    /// then.
+    last_update: Option<(Time, u64)>,
+}
+
+impl WorkloadResult {
+    fn into_summary(self, node_count: u32, counters: Counters) -> Summary {
+        let Judged { strict, maelstrom, problems, figures, metrics: measured, times, mut rows } = self.judged;
+        if rows.is_empty() {
+            rows = measured.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect();
+        }
+
+        let workload = self.name;
+        let undeclared =
+            measured.iter().find(|(name, _)| Figure::find(self.declared_figures, name).is_none());
+        let warnings: Vec<_> = undeclared.map(|(name, _)| {
+        format!("the judge of {workload} returns the figure `{name}`, but METRICS does not have it, so no table shows it")
+        }).into_iter().collect();
+
+        let mut metrics = Vec::new();
+        for figure in self.declared_figures.iter().filter(|figure| figure.unit != Unit::Within) {
+            let measurement = measured.iter().find(|(name, _)| *name == figure.name);
+            metrics.push((*figure, measurement.map_or(Metric::None, |(_, metric)| *metric)));
+        }
+
+        push_common_metrics(&mut metrics, &counters, &self.stats);
+        let peer_messages = counters.sent.saturating_sub(counters.services);
+        let idle = self.last_update.map(|(since, sent_before)| Idle {
+            since,
+            messages: peer_messages.saturating_sub(sent_before),
+            is_endless: false,
+        });
+
+        let verdict = if self.wrong_answers.is_empty() { strict } else { Verdict::Fail };
+        let problems = self.wrong_answers.into_iter().chain(problems).collect();
+        Summary {
+            verdict,
+            maelstrom,
+            nodes: node_count,
+            is_in_maelstrom: self.is_in_maelstrom,
+            aborts: false,
+            mutes: false,
+            problems,
+            evidence_table: EvidenceTable::default(),
+            stories: Vec::new(),
+            programs: programs::ProgramIncidents::default(),
+            warnings,
+            warning_kinds: IndexMap::default(),
+            warning_topics: Vec::new(),
+            metrics,
+            times,
+            reached: Vec::new(),
+            rows,
+            synopsis_of: self.synopsis_of,
+            workload: figures,
+            stats: self.stats,
+            greetings: u64::from(node_count) * self.greetings_per_node,
+            counters,
+            disk: DiskCounters::default(),
+            idle,
+            faults: Vec::new(),
+            cut_by: Vec::new(),
+            untouched: Vec::new(),
+            aimed_hits: Vec::new(),
+            missed: Vec::new(),
+            storm_end: Time::ZERO,
+            settled: Time::ZERO,
+            ended: Time::ZERO,
+            digest: Digest::NONE,
+        }
+    }
+}
+
+/// Returns whether the strict verdict is certainly pass, without computing a summary.
+pub(crate) fn passes<W: Workload>(
+    config: &W::Config,
+    history: &[EntryOf<W>],
+    collector: &W::Witness,
+    run_context: &RunContext<'_>,
+) -> bool {
+    history.iter().all(|entry| response_of_wrong_type::<W>(entry).is_none())
+        && FinalAnswers::from_history::<W>(history).is_complete()
+        && W::verdict(config, history, collector, run_context) == Verdict::Pass
+}
+
+/// Returns an operation's response if its type does not match the request, such as `read_ok` for a
+/// `broadcast`.
+fn response_of_wrong_type<W: Workload>(entry: &EntryOf<W>) -> Option<&W::Response> {
+    let Outcome::Ok(response) = &entry.outcome else { return None };
+    if W::answers(&entry.request, response) { None } else { Some(response) }
+}
+
+/// Returns a problem for each distinct wrong answer, with the number of its occurrences.
+fn describe_wrong_answers(
+    mut answers: Vec<(WrongAnswer, HistoryIndex)>,
+    run_context: &RunContext<'_>,
+) -> Vec<Problem> {
+    answers.sort();
+    let mut problems = Vec::new();
+    for repeats in answers.chunk_by(|a, b| a.0 == b.0) {
+        let ((node, request, answer), first) = &repeats[0];
+        let times = if repeats.len() == 1 { "once".to_owned() } else { format!("{} times", repeats.len()) };
+        let text = format!(
+            "{node} answered `{request}` with `{answer}`, {times}: that is a response to another kind of request"
+        );
+        problems
+            .push(run_context.cite(Problem::new(ProblemKind::WrongAnswer, text), || Citation::of(*first)));
+    }
+    problems
+}

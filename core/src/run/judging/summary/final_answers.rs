@@ -1,0 +1,280 @@
+//! The rule that nodes answer the final request. It holds for every workload and in both engines, because a
+//! judge that looks only at the answers would pass a cluster that gives none.
+//!
+//! A correct node may need a quorum for its answer.
+//! So a node is excused if the scenario keeps it from reaching a majority forever.
+
+use super::Summary;
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::{Members, NodeId, NodeSet, abbreviate_nodes};
+use crate::base::ratio::Chance;
+use crate::base::time::Span;
+use crate::run::judging::warnings::{WarningKind, WarningTopic};
+use crate::run::search::shrink::dead_links;
+use crate::scenario::Scenario;
+use crate::sim::fault::FaultKind;
+use crate::sim::network::Override;
+pub use crate::sim::outcomes::describes_state;
+use crate::workload::fault_period::CutLinks as _;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{
+    EntryOf, Evidence, Metric, Outcome, Phase, Problem, Reason, RunContext, Verdict, Workload,
+};
+
+/// How the nodes responded to the final request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct FinalAnswers {
+    /// The name of the request.
+    request: &'static str,
+    /// Whether the workload has a final request, but no node was sent one.
+    is_unasked: bool,
+    /// Whether only nodes without clients are left, and none of them has answered.
+    has_only_unused: bool,
+    /// Whether the missing answers have been judged.
+    is_judged: bool,
+    /// Whether any final request succeeded.
+    has_success: bool,
+    /// The nodes whose final requests all failed, each with the reason for its last one.
+    /// Nodes that were asked to leave are not listed.
+    failures: Vec<(NodeId, Reason)>,
+}
+
+impl FinalAnswers {
+    pub(crate) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> FinalAnswers {
+        let mut answers = FinalAnswers::default();
+        let mut failures = IndexMap::default();
+        answers.is_unasked = W::final_request().is_some();
+        for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {
+            answers.is_unasked = false;
+            match &entry.outcome {
+                Outcome::Ok(_) => answers.has_success = true,
+                Outcome::Fail(reason) | Outcome::Info(reason) => {
+                    answers.request = W::function(&entry.request);
+                    failures.insert(entry.node, reason.clone());
+                }
+                // The run was interrupted, which is not the fault of this node.
+                Outcome::Open => {}
+            }
+        }
+
+        if failures.is_empty() {
+            return answers;
+        }
+
+        for entry in history {
+            let has_answered = entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_));
+            let may_have_left =
+                W::is_about_its_node(&entry.request) && !matches!(entry.outcome, Outcome::Fail(_));
+            if has_answered || may_have_left {
+                failures.swap_remove(&entry.node);
+            }
+        }
+
+        failures.sort_keys();
+        answers.failures.extend(failures);
+        answers
+    }
+
+    /// Forgets the failures of the nodes that clients never use.
+    pub(super) fn excuse_unused(&mut self, context: &RunContext<'_>) {
+        self.has_only_unused = self.has_final_request() && context.survivors().present_count() == 0;
+        self.failures.retain(|(node, _)| !context.fault_log.excuses_silence(*node));
+    }
+
+    pub(super) fn silent_nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.failures.iter().map(|(node, _)| *node)
+    }
+
+    /// Returns whether the workload has a final request.
+    pub(crate) fn has_final_request(&self) -> bool {
+        *self != FinalAnswers::default()
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.failures.is_empty() && !self.is_unasked && !self.has_only_unused
+    }
+}
+
+/// Why a missing final answer is only a warning.
+#[derive(Hash)]
+enum Excuse {
+    PermanentFaults,
+    ErrorAboutState,
+    Refusal,
+}
+
+impl Summary {
+    /// Adds a problem whose evidence is the unanswered final request of `node`, or only the end of the run.
+    fn add_missing_answer(&mut self, kind: ProblemKind, text: String, node: Option<NodeId>) {
+        let request = node.and_then(|node| self.evidence_table.unanswered.swap_remove(&node));
+        let problem = Problem::new(kind, text);
+        self.set_evidence(problem.clone(), request.unwrap_or_else(|| Evidence::at(self.ended, Vec::new())));
+        self.problems.push(problem);
+    }
+}
+
+/// Fails the run if a node gave no answer to its final request although it could have.
+/// Returns warnings about the other nodes without an answer.
+///
+/// A second call does nothing.
+pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<(String, WarningKind)> {
+    let FinalAnswers { request, is_unasked, has_only_unused, is_judged, has_success, failures } =
+        &summary.stats.final_answers.clone();
+
+    // Missing answers may be a consequence of another problem.
+    // The built-in judges also report them in their own terms.
+    if *is_judged
+        || summary.stats.final_answers.is_complete()
+        || summary.verdict == Verdict::Fail
+        || !summary.problems.is_empty()
+    {
+        return Vec::new();
+    }
+
+    summary.stats.final_answers.is_judged = true;
+    let faults = PermanentFaults::new(scenario, summary);
+    if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
+        summary.verdict = Verdict::Unknown;
+        let text = "all nodes are down or paused forever, so none was asked for its final state";
+        summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
+        return Vec::new();
+    }
+
+    if *has_only_unused {
+        summary.verdict = Verdict::Unknown;
+        let text = "all nodes that clients use are down or paused forever, so no final state is known";
+        summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
+        return Vec::new();
+    }
+
+    let mut excused = Vec::new();
+    let mut refusing = Vec::new();
+    for (node, reason) in failures {
+        match reason {
+            Reason::Rejected(error) if describes_state(error.code) => refusing.push(*node),
+            _ if faults.excuses(*node) => excused.push(*node),
+            Reason::Rejected(error) => {
+                let code = error.code.number();
+                let text =
+                    format!("{node} answered its final `{request}` with error {code}, not with a result");
+                summary.add_missing_answer(ProblemKind::Silent, text, Some(*node));
+            }
+            Reason::TimedOut | Reason::NoAnswer => {
+                let text = format!("{node} did not answer its final `{request}`");
+                summary.add_missing_answer(ProblemKind::Silent, text, Some(*node));
+            }
+        }
+    }
+
+    if !summary.problems.is_empty() {
+        summary.verdict = Verdict::Fail;
+        return Vec::new();
+    }
+
+    let mut warnings = Vec::new();
+    if !excused.is_empty() {
+        let text = format!(
+            "{} did not answer the final `{request}`, which permanent faults may have made impossible",
+            abbreviate_nodes(&excused)
+        );
+        if *has_success || !refusing.is_empty() {
+            let kind = WarningKind::about(WarningTopic::LeftOut, &Excuse::PermanentFaults);
+            warnings.push((format!("{text}. The verdict covers only the other nodes"), kind));
+        } else {
+            summary.verdict = Verdict::Unknown;
+            summary.add_missing_answer(ProblemKind::NoFinalAnswer, text, excused.first().copied());
+        }
+    }
+
+    if !refusing.is_empty() {
+        let text = format!(
+            "{} answered the final `{request}` with an error about the state, such as 20. The verdict covers this only if the judge \
+                 looks at failed requests",
+            abbreviate_nodes(&refusing)
+        );
+        warnings.push((text, WarningKind::about(WarningTopic::LeftOut, &Excuse::ErrorAboutState)));
+    }
+    warnings
+}
+
+/// Lets a run pass whose only problem is that some nodes refused their final request with a definite error,
+/// as the followers of a server may. Returns the warning that says so.
+pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
+    let FinalAnswers { request, has_success, failures, .. } = &mut summary.stats.final_answers;
+    let is_refusal = |reason: &Reason| matches!(reason, Reason::Rejected(error) if error.code.is_definite() && !describes_state(error.code));
+    let is_excused = *has_success
+        && summary.problems.iter().all(|problem| ProblemKind::of(problem) == Some(ProblemKind::Silent))
+        && (1..=failures.len()).contains(&summary.problems.len())
+        && failures.iter().all(|(_, reason)| is_refusal(reason));
+    if !is_excused {
+        return None;
+    }
+
+    let nodes: Vec<NodeId> = failures.drain(..).map(|(node, _)| node).collect();
+    let warning = format!(
+        "{} refused the final `{request}`. The verdict covers only the other nodes",
+        abbreviate_nodes(&nodes)
+    );
+
+    let has_writes = summary.metric("acknowledged") != Some(Metric::Count(0));
+    summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
+    summary.problems.clear();
+    Some((warning, WarningKind::of(&Excuse::Refusal)))
+}
+
+/// The faults that are still in effect when the final requests are sent.
+struct PermanentFaults {
+    members: Members,
+    roles_with_quorum: Vec<Vec<NodeId>>,
+    /// Nodes that are down, paused or busy.
+    impaired: IndexSet<NodeId>,
+    /// Whether a link delivers nothing, for each fault or setting that can cause this.
+    cuts: Vec<Box<dyn Fn(NodeId, NodeId) -> bool>>,
+}
+
+impl PermanentFaults {
+    fn new(scenario: &Scenario, summary: &Summary) -> PermanentFaults {
+        let mut permanent = PermanentFaults {
+            members: scenario.members(),
+            roles_with_quorum: summary.evidence_table.roles_with_quorum.clone(),
+            impaired: IndexSet::default(),
+            cuts: Vec::new(),
+        };
+
+        for fault in summary.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER)) {
+            if !matches!(fault.fault, FaultKind::Join(_)) {
+                permanent.impaired.extend(fault.hosts().into_iter().flat_map(NodeSet::iter));
+            }
+            if let Some(cut) = fault.cut(&permanent.members) {
+                permanent.cuts.push(Box::new(move |from, to| cut.cuts(from, to)));
+            }
+        }
+
+        for change in dead_links(scenario) {
+            let links = Override::new(change, &permanent.members);
+            permanent.cuts.push(Box::new(move |from, to| links.covers(from, to)));
+        }
+
+        if scenario.network.loss == Chance::ALWAYS {
+            permanent.cuts.push(Box::new(|_, _| true));
+        }
+        permanent
+    }
+
+    /// Returns whether the node is impaired, or has no majority: itself and the healthy nodes to which it has
+    /// links in both directions. It may need a majority of a role, too.
+    fn excuses(&self, node: NodeId) -> bool {
+        if self.impaired.is_empty() && self.cuts.is_empty() {
+            return false;
+        }
+
+        let is_cut = |peer: NodeId| self.cuts.iter().any(|cuts| cuts(node, peer) || cuts(peer, node));
+        let is_reachable = |peer: &NodeId| *peer == node || !(self.impaired.contains(peer) || is_cut(*peer));
+        let reachable_count = self.members.iter().filter(is_reachable).count();
+        let lacks_majority =
+            |role: &Vec<NodeId>| 2 * role.iter().copied().filter(is_reachable).count() <= role.len();
+        self.impaired.contains(&node)
+            || self.roles_with_quorum.iter().any(lacks_majority)
+            || 2 * reachable_count <= self.members.present_count() as usize
+    }
+}

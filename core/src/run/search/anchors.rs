@@ -1,0 +1,100 @@
+//! Finds the steps after which the faults of a run begin, and runs a scenario whose faults wait for these
+//! steps instead of their times.
+//!
+//! After a change of the program or of the scenario, something else happens at those times.
+//! The run shows the new ones, so its result is again a plain scenario.
+
+use super::protocol::Protocol;
+use super::shrink::times::storm_end;
+use crate::base::time::Time;
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::scenario::Scenario;
+use crate::scenario::system::to_driver;
+use crate::sim::Observer;
+use crate::sim::reactive::steering::Steering;
+use crate::sim::script::driver::{SharedDriver, lock_driver};
+use crate::sim::script::effect::Target;
+use crate::sim::script::{Anchor, AnchoredFault};
+use crate::sim::step::log::can_be_anchored;
+
+/// Maximum number of events of the run that only finds anchors. By then the log of steps is usually full.
+const MAX_RECORDED_EVENTS: u64 = 2_000_000;
+
+/// A run in which faults have waited for their steps.
+#[derive(Debug)]
+pub struct AnchoredRun {
+    /// The scenario that has the same run without anchors. It lacks the faults whose steps have not come.
+    pub scenario: Scenario,
+    /// The summary of that run.
+    pub summary: Summary,
+    /// For each of the given anchors, the position of its step among all of its task, if that step has come.
+    pub positions: Vec<Option<u32>>,
+    /// The driver of the run, which has kept its steps.
+    pub(crate) driver: SharedDriver,
+}
+
+/// Returns the anchors of an explicit scenario's faults.
+///
+/// A failing run of programs has `recorded` them. Nodes in Rust are faster without a log of their steps, so
+/// they run once more.
+pub fn find_anchors(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    recorded: Option<&[AnchoredFault]>,
+) -> Vec<AnchoredFault> {
+    if let Some(anchors) = recorded {
+        return anchors.to_vec();
+    }
+    if scenario.program.is_some() || !scenario.faults.iter().any(can_be_anchored) {
+        return Vec::new();
+    }
+
+    let _quiet = QuietThread::begin();
+    let limited = Scenario { max_events: scenario.max_events.min(MAX_RECORDED_EVENTS), ..scenario.clone() };
+    let driver = to_driver(&limited, Vec::new(), protocol.locate_clients(), None).with_log().into_shared();
+    let steering = Steering { driver: Some(driver.clone()), ..Steering::default() };
+    let summary = protocol.run_steered_for_verdict(&limited, &steering, &mut None::<&mut dyn Observer>);
+
+    let mut anchors = lock_driver(&driver).to_log().list_anchors(&scenario.faults);
+    anchors.retain(|anchor| anchor.fault <= summary.ended);
+    anchors
+}
+
+/// Runs an explicit scenario. Each fault that one of `aims` names waits for the step next to it.
+pub fn run_anchored(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    aims: &[(&AnchoredFault, Anchor)],
+    observer: &mut dyn Observer,
+) -> AnchoredRun {
+    let mut plain = scenario.clone();
+    let end = storm_end(scenario).unwrap_or(Time::MAX);
+    let mut scripts = Vec::new();
+    for (label, (saved, anchor)) in aims.iter().enumerate() {
+        if let Some(index) = plain.faults.iter().position(|fault| fault.at == saved.fault) {
+            let mut script = saved.to_script(&plain.faults.remove(index), anchor.clone(), end);
+            let line = &mut script.rounds[0].lines[0];
+            line.label = Some(label);
+
+            // Only a system file says which nodes can take each other's place.
+            if scenario.system.is_none() {
+                line.target = Target::Node(saved.node);
+            }
+
+            scripts.push(script);
+        }
+    }
+
+    let driver = to_driver(&plain, scripts, protocol.locate_clients(), None).with_log().into_shared();
+    let steering = Steering { driver: Some(driver.clone()), ..Steering::default() };
+    let summary = protocol.run_steered(&plain, &steering, observer);
+
+    let mut positions = vec![None; aims.len()];
+    for fired in lock_driver(&driver).fired() {
+        plain.faults.push(fired.fault.clone());
+        positions[fired.label.expect("each line has a label")] = fired.step.map(|step| step.position);
+    }
+
+    AnchoredRun { scenario: plain, summary, positions, driver }
+}

@@ -1,0 +1,25 @@
+//! Finds out whether an exploration can crash a node that recovers from an earlier crash.
+//!
+//! It cannot if outages last until the faults end, or if a program starts only with its next request and none
+//! comes.
+
+use super::{Bounds, Explorer, Kind};
+use crate::run::search::protocol::Protocol;
+use crate::scenario::Scenario;
+use crate::sim::deviations::Deviation;
+
+/// Returns whether any crash within the bounds can be followed by another one of the same node.
+/// It makes up to one run for each crash.
+pub fn can_crash_in_recovery(protocol: &dyn Protocol, scenario: &Scenario, bounds: &Bounds) -> bool {
+    let explorer = Explorer::new(protocol, scenario, Bounds { kinds: vec![Kind::Crash], ..bounds.clone() });
+    let mut reruns = protocol.trials(scenario);
+    explorer.roots.iter().any(|root| {
+        let Deviation::Crash(first) = root.deviation else { return false };
+        let restart = first.at + first.lasts;
+        let is_after_restart = |deviation: Deviation| {
+            matches!(deviation, Deviation::Crash(second) if second.node == first.node && second.at >= restart)
+        };
+        restart < explorer.window.end
+            && explorer.candidates(&mut *reruns, &[root.deviation]).iter().any(|next| is_after_restart(next.deviation))
+    })
+}

@@ -1,0 +1,97 @@
+//! Repeats a failing run for its diagram, and finds passing runs that are close to it. The diagram then shows
+//! what only the failing run has.
+
+use super::explicit::with_fired_faults;
+use super::protocol::Protocol;
+use super::shrink::without_faults;
+use crate::base::time::{Span, Time};
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::scenario::Scenario;
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::{Observer, TraceEvent};
+use crate::watch::selection::{Focus, Timeline};
+use crate::workload::Verdict;
+
+/// A scenario that lists more requests than this probably fails without any one of them, so that is not
+/// tried.
+const MAX_LISTED_REQUESTS: usize = 32;
+/// How long a node is down in a harmless restart.
+const DOWNTIME: Span = Span::from_millis(1);
+
+/// Runs a scenario with a focused timeline. Nodes in Rust run twice: the first run counts the events up to
+/// the failure, so that the second one can pass over those that are long before it.
+pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline: &mut Timeline) -> Summary {
+    struct EventCounter {
+        until: Time,
+        count: u64,
+    }
+
+    impl Observer for EventCounter {
+        fn see(&mut self, now: Time, _: &TraceEvent<'_>) {
+            self.count += u64::from(now <= self.until);
+        }
+    }
+
+    if scenario.program.is_none() {
+        let mut counter = EventCounter { until: timeline.end(), count: 0 };
+        protocol.run(scenario, None, Some(&mut counter));
+        timeline.expect_events(counter.count);
+    }
+
+    protocol.run(scenario, None, Some(timeline))
+}
+
+/// Gives the timeline of a failing run those of its neighbours.
+/// This usually takes one run, and at most three.
+///
+/// The neighbour is the scenario without faults. If that fails, it also lacks the last cited request.
+/// If a server has logged much at a restart, one more run shows what it logs at a harmless one.
+pub fn add_neighbours(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    summary: &Summary,
+    timeline: &mut Timeline,
+) {
+    if summary.verdict != Verdict::Fail || !timeline.needs_neighbours() {
+        return;
+    }
+
+    let _quiet = QuietThread::begin();
+    let empty_reader = timeline.packets.as_ref().map(|packets| packets.to_empty());
+    let run_if_passing = |neighbour: Scenario| {
+        // Of a long run it keeps the end, as the timeline of the failure does.
+        let mut events = Timeline::focused(&Focus::default());
+        events.packets = empty_reader.clone();
+        let Summary { verdict, storm_end, .. } = run_with_timeline(protocol, &neighbour, &mut events);
+        (verdict == Verdict::Pass).then_some((neighbour, storm_end, events))
+    };
+
+    // A system file draws its requests from the whole scenario, so they are written out first.
+    let failing = with_fired_faults(scenario, summary);
+    let failing = protocol.resolve(&failing).unwrap_or_else(|| failing.into_owned());
+    let calm = Scenario { nemesis: None, ..without_faults(&failing) };
+    let has_faults =
+        !summary.faults.is_empty() || !failing.deviations.is_empty() || calm.network != failing.network;
+    let shorter = without_last_cited(&calm, summary);
+    let mut neighbours = has_faults.then_some(calm).into_iter().chain(shorter);
+    let Some((passing, storm_end, events)) = neighbours.find_map(run_if_passing) else { return };
+    timeline.set_passing_run(events);
+
+    let nodes = timeline.find_talkative_restarts();
+    if !nodes.is_empty() {
+        let at = Time::from_nanos(storm_end.as_nanos().saturating_sub(DOWNTIME.as_nanos()));
+        let faults = vec![Fault { at, lasts: Some(DOWNTIME), fault: FaultKind::Kill(nodes) }];
+        if let Some((.., events)) = run_if_passing(Scenario { faults, ..passing }) {
+            timeline.set_harmless_restarts(events);
+        }
+    }
+}
+
+fn without_last_cited(scenario: &Scenario, summary: &Summary) -> Option<Scenario> {
+    let listed = scenario.operations.as_ref().filter(|listed| listed.len() <= MAX_LISTED_REQUESTS)?;
+    let last = summary.evidence()?.operations.iter().rfind(|cited| cited.index < listed.len())?;
+    let mut operations = listed.clone();
+    operations.remove(last.index);
+    Some(Scenario { operations: Some(operations), ..scenario.clone() })
+}

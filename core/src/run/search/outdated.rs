@@ -1,0 +1,68 @@
+//! Finds the settings and rare paths of a saved failure that its protocol does not have.
+//! A pass of such a file says nothing about its bug.
+
+use serde_json::{Value as Json, json};
+
+use super::protocol::{Protocol, read};
+use super::variation::rare_path_uses;
+use crate::base::ratio::Chance;
+use crate::run::judging::Summary;
+use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::{Choice, Scenario};
+
+/// Returns a rare path that the scenario switches on, and about which no node has asked in its run.
+pub fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<String> {
+    if scenario.program.is_some() {
+        return None;
+    }
+    let mut listed = scenario.protocol.list_rare_paths();
+    listed.retain(|_, chance| *chance != Chance::NEVER);
+    for path in rare_path_uses(summary) {
+        listed.remove(path.name);
+    }
+    listed.into_keys().next()
+}
+
+/// Returns a setting in the document that the protocol rejects as unknown, or ignores.
+pub fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
+    let choice: Choice = document.get("protocol")?.ok()?;
+    let seed = document.get("seed").and_then(Result::ok).unwrap_or_default();
+    let settings: Json = serde_json::from_str(&choice.to_drawn(seed).config.0).ok()?;
+    let nodes: u32 = document.get("nodes")?.ok()?;
+    let workload: Choice = document.get("workload")?.ok()?;
+    let fill_defaults = |settings: &Json| -> Result<Json, ScenarioError> {
+        let file = json!({ "name": "x", "nodes": nodes, "protocol": { &choice.name: settings }, "workload": workload });
+        let scenario = read(protocol, "the settings", &file.to_string())?;
+        Ok(serde_json::from_str(&scenario.protocol.config.0).unwrap_or_default())
+    };
+
+    let filled = match fill_defaults(&settings) {
+        Ok(filled) => filled,
+        Err(error) => {
+            let path = error.path.strip_prefix(&format!("protocol.{}.", choice.name))?;
+            return error.is_unknown_key().then(|| path.to_owned());
+        }
+    };
+
+    // A key that is not written back may be an alias. It is ignored only if its value makes no difference.
+    let is_ignored = |pointer: &String| {
+        let mut changed = settings.clone();
+        *changed.pointer_mut(pointer).expect("the settings have this key") = json!("another value");
+        fill_defaults(&changed).is_ok_and(|other| other == filled)
+    };
+
+    let mut pointers = list_pointers(&settings);
+    pointers.retain(|pointer| filled.pointer(pointer).is_none());
+    pointers.into_iter().find(is_ignored).map(|pointer| pointer[1..].replace('/', "."))
+}
+
+/// Returns the JSON pointers of the keys of an object, and of the objects in it.
+fn list_pointers(json: &Json) -> Vec<String> {
+    let mut pointers = Vec::new();
+    for (key, value) in json.as_object().into_iter().flatten() {
+        let pointer = format!("/{}", key.replace('~', "~0").replace('/', "~1"));
+        pointers.push(pointer.clone());
+        pointers.extend(list_pointers(value).iter().map(|inner| format!("{pointer}{inner}")));
+    }
+    pointers
+}

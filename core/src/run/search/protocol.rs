@@ -1,0 +1,241 @@
+//! The interface through which commands run a node type.
+//! It has no type parameters, so commands are compiled only once.
+
+use std::sync::Arc;
+
+use rumormill_node::internal::RoleLayout;
+
+use super::explicit::with_fired_faults;
+use crate::base::rng::Reseed;
+use crate::base::value::Value;
+use crate::run::judging::Summary;
+use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::{Choice, ExplicitOperation, Scenario};
+use crate::sim::fault::Fault;
+use crate::sim::reactive::steering::Steering;
+use crate::sim::step::Clients;
+use crate::sim::{Observer, WhenBusy};
+use crate::watch::log_sink::{LogObserver, LogSink};
+use crate::watch::lost_values::LostValueTraces;
+
+pub(crate) mod options;
+pub(crate) mod repeated_runs;
+pub(crate) mod role_names;
+mod snapshot_cache;
+pub(crate) mod typed;
+
+use options::{Detail, RunOptions};
+pub use repeated_runs::{Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
+pub use typed::of;
+
+/// A type-erased node type, together with the workload that it serves.
+///
+/// [`of`](crate::run::of) returns the protocol for any [`Node`](crate::node::Node).
+pub trait Protocol: Sync {
+    /// Validates the settings of the protocol and the workload.
+    /// Returns a runnable scenario with all defaults filled in.
+    ///
+    /// # Errors
+    /// The first invalid value, with its position in the document.
+    #[doc(hidden)]
+    fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError>;
+
+    /// Returns the operations and faults that are generated from the scenario's seed.
+    ///
+    /// # Panics
+    /// As [`run`](Protocol::run) does.
+    #[doc(hidden)]
+    fn drawn(&self, scenario: &Scenario) -> DrawnSchedule;
+
+    /// Returns the scenario with all that only the commands of a system file can draw, or `None` if there is
+    /// no such file.
+    #[doc(hidden)]
+    fn resolve(&self, _scenario: &Scenario) -> Option<Scenario> {
+        None
+    }
+
+    /// Returns the roles of the nodes with these settings. `None` if there are none, or if the settings are
+    /// invalid.
+    #[doc(hidden)]
+    fn role_layout(&self, _protocol: &Choice) -> Option<RoleLayout> {
+        None
+    }
+
+    /// Returns the [keys](crate::workload::Workload::keys) of a request of a checked scenario.
+    /// Empty if the workload has none.
+    #[doc(hidden)]
+    fn keys_of(&self, _operation: &ExplicitOperation) -> Vec<Value> {
+        Vec::new()
+    }
+
+    /// Runs and judges the scenario. With `reseed`, random decisions from a given time on use another seed.
+    /// All events of the run are reported to the observer.
+    ///
+    /// # Panics
+    /// If the scenario was not checked for this protocol, as [`read`](crate::run::read) does.
+    fn run(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+    ) -> Summary;
+
+    /// Runs and judges the scenario with options. All other ways to run it call this method, so a protocol
+    /// that wraps another needs only this and [`run`](Protocol::run). By default it calls `run`.
+    ///
+    /// # Panics
+    /// As [`run`](Protocol::run) does.
+    fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+        let RunOptions { reseed, observer, additions } = options;
+        match additions.log {
+            Some(log) => self.run(scenario, reseed, Some(&mut LogObserver::new(&*log, observer))),
+            None => self.run(scenario, reseed, observer),
+        }
+    }
+
+    /// Like [`run`](Protocol::run), and writes what the nodes log, send and receive to `log`.
+    #[doc(hidden)]
+    fn run_with_log(
+        &self,
+        scenario: &Scenario,
+        reseed: Option<Reseed>,
+        observer: Option<&mut dyn Observer>,
+        log: &Arc<dyn LogSink>,
+    ) -> Summary {
+        let mut options = RunOptions::new(reseed, observer);
+        options.additions.log = Some(Arc::clone(log));
+        self.run_with(scenario, options)
+    }
+
+    /// Like [`run`](Protocol::run), with the additions of a search.
+    #[doc(hidden)]
+    fn run_steered(&self, scenario: &Scenario, steering: &Steering, observer: &mut dyn Observer) -> Summary {
+        let mut options = RunOptions::new(None, Some(observer));
+        options.additions.steering = Some(steering);
+        self.run_with(scenario, options)
+    }
+
+    /// Runs and judges the scenario like [`run`](Protocol::run), but may omit the digest, which is then
+    /// [`Digest::NONE`](crate::sim::Digest::NONE). That is faster, because no event is hashed.
+    ///
+    /// # Panics
+    /// As [`run`](Protocol::run) does.
+    fn run_without_digest(&self, scenario: &Scenario) -> Summary {
+        let mut options = RunOptions::default();
+        options.additions.detail = Detail::NoDigest;
+        self.run_with(scenario, options)
+    }
+
+    /// Runs and judges the scenario, but computes only the strict verdict, the problems, the warnings, the
+    /// counters and the named figures. The rest of the summary may be missing or wrong.
+    ///
+    /// # Panics
+    /// As [`run`](Protocol::run) does.
+    fn run_for(&self, scenario: &Scenario, figures: &[&str]) -> Summary {
+        let mut options = RunOptions::default();
+        options.additions.detail = Detail::Figures(figures);
+        self.run_with(scenario, options)
+    }
+
+    /// Like [`run_for`](Protocol::run_for) with the figures that the scenario has bounds for, and with an
+    /// observer. That may miss the events of a failed check of recovery.
+    #[doc(hidden)]
+    fn run_steered_for_verdict(
+        &self,
+        scenario: &Scenario,
+        steering: &Steering,
+        observer: &mut dyn Observer,
+    ) -> Summary {
+        let mut options = RunOptions::new(None, Some(observer));
+        options.additions.steering = Some(steering);
+        options.additions.detail =
+            if scenario.expect.bounds.is_empty() { Detail::Figures(&[]) } else { Detail::NoDigest };
+        self.run_with(scenario, options)
+    }
+
+    /// Prepares the scenario for reruns with different deviations.
+    ///
+    /// # Panics
+    /// As [`run`](Protocol::run) does.
+    #[doc(hidden)]
+    fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a>;
+
+    /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with
+    /// the same nodes.
+    fn arguments(&self) -> &str {
+        ""
+    }
+
+    /// Announces that the next observed run of the scenario will be compared with an earlier run, so it must
+    /// share nothing with that.
+    #[doc(hidden)]
+    fn announce_comparison(&self, _scenario: &Scenario) {}
+
+    /// Returns where its clients are, which decides what the steps of a request are.
+    #[doc(hidden)]
+    fn locate_clients(&self) -> Clients {
+        Clients::Simulated
+    }
+
+    /// Returns whether [`run`](Protocol::run) itself reports the histories of lost values.
+    #[doc(hidden)]
+    fn tells_stories(&self) -> bool {
+        false
+    }
+}
+
+/// The operations and faults of a run, with all random choices resolved.
+#[derive(Clone, Debug)]
+pub struct DrawnSchedule {
+    /// Requests of clients during the load.
+    pub operations: Vec<ExplicitOperation>,
+    /// All faults: first those of the file, then those of the nemesis.
+    pub faults: Vec<Fault>,
+    /// Which client sends a request if the scheduled client still waits for a response.
+    pub when_busy: WhenBusy,
+    /// Number of clients that run at a time. With 5, client 2 is replaced by client 7, then by client 12.
+    /// `None` if clients have state, because their ids must then stay distinct.
+    pub turns: Option<u32>,
+}
+
+/// Maximum number of lost values whose histories are reported.
+pub const MAX_TRACED_VALUES: usize = 50;
+
+/// Parses and checks a scenario for `protocol`, ignoring the protocol that `text` names.
+/// `name` is the file name in errors.
+///
+/// # Errors
+/// The first invalid value, with its position.
+pub fn read(protocol: &dyn Protocol, name: &str, text: &str) -> Result<Scenario, ScenarioError> {
+    let document = Document::parse(name, text)?;
+    protocol.in_full(&Scenario::read(&role_names::with_role_names(protocol, &document))?, &document)
+}
+
+/// Runs and judges a scenario.
+/// If values were lost, runs it again to trace what happened to the first [`MAX_TRACED_VALUES`] of them.
+pub fn run_with_stories(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    observer: Option<&mut dyn Observer>,
+) -> Summary {
+    let _names = role_names::show_role_names(protocol, scenario);
+    let summary = match observer {
+        Some(observer) if scenario.reacts() => {
+            let summary = protocol.run(scenario, None, None);
+            protocol.run(&with_fired_faults(scenario, &summary), None, Some(observer));
+            summary
+        }
+        observer => protocol.run(scenario, None, observer),
+    };
+
+    let lost: Vec<Value> =
+        summary.problems.iter().filter_map(|problem| problem.value.clone()).take(MAX_TRACED_VALUES).collect();
+    if lost.is_empty() || protocol.tells_stories() {
+        return summary;
+    }
+
+    let members = scenario.members();
+    let mut traces = LostValueTraces::new(&lost, &members, summary.settled);
+    protocol.run(scenario, None, Some(&mut traces));
+    Summary { stories: traces.explain_losses(&summary.faults), ..summary }
+}

@@ -1,0 +1,144 @@
+//! Reruns of one scenario with different injected faults (for `explore` and for walks) or a different seed
+//! (for `why`).
+//!
+//! The setup that all reruns share is computed once.
+
+use std::ops::Range;
+
+use rumormill_node::internal::list_diskless_nodes;
+
+use super::Protocol;
+use crate::base::id::NodeId;
+use crate::base::rng::Reseed;
+use crate::base::time::Time;
+use crate::base::value::Value;
+use crate::run::judging::Summary;
+use crate::run::search::walks::{Screening, Walker};
+use crate::scenario::Scenario;
+use crate::scenario::roles::RoleMembers;
+use crate::sim::deviations::Deviation;
+use crate::sim::{InjectionPoint, MultiObserver, Observer};
+use crate::watch::durable_copies::{DurableCopies, IntactDisks};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Problem, Verdict};
+
+/// A prepared scenario that can be rerun with different deviations (injected faults), or reseeded in mid-run.
+pub trait RepeatedRuns {
+    /// Runs the scenario with these deviations and judges it.
+    fn judge(&mut self, deviations: &[Deviation]) -> Judgement;
+
+    /// Runs the scenario with `deviations`, and returns the injection points within `window` that follow the
+    /// last deviation.
+    fn decisions(&mut self, deviations: &[Deviation], window: &Range<Time>) -> Vec<InjectionPoint>;
+
+    /// Reruns the scenario, switching seeds in mid-run.
+    /// Returns the failure's [`Summary::fingerprint`], or `None` if the run passes.
+    ///
+    /// The run resumes from a cached snapshot of the cluster, so the prefix before the switch need not be
+    /// simulated again.
+    ///
+    /// # Errors
+    /// If snapshots are not supported, which is the default.
+    /// Fall back to [`Protocol::run`], which gives the same result.
+    fn fails_with(&mut self, _: Reseed) -> Result<Option<String>, SnapshotUnsupported> {
+        Err(SnapshotUnsupported)
+    }
+
+    /// Lets a walker choose the faults and requests of a short run, and screens that.
+    /// By default there are no walks.
+    fn screen_walk(&mut self, _: &mut Walker<'_>) -> Option<Screening> {
+        None
+    }
+}
+
+/// The error for a cluster that does not support snapshots.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SnapshotUnsupported;
+
+/// The result of a run with deviations.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Judgement {
+    /// The strict verdict.
+    pub verdict: Verdict,
+    /// The failure's [`Summary::fingerprint`], or `None` if the run passes.
+    pub fails: Option<String>,
+    /// The values that the judge's problems are about, such as lost broadcast values.
+    pub values: Vec<Value>,
+    /// Number of disks that were lost.
+    pub wipes: u64,
+    /// Number of deviations whose message or input did not occur.
+    /// In `explore`, they mean that the nodes are nondeterministic.
+    pub missed: usize,
+}
+
+impl Judgement {
+    /// The judgement of a run without problems.
+    pub const PASSES: Judgement =
+        Judgement { verdict: Verdict::Pass, fails: None, values: Vec::new(), wipes: 0, missed: 0 };
+
+    /// Extracts the judgement from the summary of a run.
+    pub fn from_summary(summary: &Summary, scenario: &Scenario) -> Judgement {
+        Judgement {
+            verdict: summary.verdict,
+            fails: summary.fingerprint(scenario),
+            values: summary.problems.iter().filter_map(|problem| problem.value.clone()).collect(),
+            wipes: summary.counters.wipes,
+            missed: summary.missed.len(),
+        }
+    }
+}
+
+/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No
+/// protocol can prevent this. For a counter, `values` is empty, and the result says whether wipes destroyed
+/// every copy of at least one increment. Other judges of stored data name no values either, so there it says
+/// whether all disks of the cluster, or of a role that it relies on, were lost before the failure.
+pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
+    let mut copies = DurableCopies::new(values);
+    let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();
+    let mut observers = MultiObserver(vec![&mut copies]);
+    observers.0.extend(stores.iter_mut().map(|store| store as &mut dyn Observer));
+
+    let summary = protocol.run(scenario, None, Some(&mut observers));
+
+    let certain_at = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);
+    let has_lost_store = stores.iter().any(|store| store.has_lost_all_by(certain_at));
+    copies.has_lost_all_copies()
+        || (values.is_empty() && has_lost_store && summary.problems.iter().all(may_be_lost_data))
+}
+
+/// Returns the sets of nodes that may have the only copies of some data.
+fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>> {
+    let members = scenario.members();
+    let all: Vec<_> = (0..scenario.nodes).map(NodeId).filter(|node| members.contains(*node)).collect();
+    let Some(layout) = protocol.role_layout(&scenario.protocol) else { return vec![all] };
+
+    let diskless = list_diskless_nodes(&layout, scenario.nodes);
+    let mut stores = RoleMembers::new(&layout, scenario).with_quorum;
+    stores.push(all);
+    for store in &mut stores {
+        store.retain(|node| !diskless.contains(*node));
+    }
+    stores
+}
+
+/// Returns whether a correct store has this problem once its data is gone. It would not panic, for example.
+fn may_be_lost_data(problem: &Problem) -> bool {
+    use ProblemKind::{
+        Behind, ConflictingCommit, InventedCommit, MissingCommit, NoOrder, NonmonotonicPoll, PollSkip,
+        WrittenTwice,
+    };
+    // The anomalies of logs and transactions have no such kind.
+    ProblemKind::of(problem).is_none_or(|kind| {
+        matches!(
+            kind,
+            NoOrder
+                | WrittenTwice
+                | Behind
+                | InventedCommit
+                | PollSkip
+                | NonmonotonicPoll
+                | ConflictingCommit
+                | MissingCommit
+        )
+    })
+}

@@ -1,0 +1,154 @@
+//! What the evidence of a failing run says about the parts of its scenario that matter.
+
+use super::record::RunRecord;
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+use crate::base::value::Value;
+use crate::run::judging::Summary;
+use crate::run::search::protocol::Protocol;
+use crate::scenario::{ExplicitOperation, Scenario};
+use crate::sim::aimed_faults::AimedHit;
+use crate::sim::fault::Fault;
+use crate::sim::script::AnchoredFault;
+use crate::sim::step::Clients;
+use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
+
+/// The parts of a scenario that its failure probably needs.
+/// They only guide the search: every candidate is run. The default is no evidence.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Clues {
+    /// Indices of the cited operations in the scenario, ascending.
+    pub(super) operations: Vec<usize>,
+    /// Indices of all operations that use a key of the evidence, ascending.
+    /// Empty until [`Clues::with_keys`] has been called.
+    pub(super) operations_of_keys: Vec<usize>,
+    keys: Vec<Value>,
+    /// The nodes of the cited operations, or else those that the evidence names.
+    pub(super) nodes: Vec<NodeId>,
+    /// When the violation was certain. `None` if it took the final requests to show it.
+    pub(super) certain_at: Option<Time>,
+    /// Whether the evidence cites any operation, even if only a final request, which no scenario lists.
+    pub(super) has_citations: bool,
+    /// Where the aimed faults have hit.
+    pub(super) aimed_hits: Vec<AimedHit>,
+    /// It is empty unless the nodes are external programs.
+    pub(super) record: RunRecord,
+    /// The steps that the faults of servers have hit. Their requests are indices in the scenario.
+    pub(super) anchors: Vec<AnchoredFault>,
+    /// The faults of the run, if its scenario had anchors in place of some times.
+    pub(super) played_faults: Option<Vec<Fault>>,
+}
+
+impl Clues {
+    /// Reads the evidence of a run.
+    /// `position` returns where the scenario lists the operation with an index of that run, if it does.
+    pub(super) fn from_run(
+        protocol: &dyn Protocol,
+        summary: &Summary,
+        position: impl Fn(usize) -> Option<usize>,
+    ) -> Clues {
+        let aimed_hits = summary.aimed_hits.clone();
+        let to_listed = |anchor: &AnchoredFault| AnchoredFault {
+            request: anchor.request.and_then(&position),
+            ..anchor.clone()
+        };
+
+        let anchors = match protocol.locate_clients() {
+            Clients::Programs => summary.programs.anchors.iter().flatten().map(to_listed).collect(),
+            Clients::Simulated => Vec::new(),
+        };
+        let Some(evidence) = summary.evidence().filter(|_| summary.verdict == Verdict::Fail) else {
+            return Clues { aimed_hits, anchors, ..Clues::default() };
+        };
+
+        let cited = &evidence.operations;
+        let listed = cited.iter().filter(|operation| !operation.is_final);
+        let mut operations: Vec<usize> = listed.filter_map(|operation| position(operation.index)).collect();
+        operations.sort_unstable();
+        operations.dedup();
+
+        let mut nodes: Vec<NodeId> = cited.iter().map(|operation| operation.node).collect();
+        if nodes.is_empty() {
+            nodes.clone_from(&evidence.nodes);
+        }
+
+        nodes.sort_unstable();
+        nodes.dedup();
+
+        // A check that cites requests runs at the end, as a final request does.
+        let is_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+        let needs_final_requests = cited.iter().any(|operation| operation.is_final || is_check);
+        Clues {
+            operations,
+            operations_of_keys: Vec::new(),
+            keys: evidence.keys.clone(),
+            nodes,
+            certain_at: (!needs_final_requests).then_some(evidence.certain_at),
+            has_citations: !cited.is_empty(),
+            aimed_hits,
+            record: RunRecord::default(),
+            anchors,
+            played_faults: None,
+        }
+    }
+
+    pub(super) fn is_cited(&self, operation: usize) -> bool {
+        self.operations.binary_search(&operation).is_ok()
+    }
+
+    pub(super) fn with_record(self, record: RunRecord) -> Clues {
+        Clues { record, ..self }
+    }
+
+    /// Looks up the operations that use the keys of the evidence.
+    pub(super) fn with_keys(mut self, protocol: &dyn Protocol, scenario: &Scenario) -> Clues {
+        if !self.keys.is_empty() {
+            for (index, operation) in scenario.operations.iter().flatten().enumerate() {
+                let uses_key = || protocol.keys_of(operation).iter().any(|key| self.keys.contains(key));
+                if self.is_cited(index) || uses_key() {
+                    self.operations_of_keys.push(index);
+                }
+            }
+        }
+        self
+    }
+
+    /// Predicts the clues of `smaller`, a candidate that was made of `scenario`: the same operations will be
+    /// cited.
+    pub(super) fn predict(&self, scenario: &Scenario, smaller: &Scenario) -> Clues {
+        let [before, after] = [scenario, smaller].map(|it| it.operations.as_deref().unwrap_or_default());
+        if before.len() == after.len() {
+            return Clues { played_faults: None, ..self.clone() };
+        }
+
+        let is_same = |a: &ExplicitOperation, b: &ExplicitOperation| {
+            (a.at, a.client, a.node) == (b.at, b.client, b.node) && a.request == b.request
+        };
+
+        // Both lists have the same order, so one pass finds all that remain.
+        let mut operations = Vec::new();
+        let mut kept = Vec::new();
+        for (index, operation) in before.iter().enumerate() {
+            if after.get(kept.len()).is_some_and(|next| is_same(next, operation)) {
+                operations.extend(self.is_cited(index).then_some(kept.len()));
+                kept.push(index);
+            }
+        }
+
+        let to_kept = |anchor: &AnchoredFault| AnchoredFault {
+            request: kept.iter().position(|index| Some(*index) == anchor.request),
+            ..anchor.clone()
+        };
+        let anchors = self.anchors.iter().map(to_kept).collect();
+        let record = self.record.select(kept.into_iter());
+        Clues {
+            operations,
+            operations_of_keys: Vec::new(),
+            record,
+            anchors,
+            played_faults: None,
+            ..self.clone()
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! The controls of a search: further runs that tell whether a candidate has kept the original failure, and
+//! whether a correct node could pass it.
+//!
+//! A control counts only if the original scenario meets it, too.
+//! That is found out when a candidate first misses it, because it takes a long run.
+
+use std::sync::{Mutex, OnceLock};
+
+use super::load::with_only_requests;
+use super::reason::Symptom;
+use super::record::RunRecord;
+use super::solvable::Reference;
+use super::trials::{FaultFreeVerdicts, is_interrupted, key_of};
+use super::without_faults;
+use crate::base::hash::IndexMap;
+use crate::base::thread_pool::lock;
+use crate::base::value::Value;
+use crate::run::judging::Summary;
+use crate::run::search::protocol::{Protocol, no_disk_left};
+use crate::scenario::Scenario;
+
+/// A property that a candidate must share with the original scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Control {
+    /// Without its faults, the scenario passes.
+    NeedsFaults,
+    /// The reference protocol passes the scenario.
+    Solvable,
+    /// Wipes destroy all copies of the lost values if, and only if, they do in the original.
+    SameDiskLoss,
+    /// The requests that have succeeded are [enough for the check](super::load): alone and without faults,
+    /// they do not fail.
+    EnoughLoad,
+}
+
+impl Control {
+    pub(super) const ALL: [Control; 4] =
+        [Control::Solvable, Control::NeedsFaults, Control::SameDiskLoss, Control::EnoughLoad];
+}
+
+/// A failing scenario, with the values that its run lost if it wiped a disk.
+#[derive(Clone, Copy)]
+pub(super) struct Subject<'a> {
+    pub(super) scenario: &'a Scenario,
+    pub(super) lost_after_wipes: Option<&'a [Value]>,
+    pub(super) record: &'a RunRecord,
+}
+
+/// Runs controls, each at most once for a scenario.
+pub(super) struct Controls<'a> {
+    protocol: &'a dyn Protocol,
+    symptom: &'a Symptom,
+    reference: Option<Reference<'a>>,
+    original: Subject<'a>,
+    fault_free: &'a FaultFreeVerdicts,
+    /// The results of the other controls so far, by the key of the scenario.
+    results: Mutex<IndexMap<(Control, u64), bool>>,
+    fails_with_least_load: OnceLock<bool>,
+}
+
+impl<'a> Controls<'a> {
+    pub(super) fn new(
+        protocol: &'a dyn Protocol,
+        symptom: &'a Symptom,
+        reference: Option<Reference<'a>>,
+        original: Subject<'a>,
+        fault_free: &'a FaultFreeVerdicts,
+    ) -> Controls<'a> {
+        Controls {
+            protocol,
+            symptom,
+            reference,
+            original,
+            fault_free,
+            results: Mutex::default(),
+            fails_with_least_load: OnceLock::new(),
+        }
+    }
+
+    /// Returns whether a failing candidate meets a control.
+    pub(super) fn is_met(&self, control: Control, candidate: Subject<'_>) -> bool {
+        let holds = |subject| self.holds(control, subject);
+        match control {
+            Control::NeedsFaults | Control::Solvable => {
+                self.known(control, self.original) == Some(false) || holds(candidate) || !holds(self.original)
+            }
+            Control::SameDiskLoss => holds(candidate) == holds(self.original),
+            Control::EnoughLoad if self.symptom.check_of_load.is_none() => true,
+            Control::EnoughLoad if has_faults(candidate.scenario) && holds(candidate) => true,
+            Control::EnoughLoad if self.holds(Control::NeedsFaults, self.original) => {
+                self.keeps_successes(candidate) && !holds(self.original)
+            }
+            // If the failure needs no fault, no run shows how many requests would be enough.
+            Control::EnoughLoad => self.keeps_successes(candidate) || !self.fails_with_least_load(),
+        }
+    }
+
+    /// Returns whether as many requests succeed in a candidate as in the original.
+    fn keeps_successes(&self, candidate: Subject<'_>) -> bool {
+        candidate.record.list_successes().len() >= self.original.record.list_successes().len()
+    }
+
+    /// Returns whether the original fails without any request, and has its symptom then or with only one.
+    /// The first request may create what a check reads.
+    fn fails_with_least_load(&self) -> bool {
+        *self.fails_with_least_load.get_or_init(|| {
+            let original = self.original.scenario;
+            let idle = with_only_requests(original, &[]);
+            let summary = self.run(&idle);
+            if !self.fails_check(&summary) {
+                return false;
+            }
+
+            let first: Vec<_> = self.original.record.list_successes().into_iter().take(1).collect();
+            let single = with_only_requests(original, &first);
+            !self.symptom.is_absent_from(&idle, &summary)
+                || self.symptom.is_shown_by(&single, &self.run(&single))
+        })
+    }
+
+    /// Returns whether the check of the symptom fails a run, in whatever way.
+    fn fails_check(&self, summary: &Summary) -> bool {
+        summary.problems.iter().any(|problem| Some(&*problem.kind) == self.symptom.check_of_load.as_deref())
+    }
+
+    fn run(&self, scenario: &Scenario) -> Summary {
+        let run = || self.symptom.run(self.protocol, scenario);
+        // A signal ends only the runs that are in progress.
+        Some(run()).filter(|summary| !is_interrupted(summary)).unwrap_or_else(run)
+    }
+
+    /// Returns the result of a control if it takes no further run.
+    fn known(&self, control: Control, subject: Subject<'_>) -> Option<bool> {
+        match control {
+            Control::NeedsFaults if !has_faults(subject.scenario) => Some(false),
+            Control::Solvable if self.reference.is_none() => Some(false),
+            Control::SameDiskLoss if subject.lost_after_wipes.is_none() => Some(false),
+            Control::NeedsFaults => {
+                lock(self.fault_free).get(&key_of(&without_faults(subject.scenario))).copied()
+            }
+            Control::Solvable | Control::SameDiskLoss | Control::EnoughLoad => {
+                lock(&self.results).get(&(control, key_of(subject.scenario))).copied()
+            }
+        }
+    }
+
+    fn holds(&self, control: Control, subject: Subject<'_>) -> bool {
+        if let Some(result) = self.known(control, subject) {
+            return result;
+        }
+
+        let Subject { scenario, lost_after_wipes, record } = subject;
+        let result = match control {
+            Control::NeedsFaults => {
+                let fault_free = without_faults(scenario);
+                let passes = self.symptom.is_absent_from(&fault_free, &self.run(&fault_free));
+                lock(self.fault_free).insert(key_of(&fault_free), passes);
+                return passes;
+            }
+            Control::Solvable => self.reference.as_ref().is_some_and(|reference| reference.passes(scenario)),
+            Control::SameDiskLoss => {
+                no_disk_left(self.protocol, scenario, lost_after_wipes.unwrap_or_default())
+            }
+            Control::EnoughLoad => {
+                !self.fails_check(&self.run(&with_only_requests(scenario, &record.list_successes())))
+            }
+        };
+
+        lock(&self.results).insert((control, key_of(scenario)), result);
+        result
+    }
+}
+
+/// Returns whether [`without_faults`] changes the scenario.
+pub(super) fn has_faults(scenario: &Scenario) -> bool {
+    !scenario.faults.is_empty()
+        || !scenario.deviations.is_empty()
+        || without_faults(scenario).network != scenario.network
+}

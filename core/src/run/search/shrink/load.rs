@@ -1,0 +1,24 @@
+//! Tells whether a check fails only because a run has too few requests.
+//!
+//! A check that cites no request may know nothing of the history, and expect the result of the whole load, as
+//! `prints` does. A correct system then fails it, too, if requests are removed or if faults make them fail.
+
+use super::without_faults;
+use crate::run::judging::Summary;
+use crate::scenario::Scenario;
+use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
+
+/// Returns whether a run fails by a check that cites none of the load's requests.
+pub fn may_depend_on_load(summary: &Summary) -> bool {
+    let is_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+    let mut cited = summary.evidence().into_iter().flat_map(|evidence| &evidence.operations);
+    summary.verdict == Verdict::Fail && is_check && cited.all(|operation| operation.is_final)
+}
+
+/// Returns the scenario without its faults, and with only the requests whose indices are `kept`.
+pub fn with_only_requests(scenario: &Scenario, kept: &[usize]) -> Scenario {
+    let listed = scenario.operations.as_deref().unwrap_or_default();
+    let operations = kept.iter().filter_map(|index| listed.get(*index).cloned()).collect();
+    Scenario { operations: Some(operations), ..without_faults(scenario) }
+}

@@ -1,0 +1,181 @@
+//! Checks whether a candidate, a smaller scenario that the shrinker proposes, fails for the same reason as
+//! the original.
+
+use super::aims::run_candidate;
+use super::clues::Clues;
+use super::load::may_depend_on_load;
+use super::record::RunRecorder;
+use super::solvable::{dead_links, is_connected};
+use super::without_faults;
+use crate::base::value::Value;
+use crate::run::judging::Summary;
+use crate::run::search::protocol::{Protocol, no_disk_left};
+use crate::scenario::Scenario;
+use crate::sim::script::AnchoredFault;
+use crate::workload::{Metric, Verdict};
+
+/// A candidate may run this many times as many events as the original run.
+/// The limit stops candidates that never end.
+const MAX_EVENTS_FACTOR: u64 = 4;
+
+/// Why a scenario fails.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reason {
+    symptom: Symptom,
+    /// Whether the scenario passes once faults and message loss are removed.
+    needs_faults: bool,
+    /// Whether wipes destroyed every copy of the lost values.
+    /// Then the faults are to blame, and not the protocol.
+    no_disk_left: bool,
+    /// Whether the topology is a connected graph.
+    is_connected: bool,
+}
+
+/// The part of a [`Reason`] that a single run shows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Symptom {
+    pub(super) fingerprint: String,
+    /// Whether any request was acknowledged.
+    has_acknowledgements: bool,
+    /// The kind of the problem, if it is that of a check which may depend on the load.
+    pub(super) check_of_load: Option<String>,
+    max_events: u64,
+}
+
+impl Symptom {
+    /// Returns `None` if the run passes.
+    pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Option<Symptom> {
+        Some(Symptom {
+            fingerprint: summary.fingerprint(scenario)?,
+            has_acknowledgements: has_acknowledged(summary),
+            check_of_load: may_depend_on_load(summary).then(|| summary.problems[0].kind.to_string()),
+            max_events: summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000),
+        })
+    }
+
+    pub(super) fn is_shown_by(&self, candidate: &Scenario, summary: &Summary) -> bool {
+        summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
+            && (!self.has_acknowledgements || has_acknowledged(summary))
+    }
+
+    /// Returns whether a run without faults shows that the failure needs them. Another check of a system may
+    /// fail in that run.
+    pub(super) fn is_absent_from(&self, scenario: &Scenario, summary: &Summary) -> bool {
+        let Some(fingerprint) = summary.fingerprint(scenario) else { return true };
+        scenario.system.is_some() && summary.verdict == Verdict::Fail && fingerprint != self.fingerprint
+    }
+
+    /// Runs a scenario with the event limit for candidates.
+    pub(super) fn run(&self, protocol: &dyn Protocol, scenario: &Scenario) -> Summary {
+        let max_events = scenario.max_events.min(self.max_events);
+        protocol.run_without_digest(&Scenario { max_events, ..scenario.clone() })
+    }
+
+    /// Like [`run`](Symptom::run), and returns the clues of the run. One of an external program is observed,
+    /// which costs it little. Faults with anchors wait for their steps.
+    pub(super) fn run_with_clues(
+        &self,
+        protocol: &dyn Protocol,
+        candidate: &Scenario,
+        anchors: &[AnchoredFault],
+    ) -> (Summary, Clues) {
+        let mut recorder = RunRecorder::default();
+        let mut played_faults = None;
+        let limited =
+            || Scenario { max_events: candidate.max_events.min(self.max_events), ..candidate.clone() };
+        let summary = if candidate.program.is_none() {
+            self.run(protocol, candidate)
+        } else if anchors.is_empty() {
+            protocol.run(&limited(), None, Some(&mut recorder))
+        } else {
+            let run = run_candidate(protocol, &limited(), anchors, &mut recorder);
+            played_faults = Some(run.scenario.faults);
+            run.summary
+        };
+
+        let count = candidate.operations.as_ref().map_or(0, Vec::len);
+        let position = |index| (index < count).then_some(index);
+        let mut clues = Clues::from_run(protocol, &summary, position).with_record(recorder.record);
+        clues.played_faults = played_faults;
+        (summary, clues)
+    }
+}
+
+/// Name of the figure in which all workloads count acknowledged requests.
+const ACKNOWLEDGED: &str = "acknowledged";
+
+impl Reason {
+    /// Runs a scenario with explicit operations and faults.
+    /// Returns why it fails, and the run's summary; `None` if it passes.
+    pub fn from_run(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)> {
+        let summary = protocol.run(scenario, None, None);
+        let mut reason = Reason {
+            symptom: Symptom::of(scenario, &summary)?,
+            needs_faults: false,
+            no_disk_left: has_no_disk_left(protocol, scenario, &summary),
+            is_connected: is_connected(scenario),
+        };
+        reason.needs_faults = reason.passes_without_faults(protocol, scenario);
+        Some((reason, summary))
+    }
+
+    crate::former_name!(of => from_run(protocol: &dyn Protocol, scenario: &Scenario) -> Option<(Reason, Summary)>);
+
+    /// Returns whether another scenario fails for the same reason.
+    ///
+    /// `candidate` must fail with the same fingerprint, and agree with the original on whether wipes
+    /// destroyed all copies of the lost values. To keep the shrinker from drifting to a scenario that no
+    /// protocol can pass, it must also keep these properties if the original has them:
+    /// - It passes without faults and message loss.
+    /// - It acknowledges a request.
+    /// - Its topology is connected. This is checked only if the original fails even without faults, or if
+    ///   `candidate` has dead links. In all other cases, a split topology already violates the first
+    ///   property.
+    pub fn is_reproduced_by(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
+        if !candidate.has_all_roles(protocol.role_layout(&candidate.protocol).as_ref()) {
+            return false;
+        }
+
+        let must_check_topology = self.keeps_connected() || dead_links(candidate).next().is_some();
+        if self.is_connected && must_check_topology && !is_connected(candidate) {
+            return false;
+        }
+
+        let summary = self.symptom.run(protocol, candidate);
+        self.symptom.is_shown_by(candidate, &summary)
+            && self.no_disk_left == has_no_disk_left(protocol, candidate, &summary)
+            && (!self.needs_faults || self.passes_without_faults(protocol, candidate))
+    }
+
+    crate::former_name!(holds => is_reproduced_by(self: &Self, protocol: &dyn Protocol, candidate: &Scenario) -> bool);
+
+    /// Returns whether shrinking must keep the topology connected.
+    pub fn keeps_connected(&self) -> bool {
+        self.is_connected && !self.needs_faults
+    }
+
+    /// Returns a short text that names the failing judge and the kind of failure.
+    pub fn fingerprint(&self) -> &str {
+        &self.symptom.fingerprint
+    }
+
+    fn passes_without_faults(&self, protocol: &dyn Protocol, scenario: &Scenario) -> bool {
+        let fault_free = without_faults(scenario);
+        self.symptom.run(protocol, &fault_free).fingerprint(&fault_free).is_none()
+    }
+}
+
+/// Returns whether wipes destroyed every durable copy of the values that the run lost.
+fn has_no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> bool {
+    lost_after_wipes(summary).is_some_and(|values| no_disk_left(protocol, scenario, &values))
+}
+
+/// Returns the values that the problems of a run name, or `None` if the run wiped no disk.
+pub(super) fn lost_after_wipes(summary: &Summary) -> Option<Vec<Value>> {
+    let values = summary.problems.iter().filter_map(|problem| problem.value.clone());
+    (summary.counters.wipes > 0).then(|| values.collect())
+}
+
+fn has_acknowledged(summary: &Summary) -> bool {
+    matches!(summary.metric(ACKNOWLEDGED), Some(Metric::Count(1..)))
+}

@@ -1,0 +1,472 @@
+//! A whole search, with all its runs: gives the evidence of each run to the [`Shrinker`], and checks the
+//! result.
+//!
+//! The search is optimistic. A candidate is accepted after a single run, which may end before the cluster has
+//! settled. Only the result is run in full and has to meet the [controls](Control). If it does not, the
+//! search returns to an earlier scenario that does, and from then on applies that check to each candidate.
+
+use std::ops::ControlFlow;
+
+use super::aims::{Candidate, as_played};
+use super::clues::Clues;
+use super::controls::{Control, Controls, Subject, has_faults};
+use super::position::SearchPosition;
+use super::reason::{Symptom, lost_after_wipes};
+use super::record::RunRecord;
+use super::solvable::Reference;
+use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted};
+use super::{End, Shrinker};
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::thread_pool::run_in_order;
+use crate::base::value::Value;
+use crate::run::judging::Summary;
+use crate::run::search::explicit::ExplicitScenario;
+use crate::run::search::lookahead::{Lookahead, with_lookahead};
+use crate::run::search::protocol::{Protocol, read, run_with_stories};
+use crate::scenario::Scenario;
+use crate::scenario::document::ScenarioError;
+use crate::sim::Digest;
+use crate::watch::packets::NewPacketReader;
+use crate::watch::selection::Timeline;
+
+/// Number of further candidates of a program that may run ahead, however short the streak of decisions is.
+/// A wrong guess costs no time, because its run is abandoned.
+const PROGRAM_HEAD_START: usize = 6;
+
+/// A candidate with its key, which alone is compared.
+#[derive(Clone)]
+struct KeyedCandidate(u64, Candidate);
+
+impl PartialEq for KeyedCandidate {
+    fn eq(&self, other: &KeyedCandidate) -> bool {
+        self.0 == other.0
+    }
+}
+
+/// The runs of a program's candidates.
+type RunningCandidates<'scope, 'env> = Lookahead<'scope, 'env, KeyedCandidate, Option<Option<Failed>>>;
+
+/// The settings of a search for the smallest scenario that fails like a given one.
+#[derive(Clone, Copy)]
+pub struct Search<'a> {
+    /// The nodes that fail.
+    pub protocol: &'a dyn Protocol,
+    /// A correct protocol for the same workload, with its name.
+    /// If it passes the failing scenario, it must pass the result.
+    pub reference: Option<(&'a dyn Protocol, &'a str)>,
+    /// Whether two runs of the failing scenario are the same, as far as is known.
+    pub is_repeatable: bool,
+    /// Maximum number of runs at a time. Unless the search is stopped, its result does not depend on it.
+    pub jobs: usize,
+    /// The search stops when it has accepted or rejected this many different candidates.
+    pub max_candidates: u64,
+    /// Where an earlier search has stopped, which has found the failing scenario.
+    pub start: Option<SearchPosition>,
+    /// What reads the packets of programs for the timeline of the result.
+    pub packet_reader: Option<NewPacketReader>,
+}
+
+/// The result of a search.
+#[derive(Debug)]
+pub struct Shrunk {
+    /// The smallest scenario found.
+    pub scenario: Scenario,
+    /// The summary of its run, as read from its JSON. It has the digest and the stories of lost values.
+    pub summary: Summary,
+    /// The events of that run.
+    pub timeline: Timeline,
+    /// The judge and the kind of failure.
+    pub fingerprint: String,
+    /// How the search ended.
+    pub end: End,
+    /// Where it has stopped. `None` at the fixed point.
+    pub position: Option<SearchPosition>,
+    /// Number of different candidates that were accepted or rejected.
+    pub candidate_count: u64,
+}
+
+/// The reason why a search has no result.
+#[derive(Debug)]
+pub enum SearchError {
+    /// The given run does not fail.
+    NoFailure,
+    /// The smallest scenario is not valid, which is a bug of the shrinker.
+    Unreadable(ScenarioError),
+    /// Two runs of the smallest scenario have these digests, and differ from each other or from the run that
+    /// the search accepted.
+    NotDeterministic([Digest; 2]),
+}
+
+impl<'a> Search<'a> {
+    /// Returns the settings for one thread and no reference.
+    pub fn new(protocol: &'a dyn Protocol) -> Search<'a> {
+        Search {
+            protocol,
+            reference: None,
+            is_repeatable: true,
+            jobs: 1,
+            max_candidates: u64::MAX,
+            start: None,
+            packet_reader: None,
+        }
+    }
+
+    /// Shrinks a scenario whose run has the given summary.
+    ///
+    /// `keep_going` is called with the smallest scenario so far before each batch of runs, and several times
+    /// a second while programs run. It stops the search by returning `false`.
+    ///
+    /// # Errors
+    /// If the run does not fail, or if the failure of the result cannot be repeated.
+    pub fn run(
+        self,
+        failing: &ExplicitScenario,
+        summary: &Summary,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> Result<Shrunk, SearchError> {
+        let ExplicitScenario { scenario, run_indices, record } = failing;
+        let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
+        let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
+        let record = record.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
+        let clues = Clues::from_run(self.protocol, summary, |index| positions.get(&index).copied())
+            .with_record(record.clone());
+        let roles = self.protocol.role_layout(&scenario.protocol);
+
+        let mut shrinker =
+            Shrinker::with_clues(scenario.clone(), clues.with_keys(self.protocol, scenario), roles);
+        if let Some(position) = self.start {
+            shrinker.move_to(position);
+        }
+
+        let lost = lost_after_wipes(summary);
+        let original = Subject { scenario, lost_after_wipes: lost.as_deref(), record: &record };
+        let reference =
+            self.reference.and_then(|(protocol, name)| Reference::unchecked(protocol, name, scenario));
+        let required_failures = if self.is_repeatable { 1 } else { 2 };
+        let fault_free = &FaultFreeVerdicts::default();
+
+        let mut state = SearchState {
+            search: self,
+            symptom,
+            trials: Trials::new(self.protocol, symptom, fault_free, scenario, summary, required_failures),
+            controls: Controls::new(self.protocol, symptom, reference, original, fault_free),
+            // Compared with a run of an external program, one of the reference costs nothing.
+            strict_controls: scenario.program.is_some().then_some(Control::Solvable).into_iter().collect(),
+            accepted: vec![Checkpoint { shrinker: shrinker.clone(), lost_after_wipes: lost.clone() }],
+            shrinker,
+            decided: IndexSet::default(),
+            streak: Streak { is_accepting: true, length: 0 },
+        };
+
+        loop {
+            let end = state.advance(keep_going);
+            if let Some((summary, timeline)) = state.check_result()? {
+                let position = state.shrinker.position();
+                let scenario = state.shrinker.smallest;
+                let fingerprint = symptom.fingerprint.clone();
+                return Ok(Shrunk {
+                    scenario,
+                    summary,
+                    timeline,
+                    fingerprint,
+                    end,
+                    position,
+                    candidate_count: state.decided.len() as u64,
+                });
+            }
+        }
+    }
+}
+
+/// Shrinks an explicit scenario on one thread, trying at most `max_candidates`.
+/// Returns `None` if it passes, or fails only sometimes.
+pub(crate) fn shrink_in_test(
+    protocol: &dyn Protocol,
+    failing: Scenario,
+    max_candidates: u64,
+) -> Option<Shrunk> {
+    let summary = protocol.run_without_digest(&failing);
+    let run_indices = (0..failing.operations.as_ref().map_or(0, Vec::len)).collect();
+    let failing = ExplicitScenario { scenario: failing, run_indices, record: RunRecord::default() };
+    Search { max_candidates, ..Search::new(protocol) }.run(&failing, &summary, &mut |_| true).ok()
+}
+
+/// The state of the shrinker when it had just accepted a scenario.
+struct Checkpoint {
+    shrinker: Shrinker,
+    lost_after_wipes: Option<Vec<Value>>,
+}
+
+impl Checkpoint {
+    fn subject(&self) -> Subject<'_> {
+        Subject {
+            scenario: self.shrinker.smallest(),
+            lost_after_wipes: self.lost_after_wipes.as_deref(),
+            record: &self.shrinker.clues.record,
+        }
+    }
+}
+
+/// The latest equal decisions in a row.
+#[derive(Clone, Copy)]
+struct Streak {
+    is_accepting: bool,
+    length: usize,
+}
+
+struct SearchState<'a> {
+    search: Search<'a>,
+    symptom: &'a Symptom,
+    trials: Trials<'a>,
+    controls: Controls<'a>,
+    /// The controls that each candidate must meet, and not only the result.
+    strict_controls: Vec<Control>,
+    shrinker: Shrinker,
+    /// The original scenario, and then each accepted one.
+    accepted: Vec<Checkpoint>,
+    /// The keys of the candidates that were accepted or rejected.
+    decided: IndexSet<u64>,
+    streak: Streak,
+}
+
+/// A run with all that a report needs.
+type FullRun = (Summary, Timeline);
+
+/// One of the checks of a result.
+enum Task {
+    Control(Control),
+    /// The full run with this index.
+    Run(usize),
+}
+
+/// The outcome of a [`Task`].
+enum Check {
+    Control(Control, bool),
+    Run(Box<Result<FullRun, ScenarioError>>),
+}
+
+impl SearchState<'_> {
+    /// Decides on candidates until there is none, or until `keep_going` returns `false`.
+    fn advance(&mut self, keep_going: &mut dyn FnMut(&Scenario) -> bool) -> End {
+        let runner = self.trials.runner.clone();
+        let run = |KeyedCandidate(key, candidate): &KeyedCandidate| runner.run(*key, candidate);
+        with_lookahead(self.search.jobs, &run, |mut running| self.advance_with(&mut running, keep_going))
+    }
+
+    fn advance_with(
+        &mut self,
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> End {
+        while let Some(candidate) = &self.shrinker.candidate {
+            let key = candidate.to_key();
+            let outcome = self.trials.outcome(key);
+            let is_spent =
+                self.decided.len() as u64 >= self.search.max_candidates && !self.decided.contains(&key);
+
+            // Only a known rejection is certain to take no run.
+            if is_spent || (!matches!(outcome, Some(None)) && !keep_going(self.shrinker.smallest())) {
+                return End::Stopped;
+            }
+
+            let Some(outcome) = outcome else {
+                let batch = self.predict_candidates();
+                if self.shrinker.smallest().program.is_none() {
+                    self.trials.run_all(&batch);
+                } else {
+                    let keyed = batch.into_iter().map(|(key, candidate)| KeyedCandidate(key, candidate));
+                    running.schedule(&keyed.into_iter().collect::<Vec<_>>());
+                    if self.await_run(running, keep_going).is_break() {
+                        return End::Stopped;
+                    }
+                }
+
+                // What has been paid for counts, even if the budget has ended meanwhile.
+                if let Some(outcome) = self.trials.outcome(key) {
+                    self.decide(key, outcome.cloned());
+                }
+
+                continue;
+            };
+
+            self.decide(key, outcome.cloned());
+        }
+        End::FixedPoint
+    }
+
+    /// Waits until the run of any candidate has ended, or until `keep_going` returns `false`.
+    fn await_run(
+        &mut self,
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> ControlFlow<()> {
+        loop {
+            if let Some((KeyedCandidate(key, _), result)) = running.poll() {
+                if let Some(outcome) = result.flatten() {
+                    self.trials.add_outcome(key, outcome);
+                }
+                return ControlFlow::Continue(());
+            }
+            if !keep_going(self.shrinker.smallest()) {
+                return ControlFlow::Break(());
+            }
+        }
+    }
+
+    /// Accepts or rejects the current candidate, given what its run has shown.
+    fn decide(&mut self, key: u64, outcome: Option<Failed>) {
+        let candidate = self.shrinker.candidate().expect("there is a candidate");
+        let failed = outcome.filter(|failed| {
+            let candidate = &as_played(candidate, &failed.clues);
+            let subject = Subject {
+                scenario: candidate,
+                lost_after_wipes: failed.lost_after_wipes.as_deref(),
+                record: &failed.clues.record,
+            };
+
+            // A candidate without faults is its own control, and no later candidate could get them back.
+            let is_strict = |control: &Control| {
+                self.strict_controls.contains(control)
+                    || (*control == Control::NeedsFaults && !has_faults(candidate))
+            };
+            Control::ALL.into_iter().filter(is_strict).all(|control| self.controls.is_met(control, subject))
+        });
+
+        if self.decided.insert(key) {
+            let length =
+                if self.streak.is_accepting == failed.is_some() { self.streak.length + 1 } else { 1 };
+            self.streak = Streak { is_accepting: failed.is_some(), length };
+        }
+
+        let Some(Failed { clues, lost_after_wipes }) = failed else {
+            return self.shrinker.reject();
+        };
+
+        let clues = clues.with_keys(self.search.protocol, candidate);
+        self.shrinker.accept_with(clues);
+        self.accepted.push(Checkpoint { shrinker: self.shrinker.clone(), lost_after_wipes });
+    }
+
+    /// Returns the current candidate, and those that follow if the decisions go on as they did.
+    ///
+    /// A batch looks no further ahead than the streak is long.
+    /// Filling all threads would waste most runs, since a wrong prediction voids the rest.
+    fn predict_candidates(&self) -> Vec<(u64, Candidate)> {
+        let is_program = self.shrinker.smallest().program.is_some();
+        let head_start = if is_program { PROGRAM_HEAD_START } else { 0 };
+        let size = self.search.jobs.clamp(1, self.streak.length + 1 + head_start);
+
+        // Most candidates of a program are rejected.
+        let expects_acceptance = self.streak.is_accepting && (!is_program || self.streak.length >= 2);
+        let mut lookahead = self.shrinker.clone();
+        let mut batch = Vec::new();
+        while let Some(candidate) = &lookahead.candidate {
+            let key = candidate.to_key();
+            let is_accepted = match self.trials.outcome(key) {
+                Some(outcome) => outcome.is_some(),
+                None => {
+                    if batch.iter().all(|(other, _)| *other != key) {
+                        batch.push((key, candidate.clone()));
+                    }
+                    expects_acceptance
+                }
+            };
+
+            if batch.len() == size {
+                break;
+            }
+
+            if is_accepted {
+                lookahead.accept_with(lookahead.clues.predict(lookahead.smallest(), &candidate.scenario));
+            } else {
+                lookahead.reject();
+            }
+        }
+        batch
+    }
+
+    /// Runs the smallest scenario in full, side by side with its controls. Returns its summary if all is
+    /// well. Otherwise returns to an earlier scenario, from which the search goes on more carefully.
+    fn check_result(&mut self) -> Result<Option<FullRun>, SearchError> {
+        let checkpoint = self.accepted.last().expect("the original scenario stays");
+        let subject = checkpoint.subject();
+        let is_original = self.accepted.len() == 1;
+        let controls = Control::ALL.into_iter().filter(|_| !is_original);
+
+        // The caller checks a program for determinism. If it failed that check, one of two runs has to fail.
+        let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };
+        let tasks: Vec<_> = controls.map(Task::Control).chain((0..run_count).map(Task::Run)).collect();
+        let check = |(): &mut (), task: &Task| match *task {
+            Task::Control(control) => Some(Check::Control(control, self.controls.is_met(control, subject))),
+            Task::Run(index) => Some(Check::Run(Box::new(self.run_in_full(subject.scenario, index)))),
+        };
+
+        let mut runs = Vec::new();
+        let workers = &mut vec![(); self.search.jobs.max(1)];
+        let missed = run_in_order(tasks.iter(), workers, check, |check| match check {
+            Check::Control(control, false) => ControlFlow::Break(control),
+            Check::Control(_, true) => ControlFlow::Continue(()),
+            Check::Run(run) => {
+                runs.push(*run);
+                ControlFlow::Continue(())
+            }
+        });
+
+        if let Some(control) = missed {
+            self.strict_controls.push(control);
+            self.return_to(|state, checkpoint| state.controls.is_met(control, checkpoint.subject()));
+            return Ok(None);
+        }
+
+        let runs: Vec<FullRun> =
+            runs.into_iter().collect::<Result<_, _>>().map_err(SearchError::Unreadable)?;
+        let digests = [runs[0].0.digest, runs[runs.len() - 1].0.digest];
+        if digests[0] != digests[1] && subject.scenario.program.is_none() {
+            return Err(SearchError::NotDeterministic(digests));
+        }
+        if let Some(run) = runs.into_iter().find(|(run, _)| self.symptom.is_shown_by(subject.scenario, run)) {
+            return Ok(Some(run));
+        }
+        if is_original || !self.trials.restore_settling(&self.decided) {
+            return Err(SearchError::NotDeterministic(digests));
+        }
+
+        self.return_to(|state, checkpoint| {
+            let scenario = checkpoint.shrinker.smallest();
+            state.symptom.is_shown_by(scenario, &state.symptom.run(state.search.protocol, scenario))
+        });
+        Ok(None)
+    }
+
+    /// Runs a scenario as it will be read from its file. `index` counts the runs of this scenario.
+    fn run_in_full(&self, scenario: &Scenario, index: usize) -> Result<FullRun, ScenarioError> {
+        let protocol = self.search.protocol;
+        let scenario = read(protocol, "the smaller scenario", &scenario.to_concise_json())?;
+        let run = || {
+            let mut timeline = Timeline::default();
+            timeline.packets = self.search.packet_reader.map(|new_reader| new_reader());
+            let summary = match index {
+                // The second run of a built-in protocol is needed only for its digest.
+                1.. if scenario.program.is_none() => protocol.run(&scenario, None, None),
+                _ => run_with_stories(protocol, &scenario, Some(&mut timeline)),
+            };
+            (summary, timeline)
+        };
+
+        // A signal ends only the runs that are in progress.
+        Ok(Some(run()).filter(|(summary, _)| !is_interrupted(summary)).unwrap_or_else(run))
+    }
+
+    /// Goes back to an accepted scenario that is sound, or else to the original.
+    /// The steps double, because earlier scenarios cost more to check.
+    fn return_to(&mut self, is_sound: impl Fn(&Self, &Checkpoint) -> bool) {
+        for step in (0..).map(|exponent| 1_usize << exponent) {
+            self.accepted.truncate(self.accepted.len().saturating_sub(step).max(1));
+            let checkpoint = &self.accepted[self.accepted.len() - 1];
+            if self.accepted.len() == 1 || is_sound(self, checkpoint) {
+                self.shrinker = checkpoint.shrinker.clone();
+                return;
+            }
+        }
+    }
+}

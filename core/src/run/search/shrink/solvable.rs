@@ -1,0 +1,152 @@
+//! Checks that a correct node could pass a smaller scenario.
+//!
+//! Shrinking can produce scenarios that every protocol fails: the topology is split, a permanent partition
+//! isolates the only request, or the remaining nodes have no majority. Such a scenario says nothing about the
+//! tested node.
+
+use crate::base::id::NodeId;
+use crate::base::ratio::Chance;
+use crate::base::time::Span;
+use crate::base::topology::Adjacency;
+use crate::run::search::protocol::{Protocol, read};
+use crate::scenario::document::Raw;
+use crate::scenario::expect::Expect;
+use crate::scenario::{Choice, Scenario};
+use crate::sim::fault::FaultKind;
+use crate::sim::network::{LinkOverride, Override};
+use crate::workload::Verdict;
+
+/// A protocol that serves the same workload and passes the original scenario, as an example of a correct
+/// node.
+#[derive(Clone)]
+pub struct Reference<'a> {
+    protocol: &'a dyn Protocol,
+    /// The name and the settings of `protocol`, as they appear in a scenario.
+    choice: Choice,
+}
+
+impl<'a> Reference<'a> {
+    /// Uses the protocol `name`, with its default settings, as the reference.
+    /// Returns `None` if it does not pass `failing` either.
+    pub fn new(protocol: &'a dyn Protocol, name: &str, failing: &Scenario) -> Option<Reference<'a>> {
+        Reference::unchecked(protocol, name, failing).filter(|reference| reference.passes(failing))
+    }
+
+    /// Like [`new`](Reference::new), but runs nothing.
+    /// Returns `None` if the scenario is not valid for the protocol.
+    pub(super) fn unchecked(
+        protocol: &'a dyn Protocol,
+        name: &str,
+        failing: &Scenario,
+    ) -> Option<Reference<'a>> {
+        let choice = Choice { name: name.to_owned(), config: Raw("{}".to_owned()) };
+        let scenario = Scenario { protocol: choice, expect: Expect::default(), ..failing.clone() };
+        let choice = read(protocol, "the reference", &scenario.to_concise_json()).ok()?.protocol;
+        Some(Reference { protocol, choice })
+    }
+
+    /// Returns whether the protocol passes a scenario.
+    pub fn passes(&self, scenario: &Scenario) -> bool {
+        let scenario =
+            Scenario { protocol: self.choice.clone(), expect: Expect::default(), ..scenario.clone() };
+        self.protocol.run_without_digest(&scenario).verdict == Verdict::Pass
+    }
+}
+
+/// Returns whether the topology is a connected graph, not counting links with permanent 100% loss.
+pub(super) fn is_connected(scenario: &Scenario) -> bool {
+    let members = scenario.members();
+    let neighbours =
+        scenario.explicit_adjacency().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
+    let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
+    let is_usable = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
+    let mut reached = vec![false; members.id_count() as usize];
+    let mut stack: Vec<NodeId> = members.iter().take(1).collect();
+    let mut unreached_count = members.present_count();
+    while let Some(node) = stack.pop() {
+        if std::mem::replace(&mut reached[node.index()], true) {
+            continue;
+        }
+
+        unreached_count -= 1;
+        let mut visit = |peer: NodeId| {
+            if !reached[peer.index()] && is_usable(node, peer) {
+                stack.push(peer);
+            }
+        };
+
+        // `None` means that all other nodes are neighbours.
+        match neighbours.neighbours_of(node) {
+            None if dead.is_empty() => return true,
+            None => {
+                for node in members.iter() {
+                    visit(node);
+                }
+            }
+            Some(peers) => {
+                for peer in peers {
+                    visit(*peer);
+                }
+            }
+        }
+    }
+    unreached_count == 0
+}
+
+/// Returns the link overrides with 100% loss that never end.
+pub(crate) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
+    let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
+    let permanent = permanent.filter_map(|fault| match &fault.fault {
+        FaultKind::Link(change) => Some(change),
+        _ => None,
+    });
+    scenario.network.links.iter().chain(permanent).filter(|change| change.loss == Some(Chance::ALWAYS))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::gossip::Gossip;
+    use crate::run::of;
+
+    fn scenario(extra: &str) -> Scenario {
+        let text = format!(
+            r#"{{ "name": "x", "nodes": 4, "protocol": {{ "gossip": {{}} }}, "settle": "2s",
+                "workload": {{ "broadcast": {{ "time_limit": "4s" }} }},
+                "operations": [{{ "at": "1s", "node": "n0", "request": {{ "type": "broadcast", "message": 1 }} }}] {extra} }}"#
+        );
+        read(of::<Gossip>(), "a scenario", &text).unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    #[test]
+    fn nodes_are_connected_over_neighbours_with_working_links() {
+        let all_dead = r#""network": { "links": [{ "loss": 1 }] }"#;
+        let one_dead = r#""network": { "links": [{ "between": [["n1"], ["n2"]], "loss": 1 }] }"#;
+        for (extra, expected) in [
+            ("", true),
+            (r#", "topology": "line""#, true),
+            (r#", "topology": "line", "absent": ["n3"]"#, true),
+            (r#", "topology": "line", "absent": ["n1"]"#, false),
+            (r#", "topology": "total", "absent": ["n1"]"#, true),
+            (r#", "edges": [["n0", "n1"], ["n2", "n3"]]"#, false),
+            (&format!(r#", "topology": "line", {one_dead}"#), false),
+            (&format!(r#", "topology": "ring", {one_dead}"#), true),
+            (&format!(r#", "topology": "total", {one_dead}"#), true),
+            (&format!(r#", "topology": "total", {all_dead}"#), false),
+        ] {
+            assert_eq!(is_connected(&scenario(extra)), expected, "{extra}");
+        }
+    }
+
+    #[test]
+    fn a_reference_passes_only_what_a_correct_node_can_pass() {
+        let cut = |at: &str| {
+            scenario(&format!(
+                r#", "faults": [{{ "at": "{at}", "for": "ever", "fault": {{ "partition": [["n0"], ["rest"]] }} }}]"#
+            ))
+        };
+        let reference = Reference::new(of::<Gossip>(), "gossip", &cut("3s")).unwrap();
+        assert!(reference.passes(&cut("2s")) && !reference.passes(&cut("1s")));
+        assert!(Reference::new(of::<Gossip>(), "gossip", &cut("1s")).is_none());
+    }
+}

@@ -1,0 +1,189 @@
+//! Runs the candidates of a search, and remembers what each has shown, so that none is run twice.
+
+use std::ops::ControlFlow;
+use std::sync::Mutex;
+
+use super::aims::Candidate;
+use super::clues::Clues;
+use super::controls::has_faults;
+use super::reason::{Symptom, lost_after_wipes};
+use super::solvable::is_connected;
+use crate::base::hash::{IndexMap, IndexSet, stable_hash};
+use crate::base::thread_pool::{lock, run_in_order};
+use crate::base::time::Span;
+use crate::base::value::Value;
+use crate::run::execution::abandonment::has_abandoned_run;
+use crate::run::judging::Summary;
+use crate::run::search::protocol::Protocol;
+use crate::scenario::Scenario;
+use crate::workload::Verdict;
+use crate::workload::problem_kind::ProblemKind;
+
+/// Minimum time that a candidate may run past its storm, if the failure is one that stops a run, such as a
+/// broken invariant.
+const MIN_OVERTIME: Span = Span::from_millis(250);
+
+/// What the run of a failing candidate has shown.
+#[derive(Clone, Debug)]
+pub(super) struct Failed {
+    pub(super) clues: Clues,
+    /// The values that were lost, if the run wiped a disk.
+    pub(super) lost_after_wipes: Option<Vec<Value>>,
+}
+
+/// Identifies a scenario among those of one search.
+pub(super) fn key_of(scenario: &Scenario) -> u64 {
+    stable_hash(&serde_json::to_string(scenario).expect("a scenario can be written as JSON"))
+}
+
+/// Returns whether a signal has ended a run, whose outcome then means nothing.
+pub(super) fn is_interrupted(summary: &Summary) -> bool {
+    summary.problems.iter().any(|problem| ProblemKind::of(problem) == Some(ProblemKind::Interrupted))
+}
+
+/// Whether scenarios without faults have passed, by their keys.
+/// Such a scenario can be both a candidate and the control of another.
+pub(super) type FaultFreeVerdicts = Mutex<IndexMap<u64, bool>>;
+
+/// The runs of candidates.
+pub(super) struct Trials<'a> {
+    pub(super) runner: CandidateRunner<'a>,
+    /// The result of each candidate that was run, by its key. `None` if it did not reproduce the failure.
+    outcomes: IndexMap<u64, Option<Failed>>,
+}
+
+/// What a thread needs to run a candidate.
+#[derive(Clone)]
+pub(super) struct CandidateRunner<'a> {
+    protocol: &'a dyn Protocol,
+    symptom: &'a Symptom,
+    fault_free: &'a FaultFreeVerdicts,
+    /// How often a candidate must fail.
+    /// A program that is not deterministic must fail twice, so that no candidate is accepted by chance.
+    required_failures: usize,
+    /// Whether the topology of the original scenario is connected. Then no candidate may split it.
+    is_connected: bool,
+    /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to
+    /// settle.
+    short_settle: Option<Span>,
+}
+
+impl<'a> Trials<'a> {
+    pub(super) fn new(
+        protocol: &'a dyn Protocol,
+        symptom: &'a Symptom,
+        fault_free: &'a FaultFreeVerdicts,
+        failing: &Scenario,
+        summary: &Summary,
+        required_failures: usize,
+    ) -> Trials<'a> {
+        let has_citations = summary.evidence().is_some_and(|evidence| !evidence.operations.is_empty());
+        let short_settle = if summary.has_only_eventual_problems() && failing.program.is_none() {
+            None
+        } else if has_citations && !summary.stats.final_answers.has_final_request() {
+            // A run goes on until its last request has ended.
+            Some(Span::ZERO)
+        } else if summary.stopped_at_failure() {
+            // In a changed scenario the same event may come somewhat later.
+            let slack = Span::from_millis(summary.ended.as_nanos() / 8_000_000).max(MIN_OVERTIME);
+            Some(summary.ended.since(summary.storm_end) + slack)
+        } else if failing.system.is_some() {
+            // Without final requests a system settles during its checks, and may fail then.
+            None
+        } else {
+            is_independent_of_settling(summary).then_some(Span::ZERO)
+        };
+
+        // The checks of a system judge it when it has settled.
+        let is_of_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+        let short_settle = short_settle.filter(|settle| *settle < failing.settle && !is_of_check);
+        let runner = CandidateRunner {
+            protocol,
+            symptom,
+            fault_free,
+            required_failures,
+            is_connected: is_connected(failing),
+            short_settle,
+        };
+
+        Trials { runner, outcomes: IndexMap::default() }
+    }
+
+    /// From now on, runs candidates with their whole time to settle.
+    /// Returns `false` if they were already run so.
+    ///
+    /// Only the rejections that are `decided` stay, since which others are known depends on the threads.
+    pub(super) fn restore_settling(&mut self, decided: &IndexSet<u64>) -> bool {
+        let was_short = self.runner.short_settle.take().is_some();
+        if was_short {
+            self.outcomes.retain(|key, outcome| outcome.is_none() && decided.contains(key));
+        }
+        was_short
+    }
+
+    /// Returns the outcome of a candidate, or `None` if it has not been tried.
+    pub(super) fn outcome(&self, key: u64) -> Option<Option<&Failed>> {
+        self.outcomes.get(&key).map(Option::as_ref)
+    }
+
+    /// Runs the candidates in parallel. Each comes with its key.
+    pub(super) fn run_all(&mut self, candidates: &[(u64, Candidate)]) {
+        let mut outcomes = Vec::new();
+        let run = |(): &mut (), (key, candidate): &(u64, Candidate)| {
+            Some((*key, self.runner.run(*key, candidate)?))
+        };
+        run_in_order(candidates.iter(), &mut vec![(); candidates.len()], run, |outcome| {
+            outcomes.push(outcome);
+            ControlFlow::<()>::Continue(())
+        });
+        self.outcomes.extend(outcomes);
+    }
+
+    pub(super) fn add_outcome(&mut self, key: u64, outcome: Option<Failed>) {
+        self.outcomes.insert(key, outcome);
+    }
+}
+
+impl CandidateRunner<'_> {
+    /// Returns the outcome of a candidate, or `None` if its run was interrupted or abandoned.
+    pub(super) fn run(&self, key: u64, candidate: &Candidate) -> Option<Option<Failed>> {
+        let Candidate { scenario: candidate, anchors } = candidate;
+        // A system runs all the same, because later candidates need its probe.
+        let has_passed_as_control =
+            candidate.system.is_none() && lock(self.fault_free).get(&key) == Some(&true);
+        if has_passed_as_control || (self.is_connected && !is_connected(candidate)) {
+            return Some(None);
+        }
+
+        let shortened = self.short_settle.map(|settle| Scenario { settle, ..candidate.clone() });
+        let mut failed = None;
+        for _ in 0..self.required_failures {
+            let (summary, clues) =
+                self.symptom.run_with_clues(self.protocol, shortened.as_ref().unwrap_or(candidate), anchors);
+            if is_interrupted(&summary) || has_abandoned_run() {
+                return None;
+            }
+            if shortened.is_none() && !has_faults(candidate) {
+                lock(self.fault_free).insert(key, self.symptom.is_absent_from(candidate, &summary));
+            }
+
+            let has_settled_enough = shortened.is_none() || is_independent_of_settling(&summary);
+            if !has_settled_enough || !self.symptom.is_shown_by(candidate, &summary) {
+                return Some(None);
+            }
+
+            failed = Some(Failed { clues, lost_after_wipes: lost_after_wipes(&summary) });
+        }
+        Some(failed)
+    }
+}
+
+/// Returns whether a run has failed regardless of what happens while the cluster settles: the failure stopped
+/// it, or nothing is checked at its end.
+fn is_independent_of_settling(summary: &Summary) -> bool {
+    let is_invariant = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Invariant);
+    summary.stopped_at_failure()
+        || (summary.verdict == Verdict::Fail
+            && !summary.stats.final_answers.has_final_request()
+            && !is_invariant)
+}

@@ -1,0 +1,129 @@
+//! Looks for a shorter walk with the same failure, before the shrinker begins.
+//!
+//! Random draws depend on the time, so without one fault all later elections differ, and the shrinker's
+//! faults at fixed times miss them. Turns wait for their steps instead, and thousands can be tried in a
+//! second.
+
+use super::rarity::Rarity;
+use super::walker::{Cue, Guide, Turn};
+use super::{Walker, Walks};
+use crate::base::rng::{Key, Stream};
+use crate::run::judging::Summary;
+use crate::run::search::protocol::Protocol;
+use crate::scenario::Scenario;
+use crate::sim::script::scale;
+use crate::workload::Verdict;
+
+/// The number of faults that the shrinker handles well by itself.
+const FEW_FAULTS: usize = 4;
+
+/// Above this number of faults, new walks are tried, too. A long one may depend on luck that no part of it
+/// has.
+const MANY_FAULTS: usize = 10;
+
+/// The events after which the search gives up, for each fault of the best walk, and in all.
+const PATIENCE_EVENTS: u64 = 60_000;
+const MAX_EVENTS: u64 = 30_000_000;
+
+/// A walk whose whole run fails.
+#[derive(Clone, Debug)]
+pub struct FailingWalk {
+    walks: Walks,
+    key: Key,
+    turns: Vec<Turn>,
+    fault_count: usize,
+    fingerprint: String,
+}
+
+impl FailingWalk {
+    /// Returns `None` if the run of the walk's scenario passes.
+    pub(super) fn new(
+        walks: &Walks,
+        key: Key,
+        turns: Vec<Turn>,
+        scenario: &Scenario,
+        summary: &Summary,
+    ) -> Option<FailingWalk> {
+        let fingerprint = summary.fingerprint(scenario)?;
+        let fault_count = scenario.faults.len() - walks.scenario.faults.len();
+        Some(FailingWalk { walks: walks.clone(), key, turns, fault_count, fingerprint })
+    }
+
+    /// Returns the scenario of a walk with fewer faults that fails for the same reason, if it finds one.
+    /// It stops early if `keep_going` returns false.
+    pub fn shorten(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<Scenario> {
+        let base = &self.walks.scenario;
+        let mut runs = protocol.trials(base);
+        let stream = &mut self.key.with(3).stream();
+        let mut rarity = Rarity::default();
+        let mut best_key = self.key;
+        let mut best_turns = self.turns.clone();
+        let mut best_count = self.fault_count;
+        let mut best = None;
+        let mut event_count = 0;
+        let mut improved_at = 0;
+        while best_count > FEW_FAULTS
+            && event_count < MAX_EVENTS.min(improved_at + PATIENCE_EVENTS * best_count as u64)
+            && keep_going()
+        {
+            let is_new = best_count > MANY_FAULTS && stream.below(3) > 0;
+            let key = if is_new { self.key.with(stream.next_word()) } else { best_key };
+            let candidate = if is_new { Vec::new() } else { draw_candidate(&best_turns, stream) };
+            let guide = if is_new {
+                Guide::Rarity { rarity: &mut rarity, max_turns: best_count }
+            } else {
+                Guide::Turns(&candidate)
+            };
+            let mut walker = Walker::new(&self.walks, key, guide);
+            let screening = runs.screen_walk(&mut walker)?;
+            event_count += super::START_EVENTS + screening.event_count;
+
+            let (walk, turns) = walker.finish();
+            let size = (walk.faults.len(), turns.len());
+            if screening.verdict != Verdict::Fail || size > (best_count, best_turns.len()) {
+                continue;
+            }
+
+            let scenario = walk.to_scenario(protocol, base);
+            let summary = protocol.run_for(&scenario, &[]);
+            event_count += summary.counters.events;
+            if summary.fingerprint(&scenario).as_ref() != Some(&self.fingerprint) {
+                continue;
+            }
+
+            // A walk of the same size is taken, too, because other turns may be needless in it.
+            if size.0 < best_count {
+                improved_at = event_count;
+                best = Some(scenario);
+            }
+
+            best_key = key;
+            best_turns = turns;
+            best_count = size.0;
+        }
+        best
+    }
+}
+
+/// Returns the turns without some consecutive ones, and with another timing of a few others.
+fn draw_candidate(turns: &[Turn], stream: &mut Stream) -> Vec<Turn> {
+    let mut candidate = turns.to_vec();
+    if turns.is_empty() {
+        return candidate;
+    }
+
+    let max_length = (turns.len() as u64 >> stream.below(u64::from(turns.len().ilog2()) + 1)).max(1);
+    let start = if stream.below(4) == 0 { 0 } else { stream.below(turns.len() as u64) as usize };
+    let end = turns.len().min(start + 1 + stream.below(max_length) as usize);
+    candidate.drain(start..end);
+
+    for _ in 0..stream.below(3) {
+        let index = stream.below(turns.len() as u64) as usize;
+        let Some(turn) = candidate.get_mut(index) else { continue };
+        turn.wait = scale(turn.wait, stream.pick_one(&[0.5, 0.9, 1.1, 2.0]));
+        if let Cue::Step { skipped_count, .. } = &mut turn.cue {
+            *skipped_count = stream.below(*skipped_count as u64 + 2) as usize;
+        }
+    }
+    candidate
+}

@@ -1,0 +1,361 @@
+//! One walk: chooses the steps at which it takes a *turn*. A turn may end each active fault, and makes one
+//! [`Move`]. It knows no node type.
+
+use std::sync::{Arc, Mutex};
+
+use super::cluster::WalkedCluster;
+use super::moves::{Ending, Move, Targets, draw_background};
+use super::rarity::Rarity;
+use super::style::{Style, draw_share};
+use super::{Walk, Walks};
+use crate::base::id::NodeId;
+use crate::base::rng::{Key, Stream};
+use crate::base::thread_pool::lock;
+use crate::base::time::{Span, Time};
+use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::script::scale;
+use crate::sim::stepping::HandledStep;
+
+/// The greatest probability of a turn after a step. Otherwise a rare step would never go undisturbed.
+const MAX_TURN_CHANCE: f64 = 0.7;
+
+/// The number of further requests among which one for the node of a turn is looked for.
+const REQUEST_LOOKAHEAD: usize = 64;
+
+/// The greatest delay of a request, in nanoseconds. In a scenario, a request precedes the other events of its
+/// instant, but here it would follow them. So it must not meet the times of constant latencies and timers.
+const MAX_REQUEST_JITTER_NANOS: u64 = 20_000;
+
+const INSTANT: Span = Span::from_nanos(1);
+
+/// What chooses the turns of a walk.
+pub(super) enum Guide<'a> {
+    /// They are drawn, and mostly follow rare steps. There are at most so many.
+    Rarity { rarity: &'a mut Rarity, max_turns: usize },
+    /// They are those of an earlier walk with the same key.
+    Turns(&'a [Turn]),
+}
+
+/// A turn in a form that can be taken again after earlier ones were removed.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Turn {
+    pub(super) cue: Cue,
+    /// The time since the turn before.
+    pub(super) wait: Span,
+    /// All its choices are drawn from this.
+    pub(super) key: u64,
+}
+
+/// What a turn has followed.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Cue {
+    /// A step, before which so many equal ones had no turn.
+    Step { step: HandledStep, skipped_count: usize },
+    /// A time without a turn.
+    Silence,
+    /// The time for a request, which is then all that happens.
+    Request,
+}
+
+/// A fault that has not ended.
+struct ActiveFault {
+    /// Its index in the walk, and in the simulator.
+    index: usize,
+    scheduled: usize,
+    /// `None` if it lasts for the whole walk.
+    cause: Option<Move>,
+    key: u64,
+}
+
+/// A walk in progress.
+pub struct Walker<'a> {
+    guide: Guide<'a>,
+    course: Course<'a>,
+}
+
+/// The part of a walk that does not depend on its guide.
+struct Course<'a> {
+    walks: &'a Walks,
+    style: Style,
+    key: Key,
+    /// The watchdog reads it if a handler does not return.
+    walk: Arc<Mutex<Walk>>,
+    turns: Vec<Turn>,
+    /// The steps since the last turn.
+    steps: Vec<HandledStep>,
+    /// The node that has last sent several messages at once. In many protocols no other serves requests.
+    leader: Option<NodeId>,
+    active: Vec<ActiveFault>,
+    /// The indices of the requests that may still be sent, the next one last.
+    unsent: Vec<usize>,
+    /// The last instant that has been used, and that of the last turn.
+    clock: Time,
+    last_turn: Time,
+}
+
+impl<'a> Walker<'a> {
+    pub(super) fn new(walks: &'a Walks, key: Key, guide: Guide<'a>) -> Walker<'a> {
+        let course = Course {
+            walks,
+            style: Style::draw(walks, &mut key.stream()),
+            key,
+            walk: Arc::default(),
+            turns: Vec::new(),
+            steps: Vec::new(),
+            leader: None,
+            active: Vec::new(),
+            unsent: Vec::new(),
+            clock: Time::ZERO,
+            last_turn: Time::ZERO,
+        };
+        Walker { guide, course }
+    }
+
+    pub(super) fn unit(&self) -> Span {
+        self.course.walks.unit
+    }
+
+    pub(crate) fn share_walk(&self) -> Arc<Mutex<Walk>> {
+        Arc::clone(&self.course.walk)
+    }
+
+    /// Takes all turns, and then ends all faults. Returns the time of that.
+    pub(super) fn run(&mut self, cluster: &mut dyn WalkedCluster) -> Time {
+        let course = &mut self.course;
+        course.begin(cluster);
+        match &mut self.guide {
+            Guide::Rarity { rarity, max_turns } => course.draw_turns(rarity, *max_turns, cluster),
+            Guide::Turns(turns) => course.repeat_turns(turns, cluster),
+        }
+        let end = course.next_instant(cluster);
+        course.end_faults(end, cluster, &|_| true);
+        end
+    }
+
+    pub(super) fn finish(self) -> (Walk, Vec<Turn>) {
+        (std::mem::take(&mut *lock(&self.course.walk)), self.course.turns)
+    }
+}
+
+impl Course<'_> {
+    /// Runs the cluster until faults may begin, and begins those that last for the whole walk.
+    fn begin(&mut self, cluster: &mut dyn WalkedCluster) {
+        let stream = &mut self.key.with(1).stream();
+        // The walks of a batch share their requests, so half of them begin further on in the list.
+        let request_count = cluster.drawn_requests().len();
+        let first =
+            if stream.below(2) == 0 { 0 } else { stream.below(1 + request_count as u64 / 2) as usize };
+        self.unsent = (first..request_count).rev().collect();
+
+        self.clock = Time::ZERO + self.walks.scenario.warmup;
+        loop {
+            self.clock = self.style.start.min(self.clock + stream.exponential(self.style.request_gap));
+            while cluster.next_step(self.clock).is_some() {}
+            if self.clock == self.style.start || cluster.is_broken() {
+                break;
+            }
+            self.send_request(None, cluster, stream);
+        }
+
+        self.last_turn = self.next_instant(cluster);
+        for fault in draw_background(self.walks, stream) {
+            self.begin_fault(self.last_turn, fault, None, 0, cluster);
+        }
+    }
+
+    fn draw_turns(&mut self, rarity: &mut Rarity, max_turns: usize, cluster: &mut dyn WalkedCluster) {
+        let Style { step_count, turn_chance, request_gap, patience, .. } = self.style;
+        let stream = &mut self.key.with(2).stream();
+        let mut next_request = self.clock + scale(request_gap, draw_share(stream));
+        let mut forced_turn = self.clock + patience;
+        for _ in 0..step_count {
+            let deadline = next_request.min(forced_turn);
+            let mut to_chance =
+                |step: HandledStep| MAX_TURN_CHANCE.min(turn_chance * rarity.weigh(step.kind));
+            let cue = match self.next_step(deadline, cluster) {
+                _ if self.is_over(cluster) || self.turns.len() >= max_turns => return,
+                Some(step) if draw_share(stream) < to_chance(step) => self.to_cue(step),
+                Some(_) => continue,
+                None if deadline == next_request => Cue::Request,
+                None => Cue::Silence,
+            };
+
+            self.take_turn(cue, stream.next_word(), cluster);
+            if matches!(cue, Cue::Request) {
+                next_request = self.clock + stream.exponential(request_gap);
+            } else {
+                forced_turn = self.clock + scale(patience, 0.5 + draw_share(stream));
+            }
+        }
+    }
+
+    /// Takes each turn after the step that it has followed. If that does not come, it is taken a little
+    /// later.
+    fn repeat_turns(&mut self, turns: &[Turn], cluster: &mut dyn WalkedCluster) {
+        for turn in turns {
+            let mut cue = turn.cue;
+            let mut deadline = self.last_turn + turn.wait;
+            if matches!(cue, Cue::Step { .. }) {
+                deadline = deadline + turn.wait + scale(self.walks.unit, 0.3);
+            }
+
+            while let Some(step) = self.next_step(deadline, cluster) {
+                if let Cue::Step { step: awaited, skipped_count } = cue
+                    && awaited == step
+                    && self.steps.iter().filter(|earlier| **earlier == step).count() > skipped_count
+                {
+                    cue = self.to_cue(step);
+                    break;
+                }
+            }
+
+            if self.is_over(cluster) {
+                return;
+            }
+
+            self.take_turn(cue, turn.key, cluster);
+        }
+
+        // The last fault may need some time to do its harm.
+        let deadline =
+            self.clock + scale(self.walks.unit, draw_share(&mut self.key.with(turns.len() as u64).stream()));
+        while self.next_step(deadline, cluster).is_some() {}
+    }
+
+    fn is_over(&self, cluster: &dyn WalkedCluster) -> bool {
+        cluster.is_broken() || self.clock >= self.walks.period.end
+    }
+
+    /// Returns the next step, or `None` if the deadline or the end of the period comes first.
+    fn next_step(&mut self, deadline: Time, cluster: &mut dyn WalkedCluster) -> Option<HandledStep> {
+        let deadline = deadline.min(self.walks.period.end);
+        let step = cluster.next_step(deadline);
+        self.steps.extend(step);
+        self.leader = step.filter(|step| step.is_multicast).map(|step| step.node).or(self.leader);
+        if step.is_none() && !cluster.is_broken() {
+            self.clock = self.clock.max(deadline);
+        }
+
+        let is_awaiting = |fault: &ActiveFault| fault.cause == Some(Move::AwaitTimer);
+        if step.is_none_or(|step| step.is_timer) && self.active.iter().any(is_awaiting) {
+            let at = self.next_instant(cluster);
+            self.end_faults(at, cluster, &is_awaiting);
+        }
+        step
+    }
+
+    fn to_cue(&self, step: HandledStep) -> Cue {
+        Cue::Step { step, skipped_count: self.steps.iter().filter(|earlier| **earlier == step).count() - 1 }
+    }
+
+    /// Returns an instant after all events so far, so that a scenario with its faults has the same order.
+    fn next_instant(&mut self, cluster: &dyn WalkedCluster) -> Time {
+        self.clock = self.clock.max(cluster.now()) + INSTANT;
+        self.clock
+    }
+
+    fn take_turn(&mut self, cue: Cue, key: u64, cluster: &mut dyn WalkedCluster) {
+        let at = self.next_instant(cluster);
+        self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key });
+        self.last_turn = at;
+        self.steps.clear();
+
+        let stream = &mut Key::new(key, "turn").stream();
+        if matches!(cue, Cue::Request) {
+            return self.send_request(self.leader.filter(|_| self.style.asks_leader), cluster, stream);
+        }
+
+        let chosen = stream.pick_one(&self.style.moves);
+        let mut targets = self.draw_targets(cue, stream);
+        if chosen == Move::Wipe {
+            targets.node = self.style.wiped;
+        }
+
+        // Each pair of a turn and a fault has its own draw, so removing a turn changes no other.
+        let end_chance = self.style.end_chance;
+        self.end_faults(at, cluster, &|fault| match fault.cause.map(Move::ending) {
+            Some(Ending::AtSomeTurn) => {
+                draw_share(&mut Key::new(key, "end").with(fault.key).stream()) < end_chance
+            }
+            Some(Ending::WhenReplaced | Ending::AtTimer) => fault.cause == Some(chosen),
+            Some(Ending::AtOnce) | None => false,
+        });
+
+        if let Some(fault) = chosen.draw_fault(self.walks, targets, stream) {
+            self.begin_fault(at, fault, Some(chosen), key, cluster);
+        }
+
+        if chosen.ending() == Ending::AtOnce {
+            let end = self.next_instant(cluster);
+            self.end_faults(end, cluster, &|fault| fault.cause == Some(chosen));
+        }
+
+        let burst_size = if chosen == Move::Burst { 1 + stream.below(self.style.burst_size) } else { 0 };
+        for _ in 0..burst_size + u64::from(draw_share(stream) < self.style.request_chance) {
+            let leader = self.leader.filter(|_| self.style.asks_leader);
+            self.send_request(leader.or(Some(targets.node)), cluster, stream);
+        }
+    }
+
+    fn draw_targets(&self, cue: Cue, stream: &mut Stream) -> Targets {
+        let nodes = &self.walks.nodes;
+        let random = stream.pick_one(nodes);
+        let (node, peer) = match (cue, stream.below(4)) {
+            (Cue::Step { step, .. }, 0 | 1) => (step.node, step.sender),
+            (Cue::Step { step, .. }, 2) => (step.sender, step.node),
+            _ => (random, random),
+        };
+
+        let distance = 1 + stream.below(nodes.len().max(2) as u64 - 1) as usize;
+        let other = nodes[(nodes.partition_point(|other| *other < node) + distance) % nodes.len()];
+        let keeps_peer = stream.below(3) > 0 && peer != node;
+        Targets { node, peer: if keeps_peer { peer } else { other } }
+    }
+
+    fn begin_fault(
+        &mut self,
+        at: Time,
+        fault: FaultKind,
+        cause: Option<Move>,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+    ) {
+        let mut walk = lock(&self.walk);
+        let scheduled = cluster.begin_fault(at, fault.clone());
+        self.active.push(ActiveFault { index: walk.faults.len(), scheduled, cause, key });
+        walk.faults.push(Fault { at, lasts: None, fault });
+    }
+
+    fn end_faults(&mut self, at: Time, cluster: &mut dyn WalkedCluster, ends: &dyn Fn(&ActiveFault) -> bool) {
+        for ended in self.active.extract_if(.., |fault| ends(fault)) {
+            cluster.end_fault(ended.scheduled, at);
+            let fault = &mut lock(&self.walk).faults[ended.index];
+            fault.lasts = Some(at.since(fault.at));
+        }
+    }
+
+    /// Sends one of the next requests, to this node if any is for it.
+    /// A walk is never ahead of the scenario's own load, so its rate is at most that.
+    fn send_request(&mut self, node: Option<NodeId>, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
+        let at = self.clock + Span::from_nanos(1 + stream.below(MAX_REQUEST_JITTER_NANOS));
+        let drawn = cluster.drawn_requests();
+        let mut walk = lock(&self.walk);
+        if drawn.get(walk.requests.len()).is_none_or(|(due, _)| *due > at) {
+            return;
+        }
+
+        let mut next = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
+        let may_send = |position: &usize| cluster.may_send(self.unsent[*position]);
+        let is_for_node = |position: &usize| Some(drawn[self.unsent[*position]].1) == node;
+        let Some(position) = next.clone().filter(is_for_node).find(may_send).or_else(|| next.find(may_send))
+        else {
+            return;
+        };
+
+        // A scenario lists its requests in their order, while faults need not wait for them.
+        let at = walk.requests.last().map_or(at, |(last, _)| at.max(*last + INSTANT));
+        let index = self.unsent.remove(position);
+        walk.requests.push((at, index));
+        cluster.send_request(at, index);
+    }
+}

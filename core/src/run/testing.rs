@@ -1,0 +1,9 @@
+//! What a `#[test]` calls: a cluster under manual control, assertions, and a strategy for property tests.
+//! Nothing else in the core depends on it.
+
+pub(crate) mod assertions;
+pub mod cluster;
+pub(crate) mod determinism;
+#[cfg(any(test, feature = "proptest"))]
+pub mod strategy;
+pub(crate) mod test_failure;

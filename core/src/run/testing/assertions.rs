@@ -1,0 +1,135 @@
+//! Assertions about whole scenarios, for tests of your own node. They need no feature and no other crate.
+
+use std::ops::Range;
+
+use super::cluster::or_panic;
+use super::determinism::check_scenario;
+use super::test_failure::{describe_failure, describe_verdict, explain, is_failure, type_in_code};
+use crate::node::Node;
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::search::explicit::explicit;
+use crate::run::search::protocol::{Protocol, of, read};
+use crate::run::search::shrink::search::shrink_in_test;
+use crate::scenario::Scenario;
+use crate::scenario::variation::with_random_rare_paths;
+use crate::workload::{Verdict, Workload};
+
+/// Runs a scenario with each of the seeds, and asserts that no run fails or misses a bound in `expect`.
+/// Each seed also draws the [rare paths](crate::node::Context::rare_path) of its run.
+///
+/// ```
+/// # use rumormill_core as rumormill;
+/// use rumormill::protocol::gossip::Gossip; // or a node of your own
+///
+/// let scenario = r#"{
+///     "name": "storm", "nodes": 5, "protocol": { "gossip": {} },
+///     "workload": { "broadcast": { "rate": 10.0, "time_limit": "5s" } },
+///     "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "1s" }
+/// }"#;
+/// rumormill::run::assert_seeds_pass::<Gossip>(scenario, 0..20);
+/// ```
+///
+/// # Panics
+/// - If a run fails.
+///   It is shrunk, and saved in `failures/`. The message has its diagram, and a test that repeats it.
+/// - If most runs prove nothing, for example because no request was acknowledged.
+/// - If the nodes are not deterministic, which is checked with the first seed and with one that fails.
+/// - If the text is not a valid scenario for the node, or there are no seeds.
+#[track_caller]
+pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Range<u64>) {
+    let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+    or_panic(check_seeds(of::<N>(), &type_in_code::<N>(), with_random_rare_paths(scenario), seeds));
+}
+
+/// Runs a saved failure once, and asserts that it no longer fails.
+/// A test that fails prints a call of this function.
+///
+/// A shrunk run may be too small to prove anything after the fix. That counts as fixed, too.
+///
+/// # Panics
+/// If the run fails or misses a bound, whatever verdict it expects.
+/// Also if the text is not a valid scenario for the node.
+#[track_caller]
+pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
+    let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+    // This run is not quiet, so that RUST_BACKTRACE=1 shows the stack of a node that panics.
+    let summary = of::<N>().run_without_digest(&scenario);
+    if is_failure(&scenario, &summary) {
+        let _quiet = QuietThread::begin();
+        // Only a quiet run knows the location of a panic.
+        let summary = of::<N>().run_without_digest(&scenario);
+        let explanation = explain(of::<N>(), &scenario, &summary);
+        panic!("the run still fails.\n\n{explanation}");
+    }
+}
+
+/// Returns the message for the first seed that fails. Otherwise prints what the pass leaves out.
+#[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
+fn check_seeds(
+    protocol: &dyn Protocol,
+    node_type: &str,
+    mut scenario: Scenario,
+    seeds: Range<u64>,
+) -> Result<(), String> {
+    if seeds.is_empty() {
+        return Err(format!("there are no seeds in {seeds:?}; write a range such as 0..100"));
+    }
+
+    let _quiet = QuietThread::begin();
+    scenario.seed = seeds.start;
+    check_scenario(protocol, &scenario)?;
+    let mut unknown = SeedCount::default();
+    let mut warned = SeedCount::default();
+    for seed in seeds.clone() {
+        scenario.seed = seed;
+        let summary = protocol.run_without_digest(&scenario);
+        if is_failure(&scenario, &summary) {
+            check_scenario(protocol, &scenario)?;
+            return Err(describe_seed(protocol, node_type, &scenario, summary));
+        } else if summary.verdict == Verdict::Unknown {
+            unknown.add(seed, || describe_verdict(&scenario, &summary));
+        } else if let Some(warning) = summary.warnings.first() {
+            warned.add(seed, || warning.clone());
+        }
+    }
+
+    let total = seeds.end - seeds.start;
+    if unknown.count > total / 2 {
+        return Err(format!("{} of {total} seeds have no verdict. {}", unknown.count, unknown.first));
+    }
+
+    for (SeedCount { count, first }, what) in [(unknown, "no verdict"), (warned, "a warning")] {
+        if count > 0 {
+            eprintln!("{count} of {total} seeds have {what}. {first}");
+        }
+    }
+    Ok(())
+}
+
+/// Shrinks the failing run of a seed, and returns its message.
+fn describe_seed(protocol: &dyn Protocol, node_type: &str, scenario: &Scenario, summary: Summary) -> String {
+    let original = explicit(protocol, scenario);
+    let (smallest, summary) = match shrink_in_test(protocol, original.clone(), u64::MAX) {
+        Some(shrunk) => (shrunk.scenario, shrunk.summary),
+        None => (original, summary),
+    };
+    let failure = describe_failure(protocol, node_type, &smallest, &summary);
+    format!("seed {} fails, and was shrunk. {failure}", scenario.seed)
+}
+
+/// The number of seeds with some result, and a text about the first of them.
+#[derive(Default)]
+struct SeedCount {
+    count: u64,
+    first: String,
+}
+
+impl SeedCount {
+    fn add(&mut self, seed: u64, describe: impl FnOnce() -> String) {
+        if self.count == 0 {
+            self.first = format!("The first is seed {seed}:\n{}", describe());
+        }
+        self.count += 1;
+    }
+}

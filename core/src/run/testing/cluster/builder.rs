@@ -1,0 +1,271 @@
+//! The settings of a cluster before it starts.
+
+use std::cell::Cell;
+use std::fmt;
+use std::marker::PhantomData;
+
+use super::journal::Journal;
+use super::{Cluster, Simulation, or_panic};
+use crate::base::byte_size::ByteSize;
+use crate::base::distribution::Distribution;
+use crate::base::ratio::Chance;
+use crate::base::time::{Span, Time};
+use crate::base::topology::Topology;
+use crate::node::Node;
+use crate::node::log::LogQueue;
+use crate::run::execution::supervision::Supervision;
+use crate::run::search::explicit::explicit_schedule;
+use crate::run::search::protocol::{of, read};
+use crate::scenario::document::Raw;
+use crate::scenario::groups::NodeGroup;
+use crate::scenario::variation::to_rare_path_switch;
+use crate::scenario::{Scenario, TopologySeed};
+use crate::sim::bandwidth::Bandwidth;
+use crate::sim::fault::Nemesis;
+use crate::sim::network::{Latency, LinkOverride};
+use crate::sim::{Setup, Sim, WhenBusy};
+use crate::workload::{Phase, Workload};
+
+/// Settings of a [`Cluster`] before it starts. They have the names and defaults of scenario files.
+#[must_use = "the cluster starts with `start`"]
+pub struct Builder<N> {
+    scenario: Scenario,
+    checks_determinism: bool,
+    node: PhantomData<fn() -> N>,
+}
+
+impl<N> fmt::Debug for Builder<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "a cluster of {} nodes that has not started", self.scenario.nodes)
+    }
+}
+
+impl<N: Node<Workload: Workload>> Builder<N> {
+    pub(super) fn new(scenario: Scenario) -> Self {
+        Builder { scenario, checks_determinism: true, node: PhantomData }
+    }
+
+    /// Turns off the second run that checks whether the nodes are deterministic.
+    pub fn once(mut self) -> Self {
+        self.checks_determinism = false;
+        self
+    }
+
+    /// Sets how long a [sync](crate::node::Context::sync) takes: a duration, or a distribution.
+    /// The default is 1 ms.
+    pub fn sync_time(mut self, time: impl Into<Latency>) -> Self {
+        self.scenario.disk.sync = time.into();
+        self
+    }
+
+    /// Sets the seed of all random choices.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.scenario.seed = seed;
+        self
+    }
+
+    /// Sets the latency of messages between nodes: a duration, or a distribution.
+    pub fn latency(mut self, latency: impl Into<Latency>) -> Self {
+        self.scenario.network.latency = latency.into();
+        self
+    }
+
+    /// Sets an extra latency that is drawn once for each pair of nodes, and added to that of every message
+    /// between them.
+    pub fn pair_latency(mut self, latency: impl Into<Latency>) -> Self {
+        self.scenario.network.pair_latency = latency.into();
+        self
+    }
+
+    /// Limits how much nodes and regions can send.
+    pub fn bandwidth(mut self, limits: Bandwidth) -> Self {
+        self.scenario.network.bandwidth = Some(limits);
+        self
+    }
+
+    /// Sets the maximum size of a message between nodes. Longer messages are dropped.
+    pub fn longest(mut self, size: ByteSize) -> Self {
+        self.scenario.network.longest = Some(size);
+        self
+    }
+
+    /// Adds a group of nodes with its own bandwidth and its own share of the [load](Builder::load).
+    pub fn group(mut self, group: NodeGroup) -> Self {
+        self.scenario.groups.push(group);
+        self
+    }
+
+    /// Sets the simulated bytes that each value adds to a message: a size, or a distribution.
+    /// Only for broadcast and g-set.
+    pub fn size(self, size: impl Into<Distribution<ByteSize>>) -> Self {
+        self.with_workload_setting("size", serde_json::json!(size.into()))
+    }
+
+    /// Sets the seed from which a random topology is drawn.
+    pub fn topology_seed(mut self, seed: TopologySeed) -> Self {
+        self.scenario.topology_seed = Some(seed);
+        self
+    }
+
+    /// Sets the latency of requests and responses between clients and nodes.
+    pub fn client_latency(mut self, latency: impl Into<Latency>) -> Self {
+        self.scenario.network.client_latency = latency.into();
+        self
+    }
+
+    /// Sets the probability that a message is lost.
+    ///
+    /// # Panics
+    /// If the probability is not from 0 to 1.
+    #[track_caller]
+    pub fn loss(mut self, probability: f64) -> Self {
+        self.scenario.network.loss = to_chance(probability);
+        self
+    }
+
+    /// Sets the probability that a message arrives twice.
+    ///
+    /// # Panics
+    /// If the probability is not from 0 to 1.
+    #[track_caller]
+    pub fn duplicate(mut self, probability: f64) -> Self {
+        self.scenario.network.duplicate = to_chance(probability);
+        self
+    }
+
+    /// Overrides the latency, loss or duplication of some links for the whole run.
+    pub fn links(mut self, links: LinkOverride) -> Self {
+        self.scenario.network.links.push(links);
+        self
+    }
+
+    /// Sets the topology that is announced to the nodes. Without it, they form a grid.
+    pub fn topology(mut self, topology: Topology) -> Self {
+        self.scenario.topology = topology;
+        self
+    }
+
+    /// Sets how long a client waits for a response.
+    pub fn timeout(mut self, timeout: Span) -> Self {
+        self.scenario.timeout = timeout;
+        self
+    }
+
+    /// Sets the protocol's configuration.
+    pub fn config(mut self, config: &N::Config) -> Self {
+        let rare_paths = self.scenario.protocol.list_rare_paths();
+        self.scenario.protocol.config = Raw::of_config(config);
+        self.scenario.protocol.set_rare_paths(&rare_paths);
+        self
+    }
+
+    /// Lets the nodes take a [rare path](crate::node::Context::rare_path) with this probability.
+    ///
+    /// # Panics
+    /// If the probability is not a number from 0 to 1.
+    #[track_caller]
+    pub fn rare_path(mut self, name: &str, probability: f64) -> Self {
+        let mut rare_paths = self.scenario.protocol.list_rare_paths();
+        rare_paths.insert(name.to_owned(), to_chance(probability));
+        self.scenario.protocol.set_rare_paths(&rare_paths);
+        self
+    }
+
+    /// Adds the load of the workload: requests per second over all clients, for a duration.
+    pub fn load(mut self, rate: f64, duration: Span) -> Self {
+        self.scenario.operations = None;
+        let time_limit = format!("{}ns", duration.as_nanos());
+        self.with_workload_setting("rate", rate.into()).with_workload_setting("time_limit", time_limit.into())
+    }
+
+    fn with_workload_setting(mut self, key: &str, value: serde_json::Value) -> Self {
+        let config = &mut self.scenario.workload.config;
+        let mut settings: serde_json::Value = serde_json::from_str(&config.0).unwrap_or_default();
+        settings[key] = value;
+        *config = Raw(settings.to_string());
+        self
+    }
+
+    /// Delays the load and the random faults, for example to let the nodes find each other.
+    pub fn warmup(mut self, length: Span) -> Self {
+        self.scenario.warmup = length;
+        self
+    }
+
+    /// Adds random faults for as long as the load lasts.
+    pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
+        self.scenario.nemesis = Some(nemesis);
+        self
+    }
+
+    /// Sets the protocol's name in scenario files.
+    /// By default it is derived from the node's type: `MyNode` becomes `my-node`.
+    pub fn protocol_name(mut self, name: &str) -> Self {
+        self.scenario.protocol.name = name.to_owned();
+        self
+    }
+
+    /// Starts the nodes.
+    ///
+    /// # Panics
+    /// If a setting is invalid. The message names it.
+    #[track_caller]
+    pub fn start(self) -> Cluster<N> {
+        let text = self.scenario.to_concise_json();
+        let validated = or_panic(read(of::<N>(), "the cluster", &text));
+        let scenario = explicit_schedule(of::<N>(), &validated);
+        let names = scenario.show_roles::<N>();
+        let mut sim = build_sim::<N>(&scenario);
+        let log = LogQueue::default();
+        sim.write_notes_to(&log);
+
+        let supervision = Supervision::of_cluster(scenario.seed);
+        sim.report_handlers_to(supervision.status());
+        sim.start_nodes();
+        Cluster {
+            sim,
+            scenario,
+            journal: Journal::new(self.checks_determinism),
+            now: Time::ZERO,
+            active_faults: Vec::new(),
+            fates: None,
+            triggers: Vec::new(),
+            invariants: N::invariants(),
+            run_failed: Cell::new(false),
+            log,
+            _names: names,
+            supervision,
+        }
+    }
+}
+
+/// Creates the simulator for a cluster that a test controls. The workload's final reads are left out.
+pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) -> Simulation<'a, N> {
+    let mut setup: Setup<N> = scenario.setup::<N>();
+    setup.operations.retain(|operation| operation.phase == Phase::Storm);
+    setup.when_busy = WhenBusy::StandIn;
+    let collector = N::Workload::witness(&setup.members);
+    let mut sim = Sim::new(setup, collector).check_serialization();
+    // The storm of such a cluster lasts as long as its test.
+    sim.set_rare_paths(to_rare_path_switch(scenario, Time::MAX));
+    sim
+}
+
+#[track_caller]
+fn to_chance(probability: f64) -> Chance {
+    let error = || format!("{probability} is not a probability; write a number from 0 to 1");
+    or_panic(Chance::new(probability).ok_or_else(error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn load_keeps_the_other_settings_of_the_workload() {
+        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": { "workers": "random" } } }"#;
+        let builder = Cluster::<crate::protocol::gossip::Gossip>::from_scenario(text);
+        let Raw(settings) = builder.load(7.5, Span::from_secs(1)).scenario.workload.config;
+        assert!(settings.contains("random") && settings.contains("7.5"), "{settings}");
+    }
+}

@@ -1,0 +1,121 @@
+//! Records the commands of a test, and replays them to check that the nodes are deterministic.
+
+use std::cell::Cell;
+
+use super::builder::build_sim;
+use super::{Cluster, FOREVER, Simulation};
+use crate::base::time::Time;
+use crate::node::log::LogQueue;
+use crate::node::{Node, RequestOf};
+use crate::run::execution::panics::{QuietThread, catch_node_panic};
+use crate::run::testing::determinism::describe_difference;
+use crate::sim::fault::FaultKind;
+use crate::sim::{Digest, Observer};
+use crate::workload::{Operation, Workload};
+
+/// A request or a fault transition that a test adds to the schedule.
+pub(super) enum Command<Q> {
+    Request(Operation<Q>),
+    BeginFault(Time, FaultKind),
+    EndFault(Time, usize),
+}
+
+/// The commands of a test, for replaying its run.
+pub(super) struct Journal<Q> {
+    /// Number of steps that the simulator has made.
+    pub(super) steps: u64,
+    /// Each command with the number of steps before it.
+    commands: Vec<(u64, Command<Q>)>,
+    /// The value of `steps` at the last determinism check.
+    checked_steps: Cell<Option<u64>>,
+    pub(super) checks_determinism: bool,
+}
+
+impl<Q> Journal<Q> {
+    pub(super) fn new(checks_determinism: bool) -> Journal<Q> {
+        Journal { steps: 0, commands: Vec::new(), checked_steps: Cell::new(None), checks_determinism }
+    }
+}
+
+impl<N: Node<Workload: Workload>> Cluster<N> {
+    /// Schedules a command and records it. Returns the index of its operation or fault.
+    pub(super) fn schedule(&mut self, command: Command<RequestOf<N>>) -> usize {
+        let index = Self::apply_command(&mut self.sim, &command);
+        self.journal.commands.push((self.journal.steps, command));
+        index
+    }
+
+    /// Adds a command to the simulator's schedule. Returns the index of its operation or fault.
+    fn apply_command(sim: &mut Simulation<'_, N>, command: &Command<RequestOf<N>>) -> usize {
+        match command {
+            Command::Request(operation) => sim.add_operation(operation.clone()),
+            Command::BeginFault(time, fault) => sim.add_fault(*time, fault.clone()),
+            Command::EndFault(time, index) => {
+                sim.end_fault_at(*index, *time);
+                *index
+            }
+        }
+    }
+
+    /// Replays the run so far, and panics if the replay has a different digest.
+    #[track_caller]
+    pub(super) fn assert_deterministic(&self) {
+        let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
+        let is_already_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
+        let node_has_panicked = self.sim.running_handler().is_some();
+        if *checks_determinism
+            && !is_already_checked
+            && !node_has_panicked
+            && self.replay(None) != self.digest()
+        {
+            panic!("{}", self.describe_nondeterminism());
+        }
+    }
+
+    pub(super) fn describe_nondeterminism(&self) -> String {
+        describe_difference(&|observer| _ = self.replay(Some(observer)))
+    }
+
+    /// Replays the journal in a fresh simulator, and returns the digest.
+    fn replay(&self, observer: Option<&mut dyn Observer>) -> Digest {
+        let mut sim = build_sim::<N>(&self.scenario);
+        if let Some(observer) = observer {
+            sim = sim.with_observer(observer);
+        }
+        self.play_journal(&mut sim);
+        sim.digest()
+    }
+
+    /// Returns a fresh simulator with its notes, which has run as far as the present one, but with the
+    /// present deviations of the scenario. It logs its sends.
+    pub(super) fn rebuild_sim(&self) -> (Simulation<'static, N>, LogQueue) {
+        let mut sim = build_sim::<N>(&self.scenario);
+        let log = LogQueue::default();
+        sim.write_notes_to(&log);
+        sim.report_handlers_to(self.supervision.status());
+        sim.log_sends();
+        self.play_journal(&mut sim);
+        self.journal.checked_steps.set(None);
+        (sim, log)
+    }
+
+    fn play_journal(&self, sim: &mut Simulation<'_, N>) {
+        let mut commands = self.journal.commands.iter().peekable();
+        // A replay that diverges may panic.
+        // Ignore the panic, because the digest already shows the divergence.
+        let _quiet = QuietThread::begin();
+        _ = catch_node_panic(|| {
+            sim.start_nodes();
+            for step in 0..self.journal.steps {
+                while let Some((_, command)) = commands.next_if(|(steps_before, _)| *steps_before == step) {
+                    Self::apply_command(sim, command);
+                }
+                sim.process_next(FOREVER);
+            }
+
+            for (_, command) in commands {
+                Self::apply_command(sim, command);
+            }
+        });
+    }
+}

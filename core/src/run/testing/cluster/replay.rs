@@ -1,0 +1,200 @@
+//! Converts a manually driven run into a scenario, which is printed if the test fails.
+
+use super::Cluster;
+use crate::base::time::{Span, Time};
+use crate::node::{LogLine, Node};
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::search::explicit::explicit;
+use crate::run::search::protocol::{Protocol, of, run_with_stories};
+use crate::run::search::shrink::search::shrink_in_test;
+use crate::run::testing::determinism::check_scenario;
+use crate::run::testing::test_failure::{describe_failure, draw_until, type_in_code};
+use crate::scenario::document::Raw;
+use crate::scenario::draw::explicit_operations;
+use crate::scenario::{Choice, Scenario};
+use crate::watch::descriptions::format_seconds;
+use crate::workload::{Verdict, Workload};
+
+/// Number of notes that are printed after a test has failed.
+const PRINTED_NOTES: usize = 20;
+
+/// Number of smaller scenarios that are tried after a test has failed.
+const MAX_SHRINK_CANDIDATES: u64 = 2_000;
+
+impl<N: Node<Workload: Workload>> Cluster<N> {
+    /// Returns a scenario that repeats the run so far, event by event, then lets the cluster settle and ends
+    /// with the final reads.
+    pub fn scenario(&self) -> Scenario {
+        const NANOS_PER_MILLI: u64 = 1_000_000;
+        let next_millisecond =
+            Time::from_nanos((self.now.as_nanos() / NANOS_PER_MILLI + 1) * NANOS_PER_MILLI);
+        let time_limit = N::Workload::time_limit(&self.scenario.workload_config::<N::Workload>());
+        let storm_end = Time::ZERO + self.scenario.warmup + time_limit;
+        let end = next_millisecond.max(storm_end);
+        let mut settings: serde_json::Value =
+            serde_json::from_str(&self.scenario.workload.config.0).unwrap_or_default();
+        settings["time_limit"] = format!("{}ms", end.as_nanos() / NANOS_PER_MILLI).into();
+
+        let workload = Choice { config: Raw(settings.to_string()), ..self.scenario.workload.clone() };
+        Scenario {
+            workload,
+            warmup: Span::ZERO,
+            operations: Some(explicit_operations(self.sim.operations())),
+            faults: self.sim.planned_faults(),
+            ..self.scenario.clone()
+        }
+    }
+
+    /// Runs [`scenario`](Cluster::scenario) to its end, and judges it.
+    ///
+    /// # Panics
+    /// If the nodes are not deterministic. The judged run would then differ from the test's run.
+    #[track_caller]
+    pub fn judge(&self) -> Summary {
+        self.assert_deterministic();
+        let _quiet = QuietThread::begin();
+        let summary = run_with_stories(of::<N>(), &self.scenario(), None);
+        self.run_failed.set(self.run_failed.get() || summary.verdict == Verdict::Fail);
+        summary
+    }
+}
+
+/// Prints the scenario if the test fails. Otherwise checks that the nodes are deterministic.
+#[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
+impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            let scenario = self.scenario();
+            let now = self.now;
+            let run_failed = self.run_failed.get() || self.sim.running_handler().is_some();
+            let checks_determinism = self.journal.checks_determinism;
+
+            // Replay on another thread. A second panic on the unwinding thread would abort the process.
+            let report = std::thread::scope(|scope| {
+                let build_report = || {
+                    if checks_determinism && let Err(difference) = check_scenario(of::<N>(), &scenario) {
+                        return format!("There is no scenario to replay: {difference}");
+                    }
+
+                    let shrunk =
+                        || shrunk_report(of::<N>(), &type_in_code::<N>(), &scenario, MAX_SHRINK_CANDIDATES);
+                    run_failed
+                        .then(shrunk)
+                        .flatten()
+                        .unwrap_or_else(|| plain_report(of::<N>(), &scenario, now))
+                };
+                scope.spawn(build_report).join().unwrap_or_default()
+            });
+
+            eprintln!("{}{report}", format_last_notes(&self.notes()));
+        } else {
+            self.assert_deterministic();
+        }
+    }
+}
+
+fn format_last_notes(notes: &[LogLine]) -> String {
+    if notes.is_empty() {
+        return String::new();
+    }
+    let format_note =
+        |note: &LogLine| format!("  {} {}: {}\n", format_seconds(note.at), note.node, note.text);
+    let lines: String = notes[notes.len().saturating_sub(PRINTED_NOTES)..].iter().map(format_note).collect();
+    format!("The last notes of the nodes:\n{lines}")
+}
+
+/// Returns the report of the smallest run that fails for the same reason. `None` if the scenario passes.
+fn shrunk_report(
+    protocol: &dyn Protocol,
+    node_type: &str,
+    scenario: &Scenario,
+    max_candidates: u64,
+) -> Option<String> {
+    let _quiet = QuietThread::begin();
+    let shrunk = shrink_in_test(protocol, explicit(protocol, scenario), max_candidates)?;
+    let failure = describe_failure(protocol, node_type, &shrunk.scenario, &shrunk.summary);
+    Some(format!("The run was shrunk. {failure}"))
+}
+
+/// Returns the scenario and the diagram of a run in which only an assertion of the test has failed, at `now`.
+fn plain_report(protocol: &dyn Protocol, scenario: &Scenario, now: Time) -> String {
+    format!(
+        "This scenario repeats the run, without the assertions of the test. Save it as a file for `view` or `replay`:\n{}\n{}",
+        scenario.to_concise_json(),
+        draw_until(protocol, scenario, now)
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::{ms, secs};
+    use crate::node::{Call, Context, Invariants};
+    use crate::workload::broadcast::{Broadcast, Request, Response};
+    use crate::{NodeId, Value, ValueSet};
+
+    /// A buggy protocol: it forgets its values when it gets the third one.
+    struct Forgetful(ValueSet);
+
+    impl Node for Forgetful {
+        type Workload = Broadcast;
+        type Config = ();
+        type Message = ();
+        type Timer = ();
+        type Durable = ValueSet;
+
+        fn start(_: &(), seen: ValueSet, _: &mut Context<'_, Self>) -> Self {
+            Forgetful(seen)
+        }
+        fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+            if let Request::Broadcast { message } = request {
+                if self.0.len() == 2 {
+                    self.0 = ValueSet::default();
+                }
+                self.0.insert(message);
+            }
+            ctx.reply(call, Response::BroadcastOk);
+        }
+        fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+        fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+        fn durable(&self) -> &ValueSet {
+            &self.0
+        }
+        fn invariants() -> Invariants<Self> {
+            let mut max_count = 0;
+            Invariants::<Self>::new().always("no value is forgotten", move |view| {
+                let count = view.nodes().map(|(_, node)| node.0.len()).sum();
+                max_count = max_count.max(count);
+                count == max_count
+            })
+        }
+    }
+
+    #[test]
+    fn a_broken_invariant_shrinks_to_at_most_three_steps() {
+        let result = std::panic::catch_unwind(|| {
+            let mut cluster = Cluster::<Forgetful>::new(4).latency(ms(10)).load(5.0, secs(10)).start();
+            cluster.partition([&[0][..], &[1, 2, 3]]);
+            cluster.run_for(secs(20));
+        });
+        assert!(result.is_err(), "the invariant stops the test");
+
+        let mut cluster = Cluster::<Forgetful>::new(4).latency(ms(10)).start();
+        cluster.invariants = Invariants::new();
+        cluster.partition([&[0][..], &[1, 2, 3]]);
+        for value in 0..20 {
+            cluster.call(value % 4, Request::Broadcast { message: Value::from(i64::from(value)) }).unwrap();
+        }
+
+        let report =
+            shrunk_report(of::<Forgetful>(), "Forgetful", &cluster.scenario(), MAX_SHRINK_CANDIDATES)
+                .unwrap();
+        assert!(report.contains("no value is forgotten"), "{report}");
+
+        let steps = report.matches("\"at\": ").count();
+        assert!((1..=3).contains(&steps), "{report}");
+        let stopped_early = shrunk_report(of::<Forgetful>(), "Forgetful", &cluster.scenario(), 1).unwrap();
+        assert!(stopped_early.matches("\"at\": ").count() > 3, "{stopped_early}");
+    }
+}

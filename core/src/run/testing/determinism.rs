@@ -1,0 +1,47 @@
+//! The determinism check for tests, and the message that explains a divergence.
+
+use crate::run::execution::panics::QuietThread;
+use crate::run::search::protocol::Protocol;
+use crate::scenario::Scenario;
+use crate::sim::Observer;
+use crate::sim::observer::WithoutLogs;
+use crate::watch::transcript::{Transcript, Window};
+
+/// Maximum number of reruns in search of the first diverging event.
+const MAX_REPETITIONS: usize = 5;
+
+/// Runs a scenario twice. The error describes how the runs differ.
+pub(crate) fn check_scenario(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), String> {
+    let _quiet = QuietThread::begin();
+    let [first, second] = [(); 2].map(|()| protocol.run(scenario, None, None).digest);
+    if first == second {
+        return Ok(());
+    }
+    Err(describe_difference(&|observer| _ = protocol.run(scenario, None, Some(observer))))
+}
+
+/// Returns the message for a run whose digest has changed. Repeats the run to find an event that differs.
+pub(crate) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
+    let difference = find_differing_event(run);
+    let difference = difference.as_deref().unwrap_or("A second run had another digest.");
+    format!(
+        "the run cannot be repeated. {difference}\nA handler depends on more than its state, its input and its context: look for \
+         `thread_rng`, the order of a `HashMap`, the real clock, or a static. If a dependency uses the first \
+         three, add the package `rumormill-ambient`. `.once()` turns this check off"
+    )
+}
+
+/// Repeats a run a few times, and returns both versions of the first event that differs.
+pub fn find_differing_event(run: &dyn Fn(&mut dyn Observer)) -> Option<String> {
+    let transcribe = || {
+        let mut text = Vec::new();
+        run(&mut WithoutLogs(Transcript::new(&mut text, Window::ALL)));
+        String::from_utf8_lossy(&text).into_owned() + "the end of the run"
+    };
+    let first = transcribe();
+    (0..MAX_REPETITIONS).find_map(|_| {
+        let second = transcribe();
+        let (number, (old, new)) = (1..).zip(first.lines().zip(second.lines())).find(|(_, (a, b))| a != b)?;
+        Some(format!("Event {number} was:\n  {old}\nNow it is:\n  {new}"))
+    })
+}

@@ -1,0 +1,501 @@
+//! Random storms for property tests of your own node.
+//! Failing storms are shrunk in the same way as by `rumormill shrink`.
+//!
+//! Requires the feature `proptest`. As proptest's "minimal failing input", a storm prints its diagram, its
+//! verdict and a test that repeats it, and saves itself in `failures/`. If the judge reports a failure, the
+//! storm is shrunk immediately, to the smallest one that fails for the same reason. If only your own property
+//! fails, proptest shrinks the storm by testing the property again and again, up to its limit
+//! `max_shrink_iters`. Some hundreds of iterations are needed.
+//!
+//! ```
+//! # use rumormill_core as rumormill;
+//! use proptest::prelude::*;
+//! use rumormill::protocol::gossip::Gossip; // or a node of your own
+//! use rumormill::strategy::storms;
+//! use rumormill::workload::Verdict;
+//!
+//! const SCENARIO: &str = r#"{
+//!     "name": "any-storm", "nodes": 5, "protocol": { "gossip": {} },
+//!     "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": 0.1 },
+//!     "workload": { "broadcast": { "rate": 10.0, "time_limit": "10s" } },
+//!     "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "2s" }
+//! }"#;
+//!
+//! proptest! {
+//!     #![proptest_config(ProptestConfig::with_cases(20))]
+//!     // #[test]
+//!     fn every_storm_passes(storm in storms::<Gossip>(SCENARIO).with_walks()) {
+//!         prop_assert_eq!(storm.run().verdict, Verdict::Pass);
+//!     }
+//! }
+//! every_storm_passes();
+//! ```
+
+use std::fmt;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use proptest::prelude::RngExt as _;
+use proptest::strategy::{NewTree, Strategy, ValueTree};
+use proptest::test_runner::TestRunner;
+
+use super::cluster::or_panic;
+use super::determinism::check_scenario;
+use super::test_failure::{ScenarioText, VIEW, describe_failure, explain, is_failure, type_in_code};
+use crate::base::rng::Key;
+use crate::base::time::Time;
+use crate::node::Node;
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::search::explicit::{explicit, explicit_schedule};
+use crate::run::search::protocol::{Protocol, of, read};
+use crate::run::search::shrink::Shrinker;
+use crate::run::search::shrink::search::shrink_in_test;
+use crate::run::search::shrink::times::storm_end;
+use crate::run::search::variation::rare_path_uses;
+use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
+use crate::scenario::Scenario;
+use crate::scenario::system::to_driver;
+use crate::scenario::variation::with_random_rare_paths;
+use crate::sim::MultiObserver;
+use crate::sim::reactive::steering::Steering;
+use crate::sim::script::chains::Chains;
+use crate::sim::script::effect::Absence;
+use crate::sim::script::scale;
+use crate::sim::step::Clients;
+use crate::workload::{Verdict, Workload};
+
+/// If the nemesis reacts, one in this many storms has chains of faults at steps.
+const CHAINED_SHARE: u64 = 3;
+
+/// With walks, one in this many storms is still a long one, because some bugs need many requests.
+const UNWALKED_SHARE: u64 = 3;
+
+/// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
+pub struct Storms {
+    checks_determinism: bool,
+    has_walks: bool,
+    is_first_storm: AtomicBool,
+    /// The scenario before its random choices are made.
+    template: Storm,
+}
+
+/// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
+/// varied settings and rare paths differ in each case. The first storm and any failing storm are run twice.
+/// The test panics if the two runs differ.
+///
+/// # Panics
+/// If the text is not a valid scenario for the node.
+/// The message contains the error with its position, as from `rumormill check`.
+#[track_caller]
+pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
+    let written = Storm::from_scenario::<N>(scenario);
+    let template = written.with_scenario(with_random_rare_paths(written.scenario.clone()));
+    Storms { template, checks_determinism: true, has_walks: false, is_first_storm: AtomicBool::new(true) }
+}
+
+impl Storms {
+    /// Turns off the extra runs that check whether the nodes are deterministic.
+    #[must_use]
+    pub fn once(self) -> Storms {
+        Storms { checks_determinism: false, ..self }
+    }
+
+    /// Lets most cases search as a hunt does, which finds bugs that need several faults far sooner.
+    ///
+    /// Such a case makes dozens of *walks*: short runs with few requests, whose faults begin and end at
+    /// the steps of nodes. Its storm is the first walk that the judge fails, or else the last one. Walks use
+    /// only the kinds of faults of the scenario's nemesis, and at most its length and its requests.
+    ///
+    /// The seeds in a file `proptest-regressions` draw other storms with this call than without it.
+    #[must_use]
+    pub fn with_walks(self) -> Storms {
+        Storms { has_walks: true, ..self }
+    }
+}
+
+impl fmt::Debug for Storms {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "storms of {}", self.template.scenario.name)
+    }
+}
+
+/// A scenario with all random choices written out.
+///
+/// `{:?}` prints its scenario file.
+/// `{:#?}`, with which proptest reports a failure, runs the storm, explains it and saves it in `failures/`.
+#[derive(Clone)]
+pub struct Storm {
+    /// Its rare paths may still be random, because only a run shows their names.
+    scenario: Scenario,
+    /// The same with these paths written out. Most properties never ask for it, which saves that run.
+    with_listed_paths: OnceLock<Scenario>,
+    protocol: &'static dyn Protocol,
+    node_type: fn() -> String,
+}
+
+impl Storm {
+    /// Returns the storm of a scenario file with its own seed, such as one that a failing property has
+    /// printed.
+    ///
+    /// # Panics
+    /// If the text is not a valid scenario for the node.
+    #[track_caller]
+    pub fn from_scenario<N: Node<Workload: Workload>>(scenario: &str) -> Storm {
+        let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+        Storm {
+            scenario,
+            with_listed_paths: OnceLock::new(),
+            protocol: of::<N>(),
+            node_type: type_in_code::<N>,
+        }
+    }
+
+    /// Runs and judges the scenario. A panic of a node is not printed, but is the problem of the run.
+    pub fn run(&self) -> Summary {
+        let _quiet = QuietThread::begin();
+        self.protocol.run(&self.scenario, None, None)
+    }
+
+    /// Returns the scenario.
+    pub fn scenario(&self) -> &Scenario {
+        if !self.scenario.protocol.draws_rare_paths() {
+            return &self.scenario;
+        }
+        self.with_listed_paths.get_or_init(|| {
+            let mut scenario = self.scenario.clone();
+            scenario.protocol.fix_variation(scenario.seed, Some(rare_path_uses(&self.run())));
+            scenario
+        })
+    }
+
+    fn with_scenario(&self, scenario: Scenario) -> Storm {
+        Storm { scenario, with_listed_paths: OnceLock::new(), ..*self }
+    }
+}
+
+impl fmt::Debug for Storm {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Storm { protocol, node_type, .. } = self;
+        let scenario = self.scenario();
+
+        // proptest uses the plain form for every case if it caches results, and for a comment in its file of
+        // failures.
+        if !f.alternate() {
+            return write!(f, "a scenario:\n{}", scenario.to_concise_json());
+        }
+
+        let summary = self.run();
+        if is_failure(scenario, &summary) {
+            let failure = describe_failure(*protocol, &node_type(), scenario, &summary);
+            return write!(f, "a run that fails. {failure}");
+        }
+
+        let file = ScenarioText::new(scenario.to_concise_json());
+        let test = file.property_test(&node_type());
+        let explanation = explain(*protocol, scenario, &summary);
+        write!(f, "a run in which the judge finds no failure. {test}\n{explanation}\n{}", file.save(&[VIEW]))
+    }
+}
+
+impl Strategy for Storms {
+    type Tree = StormTree;
+    type Value = Storm;
+
+    fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
+        let Storms { template, checks_determinism, has_walks, is_first_storm } = self;
+        let _quiet = QuietThread::begin();
+        let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
+        let (scenario, failing_walk) =
+            match has_walks.then(|| choose_walk(template.protocol, &scenario)).flatten() {
+                Some(chosen) => (chosen.scenario, chosen.failing),
+                None => (with_chained_faults(template.protocol, &scenario).unwrap_or(scenario), None),
+            };
+        let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
+        if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
+            or_panic(check_scenario(original.protocol, &original.scenario));
+        }
+
+        Ok(StormTree {
+            original,
+            failing_walk,
+            checks_determinism: *checks_determinism,
+            search: StormSearch::NotStarted,
+        })
+    }
+}
+
+/// Returns the walk of a batch, for most seeds of a nemesis that does not limit its faults.
+fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWalk> {
+    let is_limited = scenario.nemesis.as_ref()?.max_faults.is_some();
+    if is_limited || Key::new(scenario.seed, "walked").stream().below(UNWALKED_SHARE) == 0 {
+        return None;
+    }
+    // Few requests of a walk succeed, and tests expect a verdict.
+    let has_verdict =
+        |chosen: &ChosenWalk| protocol.run_for(&chosen.scenario, &[]).verdict != Verdict::Unknown;
+    Walks::new(scenario)?.search(protocol).filter(has_verdict)
+}
+
+/// Returns the scenario with chains of faults at steps in place of its nemesis, for some seeds of one that
+/// reacts.
+fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Scenario> {
+    let nemesis =
+        scenario.nemesis.as_ref().filter(|nemesis| nemesis.is_reactive() && nemesis.max_faults.is_none())?;
+    let absences: Vec<_> = nemesis.kinds_to_mix().into_iter().flat_map(Absence::list_of).copied().collect();
+    if absences.is_empty() || Key::new(scenario.seed, "chained").stream().below(CHAINED_SHARE) > 0 {
+        return None;
+    }
+
+    let load_start = Time::ZERO + scenario.warmup;
+    let end = load_start + scale(storm_end(scenario)?.since(load_start), 0.75);
+    let period = (load_start + nemesis.delay).min(end)..end;
+    let replicas = scenario.members().iter().collect();
+    let scripts = Chains { absences, unit: nemesis.interval, period, replicas }.draw(scenario.seed);
+
+    let calm = Scenario { nemesis: None, ..scenario.clone() };
+    let driver = to_driver(&calm, scripts, Clients::Simulated, None).into_shared();
+    let steering = Steering { driver: Some(driver), ..Steering::default() };
+    let summary = protocol.run_steered_for_verdict(&calm, &steering, &mut MultiObserver(Vec::new()));
+    Some(Scenario { faults: summary.faults, ..calm })
+}
+
+/// A storm, and the search for a smaller one after it has failed.
+#[doc(hidden)]
+pub struct StormTree {
+    checks_determinism: bool,
+    original: Storm,
+    failing_walk: Option<FailingWalk>,
+    search: StormSearch,
+}
+
+enum StormSearch {
+    /// The search has not begun. The current storm is the original one.
+    NotStarted,
+    /// The original storm fails the judge. Holds the smallest storm that fails for the same reason.
+    ByJudge(Box<Scenario>),
+    /// The original storm passes the judge, so the test's property decides whether a candidate fails.
+    ByProperty(Box<Shrinker>),
+}
+
+impl fmt::Debug for StormTree {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "a storm of {}", self.original.scenario.name)
+    }
+}
+
+impl StormTree {
+    /// Begins to shrink a storm for which the test has failed. If the workload's judge fails the storm too,
+    /// it is shrunk completely here. Otherwise only the test can tell whether a candidate fails, so proptest
+    /// must drive the search.
+    fn start_search(&self) -> StormSearch {
+        let protocol = self.original.protocol;
+        let scenario = self.original.scenario();
+        let _quiet = QuietThread::begin();
+        if self.checks_determinism {
+            or_panic(check_scenario(protocol, scenario));
+        }
+
+        let shorter = self.failing_walk.as_ref().and_then(|walk| walk.shorten(protocol, &|| true));
+        let failing = shorter.map_or_else(|| scenario.clone(), |shorter| explicit(protocol, &shorter));
+        match shrink_in_test(protocol, failing, u64::MAX) {
+            Some(shrunk) => StormSearch::ByJudge(Box::new(shrunk.scenario)),
+            None => StormSearch::ByProperty(Box::new(Shrinker::for_protocol(protocol, scenario.clone()))),
+        }
+    }
+}
+
+impl ValueTree for StormTree {
+    type Value = Storm;
+
+    fn current(&self) -> Storm {
+        let scenario = match &self.search {
+            StormSearch::NotStarted => &self.original.scenario,
+            StormSearch::ByJudge(smallest) => smallest,
+            StormSearch::ByProperty(shrinker) => shrinker.candidate().unwrap_or_else(|| shrinker.smallest()),
+        };
+        self.original.with_scenario(scenario.clone())
+    }
+
+    /// Called when the property fails for the current storm.
+    fn simplify(&mut self) -> bool {
+        match &mut self.search {
+            StormSearch::NotStarted => {
+                self.search = self.start_search();
+                true
+            }
+            StormSearch::ByJudge(_) => false,
+            StormSearch::ByProperty(shrinker) if shrinker.candidate().is_none() => false,
+            StormSearch::ByProperty(shrinker) => {
+                shrinker.accept();
+                shrinker.candidate().is_some()
+            }
+        }
+    }
+
+    /// Called when the property holds for the current storm.
+    fn complicate(&mut self) -> bool {
+        match &mut self.search {
+            StormSearch::NotStarted => false,
+            // The shrunk storm fails the judge but satisfies the property.
+            // Shrink the original again, guided by the property.
+            StormSearch::ByJudge(_) => {
+                self.search = StormSearch::ByProperty(Box::new(Shrinker::for_protocol(
+                    self.original.protocol,
+                    self.original.scenario().clone(),
+                )));
+                true
+            }
+            StormSearch::ByProperty(shrinker) if shrinker.candidate().is_none() => false,
+            StormSearch::ByProperty(shrinker) => {
+                shrinker.reject();
+                shrinker.candidate().is_some()
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::{FileFailurePersistence, RngSeed, TestError, TestRunner};
+
+    use super::*;
+    use crate::base::id::NodeId;
+    use crate::base::time::Span;
+    use crate::node::{Call, Context};
+    use crate::protocol::gossip::Gossip;
+    use crate::workload::echo::{Echo, Request, Response};
+
+    fn scenario(anti_entropy: &str) -> String {
+        format!(
+            r#"{{ "name": "any-storm", "nodes": 5, "protocol": {{ "gossip": {{ "anti_entropy": {anti_entropy} }} }},
+                  "network": {{ "latency": {{ "exponential": {{ "mean": "20ms" }} }}, "loss": 0.1 }},
+                  "workload": {{ "broadcast": {{ "rate": 10.0, "time_limit": "10s" }} }},
+                  "nemesis": {{ "kinds": ["partition", "crash", "pause"], "interval": "2s" }} }}"#
+        )
+    }
+
+    fn config() -> ProptestConfig {
+        ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() }
+    }
+
+    fn find_failure(anti_entropy: &str) -> Option<(String, Storm)> {
+        let config = ProptestConfig { cases: 30, ..config() };
+        let result = TestRunner::new(config).run(&storms::<Gossip>(&scenario(anti_entropy)), |storm| {
+            let summary = storm.run();
+            prop_assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
+            Ok(())
+        });
+
+        match result {
+            Err(TestError::Fail(reason, storm)) => Some((reason.to_string(), storm)),
+            Ok(()) => None,
+            Err(error @ TestError::Abort(_)) => panic!("{error}"),
+        }
+    }
+
+    #[test]
+    fn a_property_that_holds_passes() {
+        assert!(find_failure("\"1s\"").is_none());
+    }
+
+    #[test]
+    fn a_failing_storm_shrinks_and_prints_a_scenario_file() {
+        let (reason, storm) = find_failure("null").expect("without repair some storm fails");
+        assert!(reason.contains("never got it"), "{reason}");
+        assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 1, "{storm:?}");
+        assert!(storm.scenario().faults.len() <= 1, "{storm:?}");
+        let output = format!("{storm:?}");
+        let file = &output[output.find('{').unwrap()..];
+        assert_eq!(read(of::<Gossip>(), "what is shown", file).unwrap().seed, storm.scenario().seed);
+    }
+
+    #[test]
+    fn a_storm_that_only_the_property_fails_shrinks() {
+        let config = ProptestConfig { max_shrink_iters: 5_000, ..config() };
+        let storms = storms::<Gossip>(&scenario("\"1s\""));
+        let result = TestRunner::new(config).run(&storms, |storm| {
+            let requests =
+                storm.scenario().operations.iter().flatten().filter(|op| op.node == NodeId(3)).count();
+            prop_assert!(requests < 2, "n3 is asked {requests} times");
+            Ok(())
+        });
+
+        let Err(TestError::Fail(_, storm)) = result else { panic!("n3 is asked again and again") };
+        assert_eq!(storm.scenario().operations.as_ref().unwrap().len(), 2, "{storm:?}");
+        assert_eq!((storm.scenario().faults.len(), storm.scenario().members().present_count()), (0, 1));
+    }
+
+    /// Panics on a rare path.
+    /// It also checks that asking changes no random number, and that paths end with the storm.
+    struct Fragile;
+
+    impl Node for Fragile {
+        type Workload = Echo;
+        type Config = ();
+        type Message = ();
+        type Timer = ();
+        type Durable = ();
+
+        fn start(_: &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
+            ctx.set_timer((), Span::from_secs(3));
+            Fragile
+        }
+        fn on_request(&mut self, Request::Echo { echo }: Request, call: Call, ctx: &mut Context<'_, Self>) {
+            let before = ctx.rng().clone();
+            _ = ctx.rare_path("harmless");
+            assert!(before == *ctx.rng() && !ctx.rare_path("fatal"));
+            ctx.reply(call, Response::EchoOk { echo });
+        }
+        fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+        fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
+            assert!(!ctx.rare_path("late"));
+        }
+        fn durable(&self) -> &() {
+            &()
+        }
+    }
+
+    #[test]
+    fn storms_draw_rare_paths_and_shrink_to_the_one_that_matters() {
+        let text = r#"{ "name": "x", "nodes": 2, "protocol": { "fragile": {} }, "workload": { "echo": { "time_limit": "2s" } } }"#;
+        let result = TestRunner::new(config()).run(&storms::<Fragile>(text), |storm| {
+            prop_assert_eq!(storm.run().verdict, Verdict::Pass);
+            Ok(())
+        });
+        let Err(TestError::Fail(_, storm)) = result else { panic!("some storm takes the fatal path") };
+        assert_eq!(storm.scenario().protocol.list_rare_paths().into_keys().collect::<Vec<_>>(), ["fatal"]);
+
+        let others = text.replace("{}", r#"{ "@rare_paths": { "late": 1, "harmless": 1 } }"#);
+        let summary = Storm::from_scenario::<Fragile>(&others).run();
+        assert_eq!((summary.verdict, summary.warnings), (Verdict::Pass, Vec::new()));
+    }
+
+    const RELEASED: &str = r#"{
+      "name": "any-storm", "nodes": 5, "protocol": { "gossip": { "anti_entropy": null } },
+      "network": { "latency": { "exponential": { "mean": "20ms" } }, "loss": 0.1 },
+      "workload": { "broadcast": { "rate": 5.0, "time_limit": "3s" } },
+      "nemesis": { "kinds": ["partition", "crash", "pause"], "interval": "1s" }
+    }"#;
+
+    /// Version 4655519 saved a failure as proptest does.
+    /// Its seed must draw the same storm in all later versions.
+    #[test]
+    fn a_saved_failure_of_a_released_version_is_drawn_again() {
+        const FILE: &str =
+            concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/released/4655519/files/node.proptest-regressions");
+        let saved = std::fs::read_to_string(FILE).unwrap();
+        let failure_persistence = Some(Box::new(FileFailurePersistence::Direct(FILE)) as Box<_>);
+        let config = ProptestConfig { cases: 1, source_file: Some("x"), failure_persistence, ..config() };
+        let scenarios = std::cell::RefCell::new(Vec::new());
+        let result = TestRunner::new(config).run(&storms::<Gossip>(RELEASED), |storm| {
+            scenarios.borrow_mut().push(storm.scenario().to_concise_json());
+            Ok(())
+        });
+
+        let scenarios = scenarios.into_inner();
+        assert!(result.is_ok() && scenarios.len() == 2, "the saved one, and one more: {scenarios:?}");
+        assert!(saved.contains(&scenarios[0].trim_end().replace('\n', " ")), "{}", scenarios[0]);
+    }
+}

@@ -1,0 +1,211 @@
+//! The message of a Rust test that fails: a test that repeats the run, its diagram, the verdict with its
+//! sentence, and the next commands.
+//!
+//! It needs nothing of the feature `cli`.
+//! A failing scenario is also saved in `failures/`, as the commands do.
+
+use std::path::{Path, PathBuf};
+
+use crate::base::hash::hash_of;
+use crate::base::text::{escape_invisible, printable, shell_word, truncate_chars};
+use crate::base::time::Time;
+use crate::node::Node;
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
+use crate::run::search::anchors::find_anchors;
+use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
+use crate::run::search::protocol::Protocol;
+use crate::run::search::variation::list_needed_variation;
+use crate::scenario::Scenario;
+use crate::scenario::expect::Expect;
+use crate::scenario::file::{FoundRun, ScenarioFile};
+use crate::watch::selection::{Focus, Timeline};
+use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
+use crate::workload::problem_kind::Fingerprint;
+use crate::workload::{Evidence, Metric, Verdict};
+
+/// Maximum length of the text of a problem, in characters.
+const MAX_PROBLEM_CHARS: usize = 600;
+
+/// Returns whether a run fails or misses a bound. A run without a verdict does neither.
+pub(crate) fn is_failure(scenario: &Scenario, summary: &Summary) -> bool {
+    summary.verdict != Verdict::Unknown && summary.fingerprint(scenario).is_some()
+}
+
+/// Returns the message for a scenario whose run [is a failure](is_failure), and saves the scenario.
+/// `node_type` is as code names it.
+pub(crate) fn describe_failure(
+    protocol: &dyn Protocol,
+    node_type: &str,
+    scenario: &Scenario,
+    summary: &Summary,
+) -> String {
+    // Bounds were written for the original run. A smaller one may miss them even after the fix.
+    let bounds = scenario.expect.bounds.clone().into_iter().filter(|_| summary.verdict == Verdict::Pass);
+    let expect = Expect { bounds: bounds.collect(), ..Expect::default() };
+    let failing = Scenario { expect, ..scenario.clone() };
+    let file = ScenarioText::new(failing.to_concise_json());
+    let test = file.regression_test(node_type);
+    let explanation = explain(protocol, scenario, summary);
+    let needs = list_needed_variation(protocol, scenario, summary);
+    let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
+
+    // The printed test has no anchors, because it cannot aim faults.
+    let anchors = Some(find_anchors(protocol, scenario, None));
+    let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
+    let found = FoundRun { without_effect, ..FoundRun::default() };
+    let anchored = ScenarioFile { scenario: failing, anchors, found };
+    let file = ScenarioText { json: anchored.to_concise_document().root().pretty(), ..file };
+    format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
+}
+
+/// Returns the diagram of a run, and its verdict with a sentence.
+pub(crate) fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
+    let diagram = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
+    format!("{diagram}\n{}\n", describe_verdict(scenario, summary))
+}
+
+/// Returns the diagram of a run up to an instant.
+pub(crate) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Time) -> String {
+    draw(protocol, scenario, &Focus::new(Some(&Evidence::at(until, Vec::new())), &[]))
+}
+
+fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> String {
+    let _quiet = QuietThread::begin();
+    let _names = crate::run::search::protocol::role_names::show_role_names(protocol, scenario);
+    let mut timeline = Timeline::focused(focus);
+    let summary = run_with_timeline(protocol, scenario, &mut timeline);
+    add_neighbours(protocol, scenario, &summary, &mut timeline);
+    draw_diagram(&timeline, focus, DiagramStyle::default())
+}
+
+/// Returns a line such as "FAIL  n4 acknowledged 158, but n3 never got it."
+pub(crate) fn describe_verdict(scenario: &Scenario, summary: &Summary) -> String {
+    let problem = summary.problems.first().map(|problem| problem.text.trim_end_matches('.'));
+    let problem = problem.map(|text| printable(&truncate_chars(text, MAX_PROBLEM_CHARS)));
+    match (summary.verdict, summary.fingerprint(scenario).as_deref().and_then(Fingerprint::parse)) {
+        (Verdict::Fail, _) => {
+            format!("FAIL  {}.", problem.as_deref().unwrap_or("The judge names no problem"))
+        }
+        (Verdict::Unknown, _) => {
+            let reason = problem.as_deref().unwrap_or("no request was acknowledged");
+            format!("UNKNOWN  This run proves nothing: {reason}.")
+        }
+        (Verdict::Pass, Some(Fingerprint::Bound { figure })) => {
+            let value = summary.metric(figure).unwrap_or(Metric::None);
+            format!("FAIL  `{figure}` is {value}, which misses its bound in `expect`.")
+        }
+        (Verdict::Pass, _) => "The judge of the workload passes this run.".to_owned(),
+    }
+}
+
+/// A command that takes a scenario file.
+pub(crate) struct Command {
+    label: &'static str,
+    name: &'static str,
+}
+
+pub(crate) const REGRESS: Command = Command { label: "rerun", name: "regress" };
+pub(crate) const RUN: Command = Command { label: "rerun", name: "run" };
+pub(crate) const VIEW: Command = Command { label: "see it", name: "view" };
+
+/// The text of a scenario, with a name that is the same whenever the text is.
+pub(crate) struct ScenarioText {
+    json: String,
+    name: String,
+}
+
+impl ScenarioText {
+    pub(crate) fn new(json: String) -> ScenarioText {
+        ScenarioText { name: format!("run_{:08x}", hash_of(&json) as u32), json }
+    }
+
+    /// Returns the scenario as a raw string of Rust.
+    fn to_literal(&self) -> String {
+        let mut hashes = "#".to_owned();
+        while self.json.contains(&format!("\"{hashes}")) {
+            hashes.push('#');
+        }
+        let json = escape_invisible(self.json.trim_end()).replace('\n', "\n    ");
+        format!("r{hashes}\"{json}\"{hashes}")
+    }
+
+    /// Returns a test that fails as long as the run does, with a line that introduces it.
+    pub(crate) fn regression_test(&self, node_type: &str) -> String {
+        let name = &self.name;
+        let literal = self.to_literal();
+        format!(
+            "This test repeats the run, and fails until the bug is fixed:\n\n\
+             #[test]\nfn {name}() {{\n    rumormill::run::assert_fixed::<{node_type}>({literal});\n}}\n"
+        )
+    }
+
+    /// Returns a property test for this run alone.
+    /// Its body is missing, so it does not compile: an empty test would pass.
+    #[cfg(any(test, feature = "proptest"))]
+    pub(crate) fn property_test(&self, node_type: &str) -> String {
+        let name = &self.name;
+        let literal = self.to_literal();
+        format!(
+            "Only your property can tell whether this run is wrong. To keep the run as a test:\n\n\
+             proptest! {{\n    #[test]\n    \
+             fn {name}(storm in Just(rumormill::strategy::Storm::from_scenario::<{node_type}>({literal}))) {{\n        \
+             compile_error!(\"copy the body of your property here\");\n    }}\n}}\n"
+        )
+    }
+
+    /// Writes the file, and returns rows with its path and the commands for it.
+    pub(crate) fn save(&self, commands: &[Command]) -> String {
+        let path = match self.write() {
+            Ok(path) => shell_word(&path.to_string_lossy()),
+            Err(error) => return format!("  The scenario cannot be saved in failures/: {error}\n"),
+        };
+        let mut rows = format!("  saved   {path}\n");
+        for Command { label, name } in commands {
+            rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
+        }
+        rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
+    }
+
+    /// Returns the absolute path, because Cargo runs a test in the folder of its package, wherever the user
+    /// is.
+    fn write(&self) -> std::io::Result<PathBuf> {
+        let folder = std::path::absolute(Path::new("failures"))?;
+        std::fs::create_dir_all(&folder)?;
+        let path = folder.join(format!("{}.json", self.name));
+        std::fs::write(&path, &self.json)?;
+        Ok(path)
+    }
+}
+
+/// Returns the type of a node as a test can write it.
+///
+/// A test has imported its node, so that has no paths: `Log<Entry, true>`. Of roles it usually knows only an
+/// alias, so these have paths.
+pub(crate) fn type_in_code<N: Node>() -> String {
+    let test_crate = find_test_crate();
+    let mut code = String::new();
+    for part in
+        std::any::type_name::<N>().split_inclusive(|c: char| !c.is_alphanumeric() && !"_:".contains(c))
+    {
+        let name = part.rsplit("::").next().unwrap_or(part);
+        let root_and_path = if N::LIST_ROLES.is_some() { part.split_once("::") } else { None };
+        code += &match root_and_path {
+            Some(("rumormill_node", _)) if name == "Roles<" => format!("rumormill::node::{name}"),
+            // These crates define their types in private modules.
+            None | Some(("rumormill_node" | "rumormill_core" | "std" | "core" | "alloc", _)) => {
+                name.to_owned()
+            }
+            Some((root, path)) if Some(root) == test_crate.as_deref() => format!("crate::{path}"),
+            Some(_) => part.to_owned(),
+        };
+    }
+    code
+}
+
+/// Returns the name of the crate that is running. Cargo names the program after it, and appends a hash.
+fn find_test_crate() -> Option<String> {
+    let program = std::env::current_exe().ok()?;
+    Some(program.file_stem()?.to_str()?.split('-').next()?.to_owned())
+}
