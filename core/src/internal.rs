@@ -24,6 +24,7 @@ pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
 use crate::run::Stats;
 pub use crate::run::execution::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
+pub use crate::run::execution::run_to_end::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::execution::supervision::report::{
     StuckHandler, report_stuck_handlers_with, write_without_lock,
 };
@@ -31,6 +32,9 @@ pub use crate::run::judging::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };
 pub use crate::run::judging::patience::{DEFAULT_PATIENCE, DEFAULT_QUIET_TIME, Retries, find_chosen_settle};
+pub use crate::run::judging::rare_paths::{
+    describe_untried_paths, describe_variation, list_untried_paths, rare_path_uses,
+};
 pub use crate::run::judging::recovery::{
     EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, RecoveryLimit, check_recovery,
     check_simulation,
@@ -56,14 +60,10 @@ pub use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
 pub use crate::run::search::outdated::{find_unasked_path, find_unknown_setting};
 pub use crate::run::search::protocol::options::additions_of;
 pub use crate::run::search::protocol::role_names::{show_role_names, with_role_names};
-pub use crate::run::search::protocol::typed::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::search::shrink::load::{may_depend_on_load, with_only_requests};
 pub use crate::run::search::shrink::position::SearchPosition;
 pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
-pub use crate::run::search::variation::{
-    Alternatives, describe_untried_paths, describe_variation, list_alternatives, list_untried_paths,
-    rare_path_uses,
-};
+pub use crate::run::search::variation::{Alternatives, list_alternatives};
 pub use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
 pub use crate::run::testing::determinism::find_differing_event;
 use crate::scenario::document::Document;

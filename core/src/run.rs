@@ -15,6 +15,8 @@ pub(crate) mod testing;
 #[doc(hidden)]
 pub use execution::panics::{QuietPanics, catch_node_panic};
 #[doc(hidden)]
+pub use execution::run_to_end::{FinishedRun, run_or_abort};
+#[doc(hidden)]
 pub use judging::figures::METRICS;
 #[doc(hidden)]
 pub use judging::stats::{Stats, Tallies};
@@ -23,8 +25,6 @@ pub use judging::summary::{Summary, summarize};
 pub use search::explicit::explicit;
 pub use search::explore;
 pub use search::protocol::options::RunOptions;
-#[doc(hidden)]
-pub use search::protocol::typed::{FinishedRun, run_or_abort};
 #[doc(hidden)]
 pub use search::protocol::{
     DrawnSchedule, Judgement, Protocol, RepeatedRuns, SnapshotUnsupported, no_disk_left,

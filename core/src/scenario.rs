@@ -29,6 +29,7 @@ pub mod document;
 pub mod draw;
 #[doc(hidden)]
 pub mod expect;
+pub(crate) mod failure_text;
 pub(crate) mod file;
 mod graph;
 pub mod groups;

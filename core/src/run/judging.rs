@@ -4,7 +4,10 @@
 pub(crate) mod fault_effects;
 pub(crate) mod figures;
 pub(crate) mod patience;
+pub(crate) mod pipeline;
+pub(crate) mod rare_paths;
 pub(crate) mod recovery;
+pub(crate) mod simulated;
 pub(crate) mod stats;
 pub(crate) mod summary;
 pub(crate) mod warnings;

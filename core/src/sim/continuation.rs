@@ -19,15 +19,23 @@ pub fn with_next_observer<'b, N: Node, W>(
     sim: Sim<'_, N, W>,
     observer: Option<&'b mut dyn Observer>,
 ) -> Sim<'b, N, W> {
-    let log = sim.observer.as_ref().map(|earlier| earlier.log.clone()).unwrap_or_default();
-    Sim {
-        observer: observer.map(|observer| AttachedObserver {
-            observer: Some(observer),
-            log,
-            reactor: None,
-            driver: None,
-        }),
-        ..sim
+    Sim { observer: attach_next(sim.observer.as_ref(), observer), ..sim }
+}
+
+/// Returns the successor of an attached observer. It has the same log, and adds no faults.
+fn attach_next<'b>(
+    earlier: Option<&AttachedObserver<'_>>,
+    observer: Option<&'b mut dyn Observer>,
+) -> Option<AttachedObserver<'b>> {
+    let observer = Some(observer?);
+    let log = earlier.map(|earlier| earlier.log.clone()).unwrap_or_default();
+    Some(AttachedObserver { observer, log, reactor: None, driver: None })
+}
+
+impl<'a, N: Node, W> Sim<'a, N, W> {
+    /// Like [`with_next_observer`], in place.
+    pub(crate) fn replace_observer(&mut self, observer: Option<&'a mut dyn Observer>) {
+        self.observer = attach_next(self.observer.as_ref(), observer);
     }
 }
 

@@ -12,12 +12,10 @@ use rumormill_node::internal::label_of;
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::thread_pool::lock;
-use crate::run::search::protocol::Protocol;
-use crate::run::search::walks::Walk;
 use crate::scenario::Scenario;
+use crate::sim::Observer;
 use crate::sim::deviations::Deviation;
 use crate::sim::handler_status::HandlerStatus;
-use crate::sim::script::driver::{SharedDriver, lock_driver};
 
 mod aborts;
 mod input;
@@ -42,25 +40,26 @@ struct SupervisedRun {
     delay: Mutex<watchdog::Delay>,
 }
 
+/// Runs a scenario again, with an observer.
+type Repeat = fn(&Scenario, Option<Reseed>, &mut dyn Observer);
+
+/// Writes into a scenario what scripts or a walk have added to its run so far.
+/// It must take no lock that is held while a handler runs.
+type Amend = Arc<dyn Fn(&mut Scenario) + Send + Sync>;
+
 /// All that is needed to repeat a run.
 #[derive(Clone)]
 struct Recipe {
-    protocol: &'static dyn Protocol,
+    repeat: Repeat,
     scenario: Scenario,
     reseed: Option<Reseed>,
-    driver: Option<SharedDriver>,
-    walk: Option<Arc<Mutex<Walk>>>,
+    amend: Option<Amend>,
 }
 
 impl Recipe {
-    /// Returns the recipe with what scripts or a walk have added so far.
-    /// Neither is locked while a handler runs.
-    fn with_fired_faults(mut self) -> Recipe {
-        if let Some(driver) = self.driver.take() {
-            self.scenario.faults.extend(lock_driver(&driver).fired().iter().map(|fired| fired.fault.clone()));
-        }
-        if let Some(walk) = self.walk.take() {
-            self.scenario = lock(&walk).to_unfinished_scenario(self.protocol, &self.scenario);
+    fn into_amended(mut self) -> Recipe {
+        if let Some(amend) = self.amend.take() {
+            amend(&mut self.scenario);
         }
         self
     }
@@ -71,11 +70,9 @@ impl Recipe {
 pub(crate) struct Supervision(Arc<SupervisedRun>);
 
 impl Supervision {
-    pub(crate) fn of_scenario(protocol: &'static dyn Protocol, scenario: &Scenario) -> Supervision {
-        Supervision::begin(
-            scenario.seed,
-            Some(Recipe { protocol, scenario: scenario.clone(), reseed: None, driver: None, walk: None }),
-        )
+    pub(crate) fn of_scenario(scenario: &Scenario, repeat: Repeat) -> Supervision {
+        let recipe = Recipe { repeat, scenario: scenario.clone(), reseed: None, amend: None };
+        Supervision::begin(scenario.seed, Some(recipe))
     }
 
     pub(crate) fn of_cluster(seed: u64) -> Supervision {
@@ -105,17 +102,10 @@ impl Supervision {
         }
     }
 
-    /// Records what adds faults to the scenario.
-    pub(crate) fn follow(&self, driver: Option<SharedDriver>) {
+    /// Records what adds faults and requests to the scenario. See [`Amend`].
+    pub(crate) fn follow(&self, amend: impl Fn(&mut Scenario) + Send + Sync + 'static) {
         if let Some(recipe) = &mut *lock(&self.0.recipe) {
-            recipe.driver = driver;
-        }
-    }
-
-    /// Records what adds faults and requests to the scenario.
-    pub(crate) fn follow_walk(&self, walk: Arc<Mutex<Walk>>) {
-        if let Some(recipe) = &mut *lock(&self.0.recipe) {
-            recipe.walk = Some(walk);
+            recipe.amend = Some(Arc::new(amend));
         }
     }
 

@@ -1,14 +1,16 @@
 //! How long a run waits for what must hold eventually, and when it looks again.
-//! This module knows neither what is awaited nor the engine.
+//! This file knows neither what is awaited nor the engine; [`wait`] and [`load`] apply it to Rust nodes.
 
 use super::Summary;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
+use crate::node::Violation;
 use crate::scenario::{DEFAULT_SETTLE, Scenario};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Problem, Verdict};
 
-pub(crate) mod simulated;
+pub(crate) mod load;
+pub(crate) mod wait;
 
 /// The longest wait for an answer that keeps changing, unless a system file has another.
 pub const DEFAULT_PATIENCE: Span = Span::from_secs(600);
@@ -83,20 +85,19 @@ impl Limit {
 }
 
 impl Summary {
-    /// Returns whether the judge fails the run only for problems that more time may remove.
-    pub(crate) fn has_only_eventual_problems(&self) -> bool {
-        self.verdict == Verdict::Fail && !self.problems.is_empty() && self.problems.iter().all(is_eventual)
+    /// Returns whether the run fails only for what more time may bring: an `unmet` invariant, or problems of
+    /// the judge.
+    pub(crate) fn is_only_late(&self, unmet: Option<&Violation>) -> bool {
+        let has_failed = self.verdict == Verdict::Fail && !self.problems.is_empty();
+        unmet.is_some() || (has_failed && self.problems.iter().all(is_eventual))
     }
 
     /// Adds to the first problem which limit has decided it.
     pub(crate) fn name_limit(&mut self, limit: Limit, scenario: &Scenario) {
-        let Some(mut problem) = self.problems.first().cloned() else { return };
-        let evidence = self.evidence_of(&problem).cloned();
-        problem.text += &format!(". {}", limit.describe(scenario));
-        if let Some(evidence) = evidence {
-            self.set_evidence(problem.clone(), evidence);
-        }
-        self.problems[0] = problem;
+        let Some(mut first) = self.list_findings().next() else { return };
+        first.problem.text += &format!(". {}", limit.describe(scenario));
+        self.problems.remove(0);
+        self.insert_finding(0, first);
     }
 }
 

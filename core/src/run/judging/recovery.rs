@@ -9,6 +9,7 @@ use std::borrow::Cow;
 use std::mem::discriminant;
 
 use super::Summary;
+use super::summary::Finding;
 use super::warnings::WarningKind;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::ratio::Chance;
@@ -30,6 +31,7 @@ mod simulated;
 use erased::{CheckedCluster, Outline, PlanShape, PlannedRequest, TypedCluster};
 pub use held_events::HeldEvents;
 use rounds::{CheckError, LostWrites, Rounds};
+pub(crate) use simulated::EndedSim;
 pub use simulated::check_simulation;
 
 /// Time that a cluster has to recover in addition to `settle`, unless it has a [`RecoveryLimit`].
@@ -159,8 +161,8 @@ impl PastFaults {
 /// The result of the check. The default is that of a check that was not needed.
 #[derive(Debug, Default)]
 pub struct Recovery {
-    problems: Vec<(Problem, Option<Evidence>)>,
-    /// Number of the first problems that do not depend on what happens later.
+    findings: Vec<Finding>,
+    /// Number of the first findings that do not depend on what happens later.
     certain_count: usize,
     /// Why the judge could not decide whether the responses of the check are right.
     undecided: Option<Problem>,
@@ -178,7 +180,7 @@ pub struct Recovery {
 impl Recovery {
     /// Returns whether the check has found a problem.
     pub fn has_failed(&self) -> bool {
-        !self.problems.is_empty()
+        !self.findings.is_empty()
     }
 
     /// Returns whether the check keeps its run from passing.
@@ -188,7 +190,7 @@ impl Recovery {
 
     /// Returns the problems that the check has found.
     pub fn list_problems(&self) -> Vec<Problem> {
-        self.problems.iter().map(|(problem, _)| problem.clone()).collect()
+        self.findings.iter().map(|finding| finding.problem.clone()).collect()
     }
 
     /// Keeps reports from saying that the cluster has recovered, because a part of it may not have.
@@ -199,8 +201,10 @@ impl Recovery {
     /// Adds problems that were certain at `ended`, when the run had this digest.
     /// Observers get no later event.
     pub fn add_certain(&mut self, problems: Vec<(Problem, Evidence)>, ended: Time, digest: Option<Digest>) {
-        self.problems.extend(problems.into_iter().map(|(problem, evidence)| (problem, Some(evidence))));
-        self.certain_count = self.problems.len();
+        for (problem, evidence) in problems {
+            self.findings.push(Finding { problem, evidence: Some(evidence) });
+        }
+        self.certain_count = self.findings.len();
         self.ended = ended;
         self.digest = digest;
         self.warning = None;
@@ -211,7 +215,7 @@ impl Recovery {
     pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
         let Some((first, _)) = problems.first() else { return };
         let is_interrupted = ProblemKind::of(first) == Some(ProblemKind::Interrupted);
-        self.problems.truncate(if is_interrupted { 0 } else { self.certain_count });
+        self.findings.truncate(if is_interrupted { 0 } else { self.certain_count });
         self.add_certain(problems, ended, None);
     }
 
@@ -226,26 +230,25 @@ impl Recovery {
     /// Adds the problems of the check and its row to a summary, and leaves it to the caller to fail the run.
     /// A pass becomes unknown if the check is undecided.
     pub fn list_findings(&self, summary: &mut Summary) {
-        if !self.has_failed() {
-            if let Some(problem) = &self.undecided
-                && summary.verdict == Verdict::Pass
-            {
-                summary.verdict = Verdict::Unknown;
-                summary.problems.push(problem.clone());
-                summary.set_evidence(problem.clone(), Evidence::at(summary.ended, Vec::new()));
+        if self.has_failed() {
+            summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
+            for (position, finding) in self.findings.iter().enumerate() {
+                summary.insert_finding(position, finding.clone());
             }
-
-            let row = (Remark::Recovered.id(), "the cluster served again after the faults".to_owned());
-            summary.rows.extend(self.has_succeeded.then_some(row));
             return;
         }
 
-        summary.rows.push((Remark::FoundAfterRun.id(), "the check of recovery".to_owned()));
-        summary.problems.splice(..0, self.list_problems());
-        for (problem, evidence) in &self.problems {
-            if let Some(evidence) = evidence {
-                summary.set_evidence(problem.clone(), evidence.clone());
-            }
+        if let Some(problem) = self.undecided.clone()
+            && summary.verdict == Verdict::Pass
+        {
+            summary.verdict = Verdict::Unknown;
+            let evidence = Some(Evidence::at(summary.ended, Vec::new()));
+            summary.insert_finding(summary.problems.len(), Finding { problem, evidence });
+        }
+        if self.has_succeeded {
+            summary
+                .rows
+                .push((Remark::Recovered.id(), "the cluster served again after the faults".to_owned()));
         }
     }
 
@@ -324,7 +327,7 @@ fn check_cluster(
     // The judges of workloads with a final request expect no write after it.
     let judged = if shape.read_count == 0 { Ok(Vec::new()) } else { cluster.judge_again(past) };
     recovery.undecided = judged.as_ref().err().cloned();
-    let mut problems = judged.unwrap_or_default();
+    let mut findings = judged.unwrap_or_default();
     match setback {
         Some(CheckError::Failed(problem, _))
             if past.excuses_outage(scenario) || past.has_wiped_quorum(roles) =>
@@ -334,7 +337,7 @@ fn check_cluster(
         Some(CheckError::Failed(mut problem, citation)) => {
             problem.text += &format!(". {}", past.describe_limit(scenario));
             let evidence = cluster.resolve(*citation);
-            problems.push((problem, Some(evidence)));
+            findings.push(Finding { problem, evidence: Some(evidence) });
         }
         Some(CheckError::Stopped) => {
             warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
@@ -347,12 +350,12 @@ fn check_cluster(
     }
 
     recovery.warning = warning.map(|text| (text, kind));
-    if !problems.is_empty() {
+    if !findings.is_empty() {
         let numbers = cluster.operation_indices();
-        for evidence in problems.iter_mut().flat_map(|(_, evidence)| evidence) {
+        for evidence in findings.iter_mut().flat_map(|finding| &mut finding.evidence) {
             evidence.renumber(&numbers);
         }
-        recovery = Recovery { problems, ended: cluster.now(), ..Recovery::default() };
+        recovery = Recovery { findings, ended: cluster.now(), ..Recovery::default() };
     }
     recovery
 }

@@ -23,7 +23,7 @@ use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
-    Citation, EntryOf, EventCollector as _, HistoryIndex, Judged, Outcome, Phase, Problem, Reason,
+    Citation, EntryOf, EventCollector as _, Evidence, HistoryIndex, Judged, Outcome, Phase, Problem, Reason,
     RunContext, RunFigures, Synopsis, Times, Verdict, Workload, format_metric,
 };
 
@@ -33,9 +33,10 @@ pub(crate) mod hang;
 mod masking;
 pub(crate) mod programs;
 
+pub(crate) use evidence::Finding;
 pub use evidence::resolve_citation;
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
-pub(crate) use final_answers::FinalAnswers;
+pub(crate) use final_answers::{FinalAnswers, dead_links};
 pub use final_answers::{describes_state, excuse_refusals, require_final_answers};
 pub use masking::{find_unmasked, mask_summary};
 
@@ -133,6 +134,27 @@ impl Summary {
         self.verdict = Verdict::Pass;
         self.problems.clear();
         self.rows.push(("invariants", "they alone decide, because clients asked nothing".to_owned()));
+    }
+
+    /// Fails a run that a problem has stopped. The problems of its judge are consequences of that.
+    pub(crate) fn fail_by_stop(&mut self, problem: Problem, evidence: Evidence) {
+        self.verdict = Verdict::Fail;
+        // For Maelstrom, a node that panics is a process that has exited.
+        self.aborts = ProblemKind::of(&problem) == Some(ProblemKind::Panic);
+        self.problems.clear();
+        self.insert_finding(0, Finding { problem, evidence: Some(evidence) });
+    }
+
+    /// Adds the results of the `sometimes` invariants, as (name, whether it ever held).
+    pub(crate) fn with_reached(mut self, reached: Vec<(&'static str, bool)>) -> Summary {
+        let mut parts = Vec::new();
+        for (name, has_held) in &reached {
+            parts.push(format!("{name}: {}", if *has_held { "yes" } else { "no" }));
+        }
+        if !parts.is_empty() {
+            self.rows.push(("sometimes", parts.join("; ")));
+        }
+        Summary { reached, ..self }
     }
 
     /// Deals with what the judge did not see: fails the run if final answers are missing, and warns of
@@ -433,16 +455,17 @@ impl WorkloadResult {
     }
 }
 
-/// Returns whether the strict verdict is certainly pass, without computing a summary.
-pub(crate) fn passes<W: Workload>(
+/// Returns the strict verdict that [`summarize`] would give, without its cost.
+pub(crate) fn screen_history<W: Workload>(
     config: &W::Config,
     history: &[EntryOf<W>],
     collector: &W::Witness,
     run_context: &RunContext<'_>,
-) -> bool {
-    history.iter().all(|entry| response_of_wrong_type::<W>(entry).is_none())
-        && FinalAnswers::from_history::<W>(history).is_complete()
-        && W::verdict(config, history, collector, run_context) == Verdict::Pass
+) -> Verdict {
+    if history.iter().any(|entry| response_of_wrong_type::<W>(entry).is_some()) {
+        return Verdict::Fail;
+    }
+    W::verdict(config, history, collector, run_context)
 }
 
 /// Returns an operation's response if its type does not match the request, such as `read_ok` for a

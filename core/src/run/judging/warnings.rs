@@ -12,6 +12,7 @@ use std::mem::discriminant;
 use super::Summary;
 use super::fault_effects::{FaultEffect, NoEffectCause, fault_effects};
 use super::figures::{ALL_WARNINGS, WARNINGS};
+use super::rare_paths::list_unknown_paths;
 use super::stats::ResponseCounts;
 use crate::base::figure::Metric;
 use crate::base::hash::hash_of;
@@ -227,7 +228,7 @@ impl Summary {
     pub(crate) fn with_setting_warnings(mut self, scenario: &Scenario, review: &SettingsReview) -> Summary {
         let name = &scenario.protocol.name;
         self.warnings.extend(review.warnings.iter().map(|warning| format!("protocol.{name}.{warning}")));
-        self.warnings.extend(crate::run::search::variation::list_unknown_paths(scenario, &self));
+        self.warnings.extend(list_unknown_paths(scenario, &self));
         self
     }
 

@@ -5,10 +5,10 @@ use std::borrow::Cow;
 
 use super::protocol::{DrawnSchedule, Protocol};
 use super::shrink::record::{RunRecord, RunRecorder};
-use super::variation::rare_path_uses;
 use crate::base::id::ClientId;
 use crate::base::time::Time;
 use crate::run::judging::Summary;
+use crate::run::judging::rare_paths::rare_path_uses;
 use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario, groups};
 use crate::sim::script::look::MovedRequest;

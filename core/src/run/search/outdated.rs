@@ -4,9 +4,9 @@
 use serde_json::{Value as Json, json};
 
 use super::protocol::{Protocol, read};
-use super::variation::rare_path_uses;
 use crate::base::ratio::Chance;
 use crate::run::judging::Summary;
+use crate::run::judging::rare_paths::rare_path_uses;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, Scenario};
 

@@ -22,7 +22,7 @@ pub(crate) mod options;
 pub(crate) mod repeated_runs;
 pub(crate) mod role_names;
 mod snapshot_cache;
-pub(crate) mod typed;
+mod typed;
 
 use options::{Detail, RunOptions};
 pub use repeated_runs::{Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};

@@ -44,7 +44,6 @@ mod trials;
 
 pub use reason::Reason;
 pub use solvable::Reference;
-pub(crate) use solvable::dead_links;
 
 use aims::{Candidate, Counting};
 use clues::Clues;

@@ -4,10 +4,7 @@
 //! It needs nothing of the feature `cli`.
 //! A failing scenario is also saved in `failures/`, as the commands do.
 
-use std::path::{Path, PathBuf};
-
-use crate::base::hash::hash_of;
-use crate::base::text::{escape_invisible, printable, shell_word, truncate_chars};
+use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
@@ -19,6 +16,7 @@ use crate::run::search::protocol::Protocol;
 use crate::run::search::variation::list_needed_variation;
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
+use crate::scenario::failure_text::{REGRESS, ScenarioText, VIEW};
 use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
@@ -56,7 +54,7 @@ pub(crate) fn describe_failure(
     let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
     let found = FoundRun { without_effect, ..FoundRun::default() };
     let anchored = ScenarioFile { scenario: failing, anchors, found };
-    let file = ScenarioText { json: anchored.to_concise_document().root().pretty(), ..file };
+    let file = file.with_json(anchored.to_concise_document().root().pretty());
     format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
 }
 
@@ -97,85 +95,6 @@ pub(crate) fn describe_verdict(scenario: &Scenario, summary: &Summary) -> String
             format!("FAIL  `{figure}` is {value}, which misses its bound in `expect`.")
         }
         (Verdict::Pass, _) => "The judge of the workload passes this run.".to_owned(),
-    }
-}
-
-/// A command that takes a scenario file.
-pub(crate) struct Command {
-    label: &'static str,
-    name: &'static str,
-}
-
-pub(crate) const REGRESS: Command = Command { label: "rerun", name: "regress" };
-pub(crate) const RUN: Command = Command { label: "rerun", name: "run" };
-pub(crate) const VIEW: Command = Command { label: "see it", name: "view" };
-
-/// The text of a scenario, with a name that is the same whenever the text is.
-pub(crate) struct ScenarioText {
-    json: String,
-    name: String,
-}
-
-impl ScenarioText {
-    pub(crate) fn new(json: String) -> ScenarioText {
-        ScenarioText { name: format!("run_{:08x}", hash_of(&json) as u32), json }
-    }
-
-    /// Returns the scenario as a raw string of Rust.
-    fn to_literal(&self) -> String {
-        let mut hashes = "#".to_owned();
-        while self.json.contains(&format!("\"{hashes}")) {
-            hashes.push('#');
-        }
-        let json = escape_invisible(self.json.trim_end()).replace('\n', "\n    ");
-        format!("r{hashes}\"{json}\"{hashes}")
-    }
-
-    /// Returns a test that fails as long as the run does, with a line that introduces it.
-    pub(crate) fn regression_test(&self, node_type: &str) -> String {
-        let name = &self.name;
-        let literal = self.to_literal();
-        format!(
-            "This test repeats the run, and fails until the bug is fixed:\n\n\
-             #[test]\nfn {name}() {{\n    rumormill::run::assert_fixed::<{node_type}>({literal});\n}}\n"
-        )
-    }
-
-    /// Returns a property test for this run alone.
-    /// Its body is missing, so it does not compile: an empty test would pass.
-    #[cfg(any(test, feature = "proptest"))]
-    pub(crate) fn property_test(&self, node_type: &str) -> String {
-        let name = &self.name;
-        let literal = self.to_literal();
-        format!(
-            "Only your property can tell whether this run is wrong. To keep the run as a test:\n\n\
-             proptest! {{\n    #[test]\n    \
-             fn {name}(storm in Just(rumormill::strategy::Storm::from_scenario::<{node_type}>({literal}))) {{\n        \
-             compile_error!(\"copy the body of your property here\");\n    }}\n}}\n"
-        )
-    }
-
-    /// Writes the file, and returns rows with its path and the commands for it.
-    pub(crate) fn save(&self, commands: &[Command]) -> String {
-        let path = match self.write() {
-            Ok(path) => shell_word(&path.to_string_lossy()),
-            Err(error) => return format!("  The scenario cannot be saved in failures/: {error}\n"),
-        };
-        let mut rows = format!("  saved   {path}\n");
-        for Command { label, name } in commands {
-            rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
-        }
-        rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
-    }
-
-    /// Returns the absolute path, because Cargo runs a test in the folder of its package, wherever the user
-    /// is.
-    fn write(&self) -> std::io::Result<PathBuf> {
-        let folder = std::path::absolute(Path::new("failures"))?;
-        std::fs::create_dir_all(&folder)?;
-        let path = folder.join(format!("{}.json", self.name));
-        std::fs::write(&path, &self.json)?;
-        Ok(path)
     }
 }
 

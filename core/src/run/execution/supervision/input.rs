@@ -49,7 +49,7 @@ impl Repeater {
         let (sender, description) = channel();
         let repeat = move || {
             let mut finder = InputFinder { call, events: 0, requests: BTreeMap::new(), sender };
-            recipe.protocol.run(&recipe.scenario, recipe.reseed, Some(&mut finder));
+            (recipe.repeat)(&recipe.scenario, recipe.reseed, &mut finder);
         };
         self.0.send(Box::new(with_shown_labels(repeat))).ok()?;
 

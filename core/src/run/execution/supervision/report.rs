@@ -13,8 +13,8 @@ use super::watchdog::LIMIT_VARIABLE;
 use crate::base::rounded::format_time;
 use crate::base::text::shell_word;
 use crate::base::thread_pool::lock;
-use crate::run::testing::test_failure::{RUN, ScenarioText};
 use crate::scenario::Scenario;
+use crate::scenario::failure_text::{RUN, ScenarioText};
 use crate::sim::handler_status::HandlerCall;
 
 /// The exit code of a test program with a failed test.
@@ -106,7 +106,7 @@ pub(super) fn end_process(
     }
 
     let _labels = NodeLabels::show(run.labels.clone());
-    let recipe = lock(&run.recipe).clone().map(Recipe::with_fired_faults);
+    let recipe = lock(&run.recipe).clone().map(Recipe::into_amended);
     let timeout = if symptom == Symptom::Memory { URGENT_INPUT_TIMEOUT } else { INPUT_TIMEOUT };
     let input = recipe.clone().and_then(|recipe| repeater.describe_input(recipe, call, timeout));
 

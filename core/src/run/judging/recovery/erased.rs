@@ -9,7 +9,7 @@ use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::run::judging::summary::summarize;
-use crate::run::judging::summary::{describes_state, resolve_citation};
+use crate::run::judging::summary::{Finding, describes_state, resolve_citation};
 use crate::sim::Counters;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::recovery::RecoveryPlan;
@@ -84,7 +84,7 @@ pub(super) trait CheckedCluster {
 
     /// Returns the problems that the judge finds in the history together with the requests of the check.
     /// The error says why the judge gave up, if the plan needs a verdict.
-    fn judge_again(&self, past: &PastFaults) -> Result<Vec<(Problem, Option<Evidence>)>, Problem>;
+    fn judge_again(&self, past: &PastFaults) -> Result<Vec<Finding>, Problem>;
 }
 
 pub(super) struct TypedCluster<'a, W: Workload> {
@@ -187,7 +187,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         resolve_citation::<W>(&self.cluster.history(), citation, self.now())
     }
 
-    fn judge_again(&self, past: &PastFaults) -> Result<Vec<(Problem, Option<Evidence>)>, Problem> {
+    fn judge_again(&self, past: &PastFaults) -> Result<Vec<Finding>, Problem> {
         let context =
             RunContext { storm_end: past.storm_end, ended: self.now(), ..RunContext::new(&past.members) };
         let history = self.cluster.history();
@@ -202,13 +202,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
             return Err(problem.clone());
         }
 
-        let mut problems = Vec::new();
-        if summary.verdict == Verdict::Fail {
-            for problem in &summary.problems {
-                problems.push((problem.clone(), summary.evidence_of(problem).cloned()));
-            }
-        }
-        Ok(problems)
+        Ok(if summary.verdict == Verdict::Fail { summary.list_findings().collect() } else { Vec::new() })
     }
 }
 

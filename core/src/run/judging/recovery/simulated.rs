@@ -7,7 +7,7 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
 use crate::run::execution::panics::{RunEnd, catch_node_panic};
-use crate::run::search::protocol::typed::{Guard, stop_evidence};
+use crate::run::execution::run_to_end::{Guard, stop_evidence};
 use crate::sim::{Digest, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Problem, ReadOrWrite};
 
@@ -27,28 +27,36 @@ pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
     abort: Option<Guard<'_, 'a, N, W>>,
     check: Check<'_, N>,
 ) -> Recovery {
-    let mut cluster = EndedSim { sim, abort, problem: None };
-    let mut recovery = check(&mut cluster);
-    let EndedSim { sim, problem, .. } = cluster;
-    let with_evidence = |problem: Problem| {
-        let evidence = stop_evidence(sim, &problem, Time::MAX);
-        (problem, evidence)
-    };
-    recovery.stop_at(sim.now(), problem.map(with_evidence).into_iter().collect::<Vec<_>>());
-    if recovery.has_failed() {
-        recovery.digest.get_or_insert_with(|| sim.final_digest());
-    }
-    recovery
+    let mut cluster = EndedSim::new(sim, abort);
+    let recovery = check(&mut cluster);
+    cluster.finish(recovery)
 }
 
-struct EndedSim<'s, 'g, 'a, N: Node, W> {
+/// A simulation that has ended, and runs on.
+pub(crate) struct EndedSim<'s, 'g, 'a, N: Node, W> {
     sim: &'s mut Sim<'a, N, W>,
     abort: Option<Guard<'g, 'a, N, W>>,
     /// The problem that has stopped the simulation.
     problem: Option<Problem>,
 }
 
-impl<'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'_, '_, 'a, N, W> {
+impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N, W> {
+    pub(crate) fn new(sim: &'s mut Sim<'a, N, W>, abort: Option<Guard<'g, 'a, N, W>>) -> Self {
+        EndedSim { sim, abort, problem: None }
+    }
+
+    /// Completes the result of a check with the problem that has stopped the simulation, and its digest.
+    pub(crate) fn finish(self, mut recovery: Recovery) -> Recovery {
+        if let Some(problem) = self.problem {
+            let evidence = stop_evidence(self.sim, &problem, Time::MAX);
+            recovery.stop_at(self.sim.now(), vec![(problem, evidence)]);
+        }
+        if recovery.has_failed() {
+            recovery.digest.get_or_insert_with(|| self.sim.final_digest());
+        }
+        recovery
+    }
+
     /// Runs until `end`, and until all operations have ended.
     /// Returns `None` if the simulation stops before that.
     fn advance_to(&mut self, end: Time) -> Option<()> {

@@ -44,7 +44,29 @@ pub struct EvidenceTable {
     pub(super) unmasked: Option<Arc<Unmasked>>,
 }
 
+/// A problem that owns its evidence. The stages of the pipeline pass problems on in this form.
+/// [`Problem`] and [`Summary`] cannot get further fields, so a summary keeps the two apart.
+#[derive(Clone, Debug)]
+pub(crate) struct Finding {
+    pub(crate) problem: Problem,
+    pub(crate) evidence: Option<Evidence>,
+}
+
 impl Summary {
+    /// Returns the problems with their evidence, the worst first.
+    pub(crate) fn list_findings(&self) -> impl Iterator<Item = Finding> {
+        let problems = self.problems.iter();
+        problems
+            .map(|problem| Finding { problem: problem.clone(), evidence: self.evidence_of(problem).cloned() })
+    }
+
+    pub(crate) fn insert_finding(&mut self, position: usize, finding: Finding) {
+        if let Some(evidence) = finding.evidence {
+            self.set_evidence(finding.problem.clone(), evidence);
+        }
+        self.problems.insert(position, finding.problem);
+    }
+
     /// Returns the evidence for the worst problem.
     pub fn evidence(&self) -> Option<&Evidence> {
         self.evidence_of(self.problems.first()?)

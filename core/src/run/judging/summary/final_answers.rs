@@ -10,10 +10,9 @@ use crate::base::id::{Members, NodeId, NodeSet, abbreviate_nodes};
 use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::run::judging::warnings::{WarningKind, WarningTopic};
-use crate::run::search::shrink::dead_links;
 use crate::scenario::Scenario;
 use crate::sim::fault::FaultKind;
-use crate::sim::network::Override;
+use crate::sim::network::{LinkOverride, Override};
 pub use crate::sim::outcomes::describes_state;
 use crate::workload::fault_period::CutLinks as _;
 use crate::workload::problem_kind::ProblemKind;
@@ -90,7 +89,7 @@ impl FinalAnswers {
         *self != FinalAnswers::default()
     }
 
-    pub(super) fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.failures.is_empty() && !self.is_unasked && !self.has_only_unused
     }
 }
@@ -220,6 +219,16 @@ pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
     summary.problems.clear();
     Some((warning, WarningKind::of(&Excuse::Refusal)))
+}
+
+/// Returns the link overrides with 100% loss that never end.
+pub(crate) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
+    let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
+    let permanent = permanent.filter_map(|fault| match &fault.fault {
+        FaultKind::Link(change) => Some(change),
+        _ => None,
+    });
+    scenario.network.links.iter().chain(permanent).filter(|change| change.loss == Some(Chance::ALWAYS))
 }
 
 /// The faults that are still in effect when the final requests are sent.

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::base::text::format_thousands;
-use crate::run::testing::test_failure::{REGRESS, ScenarioText, VIEW};
+use crate::scenario::failure_text::{REGRESS, ScenarioText, VIEW};
 use crate::sim::deviations::Deviation;
 
 /// The class of a failing run: whether the protocol is to blame.

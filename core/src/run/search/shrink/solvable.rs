@@ -5,15 +5,13 @@
 //! tested node.
 
 use crate::base::id::NodeId;
-use crate::base::ratio::Chance;
-use crate::base::time::Span;
 use crate::base::topology::Adjacency;
+use crate::run::judging::summary::dead_links;
 use crate::run::search::protocol::{Protocol, read};
 use crate::scenario::document::Raw;
 use crate::scenario::expect::Expect;
 use crate::scenario::{Choice, Scenario};
-use crate::sim::fault::FaultKind;
-use crate::sim::network::{LinkOverride, Override};
+use crate::sim::network::Override;
 use crate::workload::Verdict;
 
 /// A protocol that serves the same workload and passes the original scenario, as an example of a correct
@@ -91,16 +89,6 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         }
     }
     unreached_count == 0
-}
-
-/// Returns the link overrides with 100% loss that never end.
-pub(crate) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
-    let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
-    let permanent = permanent.filter_map(|fault| match &fault.fault {
-        FaultKind::Link(change) => Some(change),
-        _ => None,
-    });
-    scenario.network.links.iter().chain(permanent).filter(|change| change.loss == Some(Chance::ALWAYS))
 }
 
 #[cfg(test)]

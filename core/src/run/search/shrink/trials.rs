@@ -78,7 +78,7 @@ impl<'a> Trials<'a> {
         required_failures: usize,
     ) -> Trials<'a> {
         let has_citations = summary.evidence().is_some_and(|evidence| !evidence.operations.is_empty());
-        let short_settle = if summary.has_only_eventual_problems() && failing.program.is_none() {
+        let short_settle = if summary.is_only_late(None) && failing.program.is_none() {
             None
         } else if has_citations && !summary.stats.final_answers.has_final_request() {
             // A run goes on until its last request has ended.

@@ -1,22 +1,22 @@
-//! The simulation of a walk, and its screening. It is compiled for each node type, so it chooses nothing.
-//!
-//! The screening may be wrong in both directions: a whole run repeats what it suspects, and some that it
-//! passes.
+//! The simulation of a walk, and the short settling with which the pipeline screens it.
+//! This module is compiled for each node type, so it chooses nothing.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 use super::{Screening, Walk, Walker};
 use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
 use crate::node::wire::Payload as _;
-use crate::node::{Invariants, Node, RequestOf};
+use crate::node::{Node, RequestOf};
+use crate::run::execution::build::to_run_context;
 use crate::run::execution::panics::catch_node_panic;
-use crate::run::judging::summary::{describes_state, list_nodes_without_clients};
-use crate::run::search::protocol::typed::{JudgedSim, context};
+use crate::run::judging::pipeline::{self, Need, Run, SettledCluster};
+use crate::run::judging::simulated::SimulatedCluster;
+use crate::run::judging::summary::{describes_state, list_nodes_without_clients, screen_history};
 use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::FaultKind;
@@ -24,7 +24,7 @@ use crate::sim::network::Profile;
 use crate::sim::script::scale;
 use crate::sim::stepping::{HandledStep, Stepper};
 use crate::sim::{Setup, WhenBusy};
-use crate::workload::{Entry, Operation, Outcome, Phase, ReadOrWrite, Reason, RunContext, Verdict, Workload};
+use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, RunContext, Verdict, Workload};
 
 /// The time before the first final reads, in units. It grows by the factor for as long as they look wrong.
 const FIRST_PAUSE_UNITS: f64 = 0.25;
@@ -68,14 +68,25 @@ pub(crate) struct WalkSetup<N: Node> {
     excused: BTreeSet<NodeId>,
 }
 
-struct TypedCluster<'a, N: Node<Workload: Workload>> {
+/// A simulation that is driven event by event.
+struct SteppedCluster<'a, N: Node<Workload: Workload>> {
     shared: &'a WalkSetup<N>,
-    load: &'a <N::Workload as Workload>::Config,
-    sim: &'a mut JudgedSim<'static, N>,
-    walk: Arc<Mutex<Walk>>,
+    cluster: SimulatedCluster<'a, 'static, N>,
     stepper: Stepper,
-    invariants: Invariants<N>,
     is_broken: bool,
+}
+
+/// A walk with a short settling: its nodes are read after longer and longer pauses.
+struct WalkRun<'a, 'w, N: Node<Workload: Workload>> {
+    stepped: SteppedCluster<'a, N>,
+    walker: &'a mut Walker<'w>,
+    faults_end: Time,
+    /// The latest pause, and when it ended.
+    pause: Span,
+    read_at: Time,
+    /// The operations that have followed it, and the length of the history before them.
+    reads: Range<usize>,
+    first_entry: usize,
 }
 
 impl<N: Node<Workload: Workload>> WalkSetup<N> {
@@ -94,98 +105,141 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
     }
 
     /// Lets a walker drive a new simulation of the setup, and screens the result.
-    pub(crate) fn screen(
-        &self,
-        sim: &mut JudgedSim<'static, N>,
-        load: &<N::Workload as Workload>::Config,
-        walker: &mut Walker<'_>,
+    pub(crate) fn screen<'a>(
+        &'a self,
+        scenario: &Scenario,
+        cluster: SimulatedCluster<'a, 'static, N>,
+        walker: &'a mut Walker<'_>,
     ) -> Screening {
         let stepper = Stepper::new(&self.setup.members);
-        let invariants = N::invariants();
-        let mut cluster = TypedCluster {
-            shared: self,
-            load,
-            sim,
-            walk: walker.share_walk(),
-            stepper,
-            invariants,
-            is_broken: false,
+        let mut run = WalkRun {
+            stepped: SteppedCluster { shared: self, cluster, stepper, is_broken: false },
+            pause: scale(walker.unit(), FIRST_PAUSE_UNITS),
+            walker,
+            faults_end: Time::ZERO,
+            read_at: Time::ZERO,
+            reads: 0..0,
+            first_entry: 0,
         };
 
-        let verdict = catch_node_panic(|| {
-            cluster.sim.start_nodes();
-            let end = walker.run(&mut cluster);
-            cluster.settle(end, scale(walker.unit(), FIRST_PAUSE_UNITS))
-        });
-        Screening { verdict: verdict.unwrap_or(Verdict::Fail), event_count: cluster.sim.counters().events }
+        let verdict = match catch_node_panic(|| pipeline::judge(&mut run, scenario, Need::Screening)) {
+            Ok(pipeline::Outcome::Verdict(verdict)) => verdict,
+            Ok(pipeline::Outcome::Summary(summary, _)) => summary.verdict,
+            Err(_) => Verdict::Fail,
+        };
+        Screening { verdict, event_count: run.stepped.cluster.sim.counters().events }
     }
 }
 
-impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
-    /// Reads and judges after longer and longer pauses, until all looks right or the scenario's time is over.
-    fn settle(&mut self, faults_end: Time, mut pause: Span) -> Verdict {
-        let Setup { end, timeout, memory, .. } = self.shared.setup;
-        // Clients with state read only once.
-        let has_sessions = memory().is_some();
-        let mut at = if has_sessions { end } else { faults_end };
-        loop {
-            at = end.min(at.max(self.now()) + pause);
-            while self.next_step(at).is_some() {}
-            if self.is_broken {
-                return Verdict::Fail;
-            }
+impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
+    fn settle(&mut self) {
+        self.stepped.cluster.sim.start_nodes();
+        self.faults_end = self.walker.run(&mut self.stepped);
 
-            let first_entry = self.sim.history().len();
-            let reads = self.send_reads(at.max(self.now()) + Span::from_nanos(1));
-            if has_sessions {
-                while self.sim.has_unfinished_operations() && self.next_event(FAR_FUTURE) {}
-            }
-
-            let deadline = at + if at == end { timeout } else { pause };
-            for index in reads.clone() {
-                let is_open = |entry: &Entry<_, _>| matches!(entry.outcome, Outcome::Open);
-                while self.sim.operation(index).is_none_or(is_open) && self.next_event(deadline) {}
-            }
-
-            let verdict =
-                if self.has_served(reads) { self.judge(faults_end, first_entry) } else { Verdict::Fail };
-            if verdict != Verdict::Fail || at == end {
-                return verdict;
-            }
-
-            pause = scale(pause, PAUSE_FACTOR) + Span::from_nanos(1);
-        }
+        // Clients with state read only once, so they wait for the whole settling.
+        let Setup { end, memory, .. } = self.stepped.shared.setup;
+        self.read_at = if memory().is_some() { end } else { self.faults_end };
+        self.pause_and_read();
     }
 
+    fn settle_longer(&mut self) -> bool {
+        if self.stepped.is_broken || self.read_at == self.stepped.shared.setup.end {
+            return false;
+        }
+        self.pause = scale(self.pause, PAUSE_FACTOR) + Span::from_nanos(1);
+        self.pause_and_read();
+        true
+    }
+
+    fn screen(&mut self) -> Verdict {
+        if self.stepped.is_broken || !self.stepped.has_served(self.reads.clone()) {
+            return Verdict::Fail;
+        }
+        let cluster = &mut self.stepped.cluster;
+        if cluster.find_unmet_invariant().is_some() {
+            return Verdict::Fail;
+        }
+
+        // Earlier final reads came too soon.
+        let sim = &cluster.sim;
+        let mut history = Cow::Borrowed(sim.history());
+        for index in (0..self.first_entry).rev() {
+            if history[index].phase == Phase::Final {
+                history.to_mut().remove(index);
+            }
+        }
+
+        let faults = sim.fault_history();
+        let context = RunContext { storm_end: self.faults_end, ..to_run_context(sim, &faults) };
+        let verdict = screen_history::<N::Workload>(cluster.load, &history, sim.collector(), &context);
+        // A walk that has sent none of the drawn requests says nothing about them.
+        let has_skipped_load = !self.stepped.shared.drawn.is_empty();
+        if verdict == Verdict::Unknown && !has_skipped_load && cluster.is_decided_by_invariants() {
+            return Verdict::Pass;
+        }
+        verdict
+    }
+
+    fn cluster(&mut self) -> &mut dyn SettledCluster {
+        &mut self.stepped.cluster
+    }
+}
+
+impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
+    /// Runs for the current pause, but not beyond the scenario's time to settle. Then reads the nodes.
+    fn pause_and_read(&mut self) {
+        let stepped = &mut self.stepped;
+        let Setup { end, timeout, memory, .. } = stepped.shared.setup;
+        self.read_at = end.min(self.read_at.max(stepped.now()) + self.pause);
+        while stepped.next_event(self.read_at) {}
+        if stepped.is_broken {
+            return;
+        }
+
+        self.first_entry = stepped.cluster.sim.history().len();
+        let at = self.read_at.max(stepped.now()) + Span::from_nanos(1);
+        self.reads = stepped.send_reads(at, &self.walker.share_walk());
+        if memory().is_some() {
+            while stepped.cluster.sim.has_unfinished_operations() && stepped.next_event(FAR_FUTURE) {}
+        }
+
+        let deadline = self.read_at + if self.read_at == end { timeout } else { self.pause };
+        for index in self.reads.clone() {
+            while !stepped.has_ended(index) && stepped.next_event(deadline) {}
+        }
+    }
+}
+
+impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
     /// Sends the final request, or else the reads of the check of recovery. Returns their indices.
-    fn send_reads(&mut self, at: Time) -> Range<usize> {
+    fn send_reads(&mut self, at: Time, walk: &Mutex<Walk>) -> Range<usize> {
         let WalkSetup { setup, final_reads, excused, .. } = self.shared;
-        let first = self.sim.operations().len();
+        let first = self.cluster.sim.operations().len();
         for read in final_reads {
-            self.sim.add_operation(Operation { at, ..read.clone() });
+            self.cluster.sim.add_operation(Operation { at, ..read.clone() });
         }
 
         if final_reads.is_empty()
-            && let Some(plan) = N::Workload::recovery_plan(self.load, self.sim.history())
+            && let Some(plan) = N::Workload::recovery_plan(self.cluster.load, self.cluster.sim.history())
         {
             let nodes = setup.members.iter().filter(|node| !excused.contains(node));
             let targets: Vec<_> = nodes.map(|node| (at, node)).collect();
             for read in &plan.reads {
-                self.sim.add_final_requests(read, ReadOrWrite::Reads, &targets, setup.timeout);
+                self.cluster.sim.add_final_requests(read, ReadOrWrite::Reads, &targets, setup.timeout);
             }
         }
 
-        for Operation { node, request, .. } in &self.sim.operations()[first..] {
+        for Operation { node, request, .. } in &self.cluster.sim.operations()[first..] {
             let request = Raw(request.body());
-            lock(&self.walk).early_reads.push(ExplicitOperation { at, client: node.0, node: *node, request });
+            lock(walk).early_reads.push(ExplicitOperation { at, client: node.0, node: *node, request });
         }
 
-        first..self.sim.operations().len()
+        first..self.cluster.sim.operations().len()
     }
 
     /// Returns whether all nodes have served the final request, or any node another read.
     fn has_served(&self, mut reads: Range<usize>) -> bool {
-        let is_served = |index: usize| match self.sim.operation(index).map(|entry| &entry.outcome) {
+        let is_served = |index: usize| match self.cluster.sim.operation(index).map(|entry| &entry.outcome) {
             Some(Outcome::Ok(_)) => true,
             Some(Outcome::Fail(Reason::Rejected(error))) => describes_state(error.code),
             Some(Outcome::Open | Outcome::Fail(_) | Outcome::Info(_)) | None => false,
@@ -194,47 +248,31 @@ impl<N: Node<Workload: Workload>> TypedCluster<'_, N> {
             return reads.is_empty() || reads.any(is_served);
         }
 
-        reads
-            .all(|index| is_served(index) || self.shared.excused.contains(&self.sim.operations()[index].node))
+        reads.all(|index| {
+            is_served(index) || self.shared.excused.contains(&self.cluster.sim.operations()[index].node)
+        })
     }
 
-    /// Judges the history without the final reads before `first_entry`, which came too early.
-    fn judge(&mut self, faults_end: Time, first_entry: usize) -> Verdict {
-        if self.is_broken || self.sim.check_end(&mut self.invariants).is_some() {
-            return Verdict::Fail;
-        }
-
-        let mut history = Cow::Borrowed(self.sim.history());
-        for index in (0..first_entry).rev() {
-            if history[index].phase == Phase::Final {
-                history.to_mut().remove(index);
-            }
-        }
-
-        let log = self.sim.fault_history();
-        let run_context =
-            RunContext { storm_end: faults_end, ..context(self.sim, &self.shared.setup.members, &log) };
-        match N::Workload::verdict(self.load, &history, self.sim.collector(), &run_context) {
-            Verdict::Unknown if self.shared.drawn.is_empty() && self.invariants.can_fail() => Verdict::Pass,
-            verdict => verdict,
-        }
+    fn has_ended(&self, operation: usize) -> bool {
+        self.cluster.sim.operation(operation).is_some_and(|entry| !matches!(entry.outcome, Outcome::Open))
     }
 
     /// Processes one event, and checks the invariants if it has changed a node.
     /// Returns false at the deadline, and if the cluster is broken.
     fn next_event(&mut self, deadline: Time) -> bool {
-        if self.is_broken || !self.stepper.process_next(self.sim, deadline) {
+        if self.is_broken || !self.stepper.process_next(&mut self.cluster.sim, deadline) {
             return false;
         }
         self.is_broken = self.stepper.event_count() >= self.shared.setup.max_events
-            || (self.stepper.has_changed_nodes() && self.sim.check(&mut self.invariants).is_some());
+            || (self.stepper.has_changed_nodes()
+                && self.cluster.sim.check(&mut self.cluster.invariants).is_some());
         !self.is_broken
     }
 }
 
-impl<N: Node<Workload: Workload>> WalkedCluster for TypedCluster<'_, N> {
+impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
     fn now(&self) -> Time {
-        self.sim.now()
+        self.cluster.sim.now()
     }
 
     fn next_step(&mut self, deadline: Time) -> Option<HandledStep> {
@@ -251,11 +289,11 @@ impl<N: Node<Workload: Workload>> WalkedCluster for TypedCluster<'_, N> {
     }
 
     fn begin_fault(&mut self, at: Time, fault: FaultKind) -> usize {
-        self.sim.add_fault(at, fault)
+        self.cluster.sim.add_fault(at, fault)
     }
 
     fn end_fault(&mut self, index: usize, at: Time) {
-        self.sim.end_fault_at(index, at);
+        self.cluster.sim.end_fault_at(index, at);
     }
 
     fn drawn_requests(&self) -> &[(Time, NodeId)] {
@@ -263,14 +301,15 @@ impl<N: Node<Workload: Workload>> WalkedCluster for TypedCluster<'_, N> {
     }
 
     fn may_send(&self, index: usize) -> bool {
+        if self.shared.setup.profile == Profile::Ideal {
+            return true;
+        }
         let client = self.shared.drawn[index].client;
-        let has_ended =
-            |sent| self.sim.operation(sent).is_some_and(|entry| !matches!(entry.outcome, Outcome::Open));
-        self.shared.setup.profile == Profile::Ideal
-            || self.sim.operations().iter().rposition(|sent| sent.client == client).is_none_or(has_ended)
+        let latest = self.cluster.sim.operations().iter().rposition(|sent| sent.client == client);
+        latest.is_none_or(|operation| self.has_ended(operation))
     }
 
     fn send_request(&mut self, at: Time, index: usize) {
-        self.sim.add_operation(Operation { at, ..self.shared.drawn[index].clone() });
+        self.cluster.sim.add_operation(Operation { at, ..self.shared.drawn[index].clone() });
     }
 }

@@ -1,0 +1,150 @@
+//! Runs a simulator to its end, checks the invariants of its nodes, and names what has stopped it early.
+//! This module is compiled again for each node type.
+
+use super::panics::{RunEnd, catch_node_panic};
+use crate::base::time::Time;
+use crate::node::{EventOf, Invariants, Node, Violation};
+use crate::sim::{Counters, Observer, RunOutcome, Sim};
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{EventCollector, Evidence, Problem};
+
+/// How a run has ended.
+#[derive(Default)]
+pub(crate) struct Ending {
+    /// The problem that ended the run early, or the broken invariant.
+    pub(crate) problem: Option<Problem>,
+    /// The `eventually` invariant that is that problem. It may still come to hold.
+    pub(crate) unmet: Option<Violation>,
+    /// Conditions that should hold sometimes, and whether they did.
+    pub(crate) reached: Vec<(&'static str, bool)>,
+}
+
+/// A cluster after its run.
+pub struct FinishedRun<'a, N: Node, W> {
+    /// The cluster.
+    pub sim: Sim<'a, N, W>,
+    /// The problem that ended the run early, or the broken invariant.
+    pub problem: Option<Problem>,
+    /// Conditions that should hold sometimes, and whether they did.
+    pub reached: Vec<(&'static str, bool)>,
+}
+
+/// Decides after each event whether a run ends with a problem.
+pub(crate) type Guard<'g, 'a, N, W> = &'g mut dyn FnMut(&Sim<'a, N, W>) -> Option<Problem>;
+
+/// A [`Guard`] that sees only the time and the counters.
+type AbortCheck<'a> = &'a mut dyn FnMut(Time, &Counters) -> Option<Problem>;
+
+/// Runs a cluster, and checks the invariants and the guard after each event.
+/// At each end, `go_on` may postpone it, and returns whether it has.
+pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &mut Sim<'a, N, W>,
+    max_events: u64,
+    invariants: &mut Invariants<N>,
+    mut guard: Option<Guard<'_, 'a, N, W>>,
+    go_on: &mut dyn FnMut(&mut Sim<'a, N, W>) -> bool,
+) -> Ending {
+    let mut broken = None;
+    let mut aborted = None;
+    // After a panic the simulator is in an inconsistent state, and is only read.
+    let outcome = catch_node_panic(|| {
+        loop {
+            let outcome = if invariants.is_empty() && guard.is_none() {
+                Some(sim.run())
+            } else {
+                sim.run_with_checks(|sim: &Sim<'a, N, W>| {
+                    broken = sim.check(invariants);
+                    aborted = guard.as_mut().and_then(|guard| guard(sim));
+                    broken.is_none() && aborted.is_none()
+                })
+            };
+            if outcome != Some(RunOutcome::Done) || !go_on(sim) {
+                return outcome.unwrap_or(RunOutcome::Done);
+            }
+        }
+    });
+    // The notes of a handler that panicked are still to be reported.
+    sim.report_logs();
+
+    let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
+    let unmet = if has_ended { sim.check_end(invariants) } else { None };
+    let problem = match broken.as_ref().or(unmet.as_ref()) {
+        Some(violation) => Some(to_problem(violation)),
+        None => aborted.or_else(|| find_abnormal_end(sim, outcome, max_events)),
+    };
+    if problem.is_none() {
+        sim.report_in_flight();
+    }
+    Ending { problem, unmet, reached: invariants.reached() }
+}
+
+/// Runs a cluster, and checks the invariants of its nodes. `abort` may end the run early.
+pub fn run_or_abort<'a, N: Node, W: EventCollector<EventOf<N>>>(
+    sim: Sim<'a, N, W>,
+    max_events: u64,
+    observer: Option<&'a mut dyn Observer>,
+    abort: Option<AbortCheck<'_>>,
+) -> FinishedRun<'a, N, W> {
+    let Some(abort) = abort else { return run_with_guard(sim, max_events, observer, None) };
+    run_with_guard(sim, max_events, observer, Some(&mut |sim| abort(sim.now(), &sim.counters())))
+}
+
+/// Like [`run_or_abort`], but the guard sees the whole cluster.
+pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
+    mut sim: Sim<'a, N, W>,
+    max_events: u64,
+    observer: Option<&'a mut dyn Observer>,
+    guard: Option<Guard<'_, 'a, N, W>>,
+) -> FinishedRun<'a, N, W> {
+    if let Some(observer) = observer {
+        sim = sim.with_observer(observer);
+    }
+    let ending = run_to_end(&mut sim, max_events, &mut N::invariants(), guard, &mut |_| false);
+    FinishedRun { sim, problem: ending.problem, reached: ending.reached }
+}
+
+/// Runs a simulation until `is_done`, which is asked after each event.
+/// Returns the problem that has stopped it before that, if any.
+pub fn run_until<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &mut Sim<'_, N, W>,
+    max_events: u64,
+    mut is_done: impl FnMut() -> bool,
+) -> Option<Problem> {
+    let outcome = catch_node_panic(|| sim.run_with_checks(|_| !is_done())).transpose()?;
+    find_abnormal_end(sim, outcome, max_events)
+}
+
+pub(crate) fn to_problem(violation: &Violation) -> Problem {
+    Problem::new(ProblemKind::Invariant.with_detail(violation.name), violation.text.clone())
+}
+
+/// Returns the problem if a panic or a limit has stopped the simulation.
+fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &Sim<'_, N, W>,
+    outcome: std::thread::Result<RunOutcome>,
+    max_events: u64,
+) -> Option<Problem> {
+    if let Some(storm) = sim.timer_storm() {
+        return Some(Problem::new(ProblemKind::TimerStorm, storm.to_string()));
+    }
+
+    let is_used_up = matches!(outcome, Ok(RunOutcome::MaxEvents(_)));
+    let messages = if is_used_up { sim.list_undelivered() } else { Vec::new() };
+    RunEnd { outcome, handler: sim.handler_status(), now: sim.now(), max_events, messages }.into_problem()
+}
+
+/// Returns the evidence for the problem that has just stopped a run.
+/// The final requests are sent at `settled`.
+pub fn stop_evidence<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &Sim<'_, N, W>,
+    problem: &Problem,
+    settled: Time,
+) -> Evidence {
+    let is_of_whole_cluster = match ProblemKind::of(problem) {
+        Some(ProblemKind::MaxEvents | ProblemKind::Interrupted) => true,
+        // The last event of a run is not the cause of an invariant that fails at its end.
+        Some(ProblemKind::Invariant) => sim.now() >= settled,
+        Some(_) | None => false,
+    };
+    Evidence::at(sim.now(), if is_of_whole_cluster { Vec::new() } else { sim.active_nodes() })
+}

@@ -1,0 +1,59 @@
+//! Lets the load of a run go on after its time limit, for as long as its workload asks for that.
+//! This module is compiled again for each node type.
+
+use super::{DEFAULT_QUIET_TIME, Limit, find_chosen_settle};
+use crate::base::time::{Span, Time};
+use crate::node::Node;
+use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
+use crate::scenario::Scenario;
+use crate::workload::{RunContext, Workload};
+
+/// The state of a [load that goes on](Workload::LOAD_EXTENSION).
+pub(crate) struct LoadExtender<'s, N: Node<Workload: Workload>> {
+    scenario: &'s Scenario,
+    load: &'s ConfigOf<N>,
+    /// The end of the load so far. `None` once the cluster settles, and if the workload extends no load.
+    load_end: Option<Time>,
+    /// The limit that has ended the load, if the workload has not.
+    pub(crate) limit: Option<Limit>,
+}
+
+impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
+    /// Makes a new simulation stop at the end of its load, if its workload may extend that.
+    pub(crate) fn attach(scenario: &'s Scenario, load: &'s ConfigOf<N>, sim: &mut JudgedSim<'_, N>) -> Self {
+        let mut extender = LoadExtender { scenario, load, load_end: None, limit: None };
+        if N::Workload::LOAD_EXTENSION.is_some() {
+            let storm_end = sim.fault_history().storm_end;
+            sim.postpone_end(storm_end);
+            extender.load_end = Some(storm_end);
+        }
+        extender
+    }
+
+    /// Schedules the next operations, or else the time to settle. Returns false if the run is over.
+    pub(crate) fn go_on(&mut self, sim: &mut JudgedSim<'_, N>) -> bool {
+        let Some(extend) = N::Workload::LOAD_EXTENSION else { return false };
+        let Some(load_end) = self.load_end.take() else { return false };
+
+        let faults = sim.fault_history();
+        let context = RunContext { ended: sim.end(), ..to_run_context(sim, &faults) };
+        let operations = extend(self.load, sim.history(), sim.collector(), &context);
+        let Some(last_at) = operations.last().map(|operation| operation.at) else {
+            sim.postpone_end(load_end + self.scenario.settle);
+            return true;
+        };
+
+        let more = if find_chosen_settle(self.scenario).is_some() { Span::ZERO } else { DEFAULT_QUIET_TIME };
+        if load_end >= faults.storm_end + self.scenario.settle + more {
+            self.limit = Some(Limit::Load(more));
+            return false;
+        }
+
+        for operation in operations {
+            sim.add_operation(operation);
+        }
+        sim.postpone_end(last_at);
+        self.load_end = Some(last_at);
+        true
+    }
+}

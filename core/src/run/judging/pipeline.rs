@@ -1,0 +1,160 @@
+//! The one path from a simulation of Rust nodes to its verdict: run, judge, wait if something is only late,
+//! check the recovery, warn.
+//!
+//! Single runs, `explore`, `why` and walks all take it, and differ only in their [`Need`]. It sees a cluster
+//! through trait objects, so it is compiled once.
+
+use super::Summary;
+use super::patience::Limit;
+use super::patience::wait::{Round, Wait, WaitError};
+use super::recovery::{PastFaults, Recovery};
+use super::warnings::add_warnings;
+use crate::base::time::Time;
+use crate::node::{SettingsReview, Violation};
+use crate::run::execution::run_to_end::Ending;
+use crate::scenario::Scenario;
+use crate::workload::{Problem, Verdict};
+
+/// How much a caller needs to know about a run.
+#[derive(Clone, Copy)]
+pub(crate) enum Need<'a> {
+    /// Only a screening, without patience and without the check of recovery. It may be wrong in both
+    /// directions, so the caller repeats what looks wrong as a whole run.
+    Screening,
+    /// The right verdict, and a summary only if the run does not pass.
+    Verdict,
+    /// A summary of every run, with these figures. `None` asks for all figures.
+    Summary(Option<&'a [&'a str]>),
+}
+
+/// What the pipeline has found.
+pub(crate) enum Outcome {
+    /// The run has left early, without a summary. Only a repetition can describe a failure.
+    Verdict(Verdict),
+    /// The summary of the run, and the result of what followed its end.
+    Summary(Box<Summary>, Box<Recovery>),
+}
+
+/// A way to take a cluster to its final requests: as its scenario says, or with the short settling of a walk.
+pub(crate) trait Run {
+    /// Runs the load and the faults, lets the nodes settle, and sends the final requests.
+    fn settle(&mut self);
+
+    /// Extends a short settling, and repeats the final requests. Returns false if the settling is complete.
+    fn settle_longer(&mut self) -> bool;
+
+    /// Returns the verdict on the run so far, without the cost of a summary.
+    fn screen(&mut self) -> Verdict;
+
+    fn cluster(&mut self) -> &mut dyn SettledCluster;
+}
+
+/// A simulated cluster of any node type, after the final requests of its run.
+pub(crate) trait SettledCluster {
+    /// Returns how the run has ended, and the limit that has ended its load, if one has.
+    fn take_ending(&mut self) -> (Ending, Option<Limit>);
+
+    /// Judges the history. A `problem` that has stopped the run replaces the problems of the judge.
+    fn summarize(&self, entries: Entries, problem: Option<Problem>, figures: Option<&[&str]>) -> Summary;
+
+    /// Stops adding faults, and keeps all further events from the observer of the run.
+    fn hold_events(&mut self);
+
+    /// Returns the time of the last event.
+    fn now(&self) -> Time;
+
+    /// Returns the time up to which all events have been processed.
+    fn end(&self) -> Time;
+
+    /// Returns whether no node will do anything without a request.
+    fn is_at_rest(&self) -> bool;
+
+    fn run_round(&mut self, round: Round<'_>) -> Result<(), WaitError>;
+
+    /// Returns an `eventually` invariant that does not hold now.
+    fn find_unmet_invariant(&mut self) -> Option<Violation>;
+
+    /// Returns a hash of the latest answers to the final request, or `None` if there are none.
+    fn hash_final_answers(&self) -> Option<u64>;
+
+    fn list_past_faults(&self) -> PastFaults;
+
+    /// Reads and writes once more. From then on, the invariants of the nodes are not checked.
+    fn check_recovery(&mut self, past: &PastFaults) -> Recovery;
+
+    /// Returns whether messages cause each other without end. The cluster cannot run on afterwards.
+    fn sends_forever(&mut self) -> bool;
+
+    fn review_settings(&self) -> SettingsReview;
+}
+
+/// The entries of a history that are judged.
+#[derive(Clone, Copy)]
+pub(crate) enum Entries {
+    All,
+    /// All except the final reads that later ones have replaced.
+    Current,
+}
+
+/// Runs a cluster and judges it, as far as the caller needs.
+pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> Outcome {
+    run.settle();
+
+    let figures = match need {
+        Need::Screening => return Outcome::Verdict(screen(run)),
+        // Most runs pass, and then need no summary unless their figures have bounds.
+        Need::Verdict if scenario.expect.bounds.is_empty() && screen(run) == Verdict::Pass => {
+            let recovery = check_recovery(run.cluster(), scenario);
+            return Outcome::Verdict(if recovery.prevents_pass() { Verdict::Fail } else { Verdict::Pass });
+        }
+        Need::Verdict => None,
+        Need::Summary(figures) => figures,
+    };
+
+    // All figures are taken here, so nothing that follows changes those of a pass.
+    let cluster = run.cluster();
+    let (Ending { problem, unmet, reached }, load_limit) = cluster.take_ending();
+    let mut summary = cluster.summarize(Entries::All, problem, figures);
+    cluster.hold_events();
+
+    let mut recovery = Recovery::default();
+    if summary.is_only_late(unmet.as_ref()) {
+        match load_limit {
+            // A load that went on has been the wait.
+            Some(limit) => summary.name_limit(limit, scenario),
+            None => recovery = Wait { cluster, scenario, figures }.extend_settling(&mut summary, unmet),
+        }
+    }
+
+    if summary.verdict != Verdict::Fail {
+        recovery = check_recovery(cluster, scenario);
+    }
+    recovery.judge(&mut summary);
+
+    add_warnings(&mut summary, recovery.warning.take());
+    let summary = summary
+        .with_reached(reached)
+        .check_endless_messages(|| !recovery.has_failed() && cluster.sends_forever())
+        .with_setting_warnings(scenario, &cluster.review_settings())
+        .with_run_warnings(scenario);
+    Outcome::Summary(Box::new(summary), Box::new(recovery))
+}
+
+/// Screens a run, and again for as long as it looks wrong and its settling can be extended.
+fn screen(run: &mut dyn Run) -> Verdict {
+    let mut verdict = run.screen();
+    while verdict == Verdict::Fail && run.settle_longer() {
+        verdict = run.screen();
+    }
+    verdict
+}
+
+/// Checks that the cluster serves again, and waits for the events that its judge then expects.
+fn check_recovery(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Recovery {
+    let past = cluster.list_past_faults();
+    let recovery = cluster.check_recovery(&past);
+    if recovery.awaits_events && !recovery.has_failed() {
+        return Wait { cluster, scenario, figures: None }.await_events(recovery, &past);
+    }
+    recovery
+}

@@ -1,0 +1,324 @@
+//! Shows a simulator of Rust nodes to the [pipeline](super::pipeline).
+//! This module is compiled again for each node type, so it decides nothing about the order of the stages.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use super::Summary;
+use super::patience::Limit;
+use super::patience::load::LoadExtender;
+use super::patience::wait::{Round, WaitError};
+use super::pipeline::{Entries, Run, SettledCluster};
+use super::recovery::{EndedCluster, EndedSim, PastFaults, Recovery, check_recovery_of_roles};
+use super::summary::{FinalAnswers, list_nodes_without_clients, screen_history, summarize_excusing};
+use crate::base::hash::hash_of;
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+use crate::node::{Invariants, Node, RequestOf, SettingsReview, Violation};
+use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
+use crate::run::execution::run_to_end::{Ending, run_to_end, stop_evidence, to_problem};
+use crate::scenario::Scenario;
+use crate::sim::aimed_faults::aimed_hits;
+use crate::sim::reactive::{ListedFaults, list_faults};
+use crate::sim::{Observer, Setup};
+use crate::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
+
+/// Maximum number of events that are processed after the end of a run, to find out whether the nodes stop
+/// sending.
+const MAX_EVENTS_AFTER_END: u64 = 1_000_000;
+
+/// The parts of a setup that are needed after the simulator has taken it.
+#[derive(Clone, Copy)]
+pub(crate) struct RunPlan {
+    fault_count: usize,
+    storm_end: Time,
+    settled: Time,
+    has_deviations: bool,
+}
+
+impl RunPlan {
+    pub(crate) fn from_setup<N: Node>(setup: &Setup<N>) -> RunPlan {
+        RunPlan {
+            fault_count: setup.faults.len(),
+            storm_end: setup.storm_end,
+            settled: setup.end,
+            has_deviations: !setup.deviations.is_empty(),
+        }
+    }
+}
+
+/// A simulator with all that is needed to judge it.
+pub(crate) struct SimulatedCluster<'s, 'a, N: Node<Workload: Workload>> {
+    pub(crate) sim: JudgedSim<'a, N>,
+    pub(crate) invariants: Invariants<N>,
+    /// The observer of the events that follow the end of the run.
+    pub(crate) next_observer: Option<&'a mut dyn Observer>,
+    pub(crate) load: &'s ConfigOf<N>,
+    scenario: &'s Scenario,
+    plan: RunPlan,
+    ending: Ending,
+    load_limit: Option<Limit>,
+}
+
+impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
+    pub(crate) fn new(
+        scenario: &'s Scenario,
+        load: &'s ConfigOf<N>,
+        plan: RunPlan,
+        sim: JudgedSim<'a, N>,
+    ) -> Self {
+        SimulatedCluster {
+            sim,
+            invariants: N::invariants(),
+            next_observer: None,
+            load,
+            scenario,
+            plan,
+            ending: Ending::default(),
+            load_limit: None,
+        }
+    }
+
+    /// Returns whether clients have asked nothing, so that the invariants decide what the judge cannot.
+    pub(crate) fn is_decided_by_invariants(&self) -> bool {
+        self.sim.history().iter().all(|entry| entry.phase == Phase::Final) && N::invariants().can_fail()
+    }
+
+    /// Returns the final request, unless it needs the state of a client.
+    fn repeatable_read() -> Option<RequestOf<N>> {
+        if N::Workload::memory().is_some() { None } else { N::Workload::final_request() }
+    }
+
+    /// Returns for each node the position of its latest final read that has an answer, or else of its first.
+    fn find_final_answers(&self) -> BTreeMap<NodeId, usize> {
+        let mut answers = BTreeMap::new();
+        for (position, entry) in self.sim.history().iter().enumerate() {
+            if entry.phase == Phase::Final && Self::repeatable_read().is_some() {
+                let answer = answers.entry(entry.node).or_insert(position);
+                if matches!(entry.outcome, Outcome::Ok(_)) {
+                    *answer = position;
+                }
+            }
+        }
+        answers
+    }
+
+    /// Returns the positions in the history without the final reads that later ones have replaced.
+    fn list_current_entries(&self) -> Vec<usize> {
+        let answers = self.find_final_answers();
+        let mut positions = Vec::new();
+        for (position, entry) in self.sim.history().iter().enumerate() {
+            let is_replaced = answers.get(&entry.node).is_some_and(|answer| *answer != position);
+            if entry.phase == Phase::Storm || !is_replaced {
+                positions.push(position);
+            }
+        }
+        positions
+    }
+
+    /// Returns what the judge says about the history, or about its entries at these positions.
+    fn judge_history(&self, positions: Option<&[usize]>, figures: Option<&[&str]>) -> Summary {
+        let SimulatedCluster { sim, scenario, .. } = self;
+        let faults = sim.fault_history();
+        let mut summary = summarize_excusing::<N::Workload>(
+            list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>()),
+            self.load,
+            &select(sim.history(), positions),
+            sim.collector(),
+            &to_run_context(sim, &faults),
+            sim.counters(),
+            figures,
+        );
+        summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
+        summary.evidence_table.roles_with_quorum = scenario.members_by_role::<N>().with_quorum;
+
+        if N::Workload::final_request().is_none() {
+            // Nodes may refuse the requests of a load that goes on.
+            summary.stats.final_answers = FinalAnswers::default();
+        }
+        if summary.verdict == Verdict::Unknown && self.is_decided_by_invariants() {
+            summary.pass_by_invariants();
+        }
+        summary
+    }
+}
+
+impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
+    fn settle(&mut self) {
+        let SimulatedCluster { sim, invariants, scenario, load, .. } = self;
+        let mut extender = LoadExtender::<N>::attach(scenario, load, sim);
+        self.ending = run_to_end(sim, scenario.max_events, invariants, None, &mut |sim| extender.go_on(sim));
+        self.load_limit = extender.limit;
+    }
+
+    fn settle_longer(&mut self) -> bool {
+        false
+    }
+
+    fn screen(&mut self) -> Verdict {
+        let history = self.sim.history();
+        if self.ending.problem.is_some() || !FinalAnswers::from_history::<N::Workload>(history).is_complete()
+        {
+            return Verdict::Fail;
+        }
+
+        let faults = self.sim.fault_history();
+        let context = to_run_context(&self.sim, &faults);
+        screen_history::<N::Workload>(self.load, history, self.sim.collector(), &context)
+    }
+
+    fn cluster(&mut self) -> &mut dyn SettledCluster {
+        self
+    }
+}
+
+impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a, N> {
+    fn take_ending(&mut self) -> (Ending, Option<Limit>) {
+        (std::mem::take(&mut self.ending), self.load_limit)
+    }
+
+    fn summarize(&self, entries: Entries, problem: Option<Problem>, figures: Option<&[&str]>) -> Summary {
+        let mut summary = match entries {
+            Entries::All => self.judge_history(None, figures),
+            Entries::Current => self.judge_history(Some(&self.list_current_entries()), figures),
+        };
+
+        let sim = &self.sim;
+        let RunPlan { fault_count, storm_end, settled, .. } = self.plan;
+        summary.set_disk_counters(sim.disk_counters());
+        summary.set_rare_paths(sim.rare_paths());
+        if let Some(problem) = problem {
+            let evidence = stop_evidence(sim, &problem, settled);
+            summary.fail_by_stop(problem, evidence);
+        }
+
+        let ListedFaults { faults, cut_by, untouched } = list_faults(sim, fault_count);
+        Summary {
+            faults,
+            cut_by,
+            untouched,
+            aimed_hits: aimed_hits(sim),
+            missed: sim.missed_deviations(),
+            storm_end,
+            settled,
+            ended: sim.now(),
+            digest: sim.final_digest(),
+            ..summary
+        }
+    }
+
+    fn hold_events(&mut self) {
+        self.sim.replace_observer(self.next_observer.take());
+    }
+
+    fn now(&self) -> Time {
+        self.sim.now()
+    }
+
+    fn end(&self) -> Time {
+        self.sim.end()
+    }
+
+    fn is_at_rest(&self) -> bool {
+        self.sim.is_at_rest()
+    }
+
+    fn run_round(&mut self, round: Round<'_>) -> Result<(), WaitError> {
+        let mut write = None;
+        if !round.writers.is_empty()
+            && let Some(plan) = N::Workload::recovery_plan(self.load, self.sim.history())
+        {
+            write = plan.write.map(|to_write| to_write(0));
+        }
+        let readers: Vec<_> = self.find_final_answers().into_keys().collect();
+        let read = Self::repeatable_read().map(|read| (read, readers.as_slice()));
+
+        let mut guard = |sim: &JudgedSim<'a, N>| sim.check(&mut self.invariants).as_ref().map(to_problem);
+        let mut cluster = EndedSim::new(&mut self.sim, Some(&mut guard));
+        if play_round(&mut cluster, round, write, read, self.scenario.timeout).is_some() {
+            return Ok(());
+        }
+
+        let recovery = cluster.finish(Recovery::default());
+        Err(if recovery.has_failed() {
+            WaitError::Failed(Box::new(recovery))
+        } else {
+            WaitError::OutOfEvents
+        })
+    }
+
+    fn find_unmet_invariant(&mut self) -> Option<Violation> {
+        self.sim.check_end(&mut self.invariants)
+    }
+
+    fn hash_final_answers(&self) -> Option<u64> {
+        let history = self.sim.history();
+        let positions = self.find_final_answers().into_values();
+        let answers: Vec<_> = positions.map(|position| &history[position].outcome).collect();
+        if answers.is_empty() { None } else { Some(hash_of(&answers)) }
+    }
+
+    fn list_past_faults(&self) -> PastFaults {
+        let history = self.sim.fault_history();
+        PastFaults {
+            members: history.members.clone(),
+            faults: history.faults.to_vec(),
+            wipes: self.sim.wipes().to_vec(),
+            storm_end: history.storm_end,
+            has_deviations: self.plan.has_deviations,
+            has_client_programs: false,
+            limit: None,
+        }
+    }
+
+    fn check_recovery(&mut self, past: &PastFaults) -> Recovery {
+        self.invariants = Invariants::new();
+        let roles = self.scenario.members_by_role::<N>();
+        let mut cluster = EndedSim::new(&mut self.sim, None);
+        let recovery =
+            check_recovery_of_roles::<N::Workload>(self.scenario, &roles, self.load, past, &mut cluster);
+        cluster.finish(recovery)
+    }
+
+    fn sends_forever(&mut self) -> bool {
+        self.sim.sends_forever(MAX_EVENTS_AFTER_END)
+    }
+
+    fn review_settings(&self) -> SettingsReview {
+        self.scenario.review_settings::<N>()
+    }
+}
+
+/// Writes, pauses, and sends the read to its nodes. Returns `None` if the simulation stops before the end.
+fn play_round<Q: Clone, A: Clone>(
+    cluster: &mut dyn EndedCluster<Q, A>,
+    round: Round<'_>,
+    write: Option<Q>,
+    read: Option<(Q, &[NodeId])>,
+    timeout: Span,
+) -> Option<()> {
+    if round.is_first {
+        cluster.await_nodes()?;
+    }
+    if let Some(write) = write {
+        cluster.ask(&write, ReadOrWrite::Changes, &to_targets(round.writers, cluster.now()), timeout)?;
+    }
+    cluster.run_until(round.until)?;
+    if let Some((read, readers)) = read {
+        cluster.ask(&read, ReadOrWrite::Reads, &to_targets(readers, cluster.now()), timeout)?;
+    }
+    Some(())
+}
+
+/// Returns a time for each node, just after `now` and 1 ns apart.
+fn to_targets(nodes: &[NodeId], now: Time) -> Vec<(Time, NodeId)> {
+    (1..).zip(nodes).map(|(nanos, node)| (now + Span::from_nanos(nanos), *node)).collect()
+}
+
+/// Returns the items at these positions, or all.
+fn select<'a, T: Clone>(items: &'a [T], positions: Option<&[usize]>) -> Cow<'a, [T]> {
+    match positions {
+        Some(positions) => positions.iter().map(|position| items[*position].clone()).collect(),
+        None => Cow::Borrowed(items),
+    }
+}
