@@ -13,10 +13,15 @@ use crate::workload::{Judged, RunContext, Verdict, format_metric};
 
 /// Defines the terms "live" and "observer", which the descriptions of the figures use.
 #[cfg(feature = "cli")]
-pub const TERMS: &str = "A node is *live* from its start until it goes down, hangs forever, or is asked to leave. At each instant, nodes start and fail before anything else happens. A node that is paused for \
-     a while, busy or cut off is live. A request to leave that never reached its node does not count. A node that is restarted after it has left is \
-     live again if its own final list and that of another node have it; this return is not timed. *Observers* of a node are all other nodes that \
-     are live at that moment; moments without any do not count.";
+pub const TERMS: &str = "\
+    A node is *live* from its start until it goes down, hangs forever, or is asked to leave. A node that \
+    is paused for a while, busy or cut off is live. The *observers* of a node are all other nodes that are \
+    live at that moment. For example, if n1 crashes while n2 is paused and n3 is down, n2 is an observer \
+    and n3 is not, so `all_know` waits for n2 but not for n3.\n\n\
+    Moments without any observer do not count, and neither does a request to leave that never reached its \
+    node. At each instant, nodes start and fail before anything else happens. A node that is restarted \
+    after it has left is live again if its own final list and that of another node have it; this return is \
+    not timed.";
 
 /// Declares the p50, p95, p99 and max figures of each duration, with their descriptions.
 macro_rules! quantiles {
