@@ -25,7 +25,7 @@ pages! {
     guides: any_language, checks, choosing, ci, clients, experiments, explore, failures, fanout_exercises,
         gossipsub, histories, hunting, installing, logs, membership, networks, rare_paths, running_a_node,
         scenarios, seeing, teaching, troubleshooting, web_applications;
-    measurements: broadcast, choosing;
+    measurements: broadcast;
     reference: commands, fanout, formats, scenarios, sweeps, system_file;
     tutorials: maelstrom, service;
 }

@@ -12,7 +12,7 @@ use xtask::{defects, fuzz, root, search};
 /// Tasks of rumormill's maintainers.
 #[derive(Parser)]
 enum Task {
-    /// Measure again, and write a page of docs/. Exits with 1 if the page misses a goal that it must meet.
+    /// Measure again, and write a page of docs/ or its section. Exits with 1 if a figure misses its goal.
     Page {
         page: Page,
         /// Write nothing, and fail if the committed page differs.
@@ -36,7 +36,7 @@ enum Task {
         program: Option<PathBuf>,
     },
     /// Measure the CPU time until a hunt finds each planted bug, and print the table of
-    /// docs/measurements/search.md (needs cc).
+    /// docs/measurements/bugs.md#small-programs (needs cc).
     Search {
         /// The builds of rumormill to measure in turns. The last also hunts the correct programs.
         #[arg(required = true)]

@@ -14,7 +14,10 @@ pub mod seeded_runs;
 mod shrinking;
 mod swarm;
 
-/// A generated page.
+/// The page within `docs/` on which four generators have a section each.
+const PUBLISHED_FIGURES: &str = "measurements/published-figures.md";
+
+/// A generated page, or a generated section of one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Page {
     /// Rumour mongering, compared with the tables of 1987 (half a minute).
@@ -79,6 +82,11 @@ pub struct Generated {
 impl Generated {
     fn new(file: &'static str, text: String) -> Generated {
         Generated { files: vec![(file, text)], missed_goals: 0 }
+    }
+
+    /// Returns the committed page, with `text` as the section of `cargo xtask page {generator}`.
+    fn from_section(file: &'static str, generator: &str, text: &str) -> Generated {
+        Generated::new(file, section::replace(&committed(file), generator, text))
     }
 }
 

@@ -9,7 +9,7 @@ use rumormill::epidemic::rumor::{Direction, Interest, Mongering, Removal};
 use rumormill::epidemic::{Mode, Setting, monte_carlo};
 use rumormill::ratio::Chance;
 
-use super::{Generated, Scale};
+use super::{Generated, PUBLISHED_FIGURES, Scale};
 
 const SITES: u32 = 1_000;
 const TRIALS: u64 = 10_000;
@@ -87,7 +87,7 @@ fn held(printed: &str, ours: Estimate, trials: u64) -> Held {
 /// Writes a table and gives the number of figures that are too far off.
 fn tell(table: &Table, scale: Scale, page: &mut String) -> usize {
     let Table { name, direction, interest, removal, rows } = *table;
-    _ = writeln!(page, "\n## {name}\n");
+    _ = writeln!(page, "\n### {name}\n");
     _ = writeln!(page, "| k | s: paper | ours | off | m: paper | ours | off | t_last: paper | ours | off |");
     _ = writeln!(page, "|---|---|---|---|---|---|---|---|---|---|");
 
@@ -127,7 +127,7 @@ fn serf(scale: Scale, page: &mut String) {
     _ = write!(
         page,
         "
-## Serf's convergence curve
+### Serf's convergence curve
 
 Serf's documentation shows a logistic curve, f(x) = 1 / (1 + (n + 1) e^(-c n x)), with c n = fanout / 2 if nothing is lost and
 nothing fails. For n = {nodes} and fanout {fanout} it reaches 99.99 % after {} rounds. In a million trials the mean share
@@ -147,15 +147,15 @@ reaches that after {}.
 
 pub(super) fn generate(scale: Scale) -> Generated {
     let mut page = format!(
-        "# Rumour mongering: the figures of 1987
+        "## Rumour mongering
 
-This page compares our rumour mongering with the tables of A. Demers et al., \"Epidemic algorithms for replicated database
-maintenance\", 1987. `cargo xtask page demers` makes it. As in the paper, there are {SITES} sites, and each has one random partner per cycle.
+The source is A. Demers et al., \"Epidemic algorithms for replicated database
+maintenance\", 1987. As in the paper, there are {SITES} sites, and each has one random partner per cycle.
 
 - *s*: the share of the sites that never hear the rumour.
 - *m*: the rumours sent for each site.
 - *t_last*: the cycle in which the last site hears it.
-- *ours*: means of {TRIALS} trials ({RARE} for the last row) ± their standard error. Nothing was fitted.
+- *ours*: means of {TRIALS} trials ({RARE} for the last row) ± their standard error.
 - *off*: how much ours differ, beyond the rounding in print. The unit is the standard error of a mean of 100 trials, as the
   paper does not say how many trials it made. Up to 3 counts as agreement.
 
@@ -171,5 +171,5 @@ partners chosen by distance, are not simulated.
 
     let missed: usize = TABLES.iter().map(|table| tell(table, scale, &mut page)).sum();
     serf(scale, &mut page);
-    Generated { missed_goals: missed, ..Generated::new("measurements/demers.md", page) }
+    Generated { missed_goals: missed, ..Generated::from_section(PUBLISHED_FIGURES, "demers", &page) }
 }

@@ -4,17 +4,17 @@ pub mod experiments;
 
 use std::fmt::Write as _;
 
-use super::{Generated, Scale};
+use super::{Generated, PUBLISHED_FIGURES, Scale};
 use experiments::{Comparison, WAKU_SIZES, ethereum, simsub, vac, waku, whiteblock};
 
 const INTRODUCTION: &str = "\
-# GossipSub compared with published figures
+## GossipSub
 
-Made by `cargo xtask page gossipsub`. The figures under \"here\" are simulated with [`gossipsub`](../guides/gossipsub.md): the mean over the seeds, with the standard
-deviation between them. Each seed has its own graph. The tolerances were set before the measurement, and nothing is fitted. A *copy* is a message
+The figures under \"here\" are simulated with [`gossipsub`](../guides/gossipsub.md): the mean over the seeds, with the standard
+deviation between them. Each seed has its own graph. The tolerances were set before the measurement. A *copy* is a message
 that carries a value. `xtask/src/pages/gossipsub/experiments.rs` has the scenarios.
 
-Each section shows the points that are not met, too, and names the points of its source that it does not compare.
+Each comparison shows the points that are not met, too, and names the points of its source that it does not compare.
 ";
 
 pub(super) fn generate(scale: Scale) -> Generated {
@@ -79,11 +79,11 @@ pub(super) fn generate(scale: Scale) -> Generated {
         &ethereum(scale.seeds(5), scale),
     );
 
-    Generated::new("measurements/gossipsub-figures.md", page)
+    Generated::from_section(PUBLISHED_FIGURES, "gossipsub", &page)
 }
 
 fn write_section(page: &mut String, title: &str, setup: &str, comparisons: &[Comparison]) {
-    _ = writeln!(page, "\n## {title}\n\n{setup}\n\n{} seeds:\n", comparisons[0].samples.len());
+    _ = writeln!(page, "\n### {title}\n\n{setup}\n\n{} seeds:\n", comparisons[0].samples.len());
     _ = writeln!(
         page,
         "| figure | published | here | difference | tolerance | met |\n|---|---|---|---|---|---|"

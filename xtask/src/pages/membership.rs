@@ -13,12 +13,12 @@ use rumormill::time::Span;
 use two_nodes::two_nodes;
 
 use super::seeded_runs::{mean, runs, shuffled};
-use super::{Generated, Scale};
+use super::{Generated, PUBLISHED_FIGURES, Scale};
 
 /// The load and the detection time of SWIM do not depend on the size of the cluster.
 fn swim_scales(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## SWIM: load and detection\n\n\
+        "\n### SWIM: load and detection\n\n\
          One helper, periods of 2 s, no loss; one node fails permanently. Mean over 200 seeds.\n\n\
          | members | messages per member and period | | first suspicion, in periods | |\n|---|---|---|---|---|\n\
          | | paper | here | paper | here |\n",
@@ -50,7 +50,7 @@ fn swim_scales(scale: Scale, page: &mut String) {
 /// The probability that one probe wrongly finds a live member dead.
 fn wrong_probes(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## SWIM: wrong suspicions\n\n\
+        "\n### SWIM: wrong suspicions\n\n\
          The probability that a probe of a live member gets no answer, directly or through k helpers. 30 nodes for 20,000 s.\n\n\
          | loss | k | analysis of the paper | here |\n|---|---|---|---|\n",
     );
@@ -79,7 +79,7 @@ fn wrong_probes(scale: Scale, page: &mut String) {
 /// Seventeen nodes join one after another, and one message of ten is lost.
 fn joins_under_loss(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## SWIM: what suspicion and gossip are for\n\n\
+        "\n### SWIM: what suspicion and gossip are for\n\n\
          17 nodes join one after another in 175 s; 10 % of the messages are lost. The paper shows one run of each kind, in which removed members \
          stay out. Here they learn of it and return, so the table has the removals of live members, over 50 seeds.\n\n\
          | | members in the end: paper | removals of live members per run: here |\n|---|---|---|\n",
@@ -110,7 +110,7 @@ fn joins_under_loss(scale: Scale, page: &mut String) {
 /// Lifeguard raises far fewer false alarms if some members are slow.
 fn lifeguard(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## Lifeguard: slow members\n\n\
+        "\n### Lifeguard: slow members\n\n\
          100 nodes, periods of 1 s, timeout 500 ms. Some nodes handle only two inputs a second, for two minutes. The table has the \
          removals of live members for each run, if neither of the two nodes was slow; mean over 10 seeds. The paper reports 50 to 100 times fewer with all three \
          parts of Lifeguard.\n\n\
@@ -151,7 +151,7 @@ fn lifeguard(scale: Scale, page: &mut String) {
 /// How often the φ detector removes a live member, and how soon it notices a failure.
 fn phi(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## The φ accrual detector\n\n\
+        "\n### The φ accrual detector\n\n\
          Two nodes, a heartbeat each second, no loss. The intervals between the arrivals are nearly normally distributed, with a deviation of 200 ms. \
          200 runs of 2,000 s; for the time until a failure is noticed, 200 failures.\n\n\
          | φ | heartbeats after which a live member is removed | | a failure is noticed after | |\n|---|---|---|---|---|\n\
@@ -184,7 +184,7 @@ fn phi(scale: Scale, page: &mut String) {
 /// How long news of a member takes to reach all nodes.
 fn spread(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## How long a join takes to reach all nodes\n\n\
+        "\n### How long a join takes to reach all nodes\n\n\
          Heartbeats every 300 ms to 3 random peers, 1 % loss, exponential latency of 2 ms. Mean over 100 seeds. The figures of ScaleCube are \
          **not met**: it measures until the gossip about the change has ended, and here the time ends when the last node has the news.\n\n\
          | nodes | ScaleCube | mean | slowest |\n|---|---|---|---|\n",
@@ -217,11 +217,11 @@ fn spread(scale: Scale, page: &mut String) {
 
 pub(super) fn generate(scale: Scale) -> Generated {
     let mut page = String::from(
-        "# Failure detectors compared with published figures\n\n\
-         Made by `cargo xtask page membership`. All figures are simulated, and nothing is fitted. [Membership](../guides/membership.md) explains the protocols.\n\n\
+        "## Failure detectors\n\n\
+         [Membership](../guides/membership.md) explains the protocols.\n\n\
          Sources: Das, Gupta and Motivala, \"SWIM\" (2002); Dadgar, Phillips and Currey, \"Lifeguard\" (2017); Hayashibara et al., \"The φ accrual \
          failure detector\" (2004); the wiki of ScaleCube.\n\n\
-         This page does not have every point of these sources. Not read from their charts and tables, and so not known to be met, are: SWIM's other \
+         This section does not have every point of these sources. Not read from their charts and tables, and so not known to be met, are: SWIM's other \
          sizes of groups, and the time that its news takes; Lifeguard's counts for each number of slow members and for each of its parts, its \
          detection times and its messages; the φ detector's measurements on an intercontinental link; and any other sizes in ScaleCube's wiki.\n",
     );
@@ -230,5 +230,5 @@ pub(super) fn generate(scale: Scale) -> Generated {
         part(scale, &mut page);
     }
 
-    Generated::new("measurements/failure-detectors.md", page)
+    Generated::from_section(PUBLISHED_FIGURES, "membership", &page)
 }

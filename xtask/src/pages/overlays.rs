@@ -11,7 +11,7 @@ use rumormill::protocol::push_pull::PushPull;
 use rumormill::run::Summary;
 
 use super::seeded_runs::{mean, runs};
-use super::{Generated, Scale};
+use super::{Generated, PUBLISHED_FIGURES, Scale};
 
 /// Broadcasts among 10,000 nodes, without repairs.
 fn scenario(protocol: &str, more: &str, time_limit: u32, scale: Scale) -> String {
@@ -27,7 +27,7 @@ const HYPARVIEW: &str = r#""plumtree": { "hyparview": {}, "anti_entropy": null }
 /// Flat gossip sends each value f times for each node, a tree once.
 fn redundancy(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## Redundant messages\n\n\
+        "\n### Redundant messages\n\n\
          10,000 nodes, no loss. Relative message redundancy (RMR) is the number of redundant messages for each first delivery of a value to a node: f - 1 \
          for flat gossip with fanout f, and 0 for a stable tree. Both are exact. The last hop is the greatest number of messages on the way of a value.\n\n\
          | | RMR, published | RMR, here | last hop | share of the nodes reached |\n|---|---|---|---|---|\n",
@@ -62,7 +62,7 @@ fn redundancy(scale: Scale, page: &mut String) {
 /// How many nodes a value still reaches after many have failed at once.
 fn mass_failures(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## After many nodes have failed at once\n\n\
+        "\n### After many nodes have failed at once\n\n\
          10,000 nodes with Plumtree over HyParView (5 neighbours, 30 replacements). Random nodes fail permanently at the same time. The table has the share of the \
          live nodes that a value reaches, by the time between the failure and the first value.\n\n\
          | failed | paper, about | 1 s | 10 s | 40 s | the paper's share is reached |\n|---|---|---|---|---|---|\n",
@@ -97,7 +97,7 @@ fn mass_failures(scale: Scale, page: &mut String) {
 /// Push and pull need O(log n) rounds and O(n log log n) transmissions.
 fn push_pull(scale: Scale, page: &mut String) {
     page.push_str(
-        "\n## Push and pull\n\n\
+        "\n### Push and pull\n\n\
          Published: O(log n) rounds, and O(n log log n) transmissions of a value (Karp et al., 2000). A round is a period of 100 ms; values are sent for one \
          round after another, without repairs.\n\n\
          | nodes | rounds until all have a value | per log2 n | transmissions for each node | per log2 log2 n |\n|---|---|---|---|---|\n",
@@ -166,7 +166,7 @@ fn regions(scale: Scale, page: &mut String) {
         ["reach", "time_to_all_p50", "time_to_all_max"].map(|figure| mean(&summaries, figure));
     _ = write!(
         page,
-        "\n## Nineteen regions\n\n\
+        "\n### Nineteen regions\n\n\
          2,000 nodes in 19 cloud regions, 2 % loss; gossip with a fanout of 4 and a repair each second. There is no published figure for this.\n\n\
          {:.2} % of the nodes have each value in the end. Half of the values are on all nodes after {half:.2} s, and the slowest after {most:.1} s.\n",
         100.0 * reach
@@ -175,12 +175,12 @@ fn regions(scale: Scale, page: &mut String) {
 
 pub(super) fn generate(scale: Scale) -> Generated {
     let mut page = String::from(
-        "# Overlays and trees compared with published figures\n\n\
-         Made by `cargo xtask page overlays`. All figures are simulated, and nothing is fitted. [Choose a fanout](../guides/choosing.md) and [the glossary](../reference/glossary.md) explain the \
+        "## Overlays and trees\n\n\
+         [Choose a fanout](../guides/choosing.md) and [the glossary](../reference/glossary.md) explain the \
          settings.\n\n\
          Sources: Leitão, Pereira and Rodrigues, \"Epidemic broadcast trees\" and \"HyParView\" (2007); Karp, Schindelhauer, Shenker and Vöcking, \"Randomized rumor \
          spreading\" (2000).\n\n\
-         This page does not have every point of the two papers of 2007. They also measure other shares of failed nodes, the last hop, the shape of \
+         This section does not have every point of the two papers of 2007. They also measure other shares of failed nodes, the last hop, the shape of \
          the overlay, and other protocols. These points were not read from their charts and tables, so nothing is known about whether they are met. \
          Karp et al. prove bounds, and give no measurements.\n",
     );
@@ -189,5 +189,5 @@ pub(super) fn generate(scale: Scale) -> Generated {
     mass_failures(scale, &mut page);
     push_pull(scale, &mut page);
     regions(scale, &mut page);
-    Generated::new("measurements/overlays.md", page)
+    Generated::from_section(PUBLISHED_FIGURES, "overlays", &page)
 }

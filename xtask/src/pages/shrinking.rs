@@ -1,5 +1,5 @@
 //! How much `shrink` simulates for 30 failures, and how small they become: the table of
-//! docs/measurements/shrinking.md.
+//! docs/measurements/after-a-failure.md#shrinking.
 
 use std::fmt::Write as _;
 
@@ -15,7 +15,7 @@ mod failures;
 use counted::{Counted, Work};
 use failures::Failure;
 
-use super::{Generated, Scale, committed, section};
+use super::{Generated, Scale};
 
 const HEADER: &str = "| failure | requests | faults | nodes | events of the run | runs in all | events in all |\n|---|---|---|---|---|---|---|\n";
 
@@ -54,8 +54,7 @@ pub(super) fn generate(scale: Scale) -> Generated {
 
     let total = |count: fn(&Row) -> u64| grouped(rows.iter().map(count).sum());
     _ = writeln!(table, "| **total** | | | | | {} | {} |", total(|row| row.runs), total(|row| row.events));
-    let file = "measurements/shrinking.md";
-    Generated::new(file, section::replace(&committed(file), "shrinking", &table))
+    Generated::from_section("measurements/after-a-failure.md", "shrinking", &table)
 }
 
 /// Makes the runs that `shrink --jobs 1` makes.

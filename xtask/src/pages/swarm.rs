@@ -1,5 +1,5 @@
-//! How many seeds each nemesis needs to find ten bugs in Raft: the table of docs/measurements/swarm.md.
-//! The node without a bug must not fail.
+//! How many seeds each nemesis needs to find ten bugs in Raft: the table of
+//! docs/measurements/bugs.md#random-faults. The node without a bug must not fail.
 
 use std::fmt::Write as _;
 
@@ -9,7 +9,7 @@ use rumormill::run::{of, read};
 use rumormill::workload::Verdict;
 use serde_json::{Value, json};
 
-use super::{Generated, Scale, committed};
+use super::{Generated, Scale};
 
 const HEADER: &str = "| bug | plain, 10 s | plain, 1 s | plain, 0.1 s | swarm | reactive | both |\n|---|---|---|---|---|---|---|\n";
 
@@ -44,11 +44,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
     let cells = correct.map(|(failed, unknown)| format!("{failed} fail, {unknown} unknown"));
     _ = writeln!(table, "| no bug | {} |", cells.join(" | "));
 
-    let page = committed("measurements/swarm.md");
-    let (before, rest) = page.split_once(HEADER).expect("the page has the table");
-    let (_, after) = rest.split_once("\n\n").expect("an empty line ends the table");
     let missed_goals = correct.iter().map(|(failed, _)| failed).sum();
-    Generated { missed_goals, ..Generated::new("measurements/swarm.md", format!("{before}{table}\n{after}")) }
+    Generated { missed_goals, ..Generated::from_section("measurements/bugs.md", "swarm", &table) }
 }
 
 /// Returns the verdict of each seed, from seed 0.

@@ -1,5 +1,5 @@
 //! GossipSub in whole clusters: results that can be calculated, and the published figures of
-//! `docs/measurements/gossipsub-figures.md` with fewer seeds.
+//! `docs/measurements/published-figures.md` with fewer seeds.
 
 use serde_json::{Value, json};
 use xtask::pages::Scale;
@@ -140,7 +140,7 @@ fn values_before_the_first_heartbeat_reach_all_nodes() {
 }
 
 fn assert_met(comparisons: &[Comparison]) {
-    let page = include_str!("../../../docs/measurements/gossipsub-figures.md");
+    let page = crate::find_published_section("gossipsub");
     for comparison in comparisons {
         let row = format!("| {} | {} |", comparison.figure, comparison.published);
         let row = page.lines().find(|line| line.starts_with(&row)).unwrap_or_else(|| panic!("no row {row}"));
@@ -171,7 +171,7 @@ fn published_figures_of_large_networks_are_met() {
 
 #[test]
 fn the_page_shows_the_points_of_large_values_that_are_not_met() {
-    let page = include_str!("../../../docs/measurements/gossipsub-figures.md");
+    let page = crate::find_published_section("gossipsub");
     let waku = WAKU_SIZES.into_iter().flat_map(|size| waku(size, 1, Scale::Tiny));
     for Comparison { figure, published, .. } in waku.chain(vac(1, Scale::Tiny)) {
         assert!(page.contains(&format!("| {figure} | {published} |")), "{figure}");

@@ -12,6 +12,14 @@ use clap::ValueEnum as _;
 use support::few_or_many;
 use xtask::pages::Page;
 
+/// Returns what `cargo xtask page {generator}` has written into the page of published figures.
+fn find_published_section(generator: &str) -> &'static str {
+    let page = include_str!("../../../docs/measurements/published-figures.md");
+    let (_, rest) = page.split_once(&format!("<!-- made by `cargo xtask page {generator}` -->")).unwrap();
+    let (section, _) = rest.split_once("<!-- end -->").unwrap();
+    section
+}
+
 fn assert_is_up_to_date(page: &str) {
     let output = Command::new(env!("CARGO_BIN_EXE_xtask")).args(["page", page, "--check"]).output().unwrap();
     assert!(output.status.success(), "{output:?}");
@@ -23,7 +31,7 @@ fn the_page_on_fidelity_is_up_to_date() {
 }
 
 #[test]
-fn the_page_on_demers_is_up_to_date() {
+fn the_section_on_demers_is_up_to_date() {
     assert_is_up_to_date("demers");
 }
 
@@ -36,9 +44,11 @@ fn every_generator_runs_at_a_tiny_size() {
         assert!(output.status.success(), "{page:?}: {}", String::from_utf8_lossy(&output.stderr));
 
         let text = String::from_utf8(output.stdout).unwrap();
-        assert!(
-            text.starts_with("# ") && text.contains("\n|---|"),
-            "{page:?} has no title or no table: {text}"
-        );
+        let marker = format!("<!-- made by `cargo xtask page {}` -->", name.get_name());
+        let rest = text.split_once(&marker).map_or(text.as_str(), |(_, rest)| rest);
+        let generated = rest.split("<!-- end -->").next().unwrap();
+
+        assert!(text.starts_with("# "), "{page:?} has no title: {text}");
+        assert!(generated.contains("\n|---|"), "{page:?} has no table: {generated}");
     }
 }

@@ -1,5 +1,5 @@
-//! Repeats rows of the pages of measured figures with fewer nodes or runs. If one fails, the page is older
-//! than the program: `cargo xtask page overlays` and `cargo xtask page membership` measure the pages again.
+//! Repeats rows of the page of published figures with fewer nodes or runs. If one fails, the page is older
+//! than the program: `cargo xtask page overlays` and `cargo xtask page membership` measure the rows again.
 
 use rumormill::protocol::heartbeat::Heartbeat;
 use rumormill::protocol::plumtree::Plumtree;
@@ -17,7 +17,7 @@ fn row(page: &str, first: &str) -> Vec<f64> {
 
 #[test]
 fn coverage_after_random_failures_matches_the_docs() {
-    let page = include_str!("../../../docs/measurements/overlays.md");
+    let page = crate::find_published_section("overlays");
     for percent in [80, 95] {
         let [_, _, _, _, measured, ..] = row(page, &format!("{percent} %"))[..] else {
             panic!("the table has other columns")
@@ -34,7 +34,7 @@ fn coverage_after_random_failures_matches_the_docs() {
 
 #[test]
 fn accrual_detector_errors_and_latency_match_the_docs() {
-    let page = include_str!("../../../docs/measurements/failure-detectors.md");
+    let page = crate::find_published_section("membership");
     let columns = |phi: &str| match row(page, phi)[..] {
         [_, _, wrong, noticed, _] => (wrong, noticed),
         ref other => panic!("the table has other columns: {other:?}"),
