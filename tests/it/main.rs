@@ -61,6 +61,7 @@ mod own_node;
 mod panic_hook;
 mod patience;
 mod pictures;
+mod pipeline;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;
 mod protocols;
