@@ -91,6 +91,14 @@ fn files_import_only_from_lower_layers_and_their_own_line() {
 }
 
 #[test]
+fn the_parts_of_a_run_import_only_from_lower_layers() {
+    let parts = parts_below("## The parts of a run");
+    assert_eq!(parts.len(), 4, "{parts:?}");
+    let violations = violations(&LIBRARY, &parts, "core/src/run/");
+    assert!(violations.is_empty(), "{violations:#?}");
+}
+
+#[test]
 fn the_parts_of_the_tracer_import_only_from_lower_layers_and_know_no_workload() {
     let violations = violations(&LIBRARY, &parts_below("## Traced programs"), "linux/src/");
     assert!(violations.is_empty(), "{violations:#?}");
