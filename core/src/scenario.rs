@@ -276,13 +276,15 @@ impl<'de> Deserialize<'de> for Choice {
                 Err(E::custom(text))
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Choice, A::Error> {
-                let empty_error =
-                    || de::Error::custom("write one name and its settings, such as { \"gossip\": {} }");
-                let (name, config) = map.next_entry()?.ok_or_else(empty_error)?;
-                let Some(second) = map.next_key::<String>()? else { return Ok(Choice { name, config }) };
-                Err(de::Error::custom(format!(
-                    "both `{name}` and `{second}` are given; write only one of them"
-                )))
+                let Some((name, config)) = map.next_entry()? else {
+                    let text = "write one name and its settings, such as { \"gossip\": {} }";
+                    return Err(de::Error::custom(text));
+                };
+                if let Some(second) = map.next_key::<String>()? {
+                    let text = format!("both `{name}` and `{second}` are given; write only one of them");
+                    return Err(de::Error::custom(text));
+                }
+                Ok(Choice { name, config })
             }
         }
 
@@ -329,6 +331,22 @@ const MAX_DRAWN_OPERATIONS: u64 = 10_000_000;
 const MAX_DRAWN_FAULTS: u64 = 100_000;
 const MAX_CLIENTS: u32 = 1_000_000;
 
+/// Returns whether a fault needs a simulated disk.
+fn needs_syncs(fault: &FaultKind) -> bool {
+    match fault {
+        FaultKind::Aimed(aimed) => aimed.during == Activity::Sync,
+        fault => matches!(fault, FaultKind::Disk(_)),
+    }
+}
+
+/// Returns whether a fault needs the threads of a traced program.
+fn needs_threads(fault: &FaultKind) -> bool {
+    match fault {
+        FaultKind::Aimed(aimed) => aimed.during == Activity::Stall,
+        fault => matches!(fault, FaultKind::Stall(_)),
+    }
+}
+
 impl Scenario {
     /// Parses a document, and checks everything that does not depend on the protocol or the workload.
     #[doc(hidden)]
@@ -339,14 +357,10 @@ impl Scenario {
     /// Returns an error if the scenario simulates disks, which external programs do not use.
     #[doc(hidden)]
     pub fn reject_disks(&self, document: &Document) -> Result<(), ScenarioError> {
-        let needs_syncs = |fault: &FaultKind| match fault {
-            FaultKind::Aimed(aimed) => aimed.during == Activity::Sync,
-            fault => matches!(fault, FaultKind::Disk(_)),
-        };
-
-        let changed_disk = (!self.disk.is_default()).then(|| "disk".to_owned());
-        let Some(path) = self.find_fault(needs_syncs, NemesisKind::needs_syncs).or(changed_disk) else {
-            return Ok(());
+        let path = match self.find_fault(needs_syncs, NemesisKind::needs_syncs) {
+            Some(path) => path,
+            None if !self.disk.is_default() => "disk".to_owned(),
+            None => return Ok(()),
         };
 
         let text =
@@ -358,10 +372,6 @@ impl Scenario {
     /// `advice` says what to do.
     #[doc(hidden)]
     pub fn reject_stalls(&self, document: &Document, advice: &str) -> Result<(), ScenarioError> {
-        let needs_threads = |fault: &FaultKind| match fault {
-            FaultKind::Aimed(aimed) => aimed.during == Activity::Stall,
-            fault => matches!(fault, FaultKind::Stall(_)),
-        };
         let Some(path) = self.find_fault(needs_threads, NemesisKind::needs_threads) else { return Ok(()) };
         let text = format!("only the threads of a traced program can stall; {advice}");
         Err(document.locate_error(ScenarioError::at(path, text)))
@@ -374,9 +384,15 @@ impl Scenario {
         is_fault: fn(&FaultKind) -> bool,
         is_kind: fn(NemesisKind) -> bool,
     ) -> Option<String> {
-        let has_kind = self.nemesis.iter().any(|nemesis| nemesis.kinds.iter().copied().any(is_kind));
-        let index = self.faults.iter().position(|fault| is_fault(&fault.fault));
-        index.map(|index| format!("faults.{index}")).or_else(|| has_kind.then(|| "nemesis.kinds".to_owned()))
+        if let Some(index) = self.faults.iter().position(|fault| is_fault(&fault.fault)) {
+            return Some(format!("faults.{index}"));
+        }
+
+        let nemesis = self.nemesis.as_ref()?;
+        if nemesis.kinds.iter().copied().any(is_kind) {
+            return Some("nemesis.kinds".to_owned());
+        }
+        None
     }
 
     /// Returns the client timeout for a scenario without the key `timeout`.
@@ -393,8 +409,9 @@ impl Scenario {
     /// Returns whether message sizes are measured: if `bytes` is set, if values have a size, or if `expect`
     /// has a bound on a `bytes_*` figure.
     pub fn measures_bytes(&self) -> bool {
-        let has_bound = || self.expect.bounds.iter().any(|(name, _)| name.starts_with("bytes_"));
-        self.bytes || has_bound() || self.value_sizes().is_some()
+        self.bytes
+            || self.expect.bounds.keys().any(|name| name.starts_with("bytes_"))
+            || self.value_sizes().is_some()
     }
 
     /// Returns the sizes of the values, or `None` if the workload sets no valid `size`.
@@ -405,7 +422,9 @@ impl Scenario {
         if !has_sized_values(&self.workload.name) || !settings.contains("size") {
             return None;
         }
-        let load: Load = Document::parse("the workload", settings).ok()?.root().read().ok()?;
+
+        let document = Document::parse("the workload", settings).ok()?;
+        let load: Load = document.root().read().ok()?;
         Some(ValueSizes::new(load.size?, self.seed))
     }
 
@@ -451,8 +470,11 @@ impl Scenario {
 
         // Keys that equal those of `defaults` are left out.
         // To keep `seed`, `nodes` and `format`, make them differ.
-        (defaults.seed, defaults.nodes, defaults.format) = (!self.seed, 0, 0);
+        defaults.seed = !self.seed;
+        defaults.nodes = 0;
+        defaults.format = 0;
         defaults.timeout = self.default_timeout();
+
         let mut document = self.to_document();
         document.remove_keys_equal_to(&defaults.to_document(), &["network"]);
         document

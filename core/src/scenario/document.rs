@@ -88,7 +88,8 @@ fn json_error_message(error: &serde_json::Error) -> String {
 fn line_and_column(text: &str, offset: usize) -> (usize, usize) {
     let before = &text[..text.floor_char_boundary(offset)];
     let line_breaks = before.matches(['\n', '\r']).count() - before.matches("\r\n").count();
-    (line_breaks + 1, before.chars().rev().take_while(|c| !"\n\r".contains(*c)).count() + 1)
+    let last_line = before.rsplit(['\n', '\r']).next().unwrap_or_default();
+    (line_breaks + 1, last_line.chars().count() + 1)
 }
 
 /// Adds a position and, if possible, a hint to a syntax error.
@@ -106,11 +107,19 @@ fn syntax_error(name: &str, text: &str, json: &str, error: &serde_json::Error) -
     ScenarioError::new(format!("not JSON: {cause}")).with_position(format!("{name}:{line}:{column}"))
 }
 
+/// Returns the argument of `--set` as errors show it: without its value if it is long.
+fn shorten_assignment(assignment: &str) -> String {
+    let shown = match assignment.split_once('=') {
+        Some((key, _)) if assignment.chars().count() > MAX_ASSIGNMENT_CHARS => &format!("{key}=.."),
+        Some(_) | None => assignment,
+    };
+    truncate_chars(shown, MAX_ASSIGNMENT_CHARS).into_owned()
+}
+
 impl Document {
     /// Parses a JSON text. `name` is the name of the text in errors, such as its file name.
     pub fn parse(name: &str, text: &str) -> Result<Document, ScenarioError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        let document = |root| Document { name: name.to_owned(), text: text.to_owned(), root };
 
         // `lenient::to_strict_json` keeps the length, so offsets are valid in both texts.
         let json = match serde_json::from_str::<&RawValue>(text) {
@@ -120,11 +129,13 @@ impl Document {
         let json = &*json;
         let raw: &RawValue =
             serde_json::from_str(json).map_err(|error| syntax_error(name, text, json, &error))?;
-        let root = ItemParser { text: json }.parse_item(raw, 0);
 
-        // Locating an error needs only the text, so a null root will do.
+        // Locating an error needs only the text, so a null root will do until the real one is parsed.
         let null = Item { origin: ItemOrigin::Text(0), kind: ItemKind::Null };
-        root.map(document).map_err(|error| document(null).locate_error(error))
+        let mut document = Document { name: name.to_owned(), text: text.to_owned(), root: null };
+        let parser = ItemParser { text: json };
+        document.root = parser.parse_item(raw, 0).map_err(|error| document.locate_error(error))?;
+        Ok(document)
     }
 
     /// Returns the root value.
@@ -135,41 +146,41 @@ impl Document {
     /// Reads the value at a path as `T`, or returns `None` if there is no such value.
     /// The path of the root is "".
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> Option<Result<T, ScenarioError>> {
-        let with_path = |error: ScenarioError| if path.is_empty() { error } else { error.under_key(path) };
-        Some(self.root.find(path)?.read().map_err(|error| self.locate_error(with_path(error))))
+        let item = self.root.find(path)?;
+        Some(item.read().map_err(|error| self.locate_error(error.under_path(path))))
     }
 
     /// Applies `--set path=value`. A value that is not valid JSON is taken as a string.
     pub fn set(&mut self, assignment: &str) -> Result<(), ScenarioError> {
-        let shown = match assignment.split_once('=') {
-            Some((key, _)) if assignment.chars().count() > MAX_ASSIGNMENT_CHARS => &format!("{key}=.."),
-            Some(_) | None => assignment,
-        };
-        let truncated = truncate_chars(shown, MAX_ASSIGNMENT_CHARS);
-        let position = format!("--set {truncated}");
-        let origin = ItemOrigin::Set(truncated.into_owned());
-        let error_at = |path: &str, text: &str| ScenarioError::at(path, text).with_position(&position);
-        let Some((path, value)) = assignment.split_once('=') else {
-            return Err(error_at("", "write --set KEY=VALUE"));
+        let shown = shorten_assignment(assignment);
+        let position = format!("--set {shown}");
+        self.apply_assignment(assignment, &ItemOrigin::Set(shown))
+            .map_err(|error| error.with_position(position))
+    }
+
+    /// Applies `path=value`, and gives the new value this origin. Errors have no position.
+    fn apply_assignment(&mut self, assignment: &str, origin: &ItemOrigin) -> Result<(), ScenarioError> {
+        let Some((path, text)) = assignment.split_once('=') else {
+            return Err(ScenarioError::new("write --set KEY=VALUE"));
         };
 
-        let mut value = match serde_json::from_str::<&RawValue>(value) {
+        let mut value = match serde_json::from_str::<&RawValue>(text) {
             Ok(raw) => {
-                ItemParser { text: value }.parse_item(raw, 0).map_err(|error| error_at(path, &error.text))?
+                ItemParser { text }.parse_item(raw, 0).map_err(|error| ScenarioError::at(path, error.text))?
             }
-            Err(_) => Item { origin: origin.clone(), kind: ItemKind::Text(value.to_owned()) },
+            Err(_) => Item { origin: origin.clone(), kind: ItemKind::Text(text.to_owned()) },
         };
 
         let keys: Vec<&str> = path.split('.').collect();
         if keys.iter().any(|key| key.is_empty()) {
-            return Err(error_at(path, "a key is empty; write --set KEY=VALUE"));
+            return Err(ScenarioError::at(path, "a key is empty; write --set KEY=VALUE"));
         }
         if keys.len() > MAX_NESTING {
-            return Err(error_at("", &format!("nested deeper than {MAX_NESTING} levels")));
+            return Err(ScenarioError::new(format!("nested deeper than {MAX_NESTING} levels")));
         }
 
-        value.set_origin(&origin);
-        self.root.set_path(&keys, value).map_err(|error| error.with_position(&position))
+        value.set_origin(origin);
+        self.root.set_path(&keys, value)
     }
 
     /// Returns a copy with each (path, JSON text) of `values` applied.
@@ -283,9 +294,7 @@ impl Item {
     /// Removes the fields that have the same value in `base`.
     fn remove_equal_fields(&mut self, base: &Item) {
         if let ItemKind::Object(fields) = &mut self.kind {
-            let is_equal =
-                |name: &str, item: &Item| base.child(name).is_some_and(|child| child.json() == item.json());
-            fields.retain(|(name, item)| !is_equal(name, item));
+            fields.retain(|(name, item)| base.child(name).is_none_or(|other| other.json() != item.json()));
         }
     }
 
@@ -386,18 +395,14 @@ impl Item {
     /// Appends indented JSON to `text`.
     /// `key_width` is the length of the key that is already on the current line.
     fn write_pretty(&self, depth: usize, key_width: usize, text: &mut String) {
-        let line = self.json();
-        let (open, close, children): (_, _, Vec<(String, &Item)>) = match &self.kind {
-            ItemKind::Object(fields) => {
-                ('{', '}', fields.iter().map(|(key, item)| (format!("{}: ", quoted(key)), item)).collect())
-            }
-            ItemKind::List(items) => ('[', ']', items.iter().map(|item| (String::new(), item)).collect()),
-            _ => return text.push_str(&line),
-        };
+        let (open, close) = if matches!(self.kind, ItemKind::Object(_)) { ('{', '}') } else { ('[', ']') };
+        let children = self.prefixed_children();
 
+        let line = self.json();
         let fits_on_line = depth > 0 && 2 * depth + key_width + line.len() <= MAX_LINE_WIDTH;
         if children.is_empty() || fits_on_line {
-            return text.push_str(&line);
+            text.push_str(&line);
+            return;
         }
 
         text.push(open);
@@ -411,6 +416,17 @@ impl Item {
         text.push('\n');
         text.push_str(&"  ".repeat(depth));
         text.push(close);
+    }
+
+    /// Returns the children, each with the text that precedes it in JSON: `"key": `, or nothing in a list.
+    fn prefixed_children(&self) -> Vec<(String, &Item)> {
+        match &self.kind {
+            ItemKind::Object(fields) => {
+                fields.iter().map(|(key, item)| (format!("{}: ", quoted(key)), item)).collect()
+            }
+            ItemKind::List(items) => items.iter().map(|item| (String::new(), item)).collect(),
+            ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::Text(_) => Vec::new(),
+        }
     }
 }
 

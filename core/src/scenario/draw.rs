@@ -37,6 +37,13 @@ pub struct ClientSchedule<Q> {
     pub storm_end: Time,
 }
 
+/// When and where a client reads after the cluster has settled.
+struct FinalRead {
+    at: Time,
+    client: ClientId,
+    node: NodeId,
+}
+
 impl Scenario {
     /// Returns the faults of the file, then those that the nemesis draws for `time_limit` after the warm-up.
     /// No random choice is left open.
@@ -73,13 +80,9 @@ impl Scenario {
     /// [`validate_and_fill_defaults`](Scenario::validate_and_fill_defaults).
     #[doc(hidden)]
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
-        Setup {
-            memory: N::Workload::memory,
-            ..self.setup_for(
-                parse_config(&self.protocol.to_drawn(self.seed)),
-                self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>()),
-            )
-        }
+        let config = parse_config(&self.protocol.to_drawn(self.seed));
+        let schedule = self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>());
+        Setup { memory: N::Workload::memory, ..self.setup_for(config, schedule) }
     }
 
     /// Returns the settings of the workload.
@@ -89,10 +92,8 @@ impl Scenario {
 
     /// Returns what protocol `N` says about its settings.
     pub(crate) fn review_settings<N: Node>(&self) -> SettingsReview {
-        SettingsReview::of::<N>(
-            &parse_config(&self.protocol.to_drawn(self.seed)),
-            Some(self.members().present_count()),
-        )
+        let config = parse_config(&self.protocol.to_drawn(self.seed));
+        SettingsReview::of::<N>(&config, Some(self.members().present_count()))
     }
 
     /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.
@@ -107,46 +108,49 @@ impl Scenario {
         let load = self.workload_config::<W>();
         let members = self.members();
         let storm_end = Time::ZERO + self.warmup + W::time_limit(&load);
-        let mut operations = Vec::new();
 
-        // Stays `None` if the file or the group weights choose each request's node, because no other node's
-        // client may then send it.
-        let mut assignment = None;
-        if let Some(explicit) = &self.operations {
-            for operation in explicit {
-                operations.push(operation.to_operation::<W>());
-            }
-        } else {
-            operations =
-                W::draw(&load, &Members::all(self.nodes), self.client_count(), Key::new(self.seed, "ops"));
-            self.gather_batches(operations.iter_mut().map(|operation| &mut operation.at));
-            let weights = groups::ClientWeights::for_scenario(self, inner);
-
-            for (index, operation) in operations.iter_mut().enumerate() {
-                operation.at = operation.at + self.warmup;
-                if let Some(weights) = &weights
-                    && !W::is_about_its_node(&operation.request)
-                {
-                    (operation.client, operation.node) = weights.draw_target(index, operation.client);
-                }
-            }
-
-            operations.retain(|operation| !inner.contains(operation.node));
-            assignment = weights.is_none().then_some(load.as_ref().workers);
-        }
-
+        let (mut operations, assignment) = match &self.operations {
+            Some(explicit) => (explicit.iter().map(ExplicitOperation::to_operation::<W>).collect(), None),
+            None => self.draw_operations::<W>(&load, inner),
+        };
         operations.retain(|operation| members.contains(operation.node));
+
         if let Some(request) = W::final_request() {
             let effect = read_or_write::<W>(&request);
-            let phase = Phase::Final;
-            for (at, client, node) in
-                self.schedule_final_reads(&members.without(inner), storm_end + self.settle)
-            {
-                operations.push(Operation { at, client, node, request: request.clone(), effect, phase });
+            let reads = self.schedule_final_reads(&members.without(inner), storm_end + self.settle);
+            for FinalRead { at, client, node } in reads {
+                let request = request.clone();
+                operations.push(Operation { at, client, node, request, effect, phase: Phase::Final });
             }
         }
 
         ClientSchedule { operations, when_busy: self.when_busy(assignment), storm_end }
+    }
+
+    /// Draws the operations of the load, for all but the `inner` nodes, and returns how clients take turns.
+    /// That is `None` if weights choose each request's node, because no other node's client may then send it.
+    fn draw_operations<W: Workload>(
+        &self,
+        load: &W::Config,
+        inner: &NodeSet,
+    ) -> (Vec<Operation<W::Request>>, Option<ClientAssignment>) {
+        let key = Key::new(self.seed, "ops");
+        let mut operations = W::draw(load, &Members::all(self.nodes), self.client_count(), key);
+        self.gather_batches(operations.iter_mut().map(|operation| &mut operation.at));
+
+        let weights = groups::ClientWeights::for_scenario(self, inner);
+        for (index, operation) in operations.iter_mut().enumerate() {
+            operation.at = operation.at + self.warmup;
+            if let Some(weights) = &weights
+                && !W::is_about_its_node(&operation.request)
+            {
+                (operation.client, operation.node) = weights.draw_target(index, operation.client);
+            }
+        }
+        operations.retain(|operation| !inner.contains(operation.node));
+
+        let assignment = if weights.is_some() { None } else { Some(load.as_ref().workers) };
+        (operations, assignment)
     }
 
     /// Returns what happens to a request whose client still waits.
@@ -203,9 +207,8 @@ impl Scenario {
         }
     }
 
-    /// Returns the time, client and node of each final read: one for each live node, in random order and at
-    /// least 1 ns apart.
-    fn schedule_final_reads(&self, members: &Members, start: Time) -> Vec<(Time, ClientId, NodeId)> {
+    /// Returns the final reads: one for each live node, in random order and at least 1 ns apart.
+    fn schedule_final_reads(&self, members: &Members, start: Time) -> Vec<FinalRead> {
         // Absent nodes are shuffled too, so that removing a node does not change the order of the others.
         let mut order: Vec<NodeId> = (0..self.nodes).map(NodeId).collect();
         Key::new(self.seed, "final").stream().shuffle(&mut order);
@@ -215,7 +218,7 @@ impl Scenario {
         for (index, &node) in order.iter().enumerate() {
             if members.contains(node) && !down.contains(node) {
                 let client = ClientId(node.0 % self.client_count());
-                reads.push((start + Span::from_nanos(index as u64), client, node));
+                reads.push(FinalRead { at: start + Span::from_nanos(index as u64), client, node });
             }
         }
         reads

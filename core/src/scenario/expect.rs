@@ -40,7 +40,8 @@ pub struct Expect {
 impl Expect {
     /// Sets the expected digest, and records the current engine version with it.
     pub fn pin(&mut self, digest: String) {
-        (self.digest, self.engine) = (Some(digest), Some(ENGINE));
+        self.digest = Some(digest);
+        self.engine = Some(ENGINE);
     }
 }
 
@@ -81,6 +82,16 @@ impl Relation {
 
     fn sign(self) -> &'static str {
         Relation::ALL.iter().find(|(_, relation)| *relation == self).map_or("", |(sign, _)| sign)
+    }
+
+    /// Splits a text into its relation and the rest. A text without a sign asks for equality.
+    fn split_sign(text: &str) -> (Relation, &str) {
+        for (sign, relation) in Relation::ALL {
+            if let Some(rest) = text.strip_prefix(sign) {
+                return (relation, rest);
+            }
+        }
+        (Relation::Equal, text)
     }
 
     fn holds<T: PartialOrd>(self, value: T, limit: T) -> bool {
@@ -153,13 +164,18 @@ impl FromStr for Bound {
     type Err = ParseBoundError;
 
     fn from_str(text: &str) -> Result<Bound, ParseBoundError> {
-        let prefixed =
-            Relation::ALL.into_iter().find_map(|(sign, relation)| Some((relation, text.strip_prefix(sign)?)));
-        let (relation, limit) = prefixed.unwrap_or((Relation::Equal, text));
+        let (relation, limit) = Relation::split_sign(text);
         let limit = limit.trim();
-        let number = limit.parse::<f64>().ok().filter(|number| number.is_finite()).map(Operand::Number);
-        let limit = number.or_else(|| limit.parse().ok().map(Operand::Span));
-        limit.map(|limit| Bound { relation, limit }).ok_or_else(|| ParseBoundError(text.to_owned()))
+        if let Ok(number) = limit.parse::<f64>()
+            && number.is_finite()
+        {
+            return Ok(Bound { relation, limit: Operand::Number(number) });
+        }
+
+        match limit.parse() {
+            Ok(span) => Ok(Bound { relation, limit: Operand::Span(span) }),
+            Err(_) => Err(ParseBoundError(text.to_owned())),
+        }
     }
 }
 
@@ -195,9 +211,13 @@ fn insert_bound(bounds: &mut Bounds, name: String, json: Raw) {
 
 /// Parses a bound in a file: a number or a string.
 fn parse_bound(json: Raw) -> Result<Bound, ParseBoundError> {
-    let text = serde_json::from_str::<String>(&json.0);
-    let number = || serde_json::from_str::<f64>(&json.0).ok().map(|number| number.to_string());
-    text.ok().or_else(number).map_or(Err(ParseBoundError(json.0.clone())), |text| text.parse())
+    if let Ok(text) = serde_json::from_str::<String>(&json.0) {
+        return text.parse();
+    }
+    match serde_json::from_str::<f64>(&json.0) {
+        Ok(number) => number.to_string().parse(),
+        Err(_) => Err(ParseBoundError(json.0)),
+    }
 }
 
 /// Returns the bounds that were parsed successfully.
@@ -266,10 +286,12 @@ struct DigestText(String);
 impl<'de> Deserialize<'de> for DigestText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<DigestText, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let is_hex = |c: char| c.is_ascii_digit() || ('a'..='f').contains(&c);
+        if text.len() == 16 && text.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f')) {
+            return Ok(DigestText(text));
+        }
+
         let error = format!("`{text}` is not a digest; write the 16 hexadecimal digits that a run prints");
-        let is_digest = text.len() == 16 && text.chars().all(is_hex);
-        if is_digest { Ok(DigestText(text)) } else { Err(de::Error::custom(error)) }
+        Err(de::Error::custom(error))
     }
 }
 

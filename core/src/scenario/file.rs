@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 
 use schemars::JsonSchema;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::document::{Document, Item, ScenarioError};
@@ -55,17 +56,8 @@ impl ScenarioFile {
 
         // Serde's `flatten` would lose the positions of errors, so the parts are read separately.
         let mut document = Cow::Borrowed(&*expanded);
-        let mut anchors = None;
-        if let Some(written) = document.get(ANCHORS_KEY) {
-            anchors = written?;
-            document.to_mut().remove_key(ANCHORS_KEY);
-        }
-
-        let mut found = None;
-        if let Some(written) = document.get(FOUND_KEY) {
-            found = written?;
-            document.to_mut().remove_key(FOUND_KEY);
-        }
+        let anchors = take_key(&mut document, ANCHORS_KEY)?;
+        let found = take_key(&mut document, FOUND_KEY)?;
 
         let root = document.get("").expect("the root of a document always exists");
         let mut scenario: Scenario = root.map_err(offer_own_keys)?;
@@ -99,17 +91,30 @@ impl ScenarioFile {
         // A file of a system has the key even without anchors. Otherwise `regress` would take it for an older
         // file, whose neighbours end after a real time.
         let is_system = self.scenario.system.is_some();
-        let Some(anchors) = self.anchors.as_ref().filter(|anchors| is_system || !anchors.is_empty()) else {
-            return document;
-        };
-
-        let json = serde_json::to_string(anchors).expect("anchors can be written as JSON");
-        document.with_values(&[(ANCHORS_KEY.to_owned(), json)])
+        if let Some(anchors) = &self.anchors
+            && (is_system || !anchors.is_empty())
+        {
+            let json = serde_json::to_string(anchors).expect("anchors can be written as JSON");
+            document = document.with_values(&[(ANCHORS_KEY.to_owned(), json)]);
+        }
+        document
     }
+}
+
+/// Reads an optional key of the root object, and removes it from the document.
+fn take_key<T: DeserializeOwned>(
+    document: &mut Cow<'_, Document>,
+    key: &str,
+) -> Result<Option<T>, ScenarioError> {
+    let Some(written) = document.get(key) else { return Ok(None) };
+    let value = written?;
+    document.to_mut().remove_key(key);
+    Ok(value)
 }
 
 /// Adds the keys of the file to the allowed ones, if the error is an unknown key of the scenario itself.
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
+    // Only the root object has the key `$schema`.
     if error.allowed.iter().any(|key| key == "$schema") {
         let allowed: Vec<_> =
             error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY, FOUND_KEY]).collect();

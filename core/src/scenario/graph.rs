@@ -24,7 +24,10 @@ impl Scenario {
     /// `None` if the graph is not random, or if `topology_seed` is not set.
     #[doc(hidden)]
     pub fn graph_seed(&self) -> Option<u64> {
-        match self.topology_seed.filter(|_| self.has_random_graph())? {
+        if !self.has_random_graph() {
+            return None;
+        }
+        match self.topology_seed? {
             TopologySeed::Run => Some(self.seed),
             TopologySeed::Fixed(seed) => Some(seed),
         }
@@ -39,10 +42,11 @@ impl Scenario {
     /// Returns the neighbours of all nodes if `edges` or a seed determines them.
     /// `None` if the topology alone does.
     pub(crate) fn explicit_adjacency(&self) -> Option<Adjacency> {
-        match &self.edges {
-            Some(edges) => Some(edges.adjacency(&self.members())),
-            None => Some(Adjacency::with_seed(self.topology, &self.members(), Some(self.graph_seed()?))),
+        if let Some(edges) = &self.edges {
+            return Some(edges.adjacency(&self.members()));
         }
+        let seed = self.graph_seed()?;
+        Some(Adjacency::with_seed(self.topology, &self.members(), Some(seed)))
     }
 
     fn has_random_graph(&self) -> bool {

@@ -51,40 +51,58 @@ pub(super) fn find_problem(groups: &[NodeGroup], seed: u64, members: &Members) -
     let mut total_share = 0.0;
     let mut has_rest = false;
     for (index, group) in groups.iter().enumerate() {
-        let error = |key: &str, text: &str| Some((format!(".{index}{key}"), text.to_owned()));
         match (&group.nodes, group.share) {
-            (None, None) => return error("", "say which nodes are in the group: write `nodes` or `share`"),
-            (Some(_), Some(_)) => return error(".share", "write either `nodes` or `share`"),
+            (None, None) => {
+                let text = "say which nodes are in the group: write `nodes` or `share`";
+                return Some((format!(".{index}"), text.to_owned()));
+            }
+            (Some(_), Some(_)) => {
+                return Some((format!(".{index}.share"), "write either `nodes` or `share`".to_owned()));
+            }
             (None, Some(share)) => total_share += share.as_f64(),
             (Some(Group::Rest), None) if has_rest => {
-                return error(".nodes", "an earlier group has the \"rest\" already; name these nodes");
+                let text = "an earlier group has the \"rest\" already; name these nodes";
+                return Some((format!(".{index}.nodes"), text.to_owned()));
             }
             (Some(Group::Rest), None) => has_rest = true,
             (Some(Group::Nodes(nodes)), None) => {
-                if let Some(node) = nodes.max_node().filter(|node| node.0 >= members.id_count()) {
-                    let last = members.id_count() - 1;
-                    return error(".nodes", &format!("there is no {node}; the nodes are n0 to n{last}"));
-                }
-                for node in nodes.iter() {
-                    let earlier = group_by_node[node.index()].replace(index).unwrap_or(index);
-                    if earlier != index {
-                        let text = format!("{node} is in groups[{earlier}], too; remove it from one");
-                        return error(".nodes", &text);
-                    }
+                if let Err(text) = claim_nodes(nodes, index, &mut group_by_node) {
+                    return Some((format!(".{index}.nodes"), text));
                 }
             }
         }
 
         // The tolerance allows for rounding, as in 0.1 + 0.2 + 0.7.
         if total_share > 1.0 + 1e-9 {
-            return error(".share", "the shares add up to more than 1; make them smaller");
+            let text = "the shares add up to more than 1; make them smaller";
+            return Some((format!(".{index}.share"), text.to_owned()));
         }
     }
 
     let assignment = assign_groups(groups, seed, members.id_count());
-    let has_no_clients = members.iter().all(|node| client_weight(groups, assignment[node.index()]) == 0);
-    has_no_clients
-        .then(|| (String::new(), "`clients` is 0 for all nodes; give some of them a weight".to_owned()))
+    if members.iter().all(|node| client_weight(groups, assignment[node.index()]) == 0) {
+        return Some((String::new(), "`clients` is 0 for all nodes; give some of them a weight".to_owned()));
+    }
+    None
+}
+
+/// Records that `nodes` are in the group with this index. Fails if one is unknown or in another group.
+fn claim_nodes(nodes: &NodeSet, index: usize, group_by_node: &mut [Option<usize>]) -> Result<(), String> {
+    if let Some(node) = nodes.max_node()
+        && node.index() >= group_by_node.len()
+    {
+        let last = group_by_node.len() - 1;
+        return Err(format!("there is no {node}; the nodes are n0 to n{last}"));
+    }
+
+    for node in nodes.iter() {
+        if let Some(earlier) = group_by_node[node.index()].replace(index)
+            && earlier != index
+        {
+            return Err(format!("{node} is in groups[{earlier}], too; remove it from one"));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the group index of each node.
@@ -102,6 +120,8 @@ fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option
     let mut unnamed: Vec<usize> = (0..assignment.len()).collect();
     Key::new(seed, "groups").stream().shuffle(&mut unnamed);
     unnamed.retain(|node| assignment[*node].is_none());
+
+    // Each share takes the next part of the shuffled nodes, and "rest" takes what remains.
     let mut total_share = 0.0;
     let mut start = 0;
     for (index, group) in groups.iter().enumerate() {
@@ -152,20 +172,29 @@ pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
         }
     }
 
-    let with_names = |(group, nodes): (&NodeGroup, Vec<NodeId>)| {
-        let nodes = Some(NodeSet::from_nodes(nodes)).filter(|nodes| !nodes.is_empty())?;
-        Some(NodeGroup { nodes: Some(Group::Nodes(nodes)), share: None, ..group.clone() })
-    };
-    scenario.groups.iter().zip(nodes_by_group).filter_map(with_names).collect()
+    let mut explicit = Vec::new();
+    for (group, nodes) in scenario.groups.iter().zip(nodes_by_group) {
+        if !nodes.is_empty() {
+            let nodes = Group::Nodes(NodeSet::from_nodes(nodes));
+            explicit.push(NodeGroup { nodes: Some(nodes), share: None, ..group.clone() });
+        }
+    }
+    explicit
 }
 
 /// Returns the bandwidth of each node, indexed by node, or `None` if no group has a limit.
 pub(super) fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
     let groups = &scenario.groups;
-    let rates_of = |index: usize| NodeRates { up: groups[index].up, down: groups[index].down };
-    let rates = |group: Option<usize>| group.map_or_else(NodeRates::default, rates_of);
-    let has_limit = groups.iter().any(|group| group.up.is_some() || group.down.is_some());
-    has_limit.then(|| assign_groups(groups, scenario.seed, scenario.nodes).into_iter().map(rates).collect())
+    if groups.iter().all(|group| group.up.is_none() && group.down.is_none()) {
+        return None;
+    }
+
+    let assignment = assign_groups(groups, scenario.seed, scenario.nodes);
+    let rates = assignment.into_iter().map(|group| match group {
+        Some(index) => NodeRates { up: groups[index].up, down: groups[index].down },
+        None => NodeRates::default(),
+    });
+    Some(rates.collect())
 }
 
 /// The weights with which requests go to the nodes.
@@ -191,8 +220,12 @@ impl ClientWeights {
             running_totals.push(total);
         }
 
+        if total == 0 {
+            return None;
+        }
+
         let key = Key::new(scenario.seed, "weights");
-        (total > 0).then(|| ClientWeights { running_totals, client_count: scenario.client_count(), key })
+        Some(ClientWeights { running_totals, client_count: scenario.client_count(), key })
     }
 
     /// Draws a node for operation `index`, and one of that node's clients.
@@ -204,7 +237,8 @@ impl ClientWeights {
 
         // Client i belongs to node i mod the number of nodes.
         let node_count = self.running_totals.len() as u32;
-        let client = match self.client_count.saturating_sub(node).div_ceil(node_count) {
+        let clients_of_node = self.client_count.saturating_sub(node).div_ceil(node_count);
+        let client = match clients_of_node {
             0 => scheduled,
             count => ClientId(node + node_count * stream.below(count.into()) as u32),
         };

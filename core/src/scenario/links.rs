@@ -25,6 +25,18 @@ pub(crate) struct Link {
     pub(crate) latency: Option<Span>,
 }
 
+impl Link {
+    /// Returns the link as a file has it, such as `["n0", "n1", "80ms"]`.
+    fn words(&self) -> Vec<String> {
+        let [a, b] = self.ends;
+        let mut words = vec![format!("{a:?}"), format!("{b:?}")];
+        if let Some(latency) = self.latency {
+            words.push(latency.to_string());
+        }
+        words
+    }
+}
+
 impl Links {
     /// Returns the neighbours of each node.
     pub fn adjacency(&self, members: &Members) -> Adjacency {
@@ -33,8 +45,9 @@ impl Links {
 
     /// Returns the links that touch none of the `removed` nodes.
     pub fn without(&self, removed: &NodeSet) -> Links {
-        let is_kept = |link: &&Link| !link.ends.iter().any(|node| removed.contains(*node));
-        Links(self.0.iter().filter(is_kept).copied().collect())
+        let mut links = self.0.clone();
+        links.retain(|link| !link.ends.iter().any(|node| removed.contains(*node)));
+        Links(links)
     }
 
     /// Returns the links that have a latency.
@@ -66,17 +79,15 @@ impl Links {
 /// Parses a node written as "n3" or "3".
 fn parse_node(word: &str) -> Option<NodeId> {
     let digits = word.strip_prefix('n').unwrap_or(word);
-    let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-    is_number.then(|| digits.parse().ok().map(NodeId)).flatten()
+    if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    digits.parse().ok().map(NodeId)
 }
 
 impl Serialize for Links {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let to_words = |link: &Link| {
-            let nodes = link.ends.iter().map(|node| format!("{node:?}"));
-            nodes.chain(link.latency.map(|span| span.to_string())).collect::<Vec<_>>()
-        };
-        serializer.collect_seq(self.0.iter().map(to_words))
+        serializer.collect_seq(self.0.iter().map(Link::words))
     }
 }
 
@@ -89,17 +100,18 @@ impl<'de> Deserialize<'de> for Links {
 impl<'de> Deserialize<'de> for Link {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Link, D::Error> {
         const ADVICE: &str = r#"write links such as ["n0", "n1"], or ["n0", "n1", "80ms"] with a latency"#;
-        let parse = |name: &str| {
-            parse_node(name).ok_or_else(|| de::Error::custom(format!("`{name}` is no node; {ADVICE}")))
+
+        let words = Vec::<String>::deserialize(deserializer)?;
+        let latency = match words.as_slice() {
+            [_, _] => None,
+            [_, _, latency] => Some(latency.parse().map_err(de::Error::custom)?),
+            _ => return Err(de::Error::custom(format!("this list has length {}; {ADVICE}", words.len()))),
         };
 
-        match Vec::<String>::deserialize(deserializer)?.as_slice() {
-            [a, b, latency @ ..] if latency.len() <= 1 => {
-                let latency =
-                    latency.first().map(|text| text.parse().map_err(de::Error::custom)).transpose()?;
-                Ok(Link { ends: [parse(a)?, parse(b)?], latency })
-            }
-            words => Err(de::Error::custom(format!("this list has length {}; {ADVICE}", words.len()))),
+        match (parse_node(&words[0]), parse_node(&words[1])) {
+            (Some(a), Some(b)) => Ok(Link { ends: [a, b], latency }),
+            (None, _) => Err(de::Error::custom(format!("`{}` is no node; {ADVICE}", words[0]))),
+            (_, None) => Err(de::Error::custom(format!("`{}` is no node; {ADVICE}", words[1]))),
         }
     }
 }

@@ -70,26 +70,33 @@ impl LoadRanges {
 
     /// Returns the first invalid key, and an error message for it.
     pub(super) fn validation_error(self) -> Option<(&'static str, String)> {
-        self.settings().find_map(|(key, [least, greatest])| {
-            let text = if least == 0 || least > greatest {
-                "write the least value and then the greatest, both above 0, such as [1, 8]".to_owned()
-            } else if key == CONCURRENCY && greatest > MAX_CLIENTS {
-                format!("write numbers from 1 to {MAX_CLIENTS}")
-            } else {
-                return None;
-            };
-            Some((key, text))
-        })
+        for (key, [least, greatest]) in self.settings() {
+            if least == 0 || least > greatest {
+                let text = "write the least value and then the greatest, both above 0, such as [1, 8]";
+                return Some((key, text.to_owned()));
+            }
+            if key == CONCURRENCY && greatest > MAX_CLIENTS {
+                return Some((key, format!("write numbers from 1 to {MAX_CLIENTS}")));
+            }
+        }
+        None
     }
 }
 
 /// Draws a setting. Its key is part of the random key, so no setting changes what another one draws.
 fn draw(seed: u64, key: &str, [least, greatest]: Bounds) -> u32 {
     const STEPS: u64 = 1 << 20;
-    let share =
-        key.bytes().fold(Key::new(seed, "vary"), |key, byte| key.with(byte.into())).stream().below(STEPS);
+
+    let mut random_key = Key::new(seed, "vary");
+    for byte in key.bytes() {
+        random_key = random_key.with(byte.into());
+    }
+    let exponent = random_key.stream().below(STEPS) as f64 / STEPS as f64;
+
+    // The value is log-uniform, from `least` to just below `greatest + 1`.
     let ratio = (f64::from(greatest) + 1.0) / f64::from(least);
-    ((f64::from(least) * libm::pow(ratio, share as f64 / STEPS as f64)) as u32).min(greatest)
+    let value = f64::from(least) * libm::pow(ratio, exponent);
+    (value as u32).min(greatest)
 }
 
 fn parse_settings(workload: &Choice) -> Document {
@@ -114,8 +121,10 @@ impl Scenario {
 
     /// Returns the number of clients that this seed has drawn, or else the key `concurrency`.
     pub(crate) fn drawn_concurrency(&self) -> Option<u32> {
-        let bounds = self.load_ranges.and_then(|ranges| ranges.concurrency);
-        bounds.map(|bounds| draw(self.seed, CONCURRENCY, bounds)).or(self.concurrency)
+        match self.load_ranges.and_then(|ranges| ranges.concurrency) {
+            Some(bounds) => Some(draw(self.seed, CONCURRENCY, bounds)),
+            None => self.concurrency,
+        }
     }
 
     /// Moves each of these ascending times of requests close to the first one of its batch.
@@ -126,8 +135,11 @@ impl Scenario {
         let size = draw(self.seed, BATCH, bounds) as usize;
         let mut previous = Time::ZERO;
         for (index, time) in times.enumerate() {
-            if index % size > 0 {
-                *time = (*time).min(previous + Span::from_nanos(time.as_nanos() % MAX_BATCH_GAP_NANOS));
+            let is_first_of_batch = index % size == 0;
+            if !is_first_of_batch {
+                // The low digits of the drawn time serve as a random gap.
+                let gap = Span::from_nanos(time.as_nanos() % MAX_BATCH_GAP_NANOS);
+                *time = (*time).min(previous + gap);
             }
             previous = *time;
         }
@@ -139,31 +151,39 @@ impl Scenario {
         if self.load_ranges.is_none() {
             return Cow::Borrowed(&self.workload);
         }
-        Cow::Owned(with_settings(
-            &self.workload,
-            self.varied_settings().filter(|(key, _)| !OWN_KEYS.contains(key)),
-        ))
+        let settings = self.varied_settings().filter(|(key, _)| !OWN_KEYS.contains(key));
+        Cow::Owned(with_settings(&self.workload, settings))
     }
 
     /// Checks that the workload has each varied setting, and accepts its bounds.
     /// The workload's defaults must be filled in.
     pub(super) fn load_ranges_error<W: Workload>(&self) -> Option<ScenarioError> {
-        let mut settings = self.load_ranges?.settings().filter(|(key, _)| !OWN_KEYS.contains(key));
-        let check = |key, value| {
-            if parse_settings(&self.workload).root().child(key).is_none() {
-                return Some(format!("the workload {} has no such setting; remove this key", W::NAME));
+        let settings = self.load_ranges?.settings().filter(|(key, _)| !OWN_KEYS.contains(key));
+        for (key, bounds) in settings {
+            for value in bounds {
+                if let Some(text) = self.setting_error::<W>(key, value) {
+                    return Some(ScenarioError::at(format!("load_ranges.{key}"), text));
+                }
             }
+        }
+        None
+    }
 
-            let config: W::Config = parse_config(&with_settings(&self.workload, [(key, value)]));
-            let too_many =
-                || format!("this load has more than {MAX_DRAWN_OPERATIONS} operations; make it smaller");
-            let size_error = (W::expected(&config) > MAX_DRAWN_OPERATIONS as f64).then(too_many);
-            W::problem_in(&config, &self.members()).map(|(_, text)| text).or(size_error)
-        };
+    /// Returns a description of the error if the workload does not accept this value of a setting.
+    fn setting_error<W: Workload>(&self, key: &'static str, value: u32) -> Option<String> {
+        if parse_settings(&self.workload).root().child(key).is_none() {
+            return Some(format!("the workload {} has no such setting; remove this key", W::NAME));
+        }
 
-        settings.find_map(|(key, bounds)| {
-            let text = bounds.into_iter().find_map(|value| check(key, value))?;
-            Some(ScenarioError::at(format!("load_ranges.{key}"), text))
-        })
+        let config: W::Config = parse_config(&with_settings(&self.workload, [(key, value)]));
+        if let Some((_, text)) = W::problem_in(&config, &self.members()) {
+            return Some(text);
+        }
+        if W::expected(&config) > MAX_DRAWN_OPERATIONS as f64 {
+            return Some(format!(
+                "this load has more than {MAX_DRAWN_OPERATIONS} operations; make it smaller"
+            ));
+        }
+        None
     }
 }

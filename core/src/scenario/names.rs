@@ -36,20 +36,26 @@ pub(super) fn find_problem(names: &[String], node_count: u32) -> Option<(usize, 
 
 /// Replaces the names of regions, roles and nodes. A region or a role wins over a node of the same name.
 pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
-    let names: Vec<String> = document.get("names").and_then(Result::ok).unwrap_or_default();
+    let names = read_names(document);
     let mut meanings = BTreeMap::new();
-    for (id, name) in (0..).zip(names.clone()).filter(|(_, name)| is_usable_name(name)) {
-        meanings.insert(name, json!(format!("{:?}", NodeId(id))));
+    for (id, name) in (0..).zip(&names) {
+        if is_usable_name(name) {
+            meanings.insert(name.clone(), json!(format!("{:?}", NodeId(id))));
+        }
     }
 
+    // These values can only name single nodes. They come first, because regions are read below.
     let mut document = Cow::Borrowed(document);
     if !meanings.is_empty() {
-        let paths = [vec!["regions.nodes".to_owned(), "edges".to_owned()], list_single_nodes(&document)];
-        replace_names(&mut document, &paths.concat(), &|name| meanings.get(name).cloned());
+        let mut paths = vec!["regions.nodes".to_owned(), "edges".to_owned()];
+        paths.extend(list_single_nodes(&document));
+        replace_names(&mut document, &paths, &|name| meanings.get(name).cloned());
     }
 
-    for (role, nodes) in parse_roles(&names).into_iter().filter(|(role, _)| is_usable_name(role)) {
-        meanings.insert(role.to_owned(), json!(nodes));
+    for (role, nodes) in parse_roles(&names) {
+        if is_usable_name(role) {
+            meanings.insert(role.to_owned(), json!(nodes));
+        }
     }
 
     for path in ["system.roles", "regions.nodes"] {
@@ -71,18 +77,32 @@ pub fn is_usable_name(name: &str) -> bool {
 
 /// Returns a document in which faults, operations and anchors call the nodes by their `names`.
 pub fn with_node_names(document: &Document) -> Document {
-    let names: Vec<String> = document.get("names").and_then(Result::ok).unwrap_or_default();
-    let to_names = |text: &str| {
-        let nodes = text.parse::<NodeSet>().ok()?;
-        let names: Vec<&String> = nodes.iter().map(|node| names.get(node.index())).collect::<Option<_>>()?;
-        Some(if let [name] = names[..] { json!(name) } else { json!(names) })
-    };
+    let names = read_names(document);
+    let mut paths = vec!["faults".to_owned(), "network.links".to_owned(), "absent".to_owned()];
+    paths.extend(list_single_nodes(document));
 
-    let paths =
-        [["faults", "network.links", "absent"].map(str::to_owned).into(), list_single_nodes(document)];
     let mut document = Cow::Borrowed(document);
-    replace_names(&mut document, &paths.concat(), &to_names);
+    replace_names(&mut document, &paths, &|text| to_names(text, &names));
     document.into_owned()
+}
+
+/// Returns the value of the key `names`, or nothing if it is missing or invalid.
+fn read_names(document: &Document) -> Vec<String> {
+    document.get("names").and_then(Result::ok).unwrap_or_default()
+}
+
+/// Returns the name, or the list of names, of the nodes in a text such as "n0..n2". `None` if one has no name.
+fn to_names(text: &str, names: &[String]) -> Option<Value> {
+    let nodes = text.parse::<NodeSet>().ok()?;
+    let mut found = Vec::new();
+    for node in nodes.iter() {
+        found.push(names.get(node.index())?);
+    }
+
+    match found[..] {
+        [name] => Some(json!(name)),
+        _ => Some(json!(found)),
+    }
 }
 
 /// Replaces the names in the values at these paths.
@@ -110,6 +130,19 @@ fn list_single_nodes(document: &Document) -> Vec<String> {
     nodes
 }
 
+/// Replaces each name in a list by its nodes. The list stays flat.
+fn expand_list(items: &[Value], meanings: Meanings<'_>) -> Value {
+    let mut expanded = Vec::new();
+    for item in items {
+        match item.as_str().and_then(meanings) {
+            Some(Value::Array(nodes)) => expanded.extend(nodes),
+            Some(node) => expanded.push(node),
+            None => expanded.push(item.clone()),
+        }
+    }
+    Value::Array(expanded)
+}
+
 /// Finds names in `value` recursively.
 /// For each value that contains one, appends its path and its expanded JSON to `changes`.
 fn collect_replacements(
@@ -118,19 +151,14 @@ fn collect_replacements(
     meanings: Meanings<'_>,
     changes: &mut Vec<(String, String)>,
 ) {
-    let meaning = |item: &Value| meanings(item.as_str()?);
     match value {
-        Value::String(_) => changes.extend(meaning(value).map(|nodes| (path.to_owned(), nodes.to_string()))),
-        Value::Array(items) if items.iter().any(|item| meaning(item).is_some()) => {
-            let mut expanded = Vec::new();
-            for item in items {
-                match meaning(item) {
-                    Some(Value::Array(nodes)) => expanded.extend(nodes),
-                    node => expanded.push(node.unwrap_or_else(|| item.clone())),
-                }
+        Value::String(text) => {
+            if let Some(nodes) = meanings(text) {
+                changes.push((path.to_owned(), nodes.to_string()));
             }
-
-            changes.push((path.to_owned(), Value::Array(expanded).to_string()));
+        }
+        Value::Array(items) if items.iter().any(|item| item.as_str().and_then(meanings).is_some()) => {
+            changes.push((path.to_owned(), expand_list(items, meanings).to_string()));
         }
         Value::Array(items) => {
             for (index, item) in items.iter().enumerate() {
@@ -138,9 +166,10 @@ fn collect_replacements(
             }
         }
         Value::Object(fields) => {
-            let may_have_nodes =
-                |key: &str, item: &Value| !(item.is_string() && KEYS_WITHOUT_NODES.contains(&key));
-            for (key, item) in fields.iter().filter(|(key, item)| may_have_nodes(key, item)) {
+            for (key, item) in fields {
+                if item.is_string() && KEYS_WITHOUT_NODES.contains(&key.as_str()) {
+                    continue;
+                }
                 collect_replacements(item, &format!("{path}.{key}"), meanings, changes);
             }
         }

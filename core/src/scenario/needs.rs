@@ -2,6 +2,7 @@
 
 use super::Scenario;
 use super::document::{Document, ScenarioError};
+use crate::sim::fault::Fault;
 use crate::sim::fault::program::FaultNeed;
 use crate::sim::fault::table::KindRow;
 
@@ -11,20 +12,24 @@ pub fn check_fault_needs(
     document: &Document,
     is_met: impl Fn(FaultNeed) -> bool,
 ) -> Result<(), ScenarioError> {
-    let check = |path: String, name: &str, need: Option<FaultNeed>| match need {
-        Some(need) if !is_met(need) => {
-            let text = format!("`{name}` needs {}", need.describe());
-            Err(document.locate_error(ScenarioError::at(path, text)))
+    for (index, Fault { fault, .. }) in scenario.faults.iter().enumerate() {
+        if let Some(need) = FaultNeed::of(fault)
+            && !is_met(need)
+        {
+            return Err(document.locate_error(unmet_need(&format!("faults.{index}"), fault.name(), need)));
         }
-        Some(_) | None => Ok(()),
-    };
-
-    for (index, fault) in scenario.faults.iter().enumerate() {
-        check(format!("faults.{index}"), fault.fault.name(), FaultNeed::of(&fault.fault))?;
     }
 
     for kind in scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds) {
-        check("nemesis.kinds".to_owned(), kind.name(), KindRow::of(*kind).need)?;
+        if let Some(need) = KindRow::of(*kind).need
+            && !is_met(need)
+        {
+            return Err(document.locate_error(unmet_need("nemesis.kinds", kind.name(), need)));
+        }
     }
     Ok(())
+}
+
+fn unmet_need(path: &str, fault_name: &str, need: FaultNeed) -> ScenarioError {
+    ScenarioError::at(path, format!("`{fault_name}` needs {}", need.describe()))
 }

@@ -96,6 +96,13 @@ fn estimate_round_trip(kilometres: f64) -> Span {
 impl Regions {
     /// Returns the path of the first invalid key, relative to `regions`, and a description.
     pub(super) fn find_problem(&self, members: &Members) -> Option<(String, String)> {
+        self.find_problem_in_nodes(members)
+            .or_else(|| self.find_problem_in_pairs())
+            .or_else(|| self.find_problem_in_round_trips())
+            .or_else(|| self.find_problem_in_places())
+    }
+
+    fn find_problem_in_nodes(&self, members: &Members) -> Option<(String, String)> {
         let mut region_of: Vec<Option<&str>> = vec![None; members.id_count() as usize];
         for (name, nodes) in &self.nodes {
             let path = format!("nodes.{name}");
@@ -117,19 +124,13 @@ impl Regions {
                 }
             }
         }
+        None
+    }
 
-        let known = self.names();
-        let unknown_name_error = |name: &str| {
-            let hint = || match nearest(name, &known) {
-                Some(closest) => format!("did you mean `{closest}`?"),
-                None => format!("the regions are {}", known.join(", ")),
-            };
-            (!self.nodes.contains_key(name)).then(|| format!("there is no region `{name}`; {}", hint()))
-        };
-
+    fn find_problem_in_pairs(&self) -> Option<(String, String)> {
         for (index, pair) in self.pairs.iter().enumerate() {
             for (position, name) in pair.regions.iter().enumerate() {
-                if let Some(text) = unknown_name_error(name) {
+                if let Some(text) = self.unknown_name_error(name) {
                     return Some((format!("pairs.{index}.regions.{position}"), text));
                 }
             }
@@ -138,17 +139,23 @@ impl Regions {
                 return Some((format!("pairs.{index}.kilometres"), text.into()));
             }
         }
+        None
+    }
 
+    fn find_problem_in_round_trips(&self) -> Option<(String, String)> {
         for (from, row) in &self.round_trips {
-            if let Some(text) =
-                unknown_name_error(from).or_else(|| row.keys().find_map(|to| unknown_name_error(to)))
-            {
-                return Some((format!("round_trips.{from}"), text));
+            for name in std::iter::once(from).chain(row.keys()) {
+                if let Some(text) = self.unknown_name_error(name) {
+                    return Some((format!("round_trips.{from}"), text));
+                }
             }
         }
+        None
+    }
 
+    fn find_problem_in_places(&self) -> Option<(String, String)> {
         for (name, place) in &self.places {
-            if let Some(text) = unknown_name_error(name) {
+            if let Some(text) = self.unknown_name_error(name) {
                 return Some((format!("places.{name}"), text));
             }
             if cloud::location(place).is_none() && !self.round_trips.contains_key(name) {
@@ -165,6 +172,20 @@ impl Regions {
         None
     }
 
+    /// Returns a description of the error if no region has this name.
+    fn unknown_name_error(&self, name: &str) -> Option<String> {
+        if self.nodes.contains_key(name) {
+            return None;
+        }
+
+        let known = self.names();
+        let hint = match nearest(name, &known) {
+            Some(closest) => format!("did you mean `{closest}`?"),
+            None => format!("the regions are {}", known.join(", ")),
+        };
+        Some(format!("there is no region `{name}`; {hint}"))
+    }
+
     /// Returns the regions without jitter and loss.
     pub fn to_deterministic(&self) -> Regions {
         let pairs = self.pairs.iter().map(|pair| RegionPair { loss: None, ..pair.clone() });
@@ -173,8 +194,12 @@ impl Regions {
 
     /// Returns the name of each region, with those of its nodes for which `keep` returns `true`.
     pub fn with_nodes(&self, keep: &dyn Fn(NodeId) -> bool) -> Vec<(String, NodeSet)> {
-        let filter = |nodes: &NodeSet| NodeSet::from_nodes(nodes.iter().filter(|node| keep(*node)));
-        self.nodes.iter().map(|(name, nodes)| (name.clone(), filter(nodes))).collect()
+        let mut regions = Vec::new();
+        for (name, nodes) in &self.nodes {
+            let kept = NodeSet::from_nodes(nodes.iter().filter(|node| keep(*node)));
+            regions.push((name.clone(), kept));
+        }
+        regions
     }
 
     /// Returns the names of the regions in alphabetical order.
@@ -186,19 +211,24 @@ impl Regions {
     pub fn without(&self, removed: &NodeSet) -> Option<Regions> {
         let mut pruned = Regions { nodes: BTreeMap::new(), places: BTreeMap::new(), ..self.clone() };
         for (name, nodes) in self.with_nodes(&|node| !removed.contains(node)) {
-            if !nodes.is_empty() {
-                pruned.places.extend(self.places.get(&name).map(|place| (name.clone(), place.clone())));
-                pruned.nodes.insert(name, nodes);
+            if nodes.is_empty() {
+                continue;
             }
+            if let Some(place) = self.places.get(&name) {
+                pruned.places.insert(name.clone(), place.clone());
+            }
+            pruned.nodes.insert(name, nodes);
+        }
+        if pruned.nodes.is_empty() {
+            return None;
         }
 
-        pruned.round_trips.retain(|from, row| {
+        pruned.round_trips.retain(|from, _| pruned.nodes.contains_key(from));
+        for row in pruned.round_trips.values_mut() {
             row.retain(|to, _| pruned.nodes.contains_key(to));
-            pruned.nodes.contains_key(from)
-        });
-
+        }
         pruned.pairs.retain(|pair| pair.regions.iter().all(|name| pruned.nodes.contains_key(name)));
-        (!pruned.nodes.is_empty()).then_some(pruned)
+        Some(pruned)
     }
 
     /// Returns the first node that is in no region.
@@ -223,8 +253,9 @@ impl Regions {
     fn pairs_by_names(&self) -> BTreeMap<(&str, &str), &RegionPair> {
         let mut pairs = BTreeMap::new();
         for pair in &self.pairs {
-            let [a, b] = pair.regions.each_ref().map(String::as_str);
-            pairs.extend([((a, b), pair), ((b, a), pair)]);
+            let [a, b] = &pair.regions;
+            pairs.insert((a.as_str(), b.as_str()), pair);
+            pairs.insert((b.as_str(), a.as_str()), pair);
         }
         pairs
     }
@@ -240,8 +271,8 @@ impl Regions {
         let mut estimates = Vec::new();
         for (index, &from) in names.iter().enumerate() {
             for &to in &names[index..] {
-                if let RoundTrip::Estimated(span) = self.round_trip(from, to, pairs.get(&(from, to)).copied())
-                {
+                let pair = pairs.get(&(from, to)).copied();
+                if let RoundTrip::Estimated(span) = self.round_trip(from, to, pair) {
                     estimates.push(span);
                 }
             }
@@ -252,15 +283,34 @@ impl Regions {
     /// Returns the round-trip time of two regions: from their `pair`, or else from `round_trips`, from
     /// `places`, or from the defaults.
     fn round_trip(&self, from: &str, to: &str, pair: Option<&RegionPair>) -> RoundTrip {
-        let estimate = |kilometres| RoundTrip::Estimated(estimate_round_trip(kilometres));
-        let measured = |from: &str, to: &str| self.round_trips.get(from)?.get(to).copied();
-        let locate = |region: &str| cloud::location(self.places.get(region)?);
-        let locations = || locate(from).zip(locate(to)).filter(|_| from != to);
-        pair.and_then(|pair| pair.round_trip.map(RoundTrip::Given))
-            .or_else(|| Some(estimate(pair?.kilometres?.into())))
-            .or_else(|| measured(from, to).or(measured(to, from)).map(RoundTrip::Given))
-            .or_else(|| locations().map(|(a, b)| estimate(cloud::kilometres(a, b))))
-            .unwrap_or(RoundTrip::Given(if from == to { self.within } else { self.between }))
+        if let Some(pair) = pair {
+            if let Some(span) = pair.round_trip {
+                return RoundTrip::Given(span);
+            }
+            if let Some(kilometres) = pair.kilometres {
+                return RoundTrip::Estimated(estimate_round_trip(kilometres.into()));
+            }
+        }
+
+        if let Some(span) = self.measured_round_trip(from, to).or(self.measured_round_trip(to, from)) {
+            return RoundTrip::Given(span);
+        }
+        if from == to {
+            return RoundTrip::Given(self.within);
+        }
+
+        match (self.location(from), self.location(to)) {
+            (Some(a), Some(b)) => RoundTrip::Estimated(estimate_round_trip(cloud::kilometres(a, b))),
+            (None, _) | (_, None) => RoundTrip::Given(self.between),
+        }
+    }
+
+    fn measured_round_trip(&self, from: &str, to: &str) -> Option<Span> {
+        self.round_trips.get(from)?.get(to).copied()
+    }
+
+    fn location(&self, region: &str) -> Option<cloud::LatLon> {
+        cloud::location(self.places.get(region)?)
     }
 
     fn link(&self, from: &str, to: &str, pair: Option<&RegionPair>) -> RegionLink {
@@ -271,7 +321,9 @@ impl Regions {
             Span::ZERO => Latency::Constant(one_way),
             jitter => Latency::Uniform { min: one_way, max: one_way + jitter },
         };
-        let loss = pair.and_then(|pair| pair.loss).or(self.loss.filter(|_| from != to));
+
+        let default_loss = if from == to { None } else { self.loss };
+        let loss = pair.and_then(|pair| pair.loss).or(default_loss);
         RegionLink { latency, loss }
     }
 

@@ -12,27 +12,42 @@ use crate::base::id::{MAX_NODES, NodeId, NodeSet};
 /// Replaces "rest" in `from` or `to` by all nodes that the other key does not name.
 /// If there are none, "rest" stays and fails to parse.
 pub(super) fn expand_rest(document: &Document) -> Cow<'_, Document> {
-    let exists = |path: &String| document.root().find(path).is_some();
-    let mut link_paths = Vec::new();
-    for fault in (0..).map(|index| format!("faults.{index}")).take_while(exists) {
-        link_paths.extend(["cut", "hold", "link"].map(|kind| format!("{fault}.fault.{kind}")));
-    }
-
-    link_paths.extend((0..).map(|index| format!("network.links.{index}")).take_while(exists));
     let mut edits = Vec::new();
-    for link in &link_paths {
+    for link in list_link_paths(document) {
         for (key, opposite_key) in [("from", "to"), ("to", "from")] {
             let path = format!("{link}.{key}");
-            if let Some(r#""rest""# | r#"["rest"]"#) = document.root().find(&path).map(Item::json).as_deref()
+            if document.root().find(&path).is_some_and(is_rest)
                 && let Some(ranges) = complement(document, &format!("{link}.{opposite_key}"))
             {
-                edits
-                    .push((path, serde_json::to_string(&ranges).expect("node names can be written as JSON")));
+                let json = serde_json::to_string(&ranges).expect("node names can be written as JSON");
+                edits.push((path, json));
             }
         }
     }
 
     if edits.is_empty() { Cow::Borrowed(document) } else { Cow::Owned(document.with_values(&edits)) }
+}
+
+/// Returns the paths at which an object with `from` and `to` may be.
+fn list_link_paths(document: &Document) -> Vec<String> {
+    let mut paths = Vec::new();
+    for fault in list_entry_paths(document, "faults") {
+        for kind in ["cut", "hold", "link"] {
+            paths.push(format!("{fault}.fault.{kind}"));
+        }
+    }
+    paths.extend(list_entry_paths(document, "network.links"));
+    paths
+}
+
+/// Returns the path of each entry of the list at a path.
+fn list_entry_paths(document: &Document, list: &str) -> Vec<String> {
+    let paths = (0..).map(|index| format!("{list}.{index}"));
+    paths.take_while(|path| document.root().find(path).is_some()).collect()
+}
+
+fn is_rest(item: &Item) -> bool {
+    matches!(item.json().as_str(), r#""rest""# | r#"["rest"]"#)
 }
 
 /// Returns all nodes except those that the document names at a path, as ranges such as "n1..n4".
@@ -42,6 +57,7 @@ fn complement(document: &Document, path: &str) -> Option<Vec<String>> {
     let count: u32 = document.get("nodes")?.ok().filter(|count| *count <= MAX_NODES)?;
     let mut named: Vec<(NodeId, NodeId)> = named.ranges().filter(|(first, _)| first.0 < count).collect();
     named.sort_unstable();
+    // The result is the gap before each range. This sentinel adds the gap after the last one.
     named.push((NodeId(count), NodeId(count)));
 
     let mut rest = Vec::new();
@@ -53,5 +69,5 @@ fn complement(document: &Document, path: &str) -> Option<Vec<String>> {
         next = next.max(last.0 + 1);
     }
 
-    (!rest.is_empty()).then_some(rest)
+    if rest.is_empty() { None } else { Some(rest) }
 }

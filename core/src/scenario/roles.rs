@@ -15,9 +15,10 @@ pub(crate) fn layout_of<N: Node>(protocol: &Choice) -> Option<RoleLayout> {
     if const { N::LIST_ROLES.is_none() } {
         return None;
     }
-    RoleLayout::of::<N>(
-        &Document::parse("the settings", &protocol.to_drawn(0).config.0).ok()?.root().read().ok()?,
-    )
+
+    let settings = Document::parse("the settings", &protocol.to_drawn(0).config.0).ok()?;
+    let config = settings.root().read().ok()?;
+    RoleLayout::of::<N>(&config)
 }
 
 /// Returns each role with its nodes. Empty unless the names are those of two or more roles, each numbered
@@ -81,10 +82,10 @@ impl Scenario {
 
     /// Returns the nodes of those roles of `N` that clients never use. Clients use all nodes of a program.
     pub(crate) fn nodes_of_inner_roles<N: Node>(&self) -> NodeSet {
-        layout_of::<N>(&self.protocol)
-            .filter(|_| self.program.is_none())
-            .map(|layout| layout.nodes_without_clients(self.nodes))
-            .unwrap_or_default()
+        match layout_of::<N>(&self.protocol) {
+            Some(layout) if self.program.is_none() => layout.nodes_without_clients(self.nodes),
+            Some(_) | None => NodeSet::default(),
+        }
     }
 
     /// Calls the nodes by the names of their roles for as long as the result lives. Every run must do so,

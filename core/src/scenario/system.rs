@@ -78,21 +78,31 @@ pub struct SystemChoices {
 impl SystemChoices {
     /// Returns the value of each variable.
     pub fn draw_settings(&self, seed: u64) -> BTreeMap<String, Value> {
-        let draw = |(name, values): (&String, &Vec<Value>)| {
-            let index =
-                Key::new(seed, "vary").with(stable_hash(name)).stream().below(values.len().max(1) as u64);
-            Some((name.clone(), values.get(index as usize)?.clone()))
-        };
-        self.vary.iter().filter_map(draw).chain(self.settings.clone()).collect()
+        let mut settings = BTreeMap::new();
+        for (name, values) in &self.vary {
+            if !values.is_empty() {
+                let mut stream = Key::new(seed, "vary").with(stable_hash(name)).stream();
+                let index = stream.below(values.len() as u64) as usize;
+                settings.insert(name.clone(), values[index].clone());
+            }
+        }
+
+        // A fixed value replaces the drawn one.
+        settings.extend(self.settings.clone());
+        settings
     }
 
     /// Returns the nodes that the seed leaves out: the last few of each role.
     pub(super) fn draw_absent(&self, seed: u64) -> NodeSet {
+        if !self.draws_counts {
+            return NodeSet::default();
+        }
+
         let mut absent = Vec::new();
-        for (name, nodes) in self.roles.iter().filter(|_| self.draws_counts) {
+        for (name, nodes) in &self.roles {
             let optional: Vec<NodeId> = nodes.iter().filter(|node| self.optional.contains(*node)).collect();
-            let kept =
-                Key::new(seed, "count").with(stable_hash(name)).stream().below(optional.len() as u64 + 1);
+            let mut stream = Key::new(seed, "count").with(stable_hash(name)).stream();
+            let kept = stream.below(optional.len() as u64 + 1);
             absent.extend(&optional[kept as usize..]);
         }
         NodeSet::from_nodes(absent)
@@ -126,15 +136,17 @@ pub fn to_driver(
 /// Returns the scenario with the counts of its roles, its settings and its load written out.
 pub fn with_drawn_system(scenario: &Scenario) -> Scenario {
     let members = scenario.members();
-    let to_fixed = |system: &SystemChoices| SystemChoices {
-        draws_counts: false,
-        settings: system.draw_settings(scenario.seed),
-        ..system.clone()
-    };
+    let absent = (0..scenario.nodes).map(NodeId).filter(|node| !members.contains(*node));
+
+    let mut system = scenario.system.clone();
+    if let Some(system) = &mut system {
+        system.draws_counts = false;
+        system.settings = system.draw_settings(scenario.seed);
+    }
 
     Scenario {
-        absent: NodeSet::from_nodes((0..scenario.nodes).map(NodeId).filter(|node| !members.contains(*node))),
-        system: scenario.system.as_ref().map(to_fixed),
+        absent: NodeSet::from_nodes(absent),
+        system,
         workload: scenario.drawn_workload().into_owned(),
         concurrency: scenario.drawn_concurrency(),
         load_ranges: None,

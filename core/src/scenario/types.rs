@@ -9,7 +9,7 @@ use std::cell::OnceCell;
 use rumormill_node::internal::RoleLayout;
 
 use super::document::{Document, Item, Raw, ScenarioError, nearest};
-use super::expect::{Bound, Bounds, ParseBoundError};
+use super::expect::Bounds;
 use super::{Choice, MAX_DRAWN_FAULTS, MAX_DRAWN_OPERATIONS, Scenario, variation};
 use crate::base::figure::Figure;
 use crate::base::text::format_count;
@@ -47,13 +47,8 @@ impl Scenario {
         document: &Document,
     ) -> Result<Scenario, ScenarioError> {
         let roles = OnceCell::new();
-        let read = |settings: &Item| -> Result<Raw, ScenarioError> {
-            let config = settings.read::<N::Config>()?;
-            require_same_roles(&roles, RoleLayout::of::<N>(&config))?;
-            Ok(Raw::of_config(&config))
-        };
-
-        let mut scenario = self.with_protocol_defaults(document, &read)?;
+        let mut scenario =
+            self.with_protocol_defaults(document, &|settings| read_config::<N>(settings, &roles))?;
         if let Some(layout) = roles.into_inner() {
             scenario.assign_roles(&layout).map_err(|error| document.locate_error(error))?;
         }
@@ -82,25 +77,26 @@ impl Scenario {
     /// Returns an error if a period of the protocol is so short that its timers alone would exceed
     /// `max_events`.
     fn period_error(&self, review: &SettingsReview, time_limit: Span) -> Option<ScenarioError> {
+        // A scenario that expects to fail may record just this failure.
+        if self.expect.verdict == Some(Verdict::Fail) {
+            return None;
+        }
+
         let nodes = self.members().present_count();
         let duration = self.warmup + time_limit + self.settle;
-        let timers =
-            |period: Span| u128::from(nodes) * u128::from(duration.as_nanos() / period.as_nanos().max(1));
-
-        // A scenario that expects to fail may record just this failure.
-        let (key, period) = review.periods.iter().find(|(_, period)| {
-            has_too_many_timers(timers(*period), self.max_events)
-                && self.expect.verdict != Some(Verdict::Fail)
-        })?;
-
-        let text = format!(
-            "with a period of {period}, {} would have {:.1e} timers in {duration}, and max_events is {}; write a longer period, or increase max_events",
-            format_count(nodes.into(), "node"),
-            timers(*period) as f64,
-            self.max_events
-        );
-
-        Some(ScenarioError::at(format!("protocol.{}.{key}", self.protocol.name), text))
+        for (key, period) in &review.periods {
+            let timers = u128::from(nodes) * u128::from(duration.as_nanos() / period.as_nanos().max(1));
+            if has_too_many_timers(timers, self.max_events) {
+                let text = format!(
+                    "with a period of {period}, {} would have {:.1e} timers in {duration}, and max_events is {}; write a longer period, or increase max_events",
+                    format_count(nodes.into(), "node"),
+                    timers as f64,
+                    self.max_events
+                );
+                return Some(ScenarioError::at(format!("protocol.{}.{key}", self.protocol.name), text));
+            }
+        }
+        None
     }
 
     /// Checks the settings of the protocol, and returns the scenario with all of them written out.
@@ -111,9 +107,10 @@ impl Scenario {
     ) -> Result<Scenario, ScenarioError> {
         let name = &self.protocol.name;
         let settings = document.root().find("protocol").and_then(|protocol| protocol.child(name));
-        let config =
-            variation::read_settings(settings.expect("the protocol is in the document"), read_settings)
-                .map_err(|error| document.locate_error(error.under_key(name).under_key("protocol")))?;
+        let settings = settings.expect("the protocol is in the document");
+
+        let config = variation::read_settings(settings, read_settings)
+            .map_err(|error| document.locate_error(error.under_key(name).under_key("protocol")))?;
         Ok(Scenario { protocol: Choice { name: name.clone(), config }, ..self.clone() })
     }
 
@@ -132,35 +129,15 @@ impl Scenario {
     /// The first unknown figure or invalid bound.
     #[doc(hidden)]
     pub fn check_expect(&self, figures: &[Figure], document: &Document) -> Result<(), ScenarioError> {
-        let names: Vec<String> = figures.iter().map(Figure::display_name).collect();
-        let first_error = |path: &str, bounds: &Bounds, keywords: &[&str]| {
-            let allowed: Vec<&str> =
-                keywords.iter().copied().chain(names.iter().map(String::as_str)).collect();
-            let bound_error = |(name, bound): (&String, &Result<Bound, ParseBoundError>)| {
-                let error = match (Figure::find(figures, name), bound) {
-                    (None, _) => ScenarioError::unknown_name("key", name, &allowed),
-                    (Some(_), Err(error)) => ScenarioError::at("", error.to_string()),
-                    (Some(figure), Ok(bound)) => {
-                        ScenarioError::at("", bound.validation_error(name, figure.unit)?)
-                    }
-                };
-                Some(error.under_key(name))
-            };
-
-            // A null is no bound, but its key can be misspelt.
-            let unknown_key_error = || {
-                let is_unknown = |key: &&str| !keywords.contains(key) && Figure::find(figures, key).is_none();
-                let key = document.root().find(path)?.keys().into_iter().find(is_unknown)?;
-                Some(ScenarioError::unknown_name("key", key, &allowed).under_key(key))
-            };
-            bounds.iter().find_map(bound_error).or_else(unknown_key_error)
-        };
-
-        let error = first_error("expect", &self.expect.bounds, &["verdict", "storm", "digest", "engine"])
-            .or_else(|| {
-                first_error("expect.storm", &self.expect.storm, &[]).map(|error| error.under_key("storm"))
-            });
-        error.map_or(Ok(()), |error| Err(document.locate_error(error.under_key("expect"))))
+        let root = document.root();
+        let keywords = ["verdict", "storm", "digest", "engine"];
+        if let Some(error) = bounds_error(&self.expect.bounds, root.find("expect"), &keywords, figures) {
+            return Err(document.locate_error(error.under_key("expect")));
+        }
+        if let Some(error) = bounds_error(&self.expect.storm, root.find("expect.storm"), &[], figures) {
+            return Err(document.locate_error(error.under_key("expect.storm")));
+        }
+        Ok(())
     }
 
     /// Checks the settings of the workload, and returns them with all defaults written out.
@@ -180,16 +157,16 @@ impl Scenario {
 
         let invalid_setting =
             size_key_error(W::NAME, config.as_ref()).or_else(|| W::problem_in(&config, &self.members()));
-        let operation_count = W::expected(&config);
-        let time_limit = W::time_limit(&config);
-        let error = match invalid_setting {
-            Some((key, text)) => Some(ScenarioError::at(format!("{path}.{key}"), text)),
-            None => {
-                self.size_error(&path, operation_count, time_limit).or_else(|| self.time_error(time_limit))
-            }
-        };
+        if let Some((key, text)) = invalid_setting {
+            return Err(document.locate_error(ScenarioError::at(format!("{path}.{key}"), text)));
+        }
 
-        error.map_or_else(|| Ok(Raw::of_config(&config)), |error| Err(document.locate_error(error)))
+        let time_limit = W::time_limit(&config);
+        let size_error = self.size_error(&path, W::expected(&config), time_limit);
+        if let Some(error) = size_error.or_else(|| self.time_error(time_limit)) {
+            return Err(document.locate_error(error));
+        }
+        Ok(Raw::of_config(&config))
     }
 
     /// Checks that the scenario names the workload that the protocol serves.
@@ -218,12 +195,14 @@ impl Scenario {
             return Some(ScenarioError::at(path, text));
         }
 
-        let faults =
-            self.nemesis.as_ref().map_or(0.0, |nemesis| nemesis.expected_for(time_limit, self.nodes));
-        let text = format!(
-            "the nemesis would draw about {faults:.0} faults, and the maximum is {MAX_DRAWN_FAULTS}; write a longer interval"
-        );
-        (faults > MAX_DRAWN_FAULTS as f64).then(|| ScenarioError::at("nemesis.interval", text))
+        let faults = self.nemesis.as_ref()?.expected_for(time_limit, self.nodes);
+        if faults > MAX_DRAWN_FAULTS as f64 {
+            let text = format!(
+                "the nemesis would draw about {faults:.0} faults, and the maximum is {MAX_DRAWN_FAULTS}; write a longer interval"
+            );
+            return Some(ScenarioError::at("nemesis.interval", text));
+        }
+        None
     }
 
     /// Returns an error if an operation, fault or deviation is scheduled too late for the storm, the phase
@@ -242,24 +221,74 @@ impl Scenario {
             return Some(ScenarioError::at("nemesis.delay", text));
         }
 
-        let mut operations = self.operations.iter().flatten().enumerate();
-        if let Some((index, operation)) = operations.find(|(_, op)| op.at > end) {
-            let text = format!("{} is after {end_text}", operation.at);
-            return Some(ScenarioError::at(format!("operations.{index}.at"), text));
+        for (index, operation) in self.operations.iter().flatten().enumerate() {
+            if operation.at > end {
+                let text = format!("{} is after {end_text}", operation.at);
+                return Some(ScenarioError::at(format!("operations.{index}.at"), text));
+            }
         }
 
-        let too_late = |time: Time, path: String| {
-            let text = format!("{time} is not before {end_text}, when all faults end");
-            Some(ScenarioError::at(path, text))
-        };
-        if let Some((index, fault)) = self.faults.iter().enumerate().find(|(_, fault)| fault.at >= end) {
-            return too_late(fault.at, format!("faults.{index}.at"));
-        }
-
-        let mut deviations = self.deviations.iter().enumerate();
-        let (index, deviation) = deviations.find(|(_, deviation)| deviation.injection_point().at >= end)?;
-        too_late(deviation.injection_point().at, format!("deviations.{index}.{}.at", deviation.kind()))
+        let (path, time) = self.find_late_fault(end)?;
+        Some(ScenarioError::at(path, format!("{time} is not before {end_text}, when all faults end")))
     }
+
+    /// Returns the path and the time of the first fault or deviation that does not begin before `end`.
+    fn find_late_fault(&self, end: Time) -> Option<(String, Time)> {
+        for (index, fault) in self.faults.iter().enumerate() {
+            if fault.at >= end {
+                return Some((format!("faults.{index}.at"), fault.at));
+            }
+        }
+
+        for (index, deviation) in self.deviations.iter().enumerate() {
+            let at = deviation.injection_point().at;
+            if at >= end {
+                return Some((format!("deviations.{index}.{}.at", deviation.kind()), at));
+            }
+        }
+        None
+    }
+}
+
+/// Reads one combination of the settings of protocol `N`, and returns it with all defaults written out.
+fn read_config<N: Node>(settings: &Item, roles: &OnceCell<RoleLayout>) -> Result<Raw, ScenarioError> {
+    let config = settings.read::<N::Config>()?;
+    require_same_roles(roles, RoleLayout::of::<N>(&config))?;
+    Ok(Raw::of_config(&config))
+}
+
+/// Returns the first error in `bounds`, which were read from the object `written`.
+/// `keywords` are the keys of that object that are not figures.
+fn bounds_error(
+    bounds: &Bounds,
+    written: Option<&Item>,
+    keywords: &[&str],
+    figures: &[Figure],
+) -> Option<ScenarioError> {
+    let names: Vec<String> = figures.iter().map(Figure::display_name).collect();
+    let mut allowed = keywords.to_vec();
+    allowed.extend(names.iter().map(String::as_str));
+
+    for (name, bound) in bounds {
+        let Some(figure) = Figure::find(figures, name) else {
+            return Some(ScenarioError::unknown_name("key", name, &allowed).under_key(name));
+        };
+        let problem = match bound {
+            Ok(bound) => bound.validation_error(name, figure.unit),
+            Err(error) => Some(error.to_string()),
+        };
+        if let Some(text) = problem {
+            return Some(ScenarioError::at(name, text));
+        }
+    }
+
+    // A null is no bound, but its key can be misspelt.
+    for key in written?.keys() {
+        if !keywords.contains(&key) && Figure::find(figures, key).is_none() {
+            return Some(ScenarioError::unknown_name("key", key, &allowed).under_key(key));
+        }
+    }
+    None
 }
 
 /// Keeps the roles of the first combination of settings, and rejects a later one with other roles.
@@ -281,8 +310,11 @@ fn round_trip<Q: Data>(tag: &str, body: &str) -> Result<String, DecodeError> {
 /// Decoding alone would ignore unknown keys.
 fn check_request(path: &str, document: &Document, round_trip: RequestRoundTrip) -> Result<(), ScenarioError> {
     let request = document.root().find(path).expect("the operation is in the document");
-    let tag = document.get::<String>(&format!("{path}.type"));
-    let tag = tag.ok_or_else(|| ScenarioError::at(path, "the request has no `type`"))??;
+    let tag = match document.get::<String>(&format!("{path}.type")) {
+        Some(tag) => tag?,
+        None => return Err(ScenarioError::at(path, "the request has no `type`")),
+    };
+
     let body = round_trip(&tag, &request.json()).map_err(|error| match error {
         DecodeError::Unknown(allowed) => {
             ScenarioError::unknown_name("request", &tag, allowed).under_key(&format!("{path}.type"))
@@ -307,7 +339,9 @@ fn without_size_key(mut error: ScenarioError) -> ScenarioError {
 
 /// Returns `("size", error message)` if `load` sets `size` although the workload's values have no size.
 fn size_key_error(workload: &str, load: &Load) -> Option<(&'static str, String)> {
-    let text =
-        || format!("only the values of broadcast and g-set have a size; remove this key from {workload}");
-    (load.size.is_some() && !has_sized_values(workload)).then(|| ("size", text()))
+    if load.size.is_none() || has_sized_values(workload) {
+        return None;
+    }
+    let text = format!("only the values of broadcast and g-set have a size; remove this key from {workload}");
+    Some(("size", text))
 }

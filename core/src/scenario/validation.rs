@@ -10,7 +10,16 @@ use crate::sim::network::LinkOverride;
 impl Scenario {
     /// Returns the first invalid value, without its position in the file.
     pub(super) fn find_error(&self) -> Option<ScenarioError> {
-        let error = |path: &str, text: String| Some(ScenarioError::at(path, text));
+        self.find_error_in_basics()
+            .or_else(|| self.find_error_in_cluster())
+            .or_else(|| self.find_error_in_clients())
+            .or_else(|| self.find_error_in_latencies())
+            .or_else(|| self.find_error_in_faults())
+            .or_else(|| self.find_error_in_operations())
+    }
+
+    /// Checks the format, the names, and the keys from which the members are computed.
+    fn find_error_in_basics(&self) -> Option<ScenarioError> {
         if self.format != FORMAT {
             return error("format", format!("this program reads format {FORMAT}, not {}", self.format));
         }
@@ -27,13 +36,21 @@ impl Scenario {
             return error("system", format!("it names more nodes than the {} of `nodes`", self.nodes));
         }
 
-        let is_action = |fault: &FaultKind| matches!(fault, FaultKind::Action(_));
-        if let (None, Some(path)) =
-            (&self.system, self.find_fault(is_action, |kind| kind == NemesisKind::Action))
+        if self.system.is_none()
+            && let Some(path) = self.find_action()
         {
             return error(&path, "only a system file has actions; add --system FILE, or remove this".into());
         }
+        None
+    }
 
+    /// Returns the path of the first fault that is an action, or that of a nemesis that draws actions.
+    fn find_action(&self) -> Option<String> {
+        self.find_fault(|fault| matches!(fault, FaultKind::Action(_)), |kind| kind == NemesisKind::Action)
+    }
+
+    /// Checks the members, their regions and groups, and their neighbours.
+    fn find_error_in_cluster(&self) -> Option<ScenarioError> {
         let members = self.members();
         if members.present_count() == 0 {
             return error("absent", "all nodes are absent; leave at least one in the cluster".into());
@@ -56,6 +73,10 @@ impl Scenario {
             let text = "there are no regions; name them in `regions`, or leave this out".to_owned();
             return error("network.bandwidth.between_regions", text);
         }
+        None
+    }
+
+    fn find_error_in_clients(&self) -> Option<ScenarioError> {
         if let Some((key, text)) = self.load_ranges.and_then(LoadRanges::validation_error) {
             return error(&format!("load_ranges.{key}"), text);
         }
@@ -65,7 +86,10 @@ impl Scenario {
         if self.timeout == Span::ZERO {
             return error("timeout", "no response can arrive within 0s; write a longer duration".into());
         }
+        None
+    }
 
+    fn find_error_in_latencies(&self) -> Option<ScenarioError> {
         let latencies = [
             ("network.latency", self.network.latency),
             ("network.pair_latency", self.network.pair_latency),
@@ -78,7 +102,12 @@ impl Scenario {
                 return error(path, text);
             }
         }
+        None
+    }
 
+    /// Checks the link overrides, the faults, the nemesis and the deviations.
+    fn find_error_in_faults(&self) -> Option<ScenarioError> {
+        let members = self.members();
         for (index, change) in self.network.links.iter().enumerate() {
             if let Some((key, text)) = validate_link(change, &members) {
                 return error(&format!("network.links.{index}{key}"), text);
@@ -100,8 +129,13 @@ impl Scenario {
                 return error(&format!("deviations.{index}.{key}"), text);
             }
         }
+        None
+    }
 
-        for (index, operation) in self.operations.iter().flatten().enumerate() {
+    fn find_error_in_operations(&self) -> Option<ScenarioError> {
+        let operations = self.operations.as_ref()?;
+        let members = self.members();
+        for (index, operation) in operations.iter().enumerate() {
             if !members.contains(operation.node) {
                 let node = operation.node;
                 let last_id = self.nodes - 1;
@@ -118,9 +152,14 @@ impl Scenario {
     }
 }
 
+fn error(path: &str, text: String) -> Option<ScenarioError> {
+    Some(ScenarioError::at(path, text))
+}
+
 /// Validates a link override by wrapping it in a link fault.
 /// Returns an error as (relative key path, message).
 fn validate_link(change: &LinkOverride, members: &Members) -> Option<(String, String)> {
     let fault = Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Link(change.clone()) };
-    fault.validation_error(members).map(|(key, text)| (key.trim_start_matches("fault.link").to_owned(), text))
+    let (key, text) = fault.validation_error(members)?;
+    Some((key.trim_start_matches("fault.link").to_owned(), text))
 }

@@ -55,10 +55,7 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
 
     let mut lists = Vec::new();
     for (path, object) in settings.find_objects_with(VARY) {
-        lists.push(
-            read_values(object)
-                .map_err(|error| if path.is_empty() { error } else { error.under_key(&path) })?,
-        );
+        lists.push(read_values(object).map_err(|error| error.under_path(&path))?);
     }
 
     if lists.is_empty() {
@@ -69,6 +66,16 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
         return Ok(Raw(filled.json()));
     }
 
+    check_combinations(settings, &lists, read)?;
+    Ok(Raw(written.json()))
+}
+
+/// Reads the settings with each combination of values. `lists` has the values of each varied setting, in order.
+fn check_combinations(
+    mut settings: Item,
+    lists: &[Vec<Item>],
+    read: SettingsReader<'_>,
+) -> Result<(), ScenarioError> {
     let count = lists.iter().map(Vec::len).fold(1, usize::saturating_mul);
     if count > MAX_COMBINATIONS {
         let text = format!(
@@ -82,22 +89,23 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
         object.put_field(VARY, "[]");
     }
 
+    // The number of a combination has one digit for each list, with the list's length as its base.
     for mut number in 0..count {
         let mut combination = settings.clone();
-        for ((_, object), values) in combination.find_objects_with(VARY).into_iter().zip(&lists) {
+        for ((_, object), values) in combination.find_objects_with(VARY).into_iter().zip(lists) {
             *object = values[number % values.len()].clone();
             number /= values.len();
         }
         read(&combination)?;
     }
-    Ok(Raw(written.json()))
+    Ok(())
 }
 
 /// Names the key with `@` that invalid settings may have meant.
 fn with_hint(mut error: ScenarioError, settings: &mut Item) -> ScenarioError {
     if settings.keys().iter().any(|key| super::document::nearest(key, &[RARE_PATHS]).is_some()) {
         error.text += &format!("; the key for rare paths is `{RARE_PATHS}`");
-    } else if !settings.find_objects_with(&VARY[1..]).is_empty() {
+    } else if !settings.find_objects_with(VARY.trim_start_matches('@')).is_empty() {
         error.text += &format!("; the key for a list of values is `{VARY}`");
     }
     error
@@ -147,21 +155,26 @@ fn list_values(object: &Item) -> &[Item] {
     object.child(VARY).map_or(&[], Item::elements)
 }
 
+/// Returns the value of a varied setting: the fixed one, or else one that the seed draws from its list.
 fn draw_value<'a>(object: &'a Item, path: &str, seed: u64) -> &'a Item {
-    object.child(DRAWN).unwrap_or_else(|| {
-        let values = list_values(object);
-        // The roles are looked up before the settings are checked.
-        if values.is_empty() {
-            return object;
-        }
-        &values[Key::new(seed, "vary").with(stable_hash(path)).stream().below(values.len() as u64) as usize]
-    })
+    if let Some(fixed) = object.child(DRAWN) {
+        return fixed;
+    }
+
+    let values = list_values(object);
+    // The roles are looked up before the settings are checked.
+    if values.is_empty() {
+        return object;
+    }
+
+    let mut stream = Key::new(seed, "vary").with(stable_hash(path)).stream();
+    &values[stream.below(values.len() as u64) as usize]
 }
 
 impl Choice {
     /// Parses the settings if they may have a key. Searches ask for each run, and most scenarios have none.
     fn parse_if_has(&self, key: &str) -> Option<Item> {
-        self.config.0.contains(key).then(|| parse(&self.config))
+        if self.config.0.contains(key) { Some(parse(&self.config)) } else { None }
     }
 
     /// Returns the protocol as the nodes of a run get it.
@@ -177,18 +190,21 @@ impl Choice {
     pub(crate) fn list_varied(&self, seed: u64) -> Vec<VariedSetting> {
         let Some(mut settings) = self.parse_if_has(VARY) else { return Vec::new() };
         settings.take_field(RARE_PATHS);
-        let to_setting = |(path, object): (String, &mut Item)| VariedSetting {
-            values: list_values(object).iter().map(Item::json).collect(),
-            drawn: draw_value(object, &path, seed).json(),
-            path,
-        };
-        settings.find_objects_with(VARY).into_iter().map(to_setting).collect()
+
+        let mut varied = Vec::new();
+        for (path, object) in settings.find_objects_with(VARY) {
+            let values = list_values(object).iter().map(Item::json).collect();
+            let drawn = draw_value(object, &path, seed).json();
+            varied.push(VariedSetting { path, values, drawn });
+        }
+        varied
     }
 
     /// Fixes the value of the setting with this index in [`list_varied`](Choice::list_varied).
     pub(crate) fn fix_varied(&mut self, index: usize, json: &str) {
         let mut settings = parse(&self.config);
-        settings.find_objects_with(VARY)[index].1.put_field(DRAWN, json);
+        let (_, object) = settings.find_objects_with(VARY).swap_remove(index);
+        object.put_field(DRAWN, json);
         self.config = Raw(settings.json());
     }
 
@@ -213,10 +229,8 @@ impl Choice {
         let mut settings = parse(&self.config);
         settings.take_field(RARE_PATHS);
         if !chances.is_empty() {
-            settings.put_field(
-                RARE_PATHS,
-                &serde_json::to_string(chances).expect("numbers can be written as JSON"),
-            );
+            let json = serde_json::to_string(chances).expect("numbers can be written as JSON");
+            settings.put_field(RARE_PATHS, &json);
         }
         self.config = Raw(settings.json());
     }
@@ -226,7 +240,9 @@ impl Choice {
         for (index, setting) in self.list_varied(seed).iter().enumerate() {
             self.fix_varied(index, &setting.drawn);
         }
-        if let Some(uses) = uses.filter(|_| self.draws_rare_paths()) {
+        if let Some(uses) = uses
+            && self.draws_rare_paths()
+        {
             let taken = uses.iter().filter(|path| path.taken_count > 0);
             self.set_rare_paths(&taken.map(|path| (path.name.to_owned(), path.chance)).collect());
         }

@@ -19,8 +19,8 @@ impl Item {
     pub(in crate::scenario) fn put_field(&mut self, key: &str, json: &str) {
         self.take_field(key);
         if let ItemKind::Object(fields) = &mut self.kind {
-            fields
-                .push((key.to_owned(), Document::parse("", json).expect("the new value is valid JSON").root));
+            let value = Document::parse("", json).expect("the new value is valid JSON").root;
+            fields.push((key.to_owned(), value));
         }
     }
 
@@ -41,7 +41,8 @@ impl Item {
         let mut found = Vec::new();
         for (name, child) in children {
             for (path, object) in child.find_objects_with(key) {
-                found.push((if path.is_empty() { name.clone() } else { format!("{name}.{path}") }, object));
+                let full_path = if path.is_empty() { name.clone() } else { format!("{name}.{path}") };
+                found.push((full_path, object));
             }
         }
         found

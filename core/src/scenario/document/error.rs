@@ -93,6 +93,11 @@ impl ScenarioError {
         self
     }
 
+    /// Prepends a dotted path to the error's path. The path of the root is "".
+    pub(in crate::scenario) fn under_path(self, path: &str) -> ScenarioError {
+        if path.is_empty() { self } else { self.under_key(path) }
+    }
+
     crate::former_name!(below => under_key(self: Self, key: &str) -> ScenarioError);
 
     /// Sets `place` directly, such as to "--workload", for an error that does not point to a value in a
@@ -121,15 +126,25 @@ impl ScenarioError {
 /// Returns the allowed word that is most similar to a misspelt word, or `None` if no allowed word is similar
 /// enough.
 pub fn nearest<'a>(word: &str, allowed: &[&'a str]) -> Option<&'a str> {
-    let distance =
-        |candidate: &str| strsim::damerau_levenshtein(&word.to_lowercase(), &candidate.to_lowercase());
+    let lowercase = word.to_lowercase();
     let length = word.chars().count();
     let max_typos = 1 + length / 3;
-    // The distance is at least the difference of the lengths, and takes time and memory like their product.
-    let candidates =
-        allowed.iter().filter(|candidate| candidate.chars().count().abs_diff(length) <= max_typos);
-    let (min_distance, closest) = candidates.map(|candidate| (distance(candidate), *candidate)).min()?;
-    (min_distance <= max_typos).then_some(closest)
+
+    let mut similar = Vec::new();
+    for &candidate in allowed {
+        // The distance is at least the difference of the lengths, and takes time and memory like their
+        // product.
+        if candidate.chars().count().abs_diff(length) > max_typos {
+            continue;
+        }
+        let distance = strsim::damerau_levenshtein(&lowercase, &candidate.to_lowercase());
+        if distance <= max_typos {
+            similar.push((distance, candidate));
+        }
+    }
+
+    let (_, closest) = similar.into_iter().min()?;
+    Some(closest)
 }
 
 impl de::Error for ScenarioError {

@@ -15,53 +15,82 @@ pub(super) fn to_strict_json(text: &str) -> String {
     let mut trailing_comma = None;
     let mut unread = text;
     while let Some(c) = unread.chars().next() {
-        let token_len = match c {
-            '"' => string_len(unread),
-            _ if TYPOGRAPHIC_QUOTES.contains(&c) => typographic_string_len(unread),
-            '/' if unread.starts_with("//") => line_len(unread),
-            '/' if unread.starts_with("/*") => unread.find("*/").map_or(unread.len(), |end| end + 2),
-            '#' => line_len(unread),
-            _ => c.len_utf8(),
-        };
-
-        let (token, after_token) = unread.split_at(token_len);
-        match c {
-            '"' => json.push_str(token),
-            _ if TYPOGRAPHIC_QUOTES.contains(&c) => {
-                let is_unclosed = token_len == c.len_utf8();
-                if is_unclosed {
-                    json.push(c);
-                } else {
-                    let closing_len = token.chars().next_back().map_or(0, char::len_utf8);
-                    // Replace both quotes by `"`, and pad with spaces outside the string to keep the length.
-                    json.extend([" ".repeat(c.len_utf8() - 1).as_str(), "\""]);
-                    json.push_str(&token[c.len_utf8()..token_len - closing_len]);
-                    json.extend(["\"", " ".repeat(closing_len - 1).as_str()]);
-                }
+        let (kind, len) = classify_token(c, unread);
+        let (token, after_token) = unread.split_at(len);
+        match kind {
+            TokenKind::Blank => push_spaces(token, &mut json),
+            TokenKind::ZeroWidth => {
+                push_spaces(token, &mut json);
+                trailing_comma = None;
             }
-            '#' => push_spaces(token, &mut json),
-            '/' if token_len > 1 => push_spaces(token, &mut json),
-            _ if c.is_whitespace() || c == '\u{feff}' || c == '\u{200b}' => push_spaces(token, &mut json),
-            '}' | ']' => {
-                if let Some(index) = trailing_comma {
+            TokenKind::TypographicString => {
+                push_with_plain_quotes(token, &mut json);
+                trailing_comma = None;
+            }
+            TokenKind::Comma => {
+                trailing_comma = Some(json.len());
+                json.push(',');
+            }
+            TokenKind::ClosingBracket => {
+                if let Some(index) = trailing_comma.take() {
                     json.replace_range(index..=index, " ");
                 }
-                json.push(c);
+                json.push_str(token);
             }
-            _ => json.push(c),
+            TokenKind::Other => {
+                json.push_str(token);
+                trailing_comma = None;
+            }
         }
-
-        trailing_comma = match c {
-            ',' => Some(json.len() - 1),
-            '#' => trailing_comma,
-            '/' if token_len > 1 => trailing_comma,
-            _ if c.is_whitespace() => trailing_comma,
-            _ => None,
-        };
-
         unread = after_token;
     }
     json
+}
+
+enum TokenKind {
+    /// A comment or white space.
+    Blank,
+    /// A byte order mark or a space without width.
+    ZeroWidth,
+    TypographicString,
+    Comma,
+    ClosingBracket,
+    /// A JSON string, or any other character.
+    Other,
+}
+
+/// Returns the kind and the length in bytes of the token that begins `text`, whose first character is `c`.
+fn classify_token(c: char, text: &str) -> (TokenKind, usize) {
+    match c {
+        '"' => (TokenKind::Other, string_len(text)),
+        ',' => (TokenKind::Comma, 1),
+        '}' | ']' => (TokenKind::ClosingBracket, 1),
+        '#' => (TokenKind::Blank, line_len(text)),
+        '/' if text.starts_with("//") => (TokenKind::Blank, line_len(text)),
+        '/' if text.starts_with("/*") => {
+            (TokenKind::Blank, text.find("*/").map_or(text.len(), |end| end + 2))
+        }
+        '\u{feff}' | '\u{200b}' => (TokenKind::ZeroWidth, c.len_utf8()),
+        _ if c.is_whitespace() => (TokenKind::Blank, c.len_utf8()),
+        _ if TYPOGRAPHIC_QUOTES.contains(&c) => (TokenKind::TypographicString, typographic_string_len(text)),
+        _ => (TokenKind::Other, c.len_utf8()),
+    }
+}
+
+/// Appends a typographically quoted string with `"` for both quotes. Spaces outside the quotes keep its length.
+/// A quote that is not closed stays as it is.
+fn push_with_plain_quotes(token: &str, json: &mut String) {
+    let mut content = token.chars();
+    let (Some(opening), Some(closing)) = (content.next(), content.next_back()) else {
+        json.push_str(token);
+        return;
+    };
+
+    json.push_str(&" ".repeat(opening.len_utf8() - 1));
+    json.push('"');
+    json.push_str(content.as_str());
+    json.push('"');
+    json.push_str(&" ".repeat(closing.len_utf8() - 1));
 }
 
 /// Appends as many spaces to `json` as `text` has bytes. Line breaks stay.
@@ -101,7 +130,16 @@ fn typographic_string_len(text: &str) -> usize {
 /// Recognizes common syntax errors, and returns the position and a hint.
 /// `offset` is where the parser stopped.
 pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str)> {
-    let whole_file_hint = match text.trim_start() {
+    if let Some(hint) = diagnose_file(text) {
+        return Some((0, hint));
+    }
+    let hint = diagnose_position(text, offset)?;
+    Some((offset, hint))
+}
+
+/// Returns a hint if the text as a whole is something other than JSON.
+fn diagnose_file(text: &str) -> Option<&'static str> {
+    match text.trim_start() {
         "" => Some("the file is empty"),
         start if start.starts_with('<') => Some("this is a web page; download the file itself"),
         start if start.starts_with("```") => {
@@ -111,10 +149,13 @@ pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str
             Some("this looks like YAML, and a scenario is JSON: { \"name\": \"...\", ... }")
         }
         _ => None,
-    };
+    }
+}
 
+/// Returns a hint about the character at which the parser stopped.
+fn diagnose_position(text: &str, offset: usize) -> Option<&'static str> {
     let before = text[..offset].trim_end();
-    let local_hint = || match text[offset..].chars().next() {
+    match text[offset..].chars().next() {
         None => Some("the text ends too early: a bracket or a quote is not closed"),
         Some('\'' | '‘' | '’' | '`') => Some("write strings in double quotes"),
         Some(c) if c.is_alphabetic() && before.ends_with(['{', ',']) => Some("write keys in double quotes"),
@@ -127,17 +168,18 @@ pub(super) fn diagnose(text: &str, offset: usize) -> Option<(usize, &'static str
         Some('}' | ']') if before.ends_with(',') => Some("remove the comma before this bracket"),
         Some('=') => Some("write a colon between a key and its value"),
         Some(_) => None,
-    };
-
-    whole_file_hint.map(|hint| (0, hint)).or_else(|| local_hint().map(|hint| (offset, hint)))
+    }
 }
 
 /// Returns whether a text starts like YAML: with a document marker or with a key without quotes.
 fn is_yaml(start: &str) -> bool {
     let line = start.lines().next().unwrap_or_default();
-    let is_unquoted_key =
-        |key: &str| !key.is_empty() && key.chars().all(|c| c.is_alphanumeric() || "_-$. ".contains(c));
-    line == "---" || line.split_once(':').is_some_and(|(key, _)| is_unquoted_key(key))
+    if line == "---" {
+        return true;
+    }
+
+    let Some((key, _)) = line.split_once(':') else { return false };
+    !key.is_empty() && key.chars().all(|c| c.is_alphanumeric() || "_-$. ".contains(c))
 }
 
 #[cfg(test)]

@@ -42,7 +42,8 @@ impl<'a> WithoutNulls<'a> {
             Cause::MissingKey(key) => {
                 let path =
                     if error.path.is_empty() { key.to_owned() } else { format!("{}.{key}", error.path) };
-                Err(self.refusals.iter().find(|refusal| refusal.path == path).cloned().unwrap_or(error))
+                let refusal = self.refusals.iter().find(|refusal| refusal.path == path);
+                Err(refusal.cloned().unwrap_or(error))
             }
             Cause::RefusedNull | Cause::UnknownKey | Cause::Other => Err(error),
         }

@@ -154,7 +154,8 @@ impl Item {
         const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_992.0;
         let ItemKind::Number(text) = &self.kind else { return None };
         let number = parse_float(text)?;
-        (number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(&number)).then_some(number as u64)
+        let is_whole = number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(&number);
+        if is_whole { Some(number as u64) } else { None }
     }
 
     fn as_object(&self) -> ReadResult<ObjectAccess<'_>> {
@@ -205,11 +206,15 @@ fn visit_number<'de, V: Visitor<'de>>(text: &str, visitor: V) -> ReadResult<V::V
 }
 
 fn parse_number(text: &str) -> ReadResult<Number> {
-    match (text.parse(), text.parse(), parse_float(text)) {
-        (Ok(number), _, _) => Ok(Number::Unsigned(number)),
-        (_, Ok(number), _) => Ok(Number::Signed(number)),
-        (_, _, Some(number)) => Ok(Number::Float(number)),
-        _ => Err(ScenarioError::new(format!("{text} is too large"))),
+    if let Ok(number) = text.parse() {
+        return Ok(Number::Unsigned(number));
+    }
+    if let Ok(number) = text.parse() {
+        return Ok(Number::Signed(number));
+    }
+    match parse_float(text) {
+        Some(number) => Ok(Number::Float(number)),
+        None => Err(ScenarioError::new(format!("{text} is too large"))),
     }
 }
 
@@ -241,9 +246,10 @@ impl<'de> de::SeqAccess<'de> for ListAccess<'_> {
     type Error = ScenarioError;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> ReadResult<Option<T::Value>> {
-        let Some(item) = self.items.get(self.next) else { return Ok(None) };
+        let index = self.next;
+        let Some(item) = self.items.get(index) else { return Ok(None) };
         self.next += 1;
-        in_child(seed.deserialize(item), &(self.next - 1), item).map(Some)
+        in_child(seed.deserialize(item), &index, item).map(Some)
     }
 }
 

@@ -40,13 +40,14 @@ pub(super) fn names() -> impl Iterator<Item = &'static str> {
 /// Returns the great-circle distance (haversine formula).
 pub(super) fn kilometres((lat_a, lon_a): LatLon, (lat_b, lon_b): LatLon) -> f64 {
     const EARTH_RADIUS_KM: f64 = 6_371.0;
-    let haversine = |degrees: f64| {
-        let sine = libm::sin(degrees.to_radians() / 2.0);
-        sine * sine
-    };
     let longitude_term =
         libm::cos(lat_a.to_radians()) * libm::cos(lat_b.to_radians()) * haversine(lon_b - lon_a);
     2.0 * EARTH_RADIUS_KM * libm::asin(libm::sqrt(haversine(lat_b - lat_a) + longitude_term))
+}
+
+fn haversine(degrees: f64) -> f64 {
+    let sine = libm::sin(degrees.to_radians() / 2.0);
+    sine * sine
 }
 
 #[cfg(test)]
