@@ -14,6 +14,7 @@ use crate::node::wire::Payload;
 use crate::sim::Cause;
 use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
+use crate::sim::network::LinkOverride;
 
 pub(super) mod carried;
 
@@ -23,8 +24,8 @@ use carried::CarriedText;
 pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     let body = carried::strip_frame(&body);
-    if let Some(CarriedText { head, fields }) =
-        serde_json::from_str(&body).ok().and_then(|fields| carried::read_text(&fields))
+    if let Ok(json_fields) = serde_json::from_str(&body)
+        && let Some(CarriedText { head, fields }) = carried::read_text(&json_fields)
     {
         return truncate_chars(format!("{head} {}", fields.join(", ")).trim(), max_chars).into_owned();
     }
@@ -109,8 +110,9 @@ pub(crate) fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> Str
     const MAX_NAMED: usize = 3;
     let losses: Vec<_> = losses.into_iter().collect();
     if losses.len() > MAX_NAMED {
-        let others = format_thousands((losses.len() + 1 - MAX_NAMED) as u64);
-        return format!("{} and {others} other changes", losses[..MAX_NAMED - 1].join(", "));
+        // The count takes the place of the last name.
+        let (named, others) = losses.split_at(MAX_NAMED - 1);
+        return format!("{} and {} other changes", named.join(", "), format_thousands(others.len() as u64));
     }
 
     match losses.split_last() {
@@ -139,30 +141,12 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
     const MAX_TARGET_CHARS: usize = 60;
     let targets = match &fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => {
-            let describe_group = |group: &Group| match group {
-                Group::Nodes(nodes) => nodes.to_string(),
-                Group::Rest => "the rest".to_owned(),
-            };
             groups.iter().map(describe_group).collect::<Vec<_>>().join(" | ")
         }
         FaultKind::Partition(Partition::Ring { ring }) => format!("ring {ring}"),
         FaultKind::Partition(Partition::Drawn(_)) => "drawn".to_owned(),
         FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => format!("{from} to {to}"),
-        FaultKind::Link(change) => {
-            let json = serde_json::to_string(change).expect("a change of links can be written as JSON");
-            let to_label = |word: &str| {
-                word.parse::<NodeSet>().map_or_else(|_| word.to_owned(), |nodes| nodes.to_string())
-            };
-
-            let text = compact_json(&json).replace('"', "");
-            let is_delimiter = |c: char| !c.is_ascii_alphanumeric() && c != '.';
-            let label_first = |piece: &str| {
-                let (word, delimiter) = piece.split_at(piece.find(is_delimiter).unwrap_or(piece.len()));
-                to_label(word) + delimiter
-            };
-            let text: String = text.split_inclusive(is_delimiter).map(label_first).collect();
-            text.strip_prefix('{').and_then(|text| text.strip_suffix('}')).unwrap_or(&text).to_owned()
-        }
+        FaultKind::Link(change) => describe_link_change(change),
         FaultKind::Crash(nodes)
         | FaultKind::Wipe(nodes)
         | FaultKind::Pause(nodes)
@@ -172,8 +156,8 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
         | FaultKind::Suspend(nodes) => nodes.to_string(),
         FaultKind::CutClients(cut) => cut.describe(),
         program_fault!() => {
-            return truncate_chars(&words::describe_beginning(&fault.fault), 2 * MAX_TARGET_CHARS)
-                .into_owned();
+            let text = words::describe_beginning(&fault.fault);
+            return truncate_chars(&text, 2 * MAX_TARGET_CHARS).into_owned();
         }
         FaultKind::Action(action) => format!("{} on {}", printable(&action.name), action.nodes),
         FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
@@ -197,9 +181,39 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
     format!("{} {}", fault.fault.name(), truncate_chars(&targets, MAX_TARGET_CHARS))
 }
 
+fn describe_group(group: &Group) -> String {
+    match group {
+        Group::Nodes(nodes) => nodes.to_string(),
+        Group::Rest => "the rest".to_owned(),
+    }
+}
+
+/// Returns the fields of a change of links without braces and quotes, and with the labels of its nodes.
+fn describe_link_change(change: &LinkOverride) -> String {
+    let json = serde_json::to_string(change).expect("a change of links can be written as JSON");
+    let unquoted = compact_json(&json).replace('"', "");
+
+    let is_delimiter = |c: char| !c.is_ascii_alphanumeric() && c != '.';
+    let mut text = String::new();
+    for piece in unquoted.split_inclusive(is_delimiter) {
+        let (word, delimiter) = piece.split_at(piece.find(is_delimiter).unwrap_or(piece.len()));
+        match word.parse::<NodeSet>() {
+            Ok(nodes) => text += &nodes.to_string(),
+            Err(_) => text += word,
+        }
+        text += delimiter;
+    }
+
+    let without_braces = text.strip_prefix('{').and_then(|text| text.strip_suffix('}'));
+    without_braces.unwrap_or(&text).to_owned()
+}
+
 /// Describes why a message was dropped: by a size or bandwidth limit if it hit one, otherwise by `cause`.
 pub(super) fn describe_message_drop(message: &dyn Payload, cause: Cause) -> String {
-    message.send_failure().map_or_else(|| describe_drop(cause), |failure| failure.describe().to_owned())
+    match message.send_failure() {
+        Some(failure) => failure.describe().to_owned(),
+        None => describe_drop(cause),
+    }
 }
 
 pub(super) fn describe_drop(cause: Cause) -> String {

@@ -56,13 +56,22 @@ impl Holders {
     }
 }
 
+impl<'a> ValueCopies<'a> {
+    fn new(value: &'a Value) -> ValueCopies<'a> {
+        ValueCopies { value, reported: Holders::default(), received: Holders::default() }
+    }
+
+    /// Returns whether the last copy was lost. Received messages count only if no node has reported the value.
+    fn is_lost(&self) -> bool {
+        self.reported.was_lost || (self.reported.nodes.is_empty() && self.received.was_lost)
+    }
+}
+
 impl<'a> DurableCopies<'a> {
     /// Creates an observer for these values, or for the increments of counters if `values` is empty.
     pub fn new(values: &'a [Value]) -> DurableCopies<'a> {
-        let copies =
-            |value| ValueCopies { value, reported: Holders::default(), received: Holders::default() };
         DurableCopies {
-            values: values.iter().map(copies).collect(),
+            values: values.iter().map(ValueCopies::new).collect(),
             slots: IndexMap::default(),
             has_lost_increment: false,
         }
@@ -71,11 +80,11 @@ impl<'a> DurableCopies<'a> {
     /// Returns whether every tracked value lost its last durable copy at some time.
     /// For a counter, returns whether any increment did.
     pub fn has_lost_all_copies(&self) -> bool {
-        // Received messages count only if no node has reported the value.
-        let is_lost = |ValueCopies { reported, received, .. }: &ValueCopies<'_>| {
-            reported.was_lost || (reported.nodes.is_empty() && received.was_lost)
-        };
-        if self.values.is_empty() { self.has_lost_increment } else { self.values.iter().all(is_lost) }
+        if self.values.is_empty() {
+            self.has_lost_increment
+        } else {
+            self.values.iter().all(ValueCopies::is_lost)
+        }
     }
 
     crate::former_name!(all_gone => has_lost_all_copies(self: &Self) -> bool);
@@ -102,16 +111,15 @@ impl<'a> DurableCopies<'a> {
         }
     }
 
-    /// For each tracked value in `payload`, adds `node` to the set that `select_holders` selects (`reported`
-    /// or `received`).
-    fn add_holder(
-        &mut self,
-        node: NodeId,
-        payload: &dyn Payload,
-        select_holders: for<'b> fn(&'b mut ValueCopies<'a>) -> &'b mut Holders,
-    ) {
+    fn record_report(&mut self, node: NodeId, event: &dyn Payload) {
+        for copies in self.values.iter_mut().filter(|copies| event.mentions(copies.value)) {
+            copies.reported.nodes.insert(node);
+        }
+    }
+
+    fn record_receipt(&mut self, node: NodeId, payload: &dyn Payload) {
         for copies in self.values.iter_mut().filter(|copies| payload.mentions(copies.value)) {
-            select_holders(copies).nodes.insert(node);
+            copies.received.nodes.insert(node);
         }
     }
 }
@@ -120,14 +128,10 @@ impl Observer for DurableCopies<'_> {
     fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
         match event {
             TraceEvent::Event(node, event) if self.values.is_empty() => self.record_increments(*node, *event),
-            TraceEvent::Event(node, event) => self.add_holder(*node, *event, |copies| &mut copies.reported),
-            TraceEvent::Deliver(envelope, message) => {
-                self.add_holder(envelope.dst, *message, |copies| &mut copies.received)
-            }
+            TraceEvent::Event(node, event) => self.record_report(*node, *event),
+            TraceEvent::Deliver(envelope, message) => self.record_receipt(envelope.dst, *message),
             // The target of a client's request counts as a holder, because it may acknowledge the value.
-            TraceEvent::Invoke(_, _, node, request, _) => {
-                self.add_holder(*node, *request, |copies| &mut copies.received)
-            }
+            TraceEvent::Invoke(_, _, node, request, _) => self.record_receipt(*node, *request),
             TraceEvent::Wipe(node) => self.wipe(*node),
             _ => {}
         }

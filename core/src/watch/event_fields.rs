@@ -28,68 +28,91 @@ impl<'a> EventFields<'a> {
     /// Returns the name of the event's kind, and the common fields that the event has.
     #[inline]
     pub(super) fn from_event(event: &TraceEvent<'a>) -> Self {
-        use Endpoint::{Client, Node, Service};
-        let global = |kind| Self { kind, ..Self::default() };
-        let at_node = |kind, node| Self { src: Some(Node(node)), ..global(kind) };
-        let between = |kind, src, dst| Self { src: Some(src), dst: Some(dst), ..global(kind) };
-        let message = |kind, Envelope { src, dst, .. }| between(kind, Node(src), Node(dst));
-        let client_op = |kind, op, src, dst| Self { operation: Some(op), ..between(kind, src, dst) };
-        let request = |kind, op, client, node| client_op(kind, op, Client(client), Node(node));
-        let response = |kind, op, client, node| client_op(kind, op, Node(node), Client(client));
+        use Endpoint::{Node, Service};
 
         match *event {
-            TraceEvent::Deviates(..) => global("deviation"),
-            TraceEvent::FaultBegins(..) => global("fault_begins"),
-            TraceEvent::FaultEnds(..) => global("fault_ends"),
-            TraceEvent::Start(node, _) => at_node("start", node),
-            TraceEvent::Crash(node) => at_node("crash", node),
-            TraceEvent::Wipe(node) => at_node("wipe", node),
-            TraceEvent::Pause(node) => at_node("pause", node),
-            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => at_node("resume", node),
+            TraceEvent::Deviates(..) => Self::global("deviation"),
+            TraceEvent::FaultBegins(..) => Self::global("fault_begins"),
+            TraceEvent::FaultEnds(..) => Self::global("fault_ends"),
+            TraceEvent::Start(node, _) => Self::at_node("start", node),
+            TraceEvent::Crash(node) => Self::at_node("crash", node),
+            TraceEvent::Wipe(node) => Self::at_node("wipe", node),
+            TraceEvent::Pause(node) => Self::at_node("pause", node),
+            TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => Self::at_node("resume", node),
             TraceEvent::Invoke(op, client, node, body, _) => {
-                request("invoke", op, client, node).with_body(body)
+                Self::request("invoke", op, client, node).with_body(body)
             }
-            TraceEvent::Request(op, client, node) => request("request", op, client, node),
+            TraceEvent::Request(op, client, node) => Self::request("request", op, client, node),
             TraceEvent::RequestDropped(op, client, node) => {
-                request("drop_request", op, client, node).dropped_by(Cause::Down)
+                Self::request("drop_request", op, client, node).dropped_by(Cause::Down)
             }
             TraceEvent::RequestUnread(op, client, node) => {
-                request("drop_request", op, client, node).dropped_by(Cause::Unread)
+                Self::request("drop_request", op, client, node).dropped_by(Cause::Unread)
             }
             TraceEvent::Response(op, client, node, Ok(body)) => {
-                response("ok", op, client, node).with_body(body)
+                Self::response("ok", op, client, node).with_body(body)
             }
-            TraceEvent::Response(op, client, node, Err(_)) => response("error", op, client, node),
-            TraceEvent::Late(op, client, node) => response("late", op, client, node),
-            TraceEvent::TimedOut(op, client, node) => request("timeout", op, client, node),
-            TraceEvent::Deliver(envelope, body) => message("deliver", envelope).with_body(body),
+            TraceEvent::Response(op, client, node, Err(_)) => Self::response("error", op, client, node),
+            TraceEvent::Late(op, client, node) => Self::response("late", op, client, node),
+            TraceEvent::TimedOut(op, client, node) => Self::request("timeout", op, client, node),
+            TraceEvent::Deliver(envelope, body) => Self::message("deliver", envelope).with_body(body),
             TraceEvent::Drop(envelope, cause, body) => {
-                message("drop", envelope).with_body(body).dropped_by(cause)
+                Self::message("drop", envelope).with_body(body).dropped_by(cause)
             }
             TraceEvent::Asks(node, service, body) => {
-                between("ask", Node(node), Service(service)).with_body(body)
+                Self::between("ask", Node(node), Service(service)).with_body(body)
             }
             TraceEvent::Told(node, service, body) => {
-                between("answer", Service(service), Node(node)).with_body(body)
+                Self::between("answer", Service(service), Node(node)).with_body(body)
             }
             TraceEvent::AnswerDropped(node, service, body) => {
-                between(DROP_ANSWER, Service(service), Node(node)).with_body(body).dropped_by(Cause::Down)
+                Self::between(DROP_ANSWER, Service(service), Node(node))
+                    .with_body(body)
+                    .dropped_by(Cause::Down)
             }
-            TraceEvent::Sync { node, .. } => at_node("sync", node),
-            TraceEvent::Synced { node, .. } => at_node("synced", node),
-            TraceEvent::WritesLost(node) | TraceEvent::FilesLost(node, _) => at_node("writes_lost", node),
-            TraceEvent::Stall { node, .. } => at_node("stall", node),
-            TraceEvent::Timer(node, _) => at_node("timer", node),
-            TraceEvent::Event(node, body) => at_node("event", node).with_body(body),
-            TraceEvent::Log(node, _) => at_node(LOG, node),
-            TraceEvent::ChangeLost(node, _) => at_node(CHANGE_LOST, node),
-            TraceEvent::Split(node, _) => at_node(SPLIT, node),
-            TraceEvent::File(node, _) => at_node(FILE, node),
-            TraceEvent::Wait { node, .. } => at_node(WAIT, node),
+            TraceEvent::Sync { node, .. } => Self::at_node("sync", node),
+            TraceEvent::Synced { node, .. } => Self::at_node("synced", node),
+            TraceEvent::WritesLost(node) | TraceEvent::FilesLost(node, _) => {
+                Self::at_node("writes_lost", node)
+            }
+            TraceEvent::Stall { node, .. } => Self::at_node("stall", node),
+            TraceEvent::Timer(node, _) => Self::at_node("timer", node),
+            TraceEvent::Event(node, body) => Self::at_node("event", node).with_body(body),
+            TraceEvent::Log(node, _) => Self::at_node(LOG, node),
+            TraceEvent::ChangeLost(node, _) => Self::at_node(CHANGE_LOST, node),
+            TraceEvent::Split(node, _) => Self::at_node(SPLIT, node),
+            TraceEvent::File(node, _) => Self::at_node(FILE, node),
+            TraceEvent::Wait { node, .. } => Self::at_node(WAIT, node),
             TraceEvent::Packet { src, dst, body, .. } => {
-                between(PACKET, src.into(), dst.into()).with_body(body)
+                Self::between(PACKET, src.into(), dst.into()).with_body(body)
             }
         }
+    }
+
+    fn global(kind: &'static str) -> Self {
+        Self { kind, ..Self::default() }
+    }
+
+    fn at_node(kind: &'static str, node: NodeId) -> Self {
+        Self { src: Some(Endpoint::Node(node)), ..Self::global(kind) }
+    }
+
+    fn between(kind: &'static str, src: Endpoint, dst: Endpoint) -> Self {
+        Self { src: Some(src), dst: Some(dst), ..Self::global(kind) }
+    }
+
+    fn message(kind: &'static str, envelope: Envelope) -> Self {
+        Self::between(kind, Endpoint::Node(envelope.src), Endpoint::Node(envelope.dst))
+    }
+
+    fn request(kind: &'static str, operation: usize, client: ClientId, node: NodeId) -> Self {
+        let fields = Self::between(kind, Endpoint::Client(client), Endpoint::Node(node));
+        Self { operation: Some(operation), ..fields }
+    }
+
+    fn response(kind: &'static str, operation: usize, client: ClientId, node: NodeId) -> Self {
+        let fields = Self::between(kind, Endpoint::Node(node), Endpoint::Client(client));
+        Self { operation: Some(operation), ..fields }
     }
 
     fn with_body(self, body: &'a dyn Payload) -> Self {

@@ -113,16 +113,20 @@ impl Part {
     fn matches(&self, now: Time, event: &TraceEvent<'_>) -> bool {
         let Window { from, until, node } = self.window;
         let fields = EventFields::from_event(event);
-        let matches_value = |value| match (event, fields.body) {
-            (TraceEvent::Response(..) | TraceEvent::Timer(..), _) => false,
-            _ if event.is_annotation() => false,
-            (_, Some(body)) => body.mentions(value),
-            (_, None) => fields.operation.is_none(),
-        };
-
         (from..=until).contains(&now)
             && node.is_none_or(|node| fields.involves(node))
-            && self.value.as_ref().is_none_or(matches_value)
+            && self.value.as_ref().is_none_or(|value| matches_value(event, &fields, value))
+    }
+}
+
+/// Returns whether an event passes the filter [`Part::value`].
+fn matches_value(event: &TraceEvent<'_>, fields: &EventFields<'_>, value: &Value) -> bool {
+    if event.is_annotation() || matches!(event, TraceEvent::Response(..) | TraceEvent::Timer(..)) {
+        return false;
+    }
+    match fields.body {
+        Some(body) => body.mentions(value),
+        None => fields.operation.is_none(),
     }
 }
 
@@ -131,12 +135,14 @@ impl<W: Write> Observer for Exporter<W> {
         if !self.filter.matches(now, event) {
             return;
         }
-        let text = match &mut self.state {
-            FormatState::Csv => csv::format_row(now, event),
-            FormatState::Mermaid(diagram) => return diagram.add(now, event),
-            FormatState::Perfetto(encoder) => encoder.encode(now, event),
-        };
-        self.write(&text);
+        match &mut self.state {
+            FormatState::Csv => self.write(&csv::format_row(now, event)),
+            FormatState::Mermaid(diagram) => diagram.add(now, event),
+            FormatState::Perfetto(encoder) => {
+                let lines = encoder.encode(now, event);
+                self.write(&lines);
+            }
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use crate::base::id::{ClientId, Members, NodeId, abbreviate_nodes};
 use crate::base::text::format_count;
 use crate::base::time::Time;
 use crate::base::value::Value;
-use crate::node::wire::SendFailure;
+use crate::node::wire::{Payload, SendFailure};
 use crate::sim::fault::Fault;
 use crate::sim::{Cause, Envelope, Observer, TraceEvent};
 use crate::watch::descriptions::format_seconds;
@@ -41,8 +41,7 @@ pub struct LostValueTraces<'a> {
 struct ValueHistory<'a> {
     value: &'a Value,
     members: &'a Members,
-    /// The first request that wrote the value: its client, target node and send time.
-    origin: Option<(ClientId, NodeId, Time)>,
+    origin: Option<FirstWrite>,
     /// Operations whose request contains the value.
     operations: Vec<usize>,
     /// What happened to the value at each node, indexed by node.
@@ -50,6 +49,14 @@ struct ValueHistory<'a> {
     /// Whether messages may have carried the value undetected, for example in an encoding that cannot be
     /// decoded.
     may_be_hidden: bool,
+}
+
+/// The first request that wrote a value.
+#[derive(Clone, Copy, Debug)]
+struct FirstWrite {
+    client: ClientId,
+    node: NodeId,
+    sent: Time,
 }
 
 /// What happened to a value at a node.
@@ -79,19 +86,8 @@ enum DiskAfterCrash {
 impl<'a> LostValueTraces<'a> {
     /// Creates an observer for these values.
     pub fn new(values: &'a [Value], members: &'a Members, final_reads_from: Time) -> LostValueTraces<'a> {
-        let nodes = vec![ValueAtNode::default(); members.id_count() as usize];
-        let history = |value| ValueHistory {
-            value,
-            members,
-            origin: None,
-            operations: Vec::new(),
-            nodes: nodes.clone(),
-            may_be_hidden: false,
-        };
-
-        let histories = values.iter().map(history).collect();
         LostValueTraces {
-            histories,
+            histories: values.iter().map(|value| ValueHistory::new(value, members)).collect(),
             final_reads_from,
             open_reads: IndexMap::default(),
             reads: ReadScanner::new(values),
@@ -116,9 +112,33 @@ impl<'a> LostValueTraces<'a> {
         distinct.append(&mut repeats);
         distinct
     }
+
+    /// Records which values the response to a read of `node` contains, and which it lacks.
+    fn record_read(&mut self, node: NodeId, invoked_at: Time, now: Time, response: &dyn Payload) {
+        let returned = self.reads.find_values(node, response);
+        for (history, is_returned) in self.histories.iter_mut().zip(returned) {
+            if is_returned {
+                history.record_arrival(node, now, Evidence::Shown);
+            }
+
+            let state = &mut history.nodes[node.index()];
+            if !is_returned && state.reached_at.is_some_and(|reached_at| reached_at < invoked_at) {
+                // The node has already lost the value, so a later crash must not be blamed.
+                state.has_value = false;
+            }
+            if invoked_at >= self.final_reads_from {
+                state.failed_read_at = if is_returned { None } else { Some(invoked_at) };
+            }
+        }
+    }
 }
 
-impl ValueHistory<'_> {
+impl<'a> ValueHistory<'a> {
+    fn new(value: &'a Value, members: &'a Members) -> ValueHistory<'a> {
+        let nodes = vec![ValueAtNode::default(); members.id_count() as usize];
+        ValueHistory { value, members, origin: None, operations: Vec::new(), nodes, may_be_hidden: false }
+    }
+
     fn state(&self, node: NodeId) -> &ValueAtNode {
         &self.nodes[node.index()]
     }
@@ -133,7 +153,8 @@ impl ValueHistory<'_> {
 
         if evidence == Evidence::Shown {
             // The node certainly has the value, so an earlier crash does not explain why it is missing later.
-            (state.evidence, state.last_crash) = (Some(Evidence::Shown), None);
+            state.last_crash = None;
+            state.evidence = Some(Evidence::Shown);
         }
 
         state.evidence.get_or_insert(evidence);
@@ -154,8 +175,10 @@ impl ValueHistory<'_> {
 
     /// Returns the nodes that never received the value, or whose final read did not contain it.
     fn lacking_nodes(&self) -> impl Iterator<Item = NodeId> {
-        let lacks = |state: &ValueAtNode| state.failed_read_at.is_some() || state.reached_at.is_none();
-        self.members.iter().filter(move |node| lacks(self.state(*node)))
+        self.members.iter().filter(|node| {
+            let state = self.state(*node);
+            state.failed_read_at.is_some() || state.reached_at.is_none()
+        })
     }
 
     /// For each node that never received the value, returns the last dropped message that carried it.
@@ -167,10 +190,13 @@ impl ValueHistory<'_> {
         drops
     }
 
-    /// Describes where the value came from, which nodes it reached, and why nodes lack it.
-    fn explain(&self, faults: &[Fault]) -> String {
-        let reached: Vec<NodeId> =
-            self.members.iter().filter(|node| self.state(*node).reached_at.is_some()).collect();
+    fn reached_nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.members.iter().filter(|node| self.state(*node).reached_at.is_some())
+    }
+
+    /// Returns the first line of the explanation: where the value came from, and which nodes it reached.
+    fn headline(&self) -> String {
+        let reached: Vec<NodeId> = self.reached_nodes().collect();
         let total = self.members.present_count() as usize;
         let unreached: Vec<NodeId> = self.unreached_nodes().collect();
         let reach = match reached.len() {
@@ -180,10 +206,19 @@ impl ValueHistory<'_> {
             n => format!("it reached {n} of {total} nodes, all but {}", abbreviate_nodes(&unreached)),
         };
 
-        let origin = self.origin.map_or("no client sent it".to_owned(), |(client, node, time)| {
-            format!("{client} sent it to {node} at {}", format_seconds(time))
-        });
-        let mut lines = vec![format!("value {}: {origin}; {reach}", self.value.to_short_text())];
+        let origin = match self.origin {
+            Some(FirstWrite { client, node, sent }) => {
+                format!("{client} sent it to {node} at {}", format_seconds(sent))
+            }
+            None => "no client sent it".to_owned(),
+        };
+        format!("value {}: {origin}; {reach}", self.value.to_short_text())
+    }
+
+    /// Describes where the value came from, which nodes it reached, and why nodes lack it.
+    fn explain(&self, faults: &[Fault]) -> String {
+        let mut lines = vec![self.headline()];
+
         let drops = self.last_drops();
 
         for dropped in drops.iter().rev().take(MAX_LISTED_LOSSES) {
@@ -207,7 +242,7 @@ impl ValueHistory<'_> {
             lines.push(format!("  no message with it was ever sent to {}", abbreviate_nodes(&never_sent_to)));
         }
 
-        let lost_at_nodes = reached.into_iter().filter(|node| self.state(*node).failed_read_at.is_some());
+        let lost_at_nodes = self.reached_nodes().filter(|node| self.state(*node).failed_read_at.is_some());
         for node in lost_at_nodes.take(MAX_LISTED_LOSSES) {
             lines.push(format!("  {node} {}", self.state(node).explain_loss()));
         }
@@ -250,22 +285,8 @@ impl Observer for LostValueTraces<'_> {
                 _ = self.open_reads.insert(*operation, (time, *node))
             }
             TraceEvent::Response(operation, _, _, Ok(response)) => {
-                let Some((invoked_at, node)) = self.open_reads.swap_remove(operation) else { return };
-                let returned = self.reads.find_values(node, *response);
-                for (history, is_returned) in self.histories.iter_mut().zip(returned) {
-                    if is_returned {
-                        history.record_arrival(node, time, Evidence::Shown);
-                    }
-
-                    let state = &mut history.nodes[node.index()];
-                    if !is_returned && state.reached_at.is_some_and(|reached_at| reached_at < invoked_at) {
-                        // The node has already lost the value, so a later crash must not be blamed.
-                        state.has_value = false;
-                    }
-
-                    if invoked_at >= self.final_reads_from {
-                        state.failed_read_at = (!is_returned).then_some(invoked_at);
-                    }
+                if let Some((invoked_at, node)) = self.open_reads.swap_remove(operation) {
+                    self.record_read(node, invoked_at, time, *response);
                 }
             }
             _ => {
@@ -283,7 +304,7 @@ impl Observer for ValueHistory<'_> {
             TraceEvent::Invoke(operation, client, node, request, ReadOrWrite::Changes)
                 if request.mentions(self.value) =>
             {
-                self.origin.get_or_insert((*client, *node, time));
+                self.origin.get_or_insert(FirstWrite { client: *client, node: *node, sent: time });
                 self.operations.push(*operation);
             }
             TraceEvent::Request(operation, _, node) if self.operations.contains(operation) => {

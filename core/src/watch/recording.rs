@@ -111,15 +111,18 @@ impl Recording {
     /// Returns why the message with this index could not be sent: it was too long, or the send queue was
     /// full. `None` if it was sent.
     pub fn send_failure(&self, index: u32) -> Option<SendFailure> {
-        let failure =
-            if self.too_long.contains(&index) { SendFailure::TooLong } else { SendFailure::QueueFull };
-        self.unsent.contains(&index).then_some(failure)
+        if !self.unsent.contains(&index) {
+            return None;
+        }
+        Some(if self.too_long.contains(&index) { SendFailure::TooLong } else { SendFailure::QueueFull })
     }
 
     /// Iterates over the times at which a node started or resumed.
     fn recoveries(&self) -> impl Iterator<Item = (Time, NodeId)> {
-        let is_recovery = |change| matches!(change, Lifecycle::Starts | Lifecycle::Resumes);
-        self.lives.iter().filter_map(move |&(time, node, change)| is_recovery(change).then_some((time, node)))
+        self.lives
+            .iter()
+            .filter(|(.., change)| matches!(change, Lifecycle::Starts | Lifecycle::Resumes))
+            .map(|&(time, node, _)| (time, node))
     }
 }
 

@@ -35,6 +35,10 @@ pub struct StateComparison {
     pub lines: Vec<String>,
 }
 
+fn total_size(differences: &[Difference]) -> usize {
+    differences.iter().map(Difference::size).sum()
+}
+
 impl LastStates {
     /// Notes which nodes go down.
     pub(crate) fn see(&mut self, event: &TraceEvent<'_>) {
@@ -65,15 +69,18 @@ impl LastStates {
     ///
     /// Returns `None` if all states are equal.
     pub fn compare(&self, offender: Option<NodeId>) -> Option<StateComparison> {
-        let running = || self.states.iter().filter(|(node, _)| !self.down.contains(node));
-        let (node, state) =
-            running().find(|(node, _)| Some(**node) == offender).or_else(|| running().next())?;
+        let running: Vec<_> = self.states.iter().filter(|(node, _)| !self.down.contains(node)).collect();
+        let offending = running.iter().find(|(node, _)| Some(**node) == offender);
+        let &(node, state) = offending.or(running.first())?;
 
-        let others =
-            running().rev().filter(|(peer, other)| self.roles[peer] == self.roles[node] && *other != state);
-        let compared = others.map(|(peer, other)| (peer, find_differences(state, other)));
-        let (peer, differences) = compared
-            .max_by_key(|(_, differences)| differences.iter().map(Difference::size).sum::<usize>())?;
+        // In reverse, so that the first node wins a tie.
+        let peers = running
+            .iter()
+            .rev()
+            .filter(|(peer, other)| self.roles[*peer] == self.roles[node] && *other != state);
+        let compared = peers.map(|&(peer, other)| (peer, find_differences(state, other)));
+        let (peer, differences) = compared.max_by_key(|(_, differences)| total_size(differences))?;
+
         Some(StateComparison {
             title: format!("How the states of {node} and {peer} differ in the end"),
             lines: list_between(&differences, [*node, *peer], self.extent),

@@ -165,7 +165,7 @@ impl<W: Write> Tracer<W> {
         }
 
         self.line.clear();
-        self.line.extend_from_slice(self.prefix_cache.1.as_bytes());
+        self.line.extend_from_slice(prefix.as_bytes());
         self.push_str(kind);
         self.push_str("\"");
     }
@@ -191,6 +191,13 @@ impl<W: Write> Tracer<W> {
         self.push_str("\": ");
     }
 
+    fn push_endpoint_field(&mut self, key: &str, endpoint: Endpoint) {
+        self.push_key(key);
+        self.push_str("\"");
+        self.push_endpoint(endpoint);
+        self.push_str("\"");
+    }
+
     fn push_u64_field(&mut self, key: &str, number: u64) {
         self.push_key(key);
         self.push_u64(number);
@@ -210,7 +217,8 @@ impl<W: Write> Tracer<W> {
 
     /// Appends the simulated size of a message's values, unless it is zero, and then the message's body.
     fn push_message(&mut self, message: &dyn Payload) {
-        if let Some(bytes @ 1..) = self.value_sizes.as_ref().map(|sizes| value_bytes(message, sizes)) {
+        let bytes = self.value_sizes.as_ref().map_or(0, |sizes| value_bytes(message, sizes));
+        if bytes > 0 {
             self.push_u64_field("value_bytes", bytes);
         }
         self.push_cached_body(CacheKind::Message, message);
@@ -237,20 +245,28 @@ impl<W: Write> Tracer<W> {
     fn push_rare_event(&mut self, now: Time, event: &TraceEvent<'_>) {
         let EventFields { kind, src, dst, operation, dropped, body } = EventFields::from_event(event);
         self.begin_line(now, kind);
-        let src_key = if dst.is_some() { "src" } else { "node" };
-        for (key, endpoint) in [(src_key, src), ("dst", dst)] {
-            if let Some(endpoint) = endpoint {
-                self.push_key(key);
-                self.push_str("\"");
-                self.push_endpoint(endpoint);
-                self.push_str("\"");
-            }
-        }
 
+        if let Some(src) = src {
+            self.push_endpoint_field(if dst.is_some() { "src" } else { "node" }, src);
+        }
+        if let Some(dst) = dst {
+            self.push_endpoint_field("dst", dst);
+        }
         if let Some(operation) = operation {
             self.push_u64_field("operation", operation as u64);
         }
+        self.push_specific_fields(event);
+        if let Some(cause) = dropped {
+            self.push_json_field("why", cause_name(cause));
+        }
+        if let Some(body) = body {
+            self.push_key("body");
+            body.write(&mut self.line);
+        }
+    }
 
+    /// Appends the fields that are not in [`EventFields`], because only this kind of event has them.
+    fn push_specific_fields(&mut self, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Deviates(index, deviation) => {
                 self.push_u64_field("deviation", index as u64);
@@ -297,15 +313,6 @@ impl<W: Write> Tracer<W> {
             }
             _ => {}
         }
-
-        if let Some(cause) = dropped {
-            self.push_json_field("why", cause_name(cause));
-        }
-
-        if let Some(body) = body {
-            self.push_key("body");
-            body.write(&mut self.line);
-        }
     }
 }
 
@@ -335,7 +342,8 @@ impl PayloadCache {
         let hash = payload.hashed();
         let (cached_hash, json) = &mut self.0[hash as usize % PayloadCache::SLOTS];
         if *cached_hash == hash && !json.is_empty() {
-            return text.extend_from_slice(json);
+            text.extend_from_slice(json);
+            return;
         }
 
         let start = text.len();

@@ -141,7 +141,7 @@ impl TraceReader {
             missing.push(format!("the trace is truncated in line {line}: later events are missing"));
         }
 
-        (!missing.is_empty()).then(|| missing.join("\n"))
+        if missing.is_empty() { None } else { Some(missing.join("\n")) }
     }
 }
 
@@ -179,7 +179,9 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
         if header.trace == 1 {
             line.migrate_from_1();
             if line.fault.is_none() && ["fault_begins", "fault_ends"].contains(&&*line.kind) {
-                unnamed_faults += u64::from(line.kind == "fault_begins");
+                if line.kind == "fault_begins" {
+                    unnamed_faults += 1;
+                }
                 continue;
             }
         }
@@ -189,10 +191,11 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
             continue;
         }
 
-        let invalid_line = |reason| Unreadable::Line(line_number, reason);
-        line.validate(&members).map_err(invalid_line)?;
-        line.replay(observer)
-            .ok_or_else(|| invalid_line("an unknown kind, or a missing or invalid field".into()))?;
+        line.validate(&members).map_err(|reason| Unreadable::Line(line_number, reason))?;
+        if line.replay(observer).is_none() {
+            let reason = "an unknown kind, or a missing or invalid field";
+            return Err(Unreadable::Line(line_number, reason.to_owned()));
+        }
     }
 
     Ok(TraceReader { header, result, cut_off, unnamed_faults })

@@ -75,7 +75,9 @@ impl<'a> Traffic<'a> {
         let Envelope { src, dst, .. } = envelope;
         let bytes = line_length(&mut self.body, src, dst, message) + value_bytes(message, &self.value_sizes);
         self.nodes[src.index()].sent += bytes;
-        self.nodes[dst.index()].received += if is_delivered { bytes } else { 0 };
+        if is_delivered {
+            self.nodes[dst.index()].received += bytes;
+        }
 
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");
         let kind = body_type(body);
@@ -86,9 +88,11 @@ impl<'a> Traffic<'a> {
         *kind_count += 1;
         *kind_bytes += bytes;
 
-        let region = |node: NodeId| self.regions.as_ref().and_then(|regions| regions.region(node));
-        if let Some(link) = region(src).zip(region(dst)).filter(|(from, to)| from != to) {
-            *self.between_regions.entry(link).or_default() += bytes;
+        if let Some(regions) = &self.regions
+            && let (Some(from), Some(to)) = (regions.region(src), regions.region(dst))
+            && from != to
+        {
+            *self.between_regions.entry((from, to)).or_default() += bytes;
         }
     }
 

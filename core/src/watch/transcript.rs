@@ -9,6 +9,7 @@ use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
+use crate::node::wire::Payload;
 use crate::sim::fault::FaultKind;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::descriptions::{
@@ -95,6 +96,18 @@ impl<W: Write> Transcript<W> {
         }
     }
 
+    /// Describes a body, by the `messages` in it if it is a packet that has been read.
+    fn describe_body(&self, body: &dyn Payload, messages: Option<String>) -> String {
+        let extent = self.states.extent;
+        match messages {
+            Some(text) => {
+                let text = truncate_chars(&text, extent.limit(MAX_MESSAGES_CHARS));
+                format!("{} {text}", payload_type(body))
+            }
+            None => describe_payload(body, extent.limit(MAX_BODY_CHARS)),
+        }
+    }
+
     fn write_line(&mut self, line: &str) {
         if self.error.is_none() {
             self.error = writeln!(self.out, "{}", line.trim_end()).err();
@@ -116,7 +129,7 @@ impl<W: Write> Observer for Transcript<W> {
             _ => {}
         }
 
-        let count = u64::from(!event.is_annotation());
+        let count = if event.is_annotation() { 0 } else { 1 };
         self.events_seen += count;
         let Window { from, until, node } = self.window;
         let matches_node = node.is_none_or(|node| involves_node(event, node));
@@ -137,19 +150,9 @@ impl<W: Write> Observer for Transcript<W> {
             return;
         }
 
-        let body = match (fields.body, packet.messages) {
-            (Some(body), Some(text)) => {
-                format!(
-                    "{} {}",
-                    payload_type(body),
-                    truncate_chars(&text, self.states.extent.limit(MAX_MESSAGES_CHARS))
-                )
-            }
-            (Some(body), None) => describe_payload(body, self.states.extent.limit(MAX_BODY_CHARS)),
-            (None, _) => String::new(),
-        };
-
-        self.write_line(&format_line(time, &fields, &self.names, &describe_details(event, &fields, body)));
+        let body = fields.body.map(|body| self.describe_body(body, packet.messages)).unwrap_or_default();
+        let details = describe_details(event, &fields, body);
+        self.write_line(&format_line(time, &fields, &self.names, &details));
     }
 
     fn wants_states(&self) -> bool {
@@ -164,12 +167,8 @@ impl<W: Write> Observer for Transcript<W> {
         }
 
         for change in changes {
-            self.write_line(&format_columns(
-                now,
-                &name_of(Endpoint::Node(node), &self.names),
-                "state",
-                &change,
-            ));
+            let name = name_of(Endpoint::Node(node), &self.names);
+            self.write_line(&format_columns(now, &name, "state", &change));
         }
     }
 }

@@ -23,8 +23,12 @@ pub(crate) struct CarriedText {
 /// Returns the body of what a frame of a connection carries. Other frames lose only their ids, and all other
 /// bodies stay as they are.
 pub(crate) fn strip_frame(body: &str) -> Cow<'_, str> {
-    let stripped = body.contains("\"ends\"").then(|| read_frame(body)).flatten();
-    stripped.map_or(Cow::Borrowed(body), Cow::Owned)
+    if body.contains("\"ends\"")
+        && let Some(stripped) = read_frame(body)
+    {
+        return Cow::Owned(stripped);
+    }
+    Cow::Borrowed(body)
 }
 
 fn read_frame(body: &str) -> Option<String> {
@@ -54,8 +58,7 @@ fn flatten_variant(json: &str) -> Option<String> {
 
 /// Returns the text of an `Opaque`, or of a `Packet` that has one.
 pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
-    let string = |key: &str| serde_json::from_str::<String>(fields.get(key)?.get()).ok();
-    if let Some(debug) = string("rust_debug") {
+    if let Some(debug) = string_field(fields, "rust_debug") {
         let debug = printable(&debug);
         return Some(match Group::parse(&debug) {
             Some(group) => group.to_carried_text(),
@@ -63,14 +66,22 @@ pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
         });
     }
 
-    if !fields.contains_key("bytes") || string("type")? != "packet" {
+    if !fields.contains_key("bytes") || string_field(fields, "type")? != "packet" {
         return None;
     }
 
-    let text = string("text")?;
-    let values = fields.get("values").map(|values| values.get()).filter(|values| *values != "[]");
-    let values = values.map(|values| format!("values {}", shorten(&printable(values), "", 0)));
-    Some(CarriedText { head: printable(&text), fields: values.into_iter().collect() })
+    let head = printable(&string_field(fields, "text")?);
+    let mut text = CarriedText { head, fields: Vec::new() };
+    if let Some(values) = fields.get("values")
+        && values.get() != "[]"
+    {
+        text.fields.push(format!("values {}", shorten(&printable(values.get()), "", 0)));
+    }
+    Some(text)
+}
+
+fn string_field(fields: &Fields<'_>, key: &str) -> Option<String> {
+    serde_json::from_str(fields.get(key)?.get()).ok()
 }
 
 /// Replaces the `Debug` texts in a state, such as that of an `Opaque`, with JSON of the same structure.
@@ -103,17 +114,7 @@ fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
         };
     };
 
-    let parse = |item: &str, key: &str| parse_debug(item, key, depth + 1);
-    let fields: Option<Vec<(&str, &str)>> = group.items.iter().map(|item| split_field(item)).collect();
-    let content = match (group.brackets[0], fields, &group.items[..]) {
-        ('{', Some(fields), [_, ..]) => {
-            fields.into_iter().map(|(key, value)| (key.trim_matches('"'), parse(value, key))).collect()
-        }
-        // An empty map looks like an empty set.
-        ('{', _, []) => Json::Null,
-        ('(', _, [content]) => parse(content, key),
-        (_, _, items) => to_list_or_tuple(items.iter().map(|item| parse(item, key)).collect()),
-    };
+    let content = group.content_to_json(key, depth + 1);
 
     let is_whole_state = depth == 0 && group.brackets[0] == '{';
     if is_whole_state || ["", "Some"].contains(&group.name) || group.repeats(key) {
@@ -153,10 +154,38 @@ impl<'a> Group<'a> {
     fn parse(text: &'a str) -> Option<Group<'a>> {
         let (name, rest) = split_name(text);
         let rest = rest.trim();
-        let brackets =
-            [['{', '}'], ['(', ')'], ['[', ']']].into_iter().find(|[open, _]| rest.starts_with(*open))?;
+        let brackets = match rest.chars().next()? {
+            '{' => ['{', '}'],
+            '(' => ['(', ')'],
+            '[' => ['[', ']'],
+            _ => return None,
+        };
         let items = split_items(rest[1..].strip_suffix(brackets[1])?)?;
         Some(Group { name, brackets, items })
+    }
+
+    /// Converts what is between the brackets. `key` names the group's field, and `depth` is that of its items.
+    fn content_to_json(&self, key: &str, depth: usize) -> Json {
+        let [open, _] = self.brackets;
+        if open == '{' {
+            // An empty map looks like an empty set.
+            if self.items.is_empty() {
+                return Json::Null;
+            }
+
+            let fields: Option<Vec<_>> = self.items.iter().map(|item| split_field(item)).collect();
+            if let Some(fields) = fields {
+                return fields
+                    .into_iter()
+                    .map(|(key, value)| (key.trim_matches('"'), parse_debug(value, key, depth)))
+                    .collect();
+            }
+        }
+
+        match self.items[..] {
+            [only] if open == '(' => parse_debug(only, key, depth),
+            _ => to_list_or_tuple(self.items.iter().map(|item| parse_debug(item, key, depth)).collect()),
+        }
     }
 
     /// Returns whether its name only repeats that of its field, as in `term: Term(7)`.
@@ -185,30 +214,33 @@ impl<'a> Group<'a> {
 
     /// Returns the items without the fields that are `None`.
     fn to_texts(&self, depth: usize) -> Vec<String> {
-        let to_text = |item: &&str| {
-            let (key, rest) = split_name(item);
-            let value = if key.starts_with(char::is_alphabetic) { rest.strip_prefix(": ") } else { None };
-            match value {
-                Some("None") => None,
-                Some(value) => Some(format!("{key} {}", shorten(value, key, depth + 1))),
-                None => Some(shorten(item, "", depth + 1)),
-            }
-        };
-        match self.items.as_slice() {
-            [first, .., before_last, last]
-                if self.brackets[0] == '[' && self.items.len() > MAX_LIST_ITEMS =>
-            {
-                let others = format!("{} more", self.items.len() - 3);
-                [*first, &others, before_last, last].iter().filter_map(to_text).collect()
-            }
-            items => items.iter().filter_map(to_text).collect(),
+        let is_long_list = self.brackets[0] == '[' && self.items.len() > MAX_LIST_ITEMS;
+        if is_long_list && let [first, middle @ .., before_last, last] = self.items.as_slice() {
+            let others = format!("{} more", middle.len());
+            let shown = [*first, &others, before_last, last];
+            return shown.iter().filter_map(|item| item_to_text(item, depth + 1)).collect();
         }
+        self.items.iter().filter_map(|item| item_to_text(item, depth + 1)).collect()
+    }
+}
+
+/// Turns `term: Term(3)` into "term 3", and shortens an item without a key. Returns `None` for `key: None`.
+fn item_to_text(item: &str, depth: usize) -> Option<String> {
+    let (key, rest) = split_name(item);
+    let value = if key.starts_with(char::is_alphabetic) { rest.strip_prefix(": ") } else { None };
+    match value {
+        Some("None") => None,
+        Some(value) => Some(format!("{key} {}", shorten(value, key, depth))),
+        None => Some(shorten(item, "", depth)),
     }
 }
 
 /// Returns the value of a field without the names that only repeat the field's.
 fn shorten(value: &str, key: &str, depth: usize) -> String {
-    let Some(group) = Group::parse(value).filter(|_| depth < MAX_DEPTH) else { return value.to_owned() };
+    if depth >= MAX_DEPTH {
+        return value.to_owned();
+    }
+    let Some(group) = Group::parse(value) else { return value.to_owned() };
     if let ("Some", [content]) = (group.name, group.items.as_slice()) {
         return shorten(content, key, depth + 1);
     }
@@ -252,7 +284,7 @@ fn split_items(text: &str) -> Option<Vec<&str>> {
 
     items.push(text[start..].trim());
     items.retain(|item| !item.is_empty());
-    (depth == 0 && !is_in_string).then_some(items)
+    if depth == 0 && !is_in_string { Some(items) } else { None }
 }
 
 #[cfg(test)]

@@ -14,7 +14,8 @@ pub(super) const HEADER: &str = "at_ns,kind,src,dst,sent_ns,why,type,body\n";
 /// Formats an event as a row with the columns of [`HEADER`].
 pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
     let EventFields { kind, src, dst, dropped, body, .. } = EventFields::from_event(event);
-    let [src, dst] = [src, dst].map(|end| end.map(|end| end.to_string()).unwrap_or_default());
+    let src = src.map(|src| src.to_string()).unwrap_or_default();
+    let dst = dst.map(|dst| dst.to_string()).unwrap_or_default();
     let sent_ns = match event {
         TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
             envelope.sent.as_nanos().to_string()

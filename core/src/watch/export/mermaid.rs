@@ -8,6 +8,7 @@ use crate::base::hash::IndexSet;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::text::{format_count, truncate_chars};
 use crate::base::time::Time;
+use crate::node::wire::Payload;
 use crate::sim::{Envelope, TraceEvent};
 use crate::watch::descriptions::{
     describe_message_drop, describe_payload, describe_stall, describe_wait, fault, format_seconds,
@@ -75,7 +76,6 @@ impl Diagram {
 
     /// Adds the arrow or note for an event.
     pub(super) fn add(&mut self, now: Time, event: &TraceEvent<'_>) {
-        let label = |payload| escape(&describe_payload(payload, MAX_LABEL_CHARS));
         match event {
             TraceEvent::Deviates(index, deviation) => {
                 self.add_note_over_all(now, &format!("deviation {index}"), &deviation.to_string())
@@ -108,7 +108,8 @@ impl Diagram {
                 self.add_client_line(*client, *node, format!("{node}-->>{client}: {}", label(*answer)));
             }
             TraceEvent::Response(_, client, node, Err(rejection)) => {
-                let text = format!("{node}-->>{client}: error {}", rejection.code_and_text().0);
+                let (code, _) = rejection.code_and_text();
+                let text = format!("{node}-->>{client}: error {code}");
                 self.add_client_line(*client, *node, text);
             }
             TraceEvent::TimedOut(_, client, node) => {
@@ -169,15 +170,7 @@ impl Diagram {
         }
 
         let mut text = String::from("sequenceDiagram\n");
-        let mut clients: Vec<_> = self.clients.iter().collect();
-        let mut nodes: Vec<_> = self.nodes.iter().collect();
-        clients.sort();
-        nodes.sort();
-
-        let mut names: Vec<String> = clients.iter().map(ToString::to_string).collect();
-        for node in &nodes {
-            names.push(node.to_string());
-        }
+        let names = self.participants();
 
         for name in &names {
             _ = writeln!(text, "  participant {name}");
@@ -204,6 +197,23 @@ impl Diagram {
         }
         Ok(text)
     }
+
+    /// Returns the names of the clients, then those of the nodes.
+    fn participants(&self) -> Vec<String> {
+        let mut clients: Vec<_> = self.clients.iter().collect();
+        let mut nodes: Vec<_> = self.nodes.iter().collect();
+        clients.sort();
+        nodes.sort();
+
+        let mut names: Vec<String> = clients.iter().map(ToString::to_string).collect();
+        names.extend(nodes.iter().map(ToString::to_string));
+        names
+    }
+}
+
+/// Returns the short, escaped description of a payload.
+fn label(payload: &dyn Payload) -> String {
+    escape(&describe_payload(payload, MAX_LABEL_CHARS))
 }
 
 /// Escapes characters that have a special meaning in Mermaid.

@@ -26,6 +26,9 @@ pub(super) const HEADER: &str = "{\"displayTimeUnit\": \"ms\", \"traceEvents\": 
 /// Maximum length of a log line in the name of its slice. The slice's details have the whole line.
 const MAX_LOG_NAME_CHARS: usize = 60;
 
+/// The duration of the slice of an instant, in microseconds.
+const MIN_SLICE_MICROS: f64 = 0.001;
+
 // The format groups tracks by process, so each group of tracks has a process id.
 const NODES: u32 = 1;
 const CLIENTS: u32 = 2;
@@ -221,8 +224,10 @@ impl PerfettoEncoder {
     fn add_slice(&mut self, (pid, tid): Track, name: &str, period: Range<Time>, args: Json) {
         self.tracks.insert((pid, tid));
         let start = to_micros(period.start);
-        let duration = (to_micros(period.end) - start).max(0.001);
-        self.add_line(&json!({ "ph": "X", "pid": pid, "tid": tid, "name": name, "ts": start, "dur": duration, "args": args }));
+        let duration = (to_micros(period.end) - start).max(MIN_SLICE_MICROS);
+        self.add_line(&json!({
+            "ph": "X", "pid": pid, "tid": tid, "name": name, "ts": start, "dur": duration, "args": args
+        }));
     }
 
     /// Adds a slice of minimal duration on the track of a node.
@@ -248,8 +253,8 @@ impl PerfettoEncoder {
         // The phases "s" and "f" are the start and the finish of an arrow.
         for (phase, NodeId(tid), time) in [("s", src, sent), ("f", dst, now)] {
             self.add_line(&json!({
-                "ph": phase, "bp": "e", "pid": NODES, "tid": tid, "name": "message", "cat": "message", "id": self.arrow_count,
-                "ts": to_micros(time)
+                "ph": phase, "bp": "e", "pid": NODES, "tid": tid, "name": "message", "cat": "message",
+                "id": self.arrow_count, "ts": to_micros(time)
             }));
         }
     }

@@ -34,16 +34,19 @@ impl<'a> ReadScanner<'a> {
             return self.values.iter().map(|value| response.mentions(value)).collect();
         };
 
-        let empty = || ScannedList { list: ValueList::default(), found_in: vec![None; self.values.len()] };
-        let last = self.last_reads.entry(node).or_insert_with(empty);
-        let shared =
-            last.list.blocks().zip(list.blocks()).take_while(|(old, new)| std::ptr::eq(*old, *new)).count();
+        let last = self.last_reads.entry(node).or_insert_with(|| ScannedList {
+            list: ValueList::default(),
+            found_in: vec![None; self.values.len()],
+        });
+        let block_pairs = last.list.blocks().zip(list.blocks());
+        let shared = block_pairs.take_while(|(old, new)| std::ptr::eq(*old, *new)).count();
         let new_blocks: Vec<&[Value]> = list.blocks().skip(shared).collect();
 
         for (value, found_in) in self.values.iter().zip(&mut last.found_in) {
-            if found_in.is_none_or(|block| block >= shared) {
-                *found_in =
-                    new_blocks.iter().position(|block| block.contains(value)).map(|block| shared + block);
+            let is_in_shared_block = found_in.is_some_and(|block| block < shared);
+            if !is_in_shared_block {
+                let offset = new_blocks.iter().position(|block| block.contains(value));
+                *found_in = offset.map(|offset| shared + offset);
             }
         }
 
@@ -55,11 +58,13 @@ impl<'a> ReadScanner<'a> {
 /// Returns the values of a response, if its workload reads them as a [`ValueList`].
 fn as_list(response: &dyn Payload) -> Option<&ValueList> {
     let response = response.as_any()?;
-    match (response.downcast_ref(), response.downcast_ref()) {
-        (Some(broadcast::Response::ReadOk { messages }), _) => Some(messages),
-        (_, Some(g_set::Response::ReadOk { value })) => Some(value),
-        _ => None,
+    if let Some(broadcast::Response::ReadOk { messages }) = response.downcast_ref() {
+        return Some(messages);
     }
+    if let Some(g_set::Response::ReadOk { value }) = response.downcast_ref() {
+        return Some(value);
+    }
+    None
 }
 
 #[cfg(test)]

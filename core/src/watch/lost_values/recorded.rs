@@ -1,6 +1,6 @@
 //! Explains lost values from a recording, for runs that cannot be repeated and for nodes that emit no events.
 
-use super::{DiskAfterCrash, DroppedMessage, LostValueTraces, ValueHistory};
+use super::{DiskAfterCrash, DroppedMessage, FirstWrite, LostValueTraces, ValueHistory};
 use crate::base::id::{Members, NodeId};
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -36,11 +36,31 @@ impl<'a> LostValueTraces<'a> {
     }
 }
 
+/// Returns whether a fault wipes `node` at this time.
+fn is_wipe_of(recorded: &RecordedFault, node: NodeId, time: Time) -> bool {
+    recorded.from == time && matches!(&recorded.fault.fault, FaultKind::Wipe(nodes) if nodes.contains(node))
+}
+
 impl ValueHistory<'_> {
     /// Fills in this history from a recording. `value` is an index into `recording.values`.
     fn fill_from(&mut self, recording: &Recording, value: u32, final_reads_from: Time) {
         let first_write = recording.operations.iter().find(|operation| operation.value == Some(value));
-        self.origin = first_write.map(|operation| (operation.client, operation.node, operation.asked));
+        self.origin =
+            first_write.map(|write| FirstWrite { client: write.client, node: write.node, sent: write.asked });
+
+        self.replay_sightings(recording, value);
+        self.fill_last_drops(recording, value);
+
+        for (node, LastRead { asked: invoked_at, shown: returned }) in &recording.last_reads {
+            if *invoked_at >= final_reads_from {
+                let is_returned = returned.binary_search(&value).is_ok();
+                self.nodes[node.index()].failed_read_at = if is_returned { None } else { Some(*invoked_at) };
+            }
+        }
+    }
+
+    /// Replays the arrivals and losses of the value, and the crashes of nodes, in order of time.
+    fn replay_sightings(&mut self, recording: &Recording, value: u32) {
         let mut sightings = Vec::new();
         for update in recording.news.iter().filter(|update| update.value == value) {
             sightings.push((update.at, update.node, ValueSighting::Update(update.how)));
@@ -72,7 +92,9 @@ impl ValueHistory<'_> {
         for &(time, node, change) in changes {
             self.apply_lifecycle_change(recording, time, node, change);
         }
+    }
 
+    fn fill_last_drops(&mut self, recording: &Recording, value: u32) {
         for (index, _) in recording.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &recording.messages[*index as usize];
             if let Some(cause) = message.dropped {
@@ -81,24 +103,15 @@ impl ValueHistory<'_> {
                 self.nodes[message.passage.dst.index()].last_drop = Some(dropped);
             }
         }
-
-        for (node, LastRead { asked: invoked_at, shown: returned }) in &recording.last_reads {
-            if *invoked_at >= final_reads_from {
-                self.nodes[node.index()].failed_read_at =
-                    returned.binary_search(&value).is_err().then_some(*invoked_at);
-            }
-        }
     }
 
     /// Records a crash or a wipe of `node`. Other changes do not affect the value.
     fn apply_lifecycle_change(&mut self, recording: &Recording, time: Time, node: NodeId, change: Lifecycle) {
         // Real-time runs also record a `crash` as `IsWiped`, although no files are deleted.
         // So check for an actual wipe fault.
-        let is_wipe = |period: &RecordedFault| match &period.fault.fault {
-            FaultKind::Wipe(nodes) => period.from == time && nodes.contains(node),
-            _ => false,
-        };
-        if change == Lifecycle::IsWiped && recording.faults.values().any(is_wipe) {
+        if change == Lifecycle::IsWiped
+            && recording.faults.values().any(|fault| is_wipe_of(fault, node, time))
+        {
             self.record_crash(node, time, DiskAfterCrash::Lost);
         } else if matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped) {
             self.record_crash(node, time, DiskAfterCrash::Kept);

@@ -7,6 +7,7 @@
 
 use super::Recording;
 use crate::base::time::{Span, Time};
+use crate::sim::Envelope;
 
 /// A message counts as a reply if it follows an incoming one by less than the node's mean gap between
 /// arrivals, divided by this.
@@ -30,17 +31,24 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
 
     indices.sort_by_key(|index| messages[*index].passage.sent);
     let mut chain_lengths = vec![0; messages.len()];
-    indices.into_iter().any(|index| {
-        let envelope = messages[index].passage;
-        let inbox = inboxes.get(envelope.src.index()).map_or(&[][..], Vec::as_slice);
+    for index in indices {
+        let Envelope { src, sent, .. } = messages[index].passage;
+        let inbox = inboxes.get(src.index()).map(Vec::as_slice).unwrap_or_default();
         let mean_gap_nanos = recording.ended.since(since).as_nanos() / (inbox.len() as u64 + 1);
-        let arrived = inbox.partition_point(|cause| messages[*cause].at <= envelope.sent);
         let max_reply_gap = Span::from_nanos(mean_gap_nanos / REPLY_GAP_DIVISOR);
-        let is_cause = |cause: &&usize| envelope.sent.since(messages[**cause].at) < max_reply_gap;
-        let causes = inbox[..arrived].iter().rev().take_while(is_cause);
-        chain_lengths[index] = 1 + causes.map(|cause| chain_lengths[*cause]).min().unwrap_or(0);
-        chain_lengths[index] > max_length
-    })
+
+        // The possible causes are the messages that arrived just before this one was sent.
+        let arrived = &inbox[..inbox.partition_point(|cause| messages[*cause].at <= sent)];
+        let causes =
+            arrived.iter().rev().take_while(|&&cause| sent.since(messages[cause].at) < max_reply_gap);
+        let shortest_chain = causes.map(|&cause| chain_lengths[cause]).min().unwrap_or(0);
+
+        chain_lengths[index] = shortest_chain + 1;
+        if chain_lengths[index] > max_length {
+            return true;
+        }
+    }
+    false
 }
 
 #[cfg(test)]

@@ -25,6 +25,12 @@ pub(super) struct Claim {
     pub(super) kind: ClaimKind,
 }
 
+impl Claim {
+    fn to_update(self, how: UpdateKind) -> ValueUpdate {
+        ValueUpdate { at: self.time, node: self.node, value: self.value, how, message: self.message }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ClaimKind {
     /// A message or request with the value is delivered to the node.
@@ -44,9 +50,12 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
 
     // Values that were delivered to a node but not yet returned by a read, with the indices of their updates.
     let mut unconfirmed: IndexMap<(NodeId, u32), Vec<usize>> = IndexMap::default();
-    let is_crash = |change: &Lifecycle| matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped);
-    let mut crashes = lives.iter().filter(|(.., change)| is_crash(change)).peekable();
-    for &Claim { time: now, node, value, message, kind, .. } in claims {
+    let mut crashes = lives
+        .iter()
+        .filter(|(.., change)| matches!(change, Lifecycle::Crashes | Lifecycle::IsWiped))
+        .peekable();
+    for claim in claims {
+        let Claim { time: now, node, value, message, kind, .. } = *claim;
         while let Some((_, crashed_node, change)) = crashes.next_if(|(time, ..)| *time <= now) {
             unconfirmed.retain(|(node, _), _| node != crashed_node);
             if *change == Lifecycle::IsWiped {
@@ -54,22 +63,26 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
             }
         }
 
-        let update = |kind| ValueUpdate { at: now, node, value, how: kind, message };
         match kind {
-            ClaimKind::Dropped if values.is_holder(node, value) => {}
-            ClaimKind::Dropped => missed.extend(message.map(|message| (message, value))),
+            ClaimKind::Dropped => {
+                if !values.is_holder(node, value)
+                    && let Some(message) = message
+                {
+                    missed.push((message, value));
+                }
+            }
             ClaimKind::Delivered => {
                 let is_new = values.add_holder(node, value);
                 if is_new || unconfirmed.contains_key(&(node, value)) {
                     unconfirmed.entry((node, value)).or_default().push(updates.len());
                 }
-                updates.push(update(if is_new { UpdateKind::New } else { UpdateKind::Known }));
+                updates.push(claim.to_update(if is_new { UpdateKind::New } else { UpdateKind::Known }));
             }
             ClaimKind::InRead => {
                 unconfirmed.swap_remove(&(node, value));
                 first_reads.push((now, node, value));
                 if values.add_holder(node, value) {
-                    updates.push(update(UpdateKind::New));
+                    updates.push(claim.to_update(UpdateKind::New));
                 }
             }
             ClaimKind::NotInRead => {
@@ -78,7 +91,7 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
                         updates[index].how = UpdateKind::Ignored;
                     }
                 } else if values.is_holder(node, value) {
-                    updates.push(update(UpdateKind::Gone));
+                    updates.push(claim.to_update(UpdateKind::Gone));
                 }
                 values.remove_holder(node, value);
             }

@@ -27,23 +27,17 @@ impl Observations {
     /// Derives the observations from a recording.
     /// There are no arrivals if the nodes reported their values themselves, through events.
     pub fn from_recording(recording: &Recording) -> Observations {
-        // A paused process reads a message only after its pause.
-        let pauses = find_pauses(recording);
-        let mut arrivals = Vec::new();
-        let new_values = || recording.news.iter().filter(|update| update.how.is_new());
-        let has_values = !recording.given.is_empty();
+        let arrivals = if recording.given.is_empty() { Vec::new() } else { list_arrivals(recording) };
 
-        for update in new_values().filter(|_| has_values) {
-            let pause =
-                pauses.iter().find(|(node, period)| *node == update.node && period.contains(&update.at));
-            arrivals.push((pause.map_or(update.at, |(_, period)| period.end), update.node, update.value));
+        let has_readable_messages =
+            recording.news.iter().any(|update| update.how.is_new() && update.message.is_some());
+        let mut idle_messages = None;
+        if has_readable_messages {
+            let last_arrival = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
+            let sent_after = recording.messages.iter().filter(|message| message.passage.sent > last_arrival);
+            idle_messages = Some(sent_after.count() as u64);
         }
 
-        arrivals.sort_by_key(|(time, ..)| *time);
-        let last_arrival = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
-        let sent_after = recording.messages.iter().filter(|message| message.passage.sent > last_arrival);
-        let has_readable_messages = new_values().any(|update| update.message.is_some());
-        let idle_messages = has_readable_messages.then(|| sent_after.count() as u64);
         let recoveries = recording.recoveries().collect();
         Observations { values: recording.given.clone(), arrivals, idle_messages, recoveries }
     }
@@ -66,6 +60,21 @@ impl Observations {
             collector.observe(*time, *node, &self.values[*value as usize]);
         }
     }
+}
+
+/// Returns the time, the node and the value of each arrival of a new value, in order of time.
+fn list_arrivals(recording: &Recording) -> Vec<(Time, NodeId, u32)> {
+    let pauses = find_pauses(recording);
+    let mut arrivals = Vec::new();
+    for update in recording.news.iter().filter(|update| update.how.is_new()) {
+        // A paused process reads a message only after its pause.
+        let pause = pauses.iter().find(|(node, period)| *node == update.node && period.contains(&update.at));
+        let read_at = pause.map_or(update.at, |(_, period)| period.end);
+        arrivals.push((read_at, update.node, update.value));
+    }
+
+    arrivals.sort_by_key(|(time, ..)| *time);
+    arrivals
 }
 
 /// Returns the node and the period of each pause.

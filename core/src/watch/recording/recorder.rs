@@ -1,6 +1,6 @@
 //! Records a run while it happens, and derives which node learned which value and when.
 
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 
 use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
 use super::logs::LastLogLines;
@@ -40,6 +40,8 @@ enum CurrentInput {
 const LEARNING_MESSAGES: usize = 2_000;
 /// Maximum number of different texts of events. Further events are described only by their types.
 const MAX_EVENT_TEXTS: usize = 10_000;
+/// Maximum length of the text of an event, in characters.
+const MAX_EVENT_CHARS: usize = 60;
 /// Maximum number of timer firings recorded for a page, which uses them only to compress the times of
 /// messages. Formatting the names of millions of timers would take a tenth of the run time.
 const MAX_TIMERS: usize = 100_000;
@@ -113,7 +115,7 @@ impl Recorder {
     /// Like [`new`](Recorder::new), but keeps only as many timers as a page can show, and also the events for
     /// its diagram.
     pub fn for_page(window: Window) -> Recorder {
-        let timeline = (window.from <= window.until).then(Timeline::default);
+        let timeline = if window.from <= window.until { Some(Timeline::default()) } else { None };
         Recorder { max_timers: MAX_TIMERS, timeline, ..Recorder::new(window) }
     }
 
@@ -212,19 +214,28 @@ impl Recorder {
             self.current_input = (envelope.dst, CurrentInput::Message(index));
         } else if let Some(failure) = message.send_failure() {
             self.recording.unsent.insert(index);
-            self.recording.too_long.extend((failure == SendFailure::TooLong).then_some(index));
+            if failure == SendFailure::TooLong {
+                self.recording.too_long.insert(index);
+            }
         }
 
         let needs_values = self.values.count() > 0 && (self.basis == Basis::Observed || dropped.is_some());
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
-            let kind = if dropped.is_some() { ClaimKind::Dropped } else { ClaimKind::Delivered };
-            for (value, path) in self.paths.find_values(&body, &self.values) {
-                let claim = Claim { time: now, node: envelope.dst, value, message: Some(index), path, kind };
-                if self.basis == Basis::Observed {
-                    self.add_claim(claim);
-                } else if dropped.is_some() && !self.values.is_holder(envelope.dst, value) {
-                    self.claims.push(claim);
-                }
+            self.claim_values_in(index, &body);
+        }
+    }
+
+    /// Adds a claim for each client value in the body of the message with this index.
+    fn claim_values_in(&mut self, index: u32, body: &str) {
+        let Message { passage: Envelope { dst, .. }, at, dropped, .. } =
+            self.recording.messages[index as usize];
+        let kind = if dropped.is_some() { ClaimKind::Dropped } else { ClaimKind::Delivered };
+        for (value, path) in self.paths.find_values(body, &self.values) {
+            let claim = Claim { time: at, node: dst, value, message: Some(index), path, kind };
+            if self.basis == Basis::Observed {
+                self.add_claim(claim);
+            } else if dropped.is_some() && !self.values.is_holder(dst, value) {
+                self.claims.push(claim);
             }
         }
     }
@@ -244,25 +255,26 @@ impl Recorder {
     }
 
     /// Records that a value arrived at a node. The update becomes `Known` if the node had the value already.
-    fn record_arrival(&mut self, mut update: ValueUpdate) {
-        if !self.values.add_holder(update.node, update.value) {
-            update.how = UpdateKind::Known;
-        }
-        self.recording.news.push(update);
+    fn record_arrival(&mut self, at: Time, node: NodeId, value: u32, kind: UpdateKind, message: Option<u32>) {
+        let is_new = self.values.add_holder(node, value);
+        let how = if is_new { kind } else { UpdateKind::Known };
+        self.recording.news.push(ValueUpdate { at, node, value, how, message });
     }
 
     /// Records an event that a node emitted: as a value update, as a membership change, or as text if its
     /// format is unknown.
     fn record_event(&mut self, now: Time, node: NodeId, event: &dyn Payload) {
         let Some(decoded) = decode_event(event) else {
-            let description = describe_payload(event, 60);
+            let description = describe_payload(event, MAX_EVENT_CHARS);
             let kind = payload_type(event);
             let text = self.recording.event_texts.intern_bounded(MAX_EVENT_TEXTS, &description, &kind);
-            return self.recording.events.push((now, node, text));
+            self.recording.events.push((now, node, text));
+            return;
         };
 
         if let NodeEvent::Membership(event) = decoded {
-            return self.recording.beliefs.push((now, node, event));
+            self.recording.beliefs.push((now, node, event));
+            return;
         }
 
         if self.basis == Basis::Observed {
@@ -278,13 +290,12 @@ impl Recorder {
             CurrentInput::Message(index) => Some(index),
             CurrentInput::Operation(_) | CurrentInput::Other => None,
         };
-        let arrival = |value, kind, message| ValueUpdate { at: now, node, value, how: kind, message };
 
         match decoded {
             NodeEvent::Membership(_) => unreachable!("it was handled above"),
             NodeEvent::Value(value, kind) => {
                 let value = self.values.intern(&value);
-                self.record_arrival(arrival(value, kind, message));
+                self.record_arrival(now, node, value, kind, message);
             }
             // An increment of 0 changes nothing.
             NodeEvent::Added { delta: 0, .. } => {}
@@ -298,11 +309,11 @@ impl Recorder {
                     self.recording.operations[index].value = Some(value);
                 }
 
-                self.record_arrival(arrival(value, UpdateKind::New, None));
+                self.record_arrival(now, node, value, UpdateKind::New, None);
             }
             NodeEvent::Learned { slot, extent } => {
                 for value in self.values.learn_increments(node, slot, extent) {
-                    self.record_arrival(arrival(value, UpdateKind::New, message));
+                    self.record_arrival(now, node, value, UpdateKind::New, message);
                 }
             }
         }
@@ -312,13 +323,19 @@ impl Recorder {
     /// Used for nodes that do not report their values.
     fn record_read(&mut self, invoked_at: Time, now: Time, node: NodeId, values: ValueMatches) {
         let diff = self.sightings.apply_read(invoked_at, now, node, &values);
-        let claim = |value, path, kind| Claim { time: now, node, value, message: None, path, kind };
         for value in diff.lacking {
-            self.claims.push(claim(value, PathHash::IN_REQUEST, ClaimKind::NotInRead));
+            let path = PathHash::IN_REQUEST;
+            self.claims.push(Claim {
+                time: now,
+                node,
+                value,
+                message: None,
+                path,
+                kind: ClaimKind::NotInRead,
+            });
         }
-
         for (value, path) in diff.confirmed {
-            self.claims.push(claim(value, path, ClaimKind::InRead));
+            self.claims.push(Claim { time: now, node, value, message: None, path, kind: ClaimKind::InRead });
         }
 
         // Responses may arrive out of order.
@@ -396,23 +413,51 @@ impl Recorder {
             return;
         }
 
-        let invoked_at = operation.asked;
-        let node = operation.node;
-        match (operation.effects, operation.value) {
-            (ReadOrWrite::Changes, Some(value)) if self.values.acknowledge(value, now) => {
-                self.ack_times.push(now)
-            }
-            (ReadOrWrite::Reads, _) if !self.values.has_increments() && self.values.count() > 0 => {
-                let expected = self.ack_times.partition_point(|acked_at| *acked_at <= invoked_at);
-                let values = self.paths.find_values(answer, &self.values);
-                let present = values.keys().filter(|value| self.values.was_acknowledged(**value, invoked_at));
-                operation.lacks = expected.saturating_sub(present.count()) as u32;
-                if self.basis == Basis::Observed {
-                    self.record_read(invoked_at, now, node, values);
+        match operation.effects {
+            ReadOrWrite::Changes => {
+                if let Some(value) = operation.value
+                    && self.values.acknowledge(value, now)
+                {
+                    self.ack_times.push(now);
                 }
             }
-            (ReadOrWrite::Changes | ReadOrWrite::Reads, _) => {}
+            ReadOrWrite::Reads => self.check_read(now, index, answer),
         }
+    }
+
+    /// Counts the acknowledged values that a successful read lacks. `index` is into `Recording::operations`.
+    fn check_read(&mut self, now: Time, index: usize, answer: &str) {
+        if self.values.has_increments() || self.values.count() == 0 {
+            return;
+        }
+
+        let Operation { asked: invoked_at, node, .. } = self.recording.operations[index];
+        let expected = self.ack_times.partition_point(|acked_at| *acked_at <= invoked_at);
+        let values = self.paths.find_values(answer, &self.values);
+        let present = values.keys().filter(|value| self.values.was_acknowledged(**value, invoked_at));
+        self.recording.operations[index].lacks = expected.saturating_sub(present.count()) as u32;
+
+        if self.basis == Basis::Observed {
+            self.record_read(invoked_at, now, node, values);
+        }
+    }
+
+    fn record_lifecycle(&mut self, now: Time, node: NodeId, change: Lifecycle) {
+        self.recording.lives.push((now, node, change));
+    }
+
+    fn record_timer(&mut self, now: Time, node: NodeId, timer: &dyn fmt::Debug) {
+        if self.recording.firings.len() < self.max_timers {
+            self.timer_name.clear();
+            _ = write!(self.timer_name, "{timer:?}");
+            let name = self.recording.timers.intern(&self.timer_name);
+            self.recording.firings.push((now, node, name));
+        }
+        self.current_input = (node, CurrentInput::Other);
+    }
+
+    fn record_activity(&mut self, now: Time, node: NodeId, text: &str) {
+        self.activity.push(now, node, text, self.recording.messages.len() as u32);
     }
 }
 
@@ -428,7 +473,6 @@ impl Observer for Recorder {
         }
 
         self.recording.states.last.see(event);
-        let mut record_lifecycle = |node: NodeId, change| self.recording.lives.push((now, node, change));
         match event {
             TraceEvent::Deviates(_, deviation) => self.recording.deviations.push((now, **deviation)),
             TraceEvent::FaultBegins(index, fault) => {
@@ -442,24 +486,24 @@ impl Observer for Recorder {
             }
             TraceEvent::Start(node, incarnation) => {
                 if *incarnation > 0 || now > Time::ZERO {
-                    record_lifecycle(*node, Lifecycle::Starts);
+                    self.record_lifecycle(now, *node, Lifecycle::Starts);
                 }
                 self.current_input = (*node, CurrentInput::Other);
             }
             TraceEvent::Crash(node) => {
-                record_lifecycle(*node, Lifecycle::Crashes);
+                self.record_lifecycle(now, *node, Lifecycle::Crashes);
                 self.sightings.forget(*node);
             }
             TraceEvent::Wipe(node) => {
-                record_lifecycle(*node, Lifecycle::IsWiped);
+                self.record_lifecycle(now, *node, Lifecycle::IsWiped);
                 self.values.wipe(*node);
                 self.sightings.forget(*node);
             }
-            TraceEvent::Pause(node) => record_lifecycle(*node, Lifecycle::Pauses),
+            TraceEvent::Pause(node) => self.record_lifecycle(now, *node, Lifecycle::Pauses),
             TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => {
-                record_lifecycle(*node, Lifecycle::Resumes)
+                self.record_lifecycle(now, *node, Lifecycle::Resumes)
             }
-            TraceEvent::AnswerDropped(node, ..) => record_lifecycle(*node, Lifecycle::MissesAnswer),
+            TraceEvent::AnswerDropped(node, ..) => self.record_lifecycle(now, *node, Lifecycle::MissesAnswer),
             TraceEvent::Invoke(index, client, node, request, access) => {
                 self.record_invoke(now, *index, *client, *node, &request.body(), *access);
             }
@@ -468,15 +512,19 @@ impl Observer for Recorder {
             TraceEvent::RequestDropped(index, ..) | TraceEvent::RequestUnread(index, ..) => {
                 self.set_response_note(*index, "the request was dropped because the node was down or stopped")
             }
-            TraceEvent::Late(index, ..) => self.set_response_note(
-                *index,
-                &format!("the answer arrived after the timeout, at {}", format_seconds(now)),
-            ),
-            TraceEvent::Sync { node, blocks: true } => record_lifecycle(*node, Lifecycle::WaitsForSync),
-            TraceEvent::Synced { node, blocks: true } => record_lifecycle(*node, Lifecycle::HasSynced),
-            TraceEvent::WritesLost(node) => record_lifecycle(*node, Lifecycle::LosesWrites),
+            TraceEvent::Late(index, ..) => {
+                let note = format!("the answer arrived after the timeout, at {}", format_seconds(now));
+                self.set_response_note(*index, &note);
+            }
+            TraceEvent::Sync { node, blocks: true } => {
+                self.record_lifecycle(now, *node, Lifecycle::WaitsForSync)
+            }
+            TraceEvent::Synced { node, blocks: true } => {
+                self.record_lifecycle(now, *node, Lifecycle::HasSynced)
+            }
+            TraceEvent::WritesLost(node) => self.record_lifecycle(now, *node, Lifecycle::LosesWrites),
             TraceEvent::FilesLost(node, text) => {
-                record_lifecycle(*node, Lifecycle::LosesWrites);
+                self.record_lifecycle(now, *node, Lifecycle::LosesWrites);
                 let losses = summarize_losses(split_losses(text));
                 self.recording.lost_files.insert(self.recording.lives.len() - 1, losses);
             }
@@ -499,34 +547,16 @@ impl Observer for Recorder {
             TraceEvent::Drop(envelope, cause, message) => {
                 self.record_message(now, *envelope, Some(*cause), *message);
             }
-            TraceEvent::Timer(node, timer) => {
-                if self.recording.firings.len() < self.max_timers {
-                    self.timer_name.clear();
-                    _ = write!(self.timer_name, "{timer:?}");
-                    let name = self.recording.timers.intern(&self.timer_name);
-                    self.recording.firings.push((now, *node, name));
-                }
-                self.current_input = (*node, CurrentInput::Other);
-            }
+            TraceEvent::Timer(node, timer) => self.record_timer(now, *node, *timer),
             TraceEvent::Event(node, event) => self.record_event(now, *node, *event),
             TraceEvent::ChangeLost(node, text) => {
-                let text = format!("loses the unsynced write `{text}`");
-                self.activity.push(now, *node, &text, self.recording.messages.len() as u32)
+                self.record_activity(now, *node, &format!("loses the unsynced write `{text}`"));
             }
-            TraceEvent::Split(node, text) => {
-                self.activity.push(now, *node, text, self.recording.messages.len() as u32)
-            }
-            TraceEvent::File(node, operation) => {
-                self.activity.push(now, *node, &operation.to_string(), self.recording.messages.len() as u32)
-            }
+            TraceEvent::Split(node, text) => self.record_activity(now, *node, text),
+            TraceEvent::File(node, operation) => self.record_activity(now, *node, &operation.to_string()),
             TraceEvent::Wait { node, waiter, awaited, since } => {
                 let text = describe_wait(waiter, awaited, *since);
-                self.activity.push(
-                    now.min(self.recording.ended),
-                    *node,
-                    &text,
-                    self.recording.messages.len() as u32,
-                )
+                self.record_activity(now.min(self.recording.ended), *node, &text);
             }
             TraceEvent::Log(node, text) => {
                 self.logs.push(now, *node, text, self.recording.messages.len() as u32)

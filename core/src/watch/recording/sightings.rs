@@ -24,6 +24,12 @@ struct Sighting {
     evidence: Evidence,
 }
 
+impl Sighting {
+    fn new(since: Time) -> Sighting {
+        Sighting { since, paths: Vec::new(), evidence: Evidence::Sent }
+    }
+}
+
 /// The evidence that a node has a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Evidence {
@@ -53,8 +59,7 @@ impl Sightings {
     /// Records that a value was delivered to a node.
     /// Returns `false` if it arrived at this path before, or if a read already confirmed it.
     pub(super) fn record_delivery(&mut self, now: Time, node: NodeId, value: u32, path: PathHash) -> bool {
-        let new_sighting = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
-        let sighting = self.values_mut(node).entry(value).or_insert_with(new_sighting);
+        let sighting = self.values_mut(node).entry(value).or_insert_with(|| Sighting::new(now));
         let is_new = sighting.evidence == Evidence::Sent && !sighting.paths.contains(&path);
         if is_new {
             sighting.paths.push(path);
@@ -86,9 +91,9 @@ impl Sightings {
         });
 
         for (value, path) in returned {
-            let new_sighting = || Sighting { since: now, paths: Vec::new(), evidence: Evidence::Sent };
-            let sighting = known.entry(*value).or_insert_with(new_sighting);
-            if std::mem::replace(&mut sighting.evidence, Evidence::Shown) == Evidence::Sent {
+            let sighting = known.entry(*value).or_insert_with(|| Sighting::new(now));
+            if sighting.evidence == Evidence::Sent {
+                sighting.evidence = Evidence::Shown;
                 sighting.paths = Vec::new();
                 diff.confirmed.push((*value, *path));
             }

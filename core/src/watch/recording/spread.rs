@@ -72,7 +72,8 @@ impl Spread {
     pub fn with_grace_period(recording: &Recording, members: &Members, grace: Option<Span>) -> Spread {
         let mut values = vec![ValueSpread::default(); recording.values.len()];
         for operation in &recording.operations {
-            let Some(spread) = operation.value.map(|value| &mut values[value as usize]) else { continue };
+            let Some(value) = operation.value else { continue };
+            let spread = &mut values[value as usize];
             spread.asked.get_or_insert(operation.asked);
             if operation.outcome == Outcome::Ok && spread.acknowledged.is_none() {
                 spread.acknowledged = operation.ended;
@@ -105,14 +106,17 @@ fn grace_period(recording: &Recording, members: &Members, values: &[ValueSpread]
     for update in recording.news.iter().filter(|update| update.how.is_new()) {
         let index = update.value as usize;
         counts[index] += 1;
-        if counts[index] == threshold {
-            times.extend(values[index].acknowledged.map(|time| update.at.since(time)));
+        if counts[index] == threshold
+            && let Some(acknowledged) = values[index].acknowledged
+        {
+            times.push(update.at.since(acknowledged));
         }
     }
 
     times.sort_unstable();
     let median = times.get(times.len() / 2).copied().unwrap_or_default();
-    Span::from_millis((median + median).as_millis().next_multiple_of(100)).max(MIN_GRACE_PERIOD)
+    let rounded_millis = (median + median).as_millis().next_multiple_of(100);
+    Span::from_millis(rounded_millis).max(MIN_GRACE_PERIOD)
 }
 
 /// Sets [`ValueSpread::to_all`] for each value, from its first arrival at each node.
@@ -133,9 +137,9 @@ fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [Valu
     }
 
     for (spread, (arrivals, _)) in values.iter_mut().zip(reached) {
-        spread.to_all = arrivals
-            .zip(spread.acknowledged)
-            .and_then(|(arrivals, time)| arrivals.time_to_all(time, members.present_count()));
+        if let (Some(arrivals), Some(acknowledged)) = (arrivals, spread.acknowledged) {
+            spread.to_all = arrivals.time_to_all(acknowledged, members.present_count());
+        }
     }
 }
 
@@ -180,9 +184,11 @@ impl HolderTracker<'_> {
         }
 
         for (index, value) in values.iter().enumerate() {
-            let overdue_at =
-                value.acknowledged.map(|time| time + grace).filter(|time| *time <= recording.ended);
-            changes.extend(overdue_at.map(|time| (time, PendingChange::BecomesOverdue(index))));
+            let Some(acknowledged) = value.acknowledged else { continue };
+            let overdue_at = acknowledged + grace;
+            if overdue_at <= recording.ended {
+                changes.push((overdue_at, PendingChange::BecomesOverdue(index)));
+            }
         }
 
         changes.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
@@ -202,8 +208,11 @@ impl HolderTracker<'_> {
     /// Replays all arrivals and losses of values.
     /// Fills in the holder counts of each value, `missing` and `stale`.
     fn replay(&mut self, recording: &Recording) {
-        let changes_holders = |kind: UpdateKind| kind.is_new() || kind == UpdateKind::Gone;
-        for update in recording.news.iter().filter(|update| changes_holders(update.how)) {
+        for update in &recording.news {
+            if !update.how.is_new() && update.how != UpdateKind::Gone {
+                continue;
+            }
+
             self.apply_changes_until(update.at);
             let index = update.value as usize;
             if update.how == UpdateKind::Gone {
@@ -272,7 +281,8 @@ impl HolderTracker<'_> {
         }
 
         value.is_forgiven = true;
-        if std::mem::replace(&mut self.is_overdue[index], false) {
+        if self.is_overdue[index] {
+            self.is_overdue[index] = false;
             let members = self.members;
             for node in members.iter() {
                 self.remove_missing(time, node);
@@ -320,5 +330,5 @@ fn push_step<N>(steps: &mut Vec<(Time, N)>, time: Time, value: N) {
 /// Returns the value of a step function at a time.
 pub fn at_instant<N: Copy + Default>(steps: &[(Time, N)], time: Time) -> N {
     let next = steps.partition_point(|(from, _)| *from <= time);
-    next.checked_sub(1).map_or(N::default(), |last| steps[last].1)
+    steps[..next].last().map_or(N::default(), |(_, value)| *value)
 }

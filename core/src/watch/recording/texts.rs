@@ -18,13 +18,22 @@ const MAX_NAME_CHARS: usize = 40;
 impl Names {
     /// Interns a name and returns its index. Once the table is full, all new names share the entry "other".
     pub fn intern(&mut self, name: &str) -> u16 {
-        let index = match self.0.get_index_of(name) {
-            Some(index) => index,
-            None if self.0.len() < MAX_INTERNED_NAMES => {
-                self.0.insert_full(truncate_chars(&printable(name), MAX_NAME_CHARS).into_owned()).0
-            }
-            None => self.0.get_index_of("other").unwrap_or_else(|| self.0.insert_full("other".into()).0),
-        };
+        if let Some(index) = self.0.get_index_of(name) {
+            return index as u16;
+        }
+
+        if self.0.len() < MAX_INTERNED_NAMES {
+            self.insert(truncate_chars(&printable(name), MAX_NAME_CHARS).into_owned())
+        } else if let Some(index) = self.0.get_index_of("other") {
+            index as u16
+        } else {
+            self.insert("other".to_owned())
+        }
+    }
+
+    /// Adds a name unless the table has it, and returns its index.
+    fn insert(&mut self, name: String) -> u16 {
+        let (index, _) = self.0.insert_full(name);
         index as u16
     }
 
@@ -35,7 +44,7 @@ impl Names {
     pub fn intern_bounded(&mut self, max_names: usize, name: &str, fallback: &str) -> u16 {
         let name = truncate_chars(&printable(name), MAX_NAME_CHARS).into_owned();
         let is_full = self.0.len() >= max_names && !self.0.contains(&name);
-        self.0.insert_full(if is_full { printable(fallback) } else { name }).0 as u16
+        self.insert(if is_full { printable(fallback) } else { name })
     }
 
     crate::former_name!(place_among => intern_bounded(self: &mut Self, max_names: usize, name: &str, fallback: &str) -> u16);
@@ -66,7 +75,7 @@ impl Texts {
     /// Returns whether message `index` directly follows the stored bodies and memory is left.
     /// The first body always fits.
     pub(super) fn has_room(&self, index: usize) -> bool {
-        self.count == 0 || self.lines.len() < MAX_STORED_BYTES && index == self.first + self.count
+        self.count == 0 || (self.lines.len() < MAX_STORED_BYTES && index == self.first + self.count)
     }
 
     /// Appends the body of message `index` as one truncated line, if there is [room](Texts::has_room).
@@ -94,8 +103,10 @@ pub(super) fn truncate(text: &str) -> Box<str> {
 /// Returns the type of a message body, or "message" if it has none.
 pub fn body_type(body: &str) -> Cow<'_, str> {
     // Fast path without a JSON parser: rumormill's own serializer writes `type` as the first key.
-    let leading_tag = body.strip_prefix("{\"type\": \"").and_then(|rest| rest.split_once('"'));
-    if let Some((tag, _)) = leading_tag.filter(|(tag, _)| !tag.contains('\\')) {
+    if let Some(rest) = body.strip_prefix("{\"type\": \"")
+        && let Some((tag, _)) = rest.split_once('"')
+        && !tag.contains('\\')
+    {
         return Cow::Borrowed(tag);
     }
 

@@ -68,6 +68,16 @@ impl ValuePaths {
         matches
     }
 
+    /// Scores a match at a path by how late the value was sent, once there are enough values to tell.
+    fn score_recency(&mut self, path: PathHash, value: u32, values: &ValueTable) {
+        let newest = values.count() as u64 - 1;
+        if newest >= MIN_VALUES_TO_SAMPLE {
+            let (count, sum) = self.recency.entry(path).or_default();
+            *count += 1;
+            *sum += 100 * u64::from(value) / newest;
+        }
+    }
+
     /// Recursively adds the known values in `json` to `matches` and scores their recency.
     /// Rejects paths that hold other non-null scalars.
     fn scan(
@@ -83,12 +93,7 @@ impl ValuePaths {
         }
         if let Some(value) = Value::parse(json).ok().and_then(|value| values.find(&value)) {
             matches.entry(value).or_insert(path);
-            let newest = values.count() as u64 - 1;
-            if newest >= MIN_VALUES_TO_SAMPLE {
-                let (count, sum) = self.recency.entry(path).or_default();
-                *count += 1;
-                *sum += 100 * u64::from(value) / newest;
-            }
+            self.score_recency(path, value, values);
         } else if json.starts_with('[') {
             let items = serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
             for item in &items {

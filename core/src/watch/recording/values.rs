@@ -51,10 +51,13 @@ pub(super) fn decode_event(event: &dyn Payload) -> Option<NodeEvent> {
 
     let body = event.body();
     let tag = body_type(&body);
-    let delivery = decode::<deliveries::Event>(&tag, &body).map(NodeEvent::from);
-    let members = || decode::<membership::Event>(&tag, &body).map(NodeEvent::Membership);
-    let counters = || decode::<counter::Event>(&tag, &body).map(NodeEvent::from);
-    delivery.or_else(|_| members()).or_else(|_| counters()).ok()
+    if let Ok(event) = decode::<deliveries::Event>(&tag, &body) {
+        return Some(event.into());
+    }
+    if let Ok(event) = decode::<membership::Event>(&tag, &body) {
+        return Some(NodeEvent::Membership(event));
+    }
+    decode::<counter::Event>(&tag, &body).ok().map(NodeEvent::from)
 }
 
 impl From<deliveries::Event> for NodeEvent {
@@ -124,11 +127,13 @@ impl ValueTable {
 
     /// Returns the index of a value, and adds the value to the table if it is new.
     pub(super) fn intern(&mut self, value: &Value) -> u32 {
-        self.find(value).unwrap_or_else(|| {
-            let index = self.add(&value.text());
-            self.by_value.insert(value.clone(), index);
-            index
-        })
+        if let Some(index) = self.find(value) {
+            return index;
+        }
+
+        let index = self.add(&value.text());
+        self.by_value.insert(value.clone(), index);
+        index
     }
 
     pub(super) fn find(&self, value: &Value) -> Option<u32> {
@@ -140,9 +145,15 @@ impl ValueTable {
     pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
         let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
-        let (Some((_, item)), None) = (data_fields.next(), data_fields.next()) else { return None };
+        let (_, item) = data_fields.next()?;
+        if data_fields.next().is_some() {
+            return None;
+        }
+
         let value = Value::parse(item.get()).ok()?;
-        self.repeated_requests += usize::from(self.find(&value).is_some());
+        if self.find(&value).is_some() {
+            self.repeated_requests += 1;
+        }
         Some(self.intern(&value))
     }
 

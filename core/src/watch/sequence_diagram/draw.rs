@@ -32,8 +32,11 @@ enum Ink {
 
 impl Colour {
     fn paint(self, ink: Ink, text: &str) -> String {
+        if self == Colour::Plain || text.trim().is_empty() {
+            return text.to_owned();
+        }
+
         let code = match ink {
-            _ if self == Colour::Plain || text.trim().is_empty() => return text.to_owned(),
             Ink::Plain => return text.to_owned(),
             Ink::Dim => 2,
             Ink::Red => 31,
@@ -64,7 +67,10 @@ pub(super) fn draw(selection: &Selection, style: DiagramStyle) -> Vec<String> {
 
     let width = style.width.max(MIN_WIDTH);
     let layout = Layout::new(selection, style, width);
-    let mut lines: Vec<_> = layout.header(style.lines >= MIN_LINES_FOR_FOOTER).into_iter().collect();
+    let mut lines = Vec::new();
+    if let Some(header) = layout.header(style.lines >= MIN_LINES_FOR_FOOTER) {
+        lines.push(header);
+    }
     for index in 0..selection.rows.len() {
         lines.extend(layout.row(index));
     }
@@ -78,45 +84,77 @@ pub(super) fn draw(selection: &Selection, style: DiagramStyle) -> Vec<String> {
     lines
 }
 
+/// Returns the columns of `room` that remain for the text if the lanes are `pitch` apart.
+fn text_width_at(selection: &Selection, room: usize, pitch: usize) -> usize {
+    let last_lane = selection.lanes.len().saturating_sub(1);
+    room.saturating_sub(column_of(selection, last_lane, pitch) + 1 + MARGIN)
+}
+
+/// Returns the distance between lanes at which each arrow can carry its label, or `None` if there is none.
+fn pitch_for_labels(selection: &Selection, room: usize) -> Option<usize> {
+    /// Columns for the ends of an arrow, and for some line on both sides of its label.
+    const LABEL_PADDING: usize = 6;
+    if selection.has_clients {
+        return None;
+    }
+
+    let mut widest_on_arrow = 0;
+    let mut widest_beside = 0;
+    for row in &selection.rows {
+        let label = row.label.to_string();
+        let mut width_beside = width_of(&row.suffix()) + width_of(&row.ending());
+        if let Shape::Arrows(arrows) = &row.shape {
+            let is_one_arrow = arrows.len() == 1 && arrows[0].src != arrows[0].dst;
+            if !is_one_arrow || !label.is_ascii() {
+                return None;
+            }
+            widest_on_arrow = widest_on_arrow.max(width_of(&label));
+        } else {
+            width_beside += width_of(&label);
+        }
+        widest_beside = widest_beside.max(width_beside);
+    }
+
+    let pitch = widest_on_arrow + LABEL_PADDING;
+    let fits = pitch <= MAX_LABELLED_LANE
+        && text_width_at(selection, room, pitch) >= widest_beside.max(MIN_TEXT_WIDTH);
+    if widest_on_arrow > 0 && fits { Some(pitch) } else { None }
+}
+
+/// Returns the widest distance between lanes at which no row wraps, or else the narrowest one.
+fn pitch_without_labels(selection: &Selection, room: usize) -> usize {
+    let needed = selection.rows.iter().map(|row| width_of(&row.to_string())).max().unwrap_or(0);
+    (NARROW_LANE..=WIDE_LANE)
+        .rfind(|pitch| text_width_at(selection, room, *pitch) >= needed)
+        .unwrap_or(NARROW_LANE)
+}
+
+fn ink_of(row: &Row) -> Ink {
+    if row.is_offending || row.is_fatal_line {
+        return Ink::Red;
+    }
+    match &row.shape {
+        Shape::Arrows(arrows) if arrows.iter().all(|arrow| arrow.is_dropped) => Ink::Red,
+        Shape::Fault | Shape::Marks(Mark::Becomes(_), _) => Ink::Yellow,
+        Shape::Gap => Ink::Dim,
+        Shape::Arrows(_) | Shape::Marks(..) => Ink::Plain,
+    }
+}
+
 impl<'a> Layout<'a> {
     fn new(selection: &'a Selection, style: DiagramStyle, width: usize) -> Layout<'a> {
-        let Selection { lanes, rows, .. } = selection;
-        let time_width = (MARGIN + rows.iter().map(|row| row.time.len()).max().unwrap_or(0)).min(width / 2);
+        let longest_time = selection.rows.iter().map(|row| row.time.len()).max().unwrap_or(0);
+        let time_width = (MARGIN + longest_time).min(width / 2);
         let room = width - time_width - MARGIN;
-        let text_width = |pitch: usize| {
-            room.saturating_sub(column_of(selection, lanes.len().saturating_sub(1), pitch) + 1 + MARGIN)
-        };
 
-        let widest = |width: &dyn Fn(&Row) -> usize| rows.iter().map(width).max().unwrap_or(0);
-        let label_width = |row: &Row| width_of(&row.label.to_string());
-        let has_one_arrow = |row: &Row| matches!(&row.shape, Shape::Arrows(arrows) if arrows.len() == 1 && arrows[0].src != arrows[0].dst);
-        let on_arrows = widest(&|row| if has_one_arrow(row) { label_width(row) } else { 0 });
-        let beside = widest(&|row| {
-            width_of(&row.suffix())
-                + width_of(&row.ending())
-                + if has_one_arrow(row) { 0 } else { label_width(row) }
-        });
+        let labelled_pitch = pitch_for_labels(selection, room);
+        let labels_arrows = labelled_pitch.is_some();
+        let pitch = labelled_pitch.unwrap_or_else(|| pitch_without_labels(selection, room));
+        let width_beside_lanes = text_width_at(selection, room, pitch);
+        let has_lanes = !selection.lanes.is_empty() && width_beside_lanes >= MIN_TEXT_WIDTH;
+        let (pitch, text_width) = if has_lanes { (Some(pitch), width_beside_lanes) } else { (None, room) };
 
-        let is_plain = |row: &Row| {
-            has_one_arrow(row) == matches!(row.shape, Shape::Arrows(_))
-                && (!has_one_arrow(row) || row.label.to_string().is_ascii())
-        };
-
-        let labelled = on_arrows + 6;
-        let labels_arrows = on_arrows > 0
-            && !selection.has_clients
-            && labelled <= MAX_LABELLED_LANE
-            && text_width(labelled) >= beside.max(MIN_TEXT_WIDTH)
-            && rows.iter().all(is_plain);
-
-        let needed = widest(&|row| width_of(&row.to_string()));
-        let pitch = match (NARROW_LANE..=WIDE_LANE).rev().find(|pitch| text_width(*pitch) >= needed) {
-            _ if labels_arrows => labelled,
-            Some(pitch) => pitch,
-            None => NARROW_LANE,
-        };
-        let pitch = Some(pitch).filter(|pitch| !lanes.is_empty() && text_width(*pitch) >= MIN_TEXT_WIDTH);
-        let text_width = pitch.map_or(room, text_width);
+        // The shorter and wider the diagram, the fewer lines a row may wrap into.
         let row_lines = match style.lines {
             ..MIN_LINES_FOR_FOOTER if text_width >= 60 => 1,
             ..30 if text_width >= 50 => 2,
@@ -132,8 +170,10 @@ impl<'a> Layout<'a> {
         let pitch = self.pitch?;
         let Selection { names, rows, .. } = self.selection;
         let last_width = names.last().map_or(0, |name| pitch.max(name.len() + 1));
-        let names: String = names.iter().map(|name| format!("{name:<0$} ", pitch - 1)).collect();
-        let mut line = format!("{:1$}{2}", "", self.time_width + MARGIN, names.trim_end());
+        let name_width = pitch - 1;
+        let names: String = names.iter().map(|name| format!("{name:<name_width$} ")).collect();
+        let mut line = " ".repeat(self.time_width + MARGIN) + names.trim_end();
+
         let has_logs = rows.iter().any(|row| matches!(row.shape, Shape::Marks(Mark::Log, _)));
         let legend =
             if self.selection.has_clients { "  ▪ log" } else { "  ● client's request  ▪ node's log" };
@@ -155,54 +195,66 @@ impl<'a> Layout<'a> {
         let label = shortened_label(&self.selection.rows, index, room);
         let is_on_arrow = self.labels_arrows && matches!(row.shape, Shape::Arrows(_));
         let text = if is_on_arrow { row.remark.clone() } else { format!("{prefix}{label}{suffix}") };
-        let ink = match &row.shape {
-            _ if row.is_offending || row.is_fatal_line => Ink::Red,
-            Shape::Arrows(arrows) if arrows.iter().all(|arrow| arrow.is_dropped) => Ink::Red,
-            Shape::Fault | Shape::Marks(Mark::Becomes(_), _) => Ink::Yellow,
-            Shape::Gap => Ink::Dim,
-            Shape::Arrows(_) | Shape::Marks(..) => Ink::Plain,
-        };
-
-        // Further lines are indented, so that they do not look like rows.
-        let mut texts = if width_of(&text) <= self.text_width {
-            vec![text]
-        } else {
-            // The row of a crash may say what was lost.
-            let is_crash = matches!(row.shape, Shape::Marks(Mark::Becomes(LaneState::Down), _));
-            let is_beside_calls = self.selection.has_clients && matches!(row.shape, Shape::Marks(..));
-            let lines = if is_beside_calls { self.row_lines.min(3) } else { self.row_lines };
-            wrap(&text, self.text_width - MARGIN, lines + usize::from(row.is_offending || is_crash))
-        };
-
+        let mut texts = self.wrap_text(row, text);
         self.add_change(&mut texts, row);
+
         let mut lines = Vec::new();
         for (number, text) in texts.iter().enumerate() {
+            // Further lines are indented, so that they do not look like rows.
             let (time, indent) = if number == 0 { (&*row.time, 0) } else { ("", MARGIN) };
             let time = self.colour.paint(Ink::Dim, &format!("{time:>0$.0$}", self.time_width));
-            let lanes = self.pitch.map_or_else(String::new, |pitch| {
+
+            let mut lanes = String::new();
+            if let Some(pitch) = self.pitch {
                 let mut cells = self.lane_cells(row, pitch);
                 if number == 0 {
                     self.draw_shape(&mut cells, row, pitch, if is_on_arrow { &label } else { "" });
                 }
+                lanes = self.paint_cells(&cells) + &" ".repeat(MARGIN);
+            }
 
-                let paint = |cell: &char| {
-                    self.colour.paint(if *cell == '╳' { Ink::Red } else { Ink::Plain }, &cell.to_string())
-                };
-                cells.iter().map(paint).collect::<String>() + &" ".repeat(MARGIN)
-            });
-
-            let line = format!("{time}{:MARGIN$}{lanes}{:indent$}{}", "", "", self.colour.paint(ink, text));
+            let text = self.colour.paint(ink_of(row), text);
+            let line = format!("{time}{:MARGIN$}{lanes}{:indent$}{text}", "", "");
             lines.push(line.trim_end().to_owned());
         }
         lines
     }
 
+    /// Breaks the text of a row into as many lines as the row may have.
+    fn wrap_text(&self, row: &Row, text: String) -> Vec<String> {
+        if width_of(&text) <= self.text_width {
+            return vec![text];
+        }
+
+        let is_beside_calls = self.selection.has_clients && matches!(row.shape, Shape::Marks(..));
+        let mut max_lines = if is_beside_calls { self.row_lines.min(3) } else { self.row_lines };
+        // The row of a crash may say what was lost.
+        let is_crash = matches!(row.shape, Shape::Marks(Mark::Becomes(LaneState::Down), _));
+        if row.is_offending || is_crash {
+            max_lines += 1;
+        }
+        wrap(&text, self.text_width - MARGIN, max_lines)
+    }
+
+    /// Joins the cells of the lanes. The crosses of dropped messages are red.
+    fn paint_cells(&self, cells: &[char]) -> String {
+        let mut text = String::new();
+        for &cell in cells {
+            let ink = if cell == '╳' { Ink::Red } else { Ink::Plain };
+            text += &self.colour.paint(ink, &cell.to_string());
+        }
+        text
+    }
+
     /// Adds what a row has changed to the last of its lines, or else below it.
     fn add_change(&self, texts: &mut Vec<String>, row: &Row) {
         let ending = row.ending();
+        if ending.is_empty() {
+            return;
+        }
+
         let indent = if texts.len() > 1 { MARGIN } else { 0 };
         match texts.last_mut() {
-            _ if ending.is_empty() => {}
             Some(last) if indent + width_of(last) + width_of(&ending) <= self.text_width => {
                 *last = format!("{last}{ending}").trim_start().to_owned();
             }
@@ -224,35 +276,45 @@ impl<'a> Layout<'a> {
     }
 
     fn draw_shape(&self, cells: &mut [char], row: &Row, pitch: usize, label: &str) {
-        let column = |node: NodeId| column_of(self.selection, self.selection.lane_of(node), pitch);
         match &row.shape {
             Shape::Fault | Shape::Gap => {}
             Shape::Marks(mark, nodes) => {
                 for node in nodes {
-                    cells[column(*node)] = symbol(*mark);
+                    cells[self.column(*node, pitch)] = symbol(*mark);
                 }
             }
-            Shape::Arrows(arrows) => {
-                let ends = |arrow: &Arrow| (column(arrow.src), column(arrow.dst));
-                for (from, to) in arrows.iter().map(ends).filter(|(from, to)| from != to) {
-                    cells[from.min(to) + 1..from.max(to)].fill('─');
-                }
+            Shape::Arrows(arrows) => self.draw_arrows(cells, arrows, pitch, label),
+        }
+    }
 
-                for arrow in arrows {
-                    draw_ends(cells, ends(arrow), arrow.is_dropped);
-                }
-
-                if let [arrow] = arrows[..]
-                    && !label.is_empty()
-                {
-                    let (from, to) = ends(&arrow);
-                    let start = from.min(to) + (from.abs_diff(to) + 1 - label.len()) / 2;
-                    for (cell, letter) in cells[start..].iter_mut().zip(label.chars()) {
-                        *cell = letter;
-                    }
-                }
+    /// Draws the lines of arrows, then their ends, and then the label in the middle of a single arrow.
+    fn draw_arrows(&self, cells: &mut [char], arrows: &[Arrow], pitch: usize, label: &str) {
+        let ends: Vec<(usize, usize)> = arrows
+            .iter()
+            .map(|arrow| (self.column(arrow.src, pitch), self.column(arrow.dst, pitch)))
+            .collect();
+        for &(from, to) in &ends {
+            if from != to {
+                cells[from.min(to) + 1..from.max(to)].fill('─');
             }
         }
+
+        for (arrow, &columns) in arrows.iter().zip(&ends) {
+            draw_ends(cells, columns, arrow.is_dropped);
+        }
+
+        if let [(from, to)] = ends[..]
+            && !label.is_empty()
+        {
+            let start = from.min(to) + (from.abs_diff(to) + 1 - label.len()) / 2;
+            for (cell, letter) in cells[start..].iter_mut().zip(label.chars()) {
+                *cell = letter;
+            }
+        }
+    }
+
+    fn column(&self, node: NodeId, pitch: usize) -> usize {
+        column_of(self.selection, self.selection.lane_of(node), pitch)
     }
 }
 
@@ -275,7 +337,8 @@ fn draw_ends(cells: &mut [char], (from, to): (usize, usize), is_dropped: bool) {
         (_, false) => '┤',
     };
 
-    cells[if is_rightwards { to - 1 } else { to + 1 }] = match (is_dropped, is_rightwards) {
+    let head = if is_rightwards { to - 1 } else { to + 1 };
+    cells[head] = match (is_dropped, is_rightwards) {
         (true, _) => '╳',
         (false, true) => '▶',
         (false, false) => '◀',
@@ -301,25 +364,24 @@ pub const fn symbol(mark: Mark) -> char {
 
 /// Returns what replaces the lanes in front of a row's text, such as "n0 → n1: ".
 fn name_nodes(selection: &Selection, shape: &Shape) -> String {
-    let names = |mut nodes: Vec<NodeId>| {
-        nodes.sort_unstable();
-        nodes.dedup();
-        if selection.has_clients {
-            return nodes
-                .iter()
-                .map(|node| &*selection.names[selection.lane_of(*node)])
-                .collect::<Vec<_>>()
-                .join(", ");
-        }
-
-        NodeSet::from_nodes(nodes).to_string()
-    };
     match shape {
         Shape::Fault | Shape::Gap | Shape::Marks(Mark::Becomes(_), _) => String::new(),
-        Shape::Marks(mark, nodes) => format!("{} {} ", names(nodes.clone()), symbol(*mark)),
+        Shape::Marks(mark, nodes) => format!("{} {} ", join_names(selection, nodes.clone()), symbol(*mark)),
         Shape::Arrows(arrows) => {
             let (senders, receivers) = arrows.iter().map(|arrow| (arrow.src, arrow.dst)).unzip();
-            format!("{} → {}: ", names(senders), names(receivers))
+            format!("{} → {}: ", join_names(selection, senders), join_names(selection, receivers))
         }
     }
+}
+
+/// Lists nodes in order, each once.
+fn join_names(selection: &Selection, mut nodes: Vec<NodeId>) -> String {
+    nodes.sort_unstable();
+    nodes.dedup();
+    if !selection.has_clients {
+        return NodeSet::from_nodes(nodes).to_string();
+    }
+
+    let names: Vec<&str> = nodes.iter().map(|node| &*selection.names[selection.lane_of(*node)]).collect();
+    names.join(", ")
 }

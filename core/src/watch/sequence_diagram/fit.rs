@@ -16,18 +16,18 @@ pub(super) fn width_of(text: &str) -> usize {
 /// into.
 pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> String {
     let Row { label, shape, .. } = &rows[index];
-    let is_same_type = |row: &&Row| matches!(row.shape, Shape::Arrows(_)) && row.label.head == label.head;
     let text = label.to_string();
-    if width_of(&text) <= width
-        || !matches!(shape, Shape::Arrows(_))
-        || !rows[..index].iter().any(|row| is_same_type(&row))
-    {
+    if width_of(&text) <= width || !matches!(shape, Shape::Arrows(_)) {
         return text;
     }
 
-    let varies =
-        |field: &&String| rows.iter().filter(is_same_type).any(|row| !row.label.fields.contains(field));
-    let mut fields: Vec<String> = label.fields.iter().filter(varies).cloned().collect();
+    let is_same_type = |row: &Row| matches!(row.shape, Shape::Arrows(_)) && row.label.head == label.head;
+    if !rows[..index].iter().any(is_same_type) {
+        return text;
+    }
+
+    let mut fields = label.fields.clone();
+    fields.retain(|field| rows.iter().any(|row| is_same_type(row) && !row.label.fields.contains(field)));
     if fields.len() < label.fields.len() {
         fields.push(if fields.is_empty() { "as above" } else { "the rest as above" }.to_owned());
     }
@@ -43,33 +43,55 @@ pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
     let mut rest = text;
     while width_of(rest) > width {
         if lines.len() + 1 >= max_lines {
-            let start = if lines.is_empty() { &rest[..fitting_start(rest, width / 2)] } else { "" };
-            let end = fitting_end(rest, width.saturating_sub(width_of(start) + 2));
-
-            // Whole words are kept, unless that wastes half of the room.
-            let start = start
-                .rfind(' ')
-                .filter(|space| 2 * space > start.len())
-                .map_or(start, |space| &start[..=space]);
-
-            let end = &rest[end..];
-            let end = end.find(' ').filter(|space| 2 * space < end.len()).map_or(end, |space| &end[space..]);
-            lines.push(format!("{start}..{end}"));
+            let start_len = if lines.is_empty() { fitting_start(rest, width / 2) } else { 0 };
+            lines.push(elide_middle(rest, start_len, width));
             return lines;
         }
 
-        let limit = fitting_start(rest, width);
-        // A long word is broken rather than leaving half of a line empty, but not at its comma.
-        let is_late = |offset: &usize| *offset > limit / 2 || rest[limit..].starts_with(',');
-        let after_field =
-            rest[..limit].rfind(", ").map(|offset| offset + 1).filter(|offset| 4 * offset > 3 * limit);
-        let end = after_field.or(rest[..limit].rfind(' ').filter(is_late)).unwrap_or(limit);
+        let end = find_line_break(rest, width);
         lines.push(rest[..end].trim_end().to_owned());
         rest = rest[end..].trim_start();
     }
 
     lines.push(rest.to_owned());
     lines
+}
+
+/// Returns at most `start_len` bytes from the start of a text, "..", and as much of its end as fits.
+fn elide_middle(text: &str, start_len: usize, width: usize) -> String {
+    let mut start = &text[..start_len];
+    let end_width = width.saturating_sub(width_of(start) + "..".len());
+    let mut end = &text[fitting_end(text, end_width)..];
+
+    // Whole words are kept, unless that wastes half of the room.
+    if let Some(space) = start.rfind(' ')
+        && 2 * space > start.len()
+    {
+        start = &start[..=space];
+    }
+    if let Some(space) = end.find(' ')
+        && 2 * space < end.len()
+    {
+        end = &end[space..];
+    }
+    format!("{start}..{end}")
+}
+
+/// Returns the offset at which the first line ends: after a field in its last quarter, or else after a word.
+fn find_line_break(text: &str, width: usize) -> usize {
+    let limit = fitting_start(text, width);
+    let (line, overflow) = text.split_at(limit);
+    if let Some(comma) = line.rfind(", ")
+        && 4 * (comma + 1) > 3 * limit
+    {
+        return comma + 1;
+    }
+
+    // A long word is broken rather than leaving half of a line empty, but not at its comma.
+    match line.rfind(' ') {
+        Some(space) if space > limit / 2 || overflow.starts_with(',') => space,
+        Some(_) | None => limit,
+    }
 }
 
 /// Returns the most characters that a line takes.

@@ -42,7 +42,8 @@ pub fn draw_diagram(timeline: &Timeline, focus: &Focus, style: DiagramStyle) -> 
 
 fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> String {
     let has_footer = style.lines >= MIN_LINES_FOR_FOOTER;
-    let mut max_rows = style.lines.saturating_sub(1 + usize::from(has_footer));
+    let header_and_footer_lines = if has_footer { 2 } else { 1 };
+    let mut max_rows = style.lines.saturating_sub(header_and_footer_lines);
 
     // Rows that wrap take the room of others.
     loop {

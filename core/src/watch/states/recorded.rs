@@ -80,7 +80,8 @@ impl RecordedStates {
     /// Returns the first and the last time at which the state of each node is known, in a run that ends at
     /// `end`.
     pub fn period(&self, end: Time) -> [Time; 2] {
-        [self.earlier.values().map(|state| state.at).max().unwrap_or(Time::ZERO), self.cut_at.unwrap_or(end)]
+        let first = self.earlier.values().map(|state| state.at).max().unwrap_or(Time::ZERO);
+        [first, self.cut_at.unwrap_or(end)]
     }
 }
 

@@ -10,12 +10,11 @@ use crate::watch::trace::{CHANGE_LOST, DROP_ANSWER, FILE, LOG, PACKET, SPLIT, WA
 /// If either line is in trace format 1, the fields `changes` and `what` are ignored, because that format
 /// lacks them.
 pub fn is_same_event(a: &str, b: &str) -> bool {
-    let parse = |line: &str| serde_json::from_str::<Map<String, Json>>(line).ok();
     if a == b {
         return true;
     }
 
-    let (Some(mut a), Some(mut b)) = (parse(a), parse(b)) else { return false };
+    let (Some(mut a), Some(mut b)) = (parse_object(a), parse_object(b)) else { return false };
     let a_is_v1 = rename_fields_of_format_1(&mut a);
     let b_is_v1 = rename_fields_of_format_1(&mut b);
     if a_is_v1 || b_is_v1 {
@@ -33,13 +32,18 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
     a == b
 }
 
+fn parse_object(line: &str) -> Option<Map<String, Json>> {
+    serde_json::from_str(line).ok()
+}
+
 /// Returns whether the line is an [annotation](crate::sim::TraceEvent::is_annotation).
 /// Runs are compared without such lines.
 pub fn is_annotation(line: &str) -> bool {
-    let has_kind = |kind| serde_json::from_str::<TraceLine<'_>>(line).is_ok_and(|line| line.kind == kind);
-    [LOG, FILE, WAIT, PACKET, CHANGE_LOST, SPLIT]
-        .into_iter()
-        .any(|kind| line.contains(kind) && has_kind(kind))
+    const KINDS: [&str; 6] = [LOG, FILE, WAIT, PACKET, CHANGE_LOST, SPLIT];
+
+    // Searching is much faster than parsing, and rules out most lines.
+    KINDS.iter().any(|kind| line.contains(kind))
+        && serde_json::from_str::<TraceLine<'_>>(line).is_ok_and(|parsed| KINDS.contains(&&*parsed.kind))
 }
 
 /// Returns whether the line has a kind of event that the given [engine](crate::sim::ENGINE) version did not

@@ -84,9 +84,11 @@ impl TraceLine<'_> {
     /// Format 1 does not record whether a request is a write, so all requests except `read` are taken for
     /// writes.
     pub(super) fn migrate_from_1(&mut self) {
-        for word in [Some(&mut self.kind), self.drop_cause.as_mut()].into_iter().flatten() {
-            *word = word.replace('-', "_").into();
+        self.kind = self.kind.replace('-', "_").into();
+        if let Some(cause) = &mut self.drop_cause {
+            *cause = cause.replace('-', "_").into();
         }
+
         if self.kind == "invoke" {
             #[derive(Deserialize)]
             struct Request<'a> {
@@ -106,19 +108,49 @@ impl TraceLine<'_> {
             }
         }
 
-        let deviation_error =
-            self.deviation.as_ref().and_then(|deviation| deviation.validation_error(members));
-        if let Some((_, text)) = deviation_error {
+        if let Some(deviation) = &self.deviation
+            && let Some((_, text)) = deviation.validation_error(members)
+        {
             return Err(text);
         }
 
-        match &self.fault {
-            Some(Fault { fault: FaultKind::Partition(Partition::Drawn(_)), .. }) => {
-                Err("the partition does not say which nodes were separated".to_owned())
-            }
-            Some(fault) => fault.validation_error(members).map_or(Ok(()), |(_, text)| Err(text)),
+        let Some(fault) = &self.fault else { return Ok(()) };
+        if matches!(fault.fault, FaultKind::Partition(Partition::Drawn(_))) {
+            return Err("the partition does not say which nodes were separated".to_owned());
+        }
+        match fault.validation_error(members) {
+            Some((_, text)) => Err(text),
             None => Ok(()),
         }
+    }
+
+    fn node(&self) -> Option<NodeId> {
+        parse_node(self.node.as_deref()?)
+    }
+
+    fn envelope(&self) -> Option<Envelope> {
+        let src = parse_node(self.src.as_deref()?)?;
+        let dst = parse_node(self.dst.as_deref()?)?;
+        Some(Envelope { src, dst, sent: Time::from_nanos(self.sent_ns?) })
+    }
+
+    /// Returns the operation, the client and the node of a line that goes from a client to a node.
+    fn request_ids(&self) -> Option<(usize, ClientId, NodeId)> {
+        Some((self.operation?, parse_client(self.src.as_deref()?)?, parse_node(self.dst.as_deref()?)?))
+    }
+
+    /// Returns the operation, the client and the node of a line that goes from a node to a client.
+    fn response_ids(&self) -> Option<(usize, ClientId, NodeId)> {
+        Some((self.operation?, parse_client(self.dst.as_deref()?)?, parse_node(self.src.as_deref()?)?))
+    }
+
+    fn file_operation(&self) -> Option<FileOperation> {
+        let call = FileCall::from_id(self.call.as_deref()?)?;
+        let mut operation = FileOperation::new(call, log_line::clean(self.path.as_deref()?));
+        operation.new_path = self.new_path.as_deref().map(log_line::clean);
+        operation.bytes = self.bytes;
+        operation.error = self.error.as_deref().map(log_line::clean);
+        Some(operation)
     }
 
     /// Passes the event of this line to the observer.
@@ -128,18 +160,8 @@ impl TraceLine<'_> {
         let src = self.src.as_deref();
         let dst = self.dst.as_deref();
         let drop_cause = self.drop_cause.as_deref();
-        let node = || parse_node(self.node.as_deref()?);
-        let request_ids = || Some((self.operation?, parse_client(src?)?, parse_node(dst?)?));
-        let response_ids = || Some((self.operation?, parse_client(dst?)?, parse_node(src?)?));
-        let body = self.body.map(|body| TracePayload(body.get()));
-        let body = || body.as_ref().map(|body| body as &dyn Payload);
-        let envelope = || {
-            let sent = Time::from_nanos(self.sent_ns?);
-            Some(Envelope { src: parse_node(src?)?, dst: parse_node(dst?)?, sent })
-        };
-
-        let from_ids =
-            |variant: fn(_, _, _) -> _, (operation, client, node)| variant(operation, client, node);
+        let payload = self.body.map(|body| TracePayload(body.get()));
+        let body = payload.as_ref().map(|payload| payload as &dyn Payload);
 
         // Declared here because the event borrows from them.
         let (rejection, unsent, timer, log_text, file_operation, waiter, awaited);
@@ -147,91 +169,99 @@ impl TraceLine<'_> {
             "deviation" => TraceEvent::Deviates(self.deviation_index?, self.deviation.as_ref()?),
             "fault_begins" => TraceEvent::FaultBegins(self.fault_index?, self.fault.as_ref()?),
             "fault_ends" => TraceEvent::FaultEnds(self.fault_index?, self.fault.as_ref()?),
-            "start" => TraceEvent::Start(node()?, self.incarnation?),
-            "crash" => TraceEvent::Crash(node()?),
-            "wipe" => TraceEvent::Wipe(node()?),
-            "pause" => TraceEvent::Pause(node()?),
-            "resume" if self.down => TraceEvent::PauseEnds(node()?),
-            "resume" => TraceEvent::Resume(node()?),
+            "start" => TraceEvent::Start(self.node()?, self.incarnation?),
+            "crash" => TraceEvent::Crash(self.node()?),
+            "wipe" => TraceEvent::Wipe(self.node()?),
+            "pause" => TraceEvent::Pause(self.node()?),
+            "resume" if self.down => TraceEvent::PauseEnds(self.node()?),
+            "resume" => TraceEvent::Resume(self.node()?),
             "invoke" => {
-                let (operation, client, node) = request_ids()?;
+                let (operation, client, node) = self.request_ids()?;
                 let access = if self.changes? { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
-                TraceEvent::Invoke(operation, client, node, body()?, access)
+                TraceEvent::Invoke(operation, client, node, body?, access)
             }
-            "request" => from_ids(TraceEvent::Request, request_ids()?),
-            "drop_request" if drop_cause == Some(cause_name(Cause::Unread)) => {
-                from_ids(TraceEvent::RequestUnread, request_ids()?)
+            "request" => {
+                let (operation, client, node) = self.request_ids()?;
+                TraceEvent::Request(operation, client, node)
             }
-            "drop_request" => from_ids(TraceEvent::RequestDropped, request_ids()?),
-            "timeout" => from_ids(TraceEvent::TimedOut, request_ids()?),
+            "drop_request" => {
+                let (operation, client, node) = self.request_ids()?;
+                if drop_cause == Some(cause_name(Cause::Unread)) {
+                    TraceEvent::RequestUnread(operation, client, node)
+                } else {
+                    TraceEvent::RequestDropped(operation, client, node)
+                }
+            }
+            "timeout" => {
+                let (operation, client, node) = self.request_ids()?;
+                TraceEvent::TimedOut(operation, client, node)
+            }
             "ok" => {
-                let (operation, client, node) = response_ids()?;
-                TraceEvent::Response(operation, client, node, Ok(body()?))
+                let (operation, client, node) = self.response_ids()?;
+                TraceEvent::Response(operation, client, node, Ok(body?))
             }
             "error" => {
-                let (operation, client, node) = response_ids()?;
+                let (operation, client, node) = self.response_ids()?;
                 rejection = Rejection::from_code(self.code?, self.text.as_deref()?.to_owned());
                 TraceEvent::Response(operation, client, node, Err(&rejection))
             }
-            "late" => from_ids(TraceEvent::Late, response_ids()?),
-            "deliver" => TraceEvent::Deliver(envelope()?, body()?),
+            "late" => {
+                let (operation, client, node) = self.response_ids()?;
+                TraceEvent::Late(operation, client, node)
+            }
+            "deliver" => TraceEvent::Deliver(self.envelope()?, body?),
             "drop" if matches!(drop_cause, Some(BANDWIDTH | SIZE)) => {
                 let failure =
                     if drop_cause == Some(SIZE) { SendFailure::TooLong } else { SendFailure::QueueFull };
-                unsent = Unsent(body()?, failure);
-                TraceEvent::Drop(envelope()?, Cause::Loss, &unsent)
+                unsent = Unsent(body?, failure);
+                TraceEvent::Drop(self.envelope()?, Cause::Loss, &unsent)
             }
-            "drop" => TraceEvent::Drop(envelope()?, parse_cause(drop_cause?, self.fault_index)?, body()?),
-            "ask" => TraceEvent::Asks(parse_node(src?)?, Service::from_name(dst?)?, body()?),
-            "answer" => TraceEvent::Told(parse_node(dst?)?, Service::from_name(src?)?, body()?),
-            DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::from_name(src?)?, body()?),
-            "sync" => TraceEvent::Sync { node: node()?, blocks: self.blocks? },
-            "synced" => TraceEvent::Synced { node: node()?, blocks: self.blocks? },
+            "drop" => TraceEvent::Drop(self.envelope()?, parse_cause(drop_cause?, self.fault_index)?, body?),
+            "ask" => TraceEvent::Asks(parse_node(src?)?, Service::from_name(dst?)?, body?),
+            "answer" => TraceEvent::Told(parse_node(dst?)?, Service::from_name(src?)?, body?),
+            DROP_ANSWER => TraceEvent::AnswerDropped(parse_node(dst?)?, Service::from_name(src?)?, body?),
+            "sync" => TraceEvent::Sync { node: self.node()?, blocks: self.blocks? },
+            "synced" => TraceEvent::Synced { node: self.node()?, blocks: self.blocks? },
             "writes_lost" if self.text.is_some() => {
                 log_text = printable(self.text.as_deref()?);
-                TraceEvent::FilesLost(node()?, &log_text)
+                TraceEvent::FilesLost(self.node()?, &log_text)
             }
             CHANGE_LOST => {
                 log_text = printable(self.text.as_deref()?);
-                TraceEvent::ChangeLost(node()?, &log_text)
+                TraceEvent::ChangeLost(self.node()?, &log_text)
             }
             SPLIT => {
                 log_text = log_line::clean(self.text.as_deref()?);
-                TraceEvent::Split(node()?, &log_text)
+                TraceEvent::Split(self.node()?, &log_text)
             }
-            "writes_lost" => TraceEvent::WritesLost(node()?),
+            "writes_lost" => TraceEvent::WritesLost(self.node()?),
             "stall" => {
                 let call = self.call.as_deref()?;
                 let lasts = Span::from_nanos(self.for_ns?);
-                TraceEvent::Stall { node: node()?, thread: self.thread?, call, lasts }
+                TraceEvent::Stall { node: self.node()?, thread: self.thread?, call, lasts }
             }
             "timer" => {
                 timer = TimerName(self.timer.as_deref()?);
-                TraceEvent::Timer(node()?, &timer)
+                TraceEvent::Timer(self.node()?, &timer)
             }
-            "event" => TraceEvent::Event(node()?, body()?),
+            "event" => TraceEvent::Event(self.node()?, body?),
             LOG => {
                 log_text = log_line::clean(self.text.as_deref()?);
-                TraceEvent::Log(node()?, &log_text)
+                TraceEvent::Log(self.node()?, &log_text)
             }
             FILE => {
-                let call = FileCall::from_id(self.call.as_deref()?)?;
-                let mut operation = FileOperation::new(call, log_line::clean(self.path.as_deref()?));
-                operation.new_path = self.new_path.as_deref().map(log_line::clean);
-                operation.bytes = self.bytes;
-                operation.error = self.error.as_deref().map(log_line::clean);
-                file_operation = operation;
-                TraceEvent::File(node()?, &file_operation)
+                file_operation = self.file_operation()?;
+                TraceEvent::File(self.node()?, &file_operation)
             }
             WAIT => {
                 waiter = log_line::clean(self.waiter.as_deref()?);
                 awaited = log_line::clean(self.awaited.as_deref()?);
                 let since = self.since_ns.map(Time::from_nanos);
-                TraceEvent::Wait { node: node()?, waiter: &waiter, awaited: &awaited, since }
+                TraceEvent::Wait { node: self.node()?, waiter: &waiter, awaited: &awaited, since }
             }
             PACKET => {
                 let sent = Time::from_nanos(self.sent_ns?);
-                TraceEvent::Packet { src: parse_host(src?)?, dst: parse_host(dst?)?, sent, body: body()? }
+                TraceEvent::Packet { src: parse_host(src?)?, dst: parse_host(dst?)?, sent, body: body? }
             }
             _ => return None,
         };
@@ -293,11 +323,15 @@ impl Payload for TracePayload<'_> {
 
 /// Returns whether a JSON text contains the value at any depth.
 fn mentions(json: &str, value: &Value) -> bool {
-    let items = || serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
-    let fields = || serde_json::from_str::<Fields<'_>>(json).unwrap_or_default();
-    Value::parse(json).is_ok_and(|parsed| parsed == *value)
-        || items().iter().any(|item| mentions(item.get(), value))
-        || fields().iter().any(|(key, item)| key != "type" && mentions(item.get(), value))
+    if Value::parse(json).is_ok_and(|parsed| parsed == *value) {
+        return true;
+    }
+    if let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) {
+        return items.iter().any(|item| mentions(item.get(), value));
+    }
+
+    let fields = serde_json::from_str::<Fields<'_>>(json).unwrap_or_default();
+    fields.iter().any(|(key, item)| key != "type" && mentions(item.get(), value))
 }
 
 #[cfg(test)]
