@@ -91,7 +91,8 @@ fn read_names(document: &Document) -> Vec<String> {
     document.get("names").and_then(Result::ok).unwrap_or_default()
 }
 
-/// Returns the name, or the list of names, of the nodes in a text such as "n0..n2". `None` if one has no name.
+/// Returns the name, or the list of names, of the nodes in a text such as "n0..n2". `None` if one has no
+/// name.
 fn to_names(text: &str, names: &[String]) -> Option<Value> {
     let nodes = text.parse::<NodeSet>().ok()?;
     let mut found = Vec::new();

@@ -70,7 +70,8 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
     Ok(Raw(written.json()))
 }
 
-/// Reads the settings with each combination of values. `lists` has the values of each varied setting, in order.
+/// Reads the settings with each combination of values. `lists` has the values of each varied setting, in
+/// order.
 fn check_combinations(
     mut settings: Item,
     lists: &[Vec<Item>],

@@ -61,7 +61,8 @@ impl<'a> ValueCopies<'a> {
         ValueCopies { value, reported: Holders::default(), received: Holders::default() }
     }
 
-    /// Returns whether the last copy was lost. Received messages count only if no node has reported the value.
+    /// Returns whether the last copy was lost. Received messages count only if no node has reported the
+    /// value.
     fn is_lost(&self) -> bool {
         self.reported.was_lost || (self.reported.nodes.is_empty() && self.received.was_lost)
     }

@@ -106,7 +106,8 @@ impl Focus {
         // A check that cites only earlier requests has found the problem by itself.
         let is_late_check = self.is_check && self.cited.iter().all(|cited| cited.completed < self.until);
         let has_row = self.until.is_some() && (self.offending.is_none() || is_late_check) && !kind.is_empty();
-        Focus { problem: has_row.then(|| kind.to_owned()), ..self }
+        self.problem = if has_row { Some(kind.to_owned()) } else { None };
+        self
     }
 
     /// Like [`new`](Focus::new), with the values in place of the problems that name them.
@@ -321,9 +322,14 @@ impl Tally {
             (self.log_lines.saturating_sub(shown.log_lines), "log line"),
         ];
 
-        let describe = |(count, noun): (usize, &str)| {
-            format!("{} {noun}{}", format_thousands(count as u64), if count == 1 { "" } else { "s" })
-        };
-        counts.into_iter().filter(|(count, _)| *count > 0).map(describe).collect::<Vec<_>>().join(", ")
+        let mut parts = Vec::new();
+        for (count, noun) in counts {
+            match count {
+                0 => {}
+                1 => parts.push(format!("1 {noun}")),
+                _ => parts.push(format!("{} {noun}s", format_thousands(count as u64))),
+            }
+        }
+        parts.join(", ")
     }
 }

@@ -77,7 +77,8 @@ fn classify_token(c: char, text: &str) -> (TokenKind, usize) {
     }
 }
 
-/// Appends a typographically quoted string with `"` for both quotes. Spaces outside the quotes keep its length.
+/// Appends a typographically quoted string with `"` for both quotes. Spaces outside the quotes keep its
+/// length.
 /// A quote that is not closed stays as it is.
 fn push_with_plain_quotes(token: &str, json: &mut String) {
     let mut content = token.chars();

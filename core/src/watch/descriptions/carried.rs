@@ -164,7 +164,8 @@ impl<'a> Group<'a> {
         Some(Group { name, brackets, items })
     }
 
-    /// Converts what is between the brackets. `key` names the group's field, and `depth` is that of its items.
+    /// Converts what is between the brackets. `key` names the group's field, and `depth` is that of its
+    /// items.
     fn content_to_json(&self, key: &str, depth: usize) -> Json {
         let [open, _] = self.brackets;
         if open == '{' {

@@ -30,6 +30,9 @@ const MAX_DEPTH: u32 = 12;
 /// server.
 pub const MIN_HANG: Span = Span::from_millis(450);
 
+/// The starts, stops and pauses of a node, each with its position.
+type Lives = [(usize, Life)];
+
 /// A request with its outcome. Events are given by their positions in the timeline.
 #[derive(Clone, Copy, Debug)]
 pub struct Request {
@@ -121,7 +124,8 @@ pub struct Analysis<'a> {
 impl<'a> Analysis<'a> {
     /// Returns how many rows of a diagram with this height are left for events.
     pub fn count_free_rows(&self, height: usize) -> usize {
-        height.min(super::MAX_ROWS).saturating_sub(self.focus.problem.iter().len())
+        let problem_rows = if self.focus.problem.is_some() { 1 } else { 0 };
+        height.min(super::MAX_ROWS).saturating_sub(problem_rows)
     }
 
     pub fn new(timeline: &'a Timeline, focus: &'a Focus) -> Analysis<'a> {
@@ -129,44 +133,28 @@ impl<'a> Analysis<'a> {
         let values: Vec<String> =
             focus.values.iter().map(|value| Labeller::default().field(&value.text(), 1)).collect();
         let texts = Texts::new(entries, Labeller { followed: &followed_words(focus, &values) });
-        let mut requests = find_requests(entries, &texts, focus);
-        let followed = find_followed(&requests, &texts, focus, &values);
-        let has_few_writes = requests.iter().filter(|request| request.is_write()).count() <= FEW_WRITES;
 
-        for request in requests.iter_mut().filter(|request| request.is_write()) {
-            if has_few_writes || followed.iter().any(|written| written.since == request.invoke) {
-                request.role = request.role.max(Role::Suspect);
-            }
-        }
+        let mut requests = find_requests(entries);
+        mark_cited(&mut requests, entries, &texts, focus);
+        let followed = find_followed(&requests, &texts, focus, &values);
+        mark_suspects(&mut requests, &followed);
 
         let origins = find_origins(entries);
-        let mut chains: IndexMap<usize, usize> = IndexMap::default();
-        for (index, request) in requests.iter().enumerate().filter(|(_, request)| request.role > Role::Other)
-        {
-            for position in request.positions() {
-                let owner = chains.entry(origins[position].chain).or_insert(index);
-                *owner = if requests[*owner].role < request.role { index } else { *owner };
-            }
-        }
-
-        let is_disturbance = |entry: &Entry| match entry.event {
-            Event::Invoke { operation, .. } => focus.cited(operation).is_some_and(|cited| !cited.is_final),
-            _ => matches!(entry.event, Event::FaultBegins(..) | Event::Deviates(_)),
-        };
-        let first_disturbance = entries.iter().position(is_disturbance).unwrap_or(0);
+        let chains = find_chains(&requests, &origins);
+        let first_disturbance = entries.iter().position(|entry| is_disturbance(entry, focus)).unwrap_or(0);
         let usual_latency = usual_latency(entries);
+        let full_at = timeline.full_at.or_else(|| timeline.packets.as_ref()?.full_at());
+
+        // The fields that are empty here are derived from the others below.
         let mut analysis = Analysis {
             focus,
             entries,
             end_serial: timeline.entries.get(entries.len()).map_or(u64::MAX, |entry| entry.serial),
-            full_at: timeline
-                .full_at
-                .or(timeline.packets.as_ref().and_then(|packets| packets.full_at()))
-                .filter(|at| focus.until.is_none_or(|until| *at <= until)),
+            full_at: full_at.filter(|at| focus.until.is_none_or(|until| *at <= until)),
             is_whole: timeline.discarded.messages == 0,
             cluster: find_cluster(&timeline.entries),
             faults: find_faults(entries),
-            lives: IndexMap::default(),
+            lives: find_lives(entries),
             contrast: Contrast::new(timeline, entries, &texts, first_disturbance, usual_latency),
             first_disturbance,
             mentions: find_mentions(entries, &texts, &followed),
@@ -178,7 +166,7 @@ impl<'a> Analysis<'a> {
             change_counts: count_changes(entries),
             repeats: Repeats::default(),
             usual_latency,
-            total: timeline.discarded,
+            total: count_events(entries, timeline.discarded),
             holders: IndexMap::default(),
             owners: find_owners(entries, &texts, &origins),
             request_ids: find_request_ids(entries, &requests),
@@ -194,36 +182,38 @@ impl<'a> Analysis<'a> {
         let landmarks = analysis.arrivals.iter().chain(&analysis.fatal_line).copied().collect();
         analysis.repeats = find_repeats(&analysis, &landmarks);
 
-        for (position, Entry { event, .. }) in entries.iter().enumerate() {
-            analysis.total.add(event, 1);
-            let receiver = match *event {
-                Event::Life(node, life) => {
-                    analysis.lives.entry(node).or_default().push((position, life));
-                    continue;
-                }
-                Event::Invoke { node, .. } => node,
-                Event::Message(envelope, Fate::Delivered) => envelope.dst,
-                _ => continue,
-            };
-
-            if analysis.has_mention(position) {
-                analysis.holders.entry(receiver).or_insert(position);
-            }
-        }
-
+        analysis.holders = analysis.find_holders();
         analysis.steps = Steps::new(&analysis);
         analysis.causes = rank_causes(&analysis, &analysis.steps);
         analysis.separate_causes();
         analysis
     }
 
+    /// Returns for each node the position of the first request or message that gave it a followed value.
+    fn find_holders(&self) -> IndexMap<NodeId, usize> {
+        let mut holders = IndexMap::default();
+        for (position, entry) in self.entries.iter().enumerate() {
+            let receiver = match entry.event {
+                Event::Invoke { node, .. } => node,
+                Event::Message(envelope, Fate::Delivered) => envelope.dst,
+                _ => continue,
+            };
+            if self.has_mention(position) {
+                holders.entry(receiver).or_insert(position);
+            }
+        }
+        holders
+    }
+
     /// Gives each repeated message that is a cause a row of its own.
     /// One that serves a request keeps its numbers, so it does not share that row with later ones either.
     fn separate_causes(&mut self) {
         let mut firsts = IndexSet::default();
-        for &cause in
-            self.causes.iter().filter(|cause| matches!(self.entries[**cause].event, Event::Message(..)))
-        {
+        for &cause in &self.causes {
+            if !self.entries[cause].event.is_message() {
+                continue;
+            }
+
             firsts.insert(cause);
             if let Some(next) = self.repeats.find_next(cause)
                 && self.request_behind(cause).is_some()
@@ -244,7 +234,8 @@ impl<'a> Analysis<'a> {
     /// Returns the index of the request that an event serves, if that request matters.
     pub(super) fn request_behind(&self, position: usize) -> Option<usize> {
         match self.named_request(position) {
-            Some(index) => (self.requests[index].role > Role::Other).then_some(index),
+            Some(index) if self.requests[index].role > Role::Other => Some(index),
+            Some(_) => None,
             None => self.request_of_chain(position),
         }
     }
@@ -253,8 +244,13 @@ impl<'a> Analysis<'a> {
     /// Of several, it is the one that matters most.
     pub(super) fn named_request(&self, position: usize) -> Option<usize> {
         let invokes = self.texts.at(position).identifiers.iter().filter_map(|id| self.owners.get(id));
-        let find = |invoke: &usize| self.requests.binary_search_by_key(invoke, |request| request.invoke).ok();
-        invokes.filter_map(find).max_by_key(|index| self.requests[*index].role)
+        let indices = invokes.filter_map(|invoke| self.find_request(*invoke));
+        indices.max_by_key(|index| self.requests[*index].role)
+    }
+
+    /// Returns the index of the request that is sent at this position.
+    pub(super) fn find_request(&self, invoke: usize) -> Option<usize> {
+        self.requests.binary_search_by_key(&invoke, |request| request.invoke).ok()
     }
 
     /// Returns the index of the request that an event follows from or leads to, if that request matters.
@@ -264,46 +260,56 @@ impl<'a> Analysis<'a> {
         let Request { invoke, end, .. } = self.requests[index];
         let is_near =
             if chain == invoke { depth <= MAX_DEPTH } else { end.is_some_and(|end| position < end) };
-        (position >= invoke && is_near).then_some(index)
+        if position >= invoke && is_near { Some(index) } else { None }
     }
 
     /// Returns the first request that hung, if the offending one got no answer: its node has answered none of
     /// those that came later.
     pub(super) fn first_unanswered(&self) -> Option<&Request> {
-        let outcome = |request: &Request| match self.entries[request.end?].event {
-            Event::Ends { outcome, .. } => Some(outcome),
-            _ => None,
-        };
-
         let last = self.requests.iter().rposition(|request| request.role == Role::Offending)?;
         let Request { node, access, .. } = self.requests[last];
 
-        // A node that is stuck in its writes may still answer reads.
-        let earlier = self.requests[..=last].iter().rev().filter(|request| request.node == node);
-        let stuck =
-            earlier.take_while(|request| request.access != access || outcome(request) != Some(Outcome::Ok));
-        let has_hung = |request: &&Request| match outcome(request) {
+        let mut first = None;
+        for request in self.requests[..=last].iter().rev().filter(|request| request.node == node) {
+            // A node that is stuck in its writes may still answer reads.
+            if request.access == access && self.outcome_of(request) == Some(Outcome::Ok) {
+                break;
+            }
+            if self.has_hung(request) {
+                first = Some(request);
+            }
+        }
+        first
+    }
+
+    pub(super) fn outcome_of(&self, request: &Request) -> Option<Outcome> {
+        match self.entries[request.end?].event {
+            Event::Ends { outcome, .. } => Some(outcome),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a request got no answer, or an error so late that it is probably a timeout.
+    fn has_hung(&self, request: &Request) -> bool {
+        let Some(end) = request.end else { return true };
+        match self.outcome_of(request) {
             None | Some(Outcome::TimedOut) => true,
-            Some(Outcome::Error(_)) => request
-                .end
-                .is_some_and(|end| self.entries[end].at.since(self.entries[request.invoke].at) >= MIN_HANG),
+            Some(Outcome::Error(_)) => {
+                self.entries[end].at.since(self.entries[request.invoke].at) >= MIN_HANG
+            }
             Some(Outcome::Ok | Outcome::Dropped) => false,
-        };
-        stuck.filter(has_hung).last()
+        }
     }
 
     /// Returns whether a message lacks the followed values, although its sender has one and its receiver has
     /// none.
     pub(super) fn withholds_value(&self, position: usize) -> bool {
         let Event::Message(envelope, Fate::Delivered) = self.entries[position].event else { return false };
-        let has_value = |node, until: Time| {
-            self.holders
-                .get(&node)
-                .is_some_and(|since| *since <= position && self.entries[*since].at <= until)
-        };
-        has_value(envelope.src, envelope.sent)
-            && !has_value(envelope.dst, Time::MAX)
-            && self.lacks_values(position)
+        let Some(&sender_since) = self.holders.get(&envelope.src) else { return false };
+
+        let sender_has_value = sender_since <= position && self.entries[sender_since].at <= envelope.sent;
+        let receiver_has_value = self.holders.get(&envelope.dst).is_some_and(|since| *since <= position);
+        sender_has_value && !receiver_has_value && self.lacks_values(position)
     }
 
     /// Returns whether there are followed values, and a message certainly has none of them.
@@ -331,25 +337,37 @@ impl<'a> Analysis<'a> {
 
     /// Returns whether a message took much longer than most.
     pub(super) fn is_late(&self, position: usize) -> bool {
-        let Entry { at, event, .. } = &self.entries[position];
-        matches!(event, Event::Message(envelope, Fate::Delivered) if at.since(envelope.sent) > self.usual_latency)
+        let entry = &self.entries[position];
+        let Event::Message(envelope, Fate::Delivered) = entry.event else { return false };
+        entry.at.since(envelope.sent) > self.usual_latency
     }
 
     /// Returns the state of a node just after the event at `position`.
     pub fn state_at(&self, node: NodeId, position: usize) -> LaneState {
-        let lives = self.lives.get(&node).map_or(&[][..], Vec::as_slice);
-        let (earlier, later) = lives.split_at(lives.partition_point(|(at, _)| *at <= position));
-        let starts_late =
-            |(at, life): &(usize, Life)| *life == Life::Starts && self.entries[*at].at > Time::ZERO;
-        let mut changes = earlier.iter().rev().map(|(_, life)| *life);
-        let is_paused = changes.clone().next() == Some(Life::Pauses);
+        let (earlier, later) = self.split_lives(node, position);
+        let is_down = match earlier.iter().rfind(|(_, life)| *life != Life::Pauses) {
+            Some((_, life)) => matches!(life, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
+            // A node that joins late is down until then.
+            None => matches!(later.first(), Some(&(at, Life::Starts)) if self.entries[at].at > Time::ZERO),
+        };
 
-        match changes.find(|life| *life != Life::Pauses) {
-            Some(Life::Crashes | Life::LosesDisk | Life::LosesWrites) => LaneState::Down,
-            None if later.first().is_some_and(starts_late) => LaneState::Down,
-            _ if is_paused => LaneState::Paused,
-            _ => LaneState::Up,
+        if is_down {
+            LaneState::Down
+        } else if matches!(earlier.last(), Some((_, Life::Pauses))) {
+            LaneState::Paused
+        } else {
+            LaneState::Up
         }
+    }
+
+    fn lives_of(&self, node: NodeId) -> &Lives {
+        self.lives.get(&node).map(Vec::as_slice).unwrap_or_default()
+    }
+
+    /// Returns the starts, stops and pauses of a node up to `position`, and those after it.
+    fn split_lives(&self, node: NodeId, position: usize) -> (&Lives, &Lives) {
+        let lives = self.lives_of(node);
+        lives.split_at(lives.partition_point(|(at, _)| *at <= position))
     }
 
     /// Iterates over the positions of the crash with its losses, or the pause, that ends at `position`.
@@ -375,24 +393,29 @@ impl<'a> Analysis<'a> {
     /// Files in /var/log do not count.
     pub fn is_lost_later(&self, node: NodeId, position: usize) -> bool {
         let operation = &self.entries[position];
-        let mut lives = self.lives.get(&node).into_iter().flatten();
-        !operation.paths.iter().any(|path| path.starts_with("/var/log/"))
-            && lives.any(|(later, life)| {
-                *later > position
-                    && *life == Life::LosesWrites
-                    && operation.is_on_file_of(&self.entries[*later].body)
-            })
+        if operation.paths.iter().any(|path| path.starts_with("/var/log/")) {
+            return false;
+        }
+
+        let (_, later) = self.split_lives(node, position);
+        later
+            .iter()
+            .any(|&(at, life)| life == Life::LosesWrites && operation.is_on_file_of(&self.entries[at].body))
     }
 
     /// Returns the positions at which a node reads files that have lost changes at `loss`, the latest first.
     pub(super) fn list_reads_after(&self, loss: usize) -> Vec<usize> {
         let Entry { event, body, .. } = &self.entries[loss];
-        let is_read = |position: &usize| {
-            let entry = &self.entries[*position];
-            matches!(entry.event, Event::Note(node, Note::File { reads: true, .. }) if event.actor() == Some(node))
+        let mut reads = Vec::new();
+        for (position, entry) in self.entries.iter().enumerate().skip(loss).rev() {
+            if let Event::Note(node, Note::File { reads: true, .. }) = entry.event
+                && event.actor() == Some(node)
                 && entry.is_on_file_of(body)
-        };
-        (loss..self.entries.len()).rev().filter(is_read).collect()
+            {
+                reads.push(position);
+            }
+        }
+        reads
     }
 
     /// Returns what a crash has lost at this position, first the changes of files that its node then reads.
@@ -407,12 +430,12 @@ impl<'a> Analysis<'a> {
 
     /// Returns the position at which a node that stops or pauses at `position` runs again.
     pub fn recovery_after(&self, node: NodeId, position: usize) -> Option<usize> {
-        let lives = self.lives.get(&node)?;
-        let later = &lives[lives.partition_point(|(at, _)| *at <= position)..];
+        let (_, later) = self.split_lives(node, position);
         // A pause may end while its node is down.
         let is_down = self.state_at(node, position) == LaneState::Down;
-        let runs_again = |life: Life| life == Life::Restarts || (life == Life::Resumes && !is_down);
-        later.iter().find(|(_, life)| runs_again(*life)).map(|(at, _)| *at)
+        let (at, _) =
+            later.iter().find(|(_, life)| *life == Life::Restarts || (*life == Life::Resumes && !is_down))?;
+        Some(*at)
     }
 }
 
@@ -430,17 +453,30 @@ impl Request {
 /// Within its instant, that is what follows the last outcome of a cited operation.
 fn until_violation<'a>(entries: &'a [Entry], focus: &Focus) -> &'a [Entry] {
     let Some(until) = focus.until else { return entries };
-    let entries = &entries[..entries.iter().rposition(|entry| entry.at <= until).map_or(0, |last| last + 1)];
-    let is_cited = |entry: &Entry| match entry.event {
-        Event::Invoke { operation, .. } | Event::Ends { operation, .. } => focus.cited(operation).is_some(),
-        _ => false,
-    };
+    let len = entries.iter().rposition(|entry| entry.at <= until).map_or(0, |last| last + 1);
+    let entries = &entries[..len];
 
-    match entries.iter().rposition(is_cited) {
+    match entries.iter().rposition(|entry| is_of_cited_operation(entry, focus)) {
         Some(last) if entries[last].at == until && matches!(entries[last].event, Event::Ends { .. }) => {
             &entries[..=last]
         }
         Some(_) | None => entries,
+    }
+}
+
+fn is_of_cited_operation(entry: &Entry, focus: &Focus) -> bool {
+    match entry.event {
+        Event::Invoke { operation, .. } | Event::Ends { operation, .. } => focus.cited(operation).is_some(),
+        _ => false,
+    }
+}
+
+/// Returns whether an event is a fault, or a cited request of the load.
+fn is_disturbance(entry: &Entry, focus: &Focus) -> bool {
+    match entry.event {
+        Event::Invoke { operation, .. } => focus.cited(operation).is_some_and(|cited| !cited.is_final),
+        Event::FaultBegins(..) | Event::Deviates(_) => true,
+        _ => false,
     }
 }
 
@@ -456,14 +492,15 @@ fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
     distinct.into_iter().take(super::MAX_FOLLOWED_VALUES).map(str::to_owned).collect()
 }
 
-fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request> {
+/// Returns all requests, in the order in which they were sent. They have no role yet.
+fn find_requests(entries: &[Entry]) -> Vec<Request> {
     let mut requests: Vec<Request> = Vec::new();
-    // For each operation, the indices of its requests.
-    let mut sent: IndexMap<usize, Vec<usize>> = IndexMap::default();
+    // For each operation, the index of its latest request.
+    let mut latest: IndexMap<usize, usize> = IndexMap::default();
     for (position, entry) in entries.iter().enumerate() {
         match entry.event {
             Event::Invoke { operation, client, node, access } => {
-                sent.entry(operation).or_default().push(requests.len());
+                latest.insert(operation, requests.len());
                 requests.push(Request {
                     operation,
                     client,
@@ -477,81 +514,119 @@ fn find_requests(entries: &[Entry], texts: &Texts, focus: &Focus) -> Vec<Request
                 });
             }
             Event::Arrives { operation, .. } => {
-                if let Some(index) = sent.get(&operation).and_then(|indices| indices.last()) {
+                if let Some(index) = latest.get(&operation) {
                     requests[*index].arrival.get_or_insert(position);
                 }
             }
             Event::Ends { operation, .. } => {
-                if let Some(index) = sent.get(&operation).and_then(|indices| indices.last()) {
+                if let Some(index) = latest.get(&operation) {
                     requests[*index].end.get_or_insert(position);
                 }
             }
             _ => {}
         }
     }
+    requests
+}
+
+/// Gives the requests that the evidence cites their roles.
+fn mark_cited(requests: &mut [Request], entries: &[Entry], texts: &Texts, focus: &Focus) {
+    let mut by_operation: IndexMap<usize, Vec<usize>> = IndexMap::default();
+    for (index, request) in requests.iter().enumerate() {
+        by_operation.entry(request.operation).or_default().push(index);
+    }
 
     for (position, cited) in focus.cited.iter().enumerate() {
+        let Some(indices) = by_operation.get(&cited.index) else { continue };
+
         // An operation can have several requests, such as a poll and then its commit.
         // Their types and times tell which one is cited.
         let kind = cited.request.as_ref().map(|body| Labeller::default().label(&body.text()).0.head);
-        let mismatch = |index: &usize| {
-            let Request { invoke, cited: other, .. } = requests[*index];
-            let is_other_kind = kind.as_ref().is_some_and(|kind| *kind != texts.at(invoke).label.head);
-            (other.is_some(), is_other_kind, entries[invoke].at != cited.invoked)
-        };
+        let best_match = indices.iter().copied().min_by_key(|&index| {
+            let request = &requests[index];
+            let is_taken = request.cited.is_some();
+            let is_other_kind =
+                kind.as_ref().is_some_and(|kind| *kind != texts.at(request.invoke).label.head);
+            let is_other_time = entries[request.invoke].at != cited.invoked;
+            (is_taken, is_other_kind, is_other_time)
+        });
 
-        if let Some(index) =
-            sent.get(&cited.index).and_then(|indices| indices.iter().copied().min_by_key(mismatch))
-        {
-            let role = if focus.offending == Some(position) { Role::Offending } else { Role::Cited };
-            (requests[index].role, requests[index].cited) = (role, Some(position));
+        if let Some(index) = best_match {
+            requests[index].role =
+                if focus.offending == Some(position) { Role::Offending } else { Role::Cited };
+            requests[index].cited = Some(position);
         }
     }
-    requests
+}
+
+/// Makes the followed writes suspects, or all writes if there are few.
+fn mark_suspects(requests: &mut [Request], followed: &[Written]) {
+    let has_few_writes = requests.iter().filter(|request| request.is_write()).count() <= FEW_WRITES;
+    for request in requests.iter_mut().filter(|request| request.is_write()) {
+        if has_few_writes || followed.iter().any(|written| written.since == request.invoke) {
+            request.role = request.role.max(Role::Suspect);
+        }
+    }
+}
+
+/// Maps each chain that begins or answers a request that matters to the index of that request.
+/// Of several, it is the first one that matters most.
+fn find_chains(requests: &[Request], origins: &[Origin]) -> IndexMap<usize, usize> {
+    let mut chains: IndexMap<usize, usize> = IndexMap::default();
+    for (index, request) in requests.iter().enumerate() {
+        if request.role == Role::Other {
+            continue;
+        }
+        for position in request.positions() {
+            let owner = chains.entry(origins[position].chain).or_insert(index);
+            if requests[*owner].role < request.role {
+                *owner = index;
+            }
+        }
+    }
+    chains
 }
 
 /// Returns what messages are searched for: the followed values, or else the numbers of the cited writes or of
 /// their responses.
 fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[String]) -> Vec<Written> {
-    let numbers_of = |request: &Request| {
-        let numbers = match (&texts.at(request.invoke).numbers[..], request.cited) {
-            ([], Some(cited)) => find_numbers(&focus.cited[cited].outcome_text),
-            (numbers, _) => numbers.to_vec(),
-        };
-        numbers.iter().map(|number| number.value).collect::<IndexSet<_>>().into_iter().collect::<Vec<_>>()
-    };
-
-    let writes = requests.iter().filter(|request| request.is_write());
-    if values.is_empty() {
-        let mut chosen: Vec<&Request> =
-            writes.clone().filter(|request| request.role >= Role::Cited).collect();
-        if chosen.is_empty() && focus.compares_replicas {
-            chosen = find_differing_writes(writes.collect(), texts, focus);
-        }
-
-        return chosen
-            .into_iter()
-            .map(|request| Written { since: request.invoke, values: numbers_of(request), text: None })
-            .collect();
+    let writes: Vec<&Request> = requests.iter().filter(|request| request.is_write()).collect();
+    if !values.is_empty() {
+        return values.iter().filter_map(|value| find_write_of(value, &writes, texts)).collect();
     }
 
-    let find_write = |value: &String| {
-        let numbers = find_numbers(value);
-        let values = numbers.iter().map(|number| number.value).collect();
-        let text = Some(value.clone());
-        let has_value = |request: &&Request| {
-            let label = texts.at(request.invoke).label.to_string();
-            words(value).all(|word| words(&label).any(|other| other == word))
-        };
+    let mut chosen: Vec<&Request> =
+        writes.iter().copied().filter(|write| write.role >= Role::Cited).collect();
+    if chosen.is_empty() && focus.compares_replicas {
+        chosen = find_differing_writes(writes, texts, focus);
+    }
+    chosen.into_iter().map(|write| to_written(write, texts, focus)).collect()
+}
 
-        Some(Written {
-            since: writes.clone().find(has_value)?.invoke,
-            values,
-            text: text.filter(|_| numbers.is_empty()),
-        })
+/// Returns the distinct numbers of a write, or those of its cited response if the request has none.
+fn to_written(write: &Request, texts: &Texts, focus: &Focus) -> Written {
+    let values: IndexSet<u64> = match (&texts.at(write.invoke).numbers[..], write.cited) {
+        ([], Some(cited)) => hash_numbers(&focus.cited[cited].outcome_text).into_iter().collect(),
+        (numbers, _) => numbers.iter().map(|number| number.value).collect(),
     };
+    Written { since: write.invoke, values: values.into_iter().collect(), text: None }
+}
 
-    values.iter().filter_map(find_write).collect()
+/// Finds the first write whose label has all words of a followed value.
+fn find_write_of(value: &str, writes: &[&Request], texts: &Texts) -> Option<Written> {
+    let write = writes.iter().find(|write| {
+        let label = texts.at(write.invoke).label.to_string();
+        words(value).all(|word| words(&label).any(|other| other == word))
+    })?;
+
+    let values = hash_numbers(value);
+    let text = if values.is_empty() { Some(value.to_owned()) } else { None };
+    Some(Written { since: write.invoke, values, text })
+}
+
+/// Returns the hashes of the numbers in a text.
+fn hash_numbers(text: &str) -> Vec<u64> {
+    find_numbers(text).iter().map(|number| number.value).collect()
 }
 
 /// Returns all writes if there are few, and otherwise those with the numbers in which two cited reads differ.
@@ -560,19 +635,47 @@ fn find_differing_writes<'a>(writes: Vec<&'a Request>, texts: &Texts, focus: &Fo
         return writes;
     }
     let [first, second] = &focus.cited[..] else { return Vec::new() };
-    let [first, second] = [first, second]
-        .map(|read| find_numbers(&read.outcome_text).iter().map(|number| number.value).collect::<Vec<_>>());
-    let mut differing: IndexSet<u64> = first.iter().chain(&second).copied().collect();
-    differing.retain(|value| first.contains(value) != second.contains(value));
-    if differing.is_empty() {
-        differing.extend(first.iter().zip(&second).filter(|(a, b)| a != b).flat_map(|(a, b)| [*a, *b]));
-    }
+    let differing =
+        find_differing_numbers(&hash_numbers(&first.outcome_text), &hash_numbers(&second.outcome_text));
 
     // The last number of a request is usually its value.
-    let differs = |write: &&Request| {
+    let differing_writes = writes.into_iter().rev().filter(|write| {
         texts.at(write.invoke).numbers.last().is_some_and(|number| differing.contains(&number.value))
-    };
-    writes.into_iter().rev().filter(differs).take(FEW_WRITES).collect()
+    });
+    differing_writes.take(FEW_WRITES).collect()
+}
+
+/// Returns the numbers that only one of two lists has, or else those that they have in different places.
+fn find_differing_numbers(first: &[u64], second: &[u64]) -> IndexSet<u64> {
+    let mut differing: IndexSet<u64> = first.iter().chain(second).copied().collect();
+    differing.retain(|value| first.contains(value) != second.contains(value));
+    if differing.is_empty() {
+        for (&a, &b) in first.iter().zip(second) {
+            if a != b {
+                differing.extend([a, b]);
+            }
+        }
+    }
+    differing
+}
+
+fn find_lives(entries: &[Entry]) -> IndexMap<NodeId, Vec<(usize, Life)>> {
+    let mut lives: IndexMap<NodeId, Vec<_>> = IndexMap::default();
+    for (position, entry) in entries.iter().enumerate() {
+        if let Event::Life(node, life) = entry.event {
+            lives.entry(node).or_default().push((position, life));
+        }
+    }
+    lives
+}
+
+/// Counts these events together with the discarded ones.
+fn count_events(entries: &[Entry], discarded: Tally) -> Tally {
+    let mut total = discarded;
+    for entry in entries {
+        total.add(&entry.event, 1);
+    }
+    total
 }
 
 fn count_changes(entries: &[Entry]) -> IndexMap<u64, usize> {
@@ -600,7 +703,9 @@ fn find_overtaken(entries: &[Entry]) -> IndexSet<usize> {
 fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
     let mut nodes: IndexSet<NodeId> = IndexSet::default();
     for entry in entries {
-        nodes.extend(entry.event.actor());
+        if let Some(actor) = entry.event.actor() {
+            nodes.insert(actor);
+        }
         if let Event::Message(envelope, fate) = entry.event
             && fate != Fate::Dropped(Cause::Absent)
         {
@@ -633,12 +738,17 @@ fn find_faults(entries: &[Entry]) -> IndexMap<usize, FaultPeriod<'_>> {
 
 /// Returns a latency that few messages exceed unless something holds them up.
 fn usual_latency(entries: &[Entry]) -> Span {
-    let latency = |entry: &Entry| match entry.event {
-        Event::Message(envelope, Fate::Delivered) => Some(entry.at.since(envelope.sent).as_nanos()),
-        _ => None,
-    };
-    let mut latencies: Vec<u64> = entries.iter().filter_map(latency).collect();
+    const MEDIAN_FACTOR: u64 = 4;
+    const MARGIN: Span = Span::from_millis(20);
+
+    let mut latencies = Vec::new();
+    for entry in entries {
+        if let Event::Message(envelope, Fate::Delivered) = entry.event {
+            latencies.push(entry.at.since(envelope.sent).as_nanos());
+        }
+    }
+
     latencies.sort_unstable();
     let median = latencies.get(latencies.len().saturating_sub(1) / 2).copied().unwrap_or(0);
-    Span::from_nanos(median.saturating_mul(4).saturating_add(Span::from_millis(20).as_nanos()))
+    Span::from_nanos(median.saturating_mul(MEDIAN_FACTOR).saturating_add(MARGIN.as_nanos()))
 }

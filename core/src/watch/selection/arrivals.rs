@@ -40,8 +40,12 @@ fn follow(analysis: &Analysis<'_>, index: usize, start: usize) -> Vec<usize> {
     });
     let is_visible = messages.clone().any(|(position, ..)| mentions[position].contains(&index));
 
+    // The nodes that have the write, each with the time at which it got it.
     let mut holders: IndexMap<_, Time> = IndexMap::default();
-    holders.extend(entries[start].event.actor().map(|node| (node, entries[start].at)));
+    if let Some(node) = entries[start].event.actor() {
+        holders.insert(node, entries[start].at);
+    }
+
     let mut missed = IndexSet::default();
     let mut positions = Vec::new();
     for (position, envelope, fate) in messages {

@@ -5,10 +5,11 @@ use super::LaneState;
 use super::analysis::{Analysis, FaultPeriod};
 use super::fault_words::{describe_beginning, describe_deviation};
 use super::repeats::Series;
-use super::timeline::{Entry, Event, Fate, Life, Note};
+use super::timeline::{Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
+use crate::sim::Envelope;
 use crate::sim::fault::FaultKind;
 
 #[derive(Clone, Debug)]
@@ -36,31 +37,31 @@ pub enum Subject {
 /// Returns the candidates in the order of the run.
 pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
     let mut candidates = find_traffic(analysis);
-    let mut add = |position, subject, nodes| candidates.push(Candidate { position, subject, nodes });
     for (index, request) in analysis.requests.iter().enumerate() {
-        let nodes = request.positions().filter_map(|position| analysis.entries[position].event.actor());
-        add(
-            request.invoke,
-            Subject::Request(index),
-            nodes.collect::<IndexSet<_>>().into_iter().collect::<Vec<_>>(),
-        );
+        // Another node may answer than the one that was asked.
+        let mut nodes: Vec<NodeId> =
+            request.positions().filter_map(|position| analysis.entries[position].event.actor()).collect();
+        nodes.dedup();
+        candidates.push(Candidate { position: request.invoke, subject: Subject::Request(index), nodes });
     }
 
     for (index, period) in analysis.faults.iter().filter(|(_, period)| has_effect(analysis, period)) {
-        add(period.begin, Subject::FaultBegins(*index), Vec::new());
+        candidates.push(Candidate::without_lanes(period.begin, Subject::FaultBegins(*index)));
         if let Some(end) = period.end {
-            add(end, Subject::FaultEnds(*index), Vec::new());
+            candidates.push(Candidate::without_lanes(end, Subject::FaultEnds(*index)));
         }
     }
 
     for (position, entry) in analysis.entries.iter().enumerate() {
         match entry.event {
             Event::Deviates(ref deviation) if describe_deviation(deviation).is_some() => {
-                add(position, Subject::Deviation, Vec::new());
+                candidates.push(Candidate::without_lanes(position, Subject::Deviation));
             }
             Event::Life(_, Life::Starts) if entry.at == Time::ZERO => {}
             Event::Life(node, Life::Pauses) if analysis.state_at(node, position) == LaneState::Down => {}
-            Event::Life(node, life) => add(position, Subject::Life(node, life), vec![node]),
+            Event::Life(node, life) => {
+                candidates.push(Candidate { position, subject: Subject::Life(node, life), nodes: vec![node] })
+            }
             _ => {}
         }
     }
@@ -77,58 +78,76 @@ fn has_effect(analysis: &Analysis<'_>, period: &FaultPeriod<'_>) -> bool {
     }
 }
 
+/// Returns a candidate for each series of notes, and one for all copies of each message.
 fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
-    let Analysis { entries, texts, origins, focus, contrast, .. } = analysis;
+    let Analysis { entries, texts, origins, focus, .. } = analysis;
     let mut candidates: Vec<Candidate> = Vec::new();
 
     // For each send: the index of its candidate, and its receivers.
     let mut sends: IndexMap<_, (usize, IndexSet<NodeId>)> = IndexMap::default();
-    for series in &analysis.repeats.series {
+    for &series in &analysis.repeats.series {
         let position = series.position;
-        let Entry { event, body, .. } = &entries[position];
-        let (subject, nodes) = match *event {
-            Event::Note(_, Note::Log)
-                if (contrast.banners.contains(&position) && analysis.fatal_line != Some(position))
-                    || focus.quoted_lines.iter().any(|line| line == body.trim()) =>
-            {
-                continue;
-            }
-            Event::Note(node, Note::File { logs: true, syncs: false, fails: false, .. })
-                if !analysis.is_lost_later(node, position) =>
-            {
-                continue;
-            }
-            Event::Note(node, note) => (Subject::Note(node, note, *series), vec![node]),
-            Event::Message(envelope, fate) => {
-                // In real time, the copies are sent a few microseconds apart.
-                let instant = envelope.sent.as_nanos() >> 20;
-                let send = (envelope.src, origins[position].input, instant, texts.at(position).hash);
-                if let Some((index, receivers)) = sends.get_mut(&send).filter(|_| !analysis.is_late(position))
-                    && receivers.insert(envelope.dst)
-                    && let Candidate { subject: Subject::Messages(copies), nodes, .. } =
-                        &mut candidates[*index]
-                {
-                    copies.push(*series);
-                    // In a large cluster, only one receiver gets a lane.
-                    let is_offender = |node| focus.nodes.first() == Some(&node);
-                    if is_offender(envelope.dst) || (fate != Fate::Delivered && !is_offender(nodes[1])) {
-                        nodes[1] = envelope.dst;
-                    }
-                    continue;
+        match entries[position].event {
+            Event::Note(node, note) => {
+                if !is_redundant_note(analysis, position, node, note) {
+                    let subject = Subject::Note(node, note, series);
+                    candidates.push(Candidate { position, subject, nodes: vec![node] });
                 }
-
-                sends.insert(send, (candidates.len(), IndexSet::from_iter([envelope.dst])));
-                (Subject::Messages(vec![*series]), vec![envelope.src, envelope.dst])
+            }
+            Event::Message(Envelope { src, dst, sent }, fate) => {
+                // In real time, the copies are sent a few microseconds apart. The shift leaves about
+                // milliseconds.
+                let instant = sent.as_nanos() >> 20;
+                let send = (src, origins[position].input, instant, texts.at(position).hash);
+                if !analysis.is_late(position)
+                    && let Some((index, receivers)) = sends.get_mut(&send)
+                    && receivers.insert(dst)
+                {
+                    candidates[*index].add_copy(series, dst, fate, focus.nodes.first().copied());
+                } else {
+                    sends.insert(send, (candidates.len(), IndexSet::from_iter([dst])));
+                    let subject = Subject::Messages(vec![series]);
+                    candidates.push(Candidate { position, subject, nodes: vec![src, dst] });
+                }
             }
             _ => unreachable!("a series consists of messages or notes"),
-        };
-
-        candidates.push(Candidate { position, subject, nodes });
+        }
     }
     candidates
 }
 
+/// Returns whether a note is a line of any start, a line that the report quotes, or a harmless write to a log
+/// file.
+fn is_redundant_note(analysis: &Analysis<'_>, position: usize, node: NodeId, note: Note) -> bool {
+    match note {
+        Note::Log => {
+            let is_banner =
+                analysis.contrast.banners.contains(&position) && analysis.fatal_line != Some(position);
+            let text = analysis.entries[position].body.trim();
+            is_banner || analysis.focus.quoted_lines.iter().any(|line| line == text)
+        }
+        Note::File { logs: true, syncs: false, fails: false, .. } => !analysis.is_lost_later(node, position),
+        _ => false,
+    }
+}
+
 impl Candidate {
+    fn without_lanes(position: usize, subject: Subject) -> Candidate {
+        Candidate { position, subject, nodes: Vec::new() }
+    }
+
+    /// Adds a copy to a message. In a large cluster, only one receiver gets a lane: the offender, or else one
+    /// whose copy is dropped.
+    fn add_copy(&mut self, copy: Series, dst: NodeId, fate: Fate, offender: Option<NodeId>) {
+        let Subject::Messages(copies) = &mut self.subject else { unreachable!("only messages have copies") };
+        copies.push(copy);
+
+        let receiver = &mut self.nodes[1];
+        if offender == Some(dst) || (fate != Fate::Delivered && offender != Some(*receiver)) {
+            *receiver = dst;
+        }
+    }
+
     /// Returns its series: one for a note, one for each copy of a message, and none for other events.
     pub(super) fn series(&self) -> &[Series] {
         match &self.subject {

@@ -35,43 +35,67 @@ fn weigh(count: usize) -> u32 {
 /// Returns the positions of the inputs and notes of the steps that have led to the failure, the nearest
 /// first.
 pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
-    let Analysis { entries, texts, .. } = analysis;
-    let is_note = |position: &usize| matches!(entries[*position].event, Event::Note(..));
-    let mut note_counts: IndexMap<u64, usize> = IndexMap::default();
-    for position in (0..entries.len()).filter(is_note) {
-        *note_counts.entry(texts.at(position).outline).or_default() += 1;
-    }
-
+    let note_counts = count_notes(analysis);
     let mut events = Vec::new();
     for (index, distance) in walk_back(steps, list_starts(analysis, steps)) {
         let step = &steps.list[index];
-        if distance > 0 && is_unrelated(analysis, step) {
-            continue;
-        }
-
-        for note in step.effects.iter().copied().filter(is_note) {
-            events.push((distance + weigh(note_counts[&texts.at(note).outline]), note));
-        }
-
-        // What else the failing step has sent is no cause, but says what it was doing.
-        if distance == 0 {
-            let is_message = |position: &&usize| matches!(entries[**position].event, Event::Message(..));
-            events.extend(step.effects.iter().filter(is_message).map(|message| (MAX_DISTANCE / 2, *message)));
-        }
-
-        let Some(input) = step.input else { continue };
-        let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
-        if !is_timer || distance == 0 {
-            events.push((distance, input));
-        } else if !entries[input].changes.is_empty() {
-            // The messages of a timer usually say what it has changed.
-            events.push((distance + if step.effects.is_empty() { 0 } else { 2 * EARLIER }, input));
+        if distance == 0 || !is_unrelated(analysis, step) {
+            events.extend(list_events(analysis, step, distance, &note_counts));
         }
     }
 
     events.retain(|(distance, _)| *distance <= MAX_DISTANCE);
     events.sort_by_key(|(distance, _)| *distance);
     events.into_iter().map(|(_, position)| position).collect()
+}
+
+/// Counts the notes of the run by their outline.
+fn count_notes(analysis: &Analysis<'_>) -> IndexMap<u64, usize> {
+    let mut counts = IndexMap::default();
+    for (position, entry) in analysis.entries.iter().enumerate() {
+        if matches!(entry.event, Event::Note(..)) {
+            *counts.entry(analysis.texts.at(position).outline).or_default() += 1;
+        }
+    }
+    counts
+}
+
+/// Returns the distance and the position of each event that can show a step at this distance from the
+/// failure.
+fn list_events(
+    analysis: &Analysis<'_>,
+    step: &Step,
+    distance: u32,
+    note_counts: &IndexMap<u64, usize>,
+) -> Vec<(u32, usize)> {
+    let Analysis { entries, texts, .. } = analysis;
+    let mut events = Vec::new();
+    for &effect in &step.effects {
+        if matches!(entries[effect].event, Event::Note(..)) {
+            events.push((distance + weigh(note_counts[&texts.at(effect).outline]), effect));
+        }
+    }
+
+    // What else the failing step has sent is no cause, but says what it was doing.
+    if distance == 0 {
+        for &effect in &step.effects {
+            if entries[effect].event.is_message() {
+                events.push((MAX_DISTANCE / 2, effect));
+            }
+        }
+    }
+
+    if let Some(input) = step.input {
+        let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
+        if !is_timer || distance == 0 {
+            events.push((distance, input));
+        } else if !entries[input].changes.is_empty() {
+            // The messages of a timer usually say what it has changed.
+            let penalty = if step.effects.is_empty() { 0 } else { 2 * EARLIER };
+            events.push((distance + penalty, input));
+        }
+    }
+    events
 }
 
 /// Returns the nearest steps with their distances, by Dijkstra's algorithm. Of equal ones, the later leads.
@@ -84,8 +108,9 @@ fn walk_back(steps: &Steps, starts: Vec<Link>) -> IndexMap<usize, u32> {
     {
         if !distances.contains_key(&index) {
             distances.insert(index, distance);
-            let causes = list_causes(steps, index);
-            queue.extend(causes.into_iter().map(|(cause, length)| (Reverse(distance + length), cause)));
+            for (cause, length) in list_causes(steps, index) {
+                queue.push((Reverse(distance + length), cause));
+            }
         }
     }
     distances
@@ -109,55 +134,73 @@ pub(super) fn list_causes(steps: &Steps, index: usize) -> Vec<Link> {
 
 /// Returns the steps that have made the state which a node has before the step at `index`.
 fn list_earlier(steps: &Steps, node: NodeId, index: usize) -> Vec<Link> {
-    let to_link = |(cause, age): (usize, usize)| {
+    let mut links = Vec::new();
+    for (cause, age) in steps.list_latest(node, index) {
         let step = &steps.list[cause];
         let base = match step.influence {
             Influence::Changes => EARLIER,
             Influence::Acts => 2 * EARLIER,
             Influence::Unseen => 3 * EARLIER,
         };
-        (cause, base + weigh(step.frequency) + weigh(1 + age))
-    };
-    steps.list_latest(node, index).map(to_link).collect()
+        links.push((cause, base + weigh(step.frequency) + weigh(1 + age)));
+    }
+    links
 }
 
 /// Returns the steps at which the failure shows, or may have begun.
 fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
-    let Analysis { entries, requests, focus, cluster, .. } = analysis;
-    let responses =
-        requests.iter().filter(|request| request.role >= Role::Cited).filter_map(|request| request.end);
-    let effects = responses.chain(analysis.fatal_line).filter_map(|effect| steps.find_by_effect(effect));
-    let mut starts: Vec<Link> =
-        effects.chain(find_failing_step(analysis, steps)).map(|step| (step, 0)).collect();
+    let cited = analysis.requests.iter().filter(|request| request.role >= Role::Cited);
+    let symptoms = cited.filter_map(|request| request.end).chain(analysis.fatal_line);
+    let failing =
+        symptoms.filter_map(|effect| steps.find_by_effect(effect)).chain(find_failing_step(analysis, steps));
+    let mut starts: Vec<Link> = failing.map(|step| (step, 0)).collect();
 
     let arrivals = analysis.arrivals.iter().filter_map(|arrival| steps.find_by_input(*arrival));
-    starts.extend(arrivals.map(|step| (step, EARLIER)));
-
-    starts.extend(list_replies(analysis, steps).into_iter().map(|step| (step, EARLIER)));
-
-    // The damage of a setback may show much later, when its node has taken many other steps.
-    for (index, step) in steps.list.iter().enumerate() {
-        let changes = step.input.iter().flat_map(|input| &entries[*input].changes);
-        let counts =
-            changes.filter(|change| change.is_setback).map(|change| analysis.change_counts[&change.kind]);
-        starts.extend(counts.min().map(|count| (index, EARLIER + weigh(count))));
+    for step in arrivals.chain(list_replies(analysis, steps)) {
+        starts.push((step, EARLIER));
     }
 
-    // The failure may be in the last state of any node: there are two leaders, or a sender has given up.
+    starts.extend(list_setbacks(analysis, steps));
+    starts.extend(list_last_steps(analysis, steps));
+    starts
+}
+
+/// Returns the steps that take something back. The damage may show much later, when their node has taken many
+/// other steps.
+fn list_setbacks(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
+    let mut links = Vec::new();
+    for (index, step) in steps.list.iter().enumerate() {
+        let Some(input) = step.input else { continue };
+        let setbacks = analysis.entries[input].changes.iter().filter(|change| change.is_setback);
+        if let Some(count) = setbacks.map(|change| analysis.change_counts[&change.kind]).min() {
+            links.push((index, EARLIER + weigh(count)));
+        }
+    }
+    links
+}
+
+/// Returns the steps that have made the last state of each node. The failure may be in any of them: there are
+/// two leaders, or a sender has given up.
+fn list_last_steps(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
+    let Analysis { focus, cluster, .. } = analysis;
     let is_about_a_moment = focus.offending.is_some_and(|offending| !focus.cited[offending].is_final)
         && focus.values.is_empty()
         && analysis.first_unanswered().is_none();
 
     let concerned = &focus.nodes[..focus.nodes.len().min(2)];
-    for node in concerned.iter().chain(cluster).collect::<IndexSet<_>>() {
+    let nodes: IndexSet<&NodeId> = concerned.iter().chain(cluster).collect();
+
+    let mut links = Vec::new();
+    for node in nodes {
         let mut distance = if is_about_a_moment { 2 * EARLIER } else { 0 };
         if !concerned.contains(node) {
             distance += weigh(cluster.len() - 1);
         }
-        let latest = list_earlier(steps, *node, steps.list.len());
-        starts.extend(latest.into_iter().map(|(step, length)| (step, distance + length)));
+        for (step, length) in list_earlier(steps, *node, steps.list.len()) {
+            links.push((step, distance + length));
+        }
     }
-    starts
+    links
 }
 
 /// Returns the steps that get the replies of the node which lacks a value: those to its last copies, and to
@@ -192,11 +235,11 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
 fn is_unrelated(analysis: &Analysis<'_>, step: &Step) -> bool {
     let Analysis { entries, origins, requests, .. } = analysis;
     let Some(input) = step.input else { return false };
-    let request = requests.binary_search_by_key(&origins[input].chain, |request| request.invoke);
-    let serves_other_request = request.is_ok_and(|index| requests[index].role == Role::Other);
+    let request = analysis.find_request(origins[input].chain);
+    let serves_other_request = request.is_some_and(|index| requests[index].role == Role::Other);
+
     if analysis.values.is_empty() {
-        let has_message =
-            step.effects.iter().any(|effect| matches!(entries[*effect].event, Event::Message(..)));
+        let has_message = step.effects.iter().any(|effect| entries[*effect].event.is_message());
         let is_request = matches!(entries[input].event, Event::Arrives { .. });
         return serves_other_request && is_request && !has_message && step.influence != Influence::Changes;
     }
@@ -208,8 +251,8 @@ fn is_unrelated(analysis: &Analysis<'_>, step: &Step) -> bool {
 /// Returns the step that has broken an invariant, has panicked, or has emitted a wrong event.
 fn find_failing_step(analysis: &Analysis<'_>, steps: &Steps) -> Option<usize> {
     let focus = analysis.focus;
-    focus.problem.as_ref()?;
-    steps.list.iter().rposition(|step| {
-        focus.nodes.first() == Some(&step.node) && !step.is_drop && Some(step.at) == focus.until
-    })
+    let (Some(_), Some(&offender), Some(until)) = (&focus.problem, focus.nodes.first(), focus.until) else {
+        return None;
+    };
+    steps.list.iter().rposition(|step| step.node == offender && step.at == until && !step.is_drop)
 }

@@ -67,10 +67,6 @@ enum Direction {
 /// Returns the changes from `old` to `new`.
 pub(super) fn list_changes(old: &Json, new: &Json) -> Vec<Change> {
     let differences = find_differences(old, new);
-    let is_of_one_item =
-        |a: &Difference<'_>, b: &Difference<'_>| find_item(a).is_some() && find_item(a) == find_item(b);
-    let is_rise = |difference: &Difference<'_>| matches!(difference.kind, DifferenceKind::Values(old, new) if find_direction(old, new) == Direction::Up);
-
     let mut changes = Vec::new();
     for group in differences.chunk_by(is_of_one_item).take(MAX_CHANGES) {
         match find_item(&group[0]) {
@@ -81,6 +77,15 @@ pub(super) fn list_changes(old: &Json, new: &Json) -> Vec<Change> {
         }
     }
     changes
+}
+
+fn is_of_one_item(a: &Difference<'_>, b: &Difference<'_>) -> bool {
+    find_item(a).is_some() && find_item(a) == find_item(b)
+}
+
+fn is_rise(difference: &Difference<'_>) -> bool {
+    let DifferenceKind::Values(old, new) = difference.kind else { return false };
+    find_direction(old, new) == Direction::Up
 }
 
 /// Returns the path of the item of a list in which a difference is, such as `log[4]`.
@@ -96,11 +101,8 @@ fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
             && let Some(field) = difference.path[item.len()..].strip_prefix('.')
             && !field.contains(['.', '['])
         {
-            return Change::new(
-                item,
-                Direction::Replaced,
-                &format!("is replaced ({field} {} → {})", show(old), show(new)),
-            );
+            let predicate = format!("is replaced ({field} {} → {})", show(old), show(new));
+            return Change::new(item, Direction::Replaced, &predicate);
         }
     }
     Change::new(item, Direction::Replaced, "is replaced")
@@ -108,17 +110,22 @@ fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
 
 /// Returns the changes of one handler in one text. If they are many, it names those that are rare in the run.
 pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize>) -> String {
-    let mut rarest: Vec<_> = (0..changes.len()).collect();
+    let mut rarest: Vec<usize> = (0..changes.len()).collect();
     rarest.sort_by_key(|index| counts.get(&changes[*index].kind).copied());
-    let mut length = 0;
-    let fitting = rarest.iter().take_while(|index| {
-        length += changes[**index].text.chars().count();
-        length <= MAX_SUMMARY_CHARS
-    });
-    rarest.truncate(fitting.count().max(1));
-    rarest.sort_unstable();
 
-    let mut texts: Vec<_> = rarest.iter().map(|index| changes[*index].text.clone()).collect();
+    // The rarest change is named, however long it is.
+    let mut named = Vec::new();
+    let mut length = 0;
+    for index in rarest {
+        length += changes[index].text.chars().count();
+        if length > MAX_SUMMARY_CHARS && !named.is_empty() {
+            break;
+        }
+        named.push(index);
+    }
+    named.sort_unstable();
+
+    let mut texts: Vec<_> = named.iter().map(|index| changes[*index].text.clone()).collect();
     if changes.len() >= MAX_CHANGES {
         texts.push("many more".to_owned());
     } else if texts.len() < changes.len() {

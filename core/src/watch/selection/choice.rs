@@ -6,6 +6,7 @@
 use super::analysis::Analysis;
 use super::call_rows::CallPlaces;
 use super::candidates::{Candidate, Subject};
+use super::event_kind::EventKind;
 use super::rows::count_rows;
 use super::rules::Proposals;
 use super::timeline::Note;
@@ -40,27 +41,27 @@ pub fn choose<'a>(
 ) -> Vec<&'a Candidate> {
     let Proposals { cited, faults, stages, rest } = proposals;
     let shows_all = max_rows >= ROWS_FOR_ALL;
+    let cited_nodes = cited.iter().flat_map(|candidate| &candidate.nodes);
     let mut choice = Choice {
         analysis,
         calls,
         chosen: cited.iter().map(|candidate| (candidate.position, *candidate)).collect(),
-        lanes: cited
-            .iter()
-            .flat_map(|candidate| &candidate.nodes)
-            .chain(analysis.focus.nodes.first())
-            .copied()
-            .collect(),
+        lanes: cited_nodes.chain(analysis.focus.nodes.first()).copied().collect(),
         max_lanes: if shows_all { 2 * SMALL_CLUSTER } else { SMALL_CLUSTER + 1 },
     };
 
     let max_rows = max_rows.max(choice.count_rows());
     choice.take(faults, max_rows);
     for stage in &stages[..2] {
-        choice.take(stage, max_rows - max_rows.saturating_sub(choice.count_rows()) / 3);
+        let free_rows = max_rows.saturating_sub(choice.count_rows());
+        choice.take(stage, max_rows - free_rows / 3);
     }
 
-    for stage in stages.iter().chain(shows_all.then_some(rest)) {
+    for stage in stages {
         choice.take(stage, max_rows);
+    }
+    if shows_all {
+        choice.take(rest, max_rows);
     }
 
     choice.chosen.into_values().collect()
@@ -71,27 +72,32 @@ impl<'a> Choice<'a, '_> {
         count_rows(self.analysis, self.calls, &self.chosen.values().copied().collect::<Vec<_>>())
     }
 
+    /// Returns whether the candidate is a file operation or a split, and enough of its kind are chosen.
     fn has_enough_like(&self, candidate: &Candidate) -> bool {
-        let to_key = |candidate: &Candidate| match candidate.subject {
-            Subject::Note(node, Note::File { .. } | Note::Split, _) => {
-                Some((node, self.analysis.texts.at(candidate.position).kind))
-            }
-            _ => None,
-        };
-        let key = to_key(candidate);
-        key.is_some()
-            && self.chosen.values().filter(|other| to_key(other) == key).count() >= MAX_EQUAL_FILE_ROWS
+        let Some(kind) = self.limited_kind(candidate) else { return false };
+        let alike = self.chosen.values().filter(|other| self.limited_kind(other) == Some(kind));
+        alike.count() >= MAX_EQUAL_FILE_ROWS
     }
 
+    /// Returns the node and the kind of a file operation or a split.
+    fn limited_kind(&self, candidate: &Candidate) -> Option<(NodeId, EventKind)> {
+        let Subject::Note(node, Note::File { .. } | Note::Split, _) = candidate.subject else { return None };
+        Some((node, self.analysis.texts.at(candidate.position).kind))
+    }
+
+    /// Chooses those of the candidates that fit into the lanes and into `max_rows`, in order.
     fn take(&mut self, candidates: &[&'a Candidate], max_rows: usize) {
         let mut misfits = 0;
         for candidate in candidates {
             let new_lanes = candidate.nodes.iter().filter(|node| !self.lanes.contains(*node)).count();
             let has_lanes = new_lanes == 0 || self.lanes.len() + new_lanes <= self.max_lanes;
-            if !has_lanes
-                || self.has_enough_like(candidate)
-                || self.chosen.insert(candidate.position, candidate).is_some()
-            {
+            if !has_lanes || self.has_enough_like(candidate) {
+                continue;
+            }
+
+            // A candidate may share a row, so it is added on trial.
+            let was_chosen = self.chosen.insert(candidate.position, candidate).is_some();
+            if was_chosen {
                 continue;
             }
 

@@ -31,6 +31,18 @@ pub(super) struct Contrast {
     pub(super) banners: IndexSet<usize>,
 }
 
+/// The events of a run that passes, with their texts.
+struct HarmlessRun<'a> {
+    entries: &'a [Entry],
+    texts: Texts,
+}
+
+impl<'a> HarmlessRun<'a> {
+    fn new(entries: &'a [Entry]) -> HarmlessRun<'a> {
+        HarmlessRun { entries, texts: Texts::new(entries, Labeller::default()) }
+    }
+}
+
 impl Contrast {
     /// Compares the first `entries` of a timeline. Those before `first_disturbance` are harmless.
     pub(super) fn new(
@@ -40,17 +52,20 @@ impl Contrast {
         first_disturbance: usize,
         usual_latency: Span,
     ) -> Contrast {
-        let [passing, restarted] = [&timeline.passing_run, &timeline.harmless_restarts]
-            .map(|entries| (&entries[..], Texts::new(entries, Labeller::default())));
+        let passing = HarmlessRun::new(&timeline.passing_run);
+        let restarted = HarmlessRun::new(&timeline.harmless_restarts);
         let mut known = IndexSet::default();
-        for_each_feature(passing.0, &passing.1, usual_latency, |_, feature| _ = known.insert(feature));
+        for_each_feature(passing.entries, &passing.texts, usual_latency, |_, feature| {
+            known.insert(feature);
+        });
 
         let mut novelties = vec![None; entries.len()];
         for_each_feature(entries, texts, usual_latency, |position, feature| {
             if position < first_disturbance {
                 known.insert(feature);
             } else if !known.contains(&feature) {
-                novelties[position].get_or_insert(feature.0);
+                let (novelty, _) = feature;
+                novelties[position].get_or_insert(novelty);
             }
         });
 
@@ -106,13 +121,15 @@ pub(super) struct Start {
 
 pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
     let mut starts = Vec::new();
+    // For each node that is starting: the index of its start, and the time at which that ends.
     let mut starting = IndexMap::default();
     for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
         match *event {
             Event::Life(node, life @ (Life::Starts | Life::Restarts)) => {
                 let is_restart = life == Life::Restarts;
                 // Servers have booted before the run begins, and report those lines at once.
-                starting.insert(node, (starts.len(), if is_restart { *at + START_TIME } else { *at }));
+                let end = if is_restart { *at + START_TIME } else { *at };
+                starting.insert(node, (starts.len(), end));
                 starts.push(Start { node, is_restart, lines: Vec::new() });
             }
             Event::Ends { node, outcome: Outcome::Ok, .. } => _ = starting.swap_remove(&node),
@@ -121,7 +138,9 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
                 starting.swap_remove(&node);
             }
             Event::Note(node, Note::Log) => {
-                if let Some((index, _)) = starting.get(&node).filter(|(_, end)| at <= end) {
+                if let Some((index, end)) = starting.get(&node)
+                    && at <= end
+                {
                     starts[*index].lines.push(position);
                 }
             }
@@ -133,9 +152,9 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
 
 /// Returns the lines of starts that a harmless start prints, too.
 /// A count in a quiet restart stays, because it says what was recovered.
-fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[(&[Entry], Texts)]) -> IndexSet<usize> {
+fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[HarmlessRun<'_>]) -> IndexSet<usize> {
     let mut kinds = IndexSet::default();
-    for (entries, texts) in neighbours {
+    for HarmlessRun { entries, texts } in neighbours {
         let lines = find_starts(entries).into_iter().flat_map(|start| start.lines);
         kinds.extend(lines.map(|line| texts.at(line).kind));
     }
@@ -149,7 +168,8 @@ fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[(&[Entry], Texts
             }
 
             let has_count = text.numbers.iter().any(|number| number.is_count);
-            if kinds.contains(&text.kind) && !(is_restart && lines.len() <= FEW && has_count) {
+            let tells_recovery = is_restart && lines.len() <= FEW && has_count;
+            if kinds.contains(&text.kind) && !tells_recovery {
                 banners.insert(*line);
             }
         }

@@ -22,23 +22,22 @@ impl EventKind {
     /// of sizes.
     pub(crate) fn of_message(body: &str) -> EventKind {
         let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(body).unwrap_or_default();
-        let string = |key: &str| serde_json::from_str::<String>(fields.get(key)?.get()).ok();
 
         // The type of a packet is its port.
-        let outer_type = string("type");
+        let outer_type = string_field(&fields, "type");
         if !fields.contains_key("packet_header") {
             return EventKind(hash_of(&outer_type.as_deref().or_else(|| find_type(body))));
         }
 
-        let text = string("text").or_else(|| Some(fields.get("content")?.get().to_owned()));
-        match text.as_deref().and_then(find_type) {
-            Some(word) => EventKind(hash_of(word)),
-            None => {
-                let length = text.or_else(|| string("base64")).map_or(0, |data| data.len() as u64);
-                // Each class is half an octave.
-                EventKind(hash_of(&(outer_type, length.max(1).pow(2).ilog2())))
-            }
+        let text = string_field(&fields, "text").or_else(|| Some(fields.get("content")?.get().to_owned()));
+        if let Some(word) = text.as_deref().and_then(find_type) {
+            return EventKind(hash_of(word));
         }
+
+        let data = text.or_else(|| string_field(&fields, "base64")).unwrap_or_default();
+        // Each class is half an octave.
+        let size_class = (data.len() as u64).max(1).pow(2).ilog2();
+        EventKind(hash_of(&(outer_type, size_class)))
     }
 
     /// Returns the kind of a file operation: its call, and the pattern of its path.
@@ -52,10 +51,21 @@ impl EventKind {
     }
 }
 
-/// Returns the word after a key such as "type", or else the first word.
+fn string_field(fields: &BTreeMap<&str, &RawValue>, key: &str) -> Option<String> {
+    serde_json::from_str(fields.get(key)?.get()).ok()
+}
+
+/// Returns the word after a key such as "type", or else the first word. Words with a digit do not count.
 fn find_type(text: &str) -> Option<&str> {
-    let after_key = |key: &&str| words(text.split_once(&format!("\"{key}\":"))?.1).next();
-    TYPE_KEYS.iter().filter_map(after_key).chain(words(text)).find(|word| !has_digit(word))
+    for key in TYPE_KEYS {
+        if let Some((_, after_key)) = text.split_once(&format!("\"{key}\":"))
+            && let Some(word) = words(after_key).next()
+            && !has_digit(word)
+        {
+            return Some(word);
+        }
+    }
+    words(text).find(|word| !has_digit(word))
 }
 
 /// Iterates over the runs of letters, digits and underscores in a text.

@@ -17,16 +17,23 @@ pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
     let until = focus.until?;
     let offender = *focus.nodes.first()?;
 
-    let recent =
-        entries.iter().enumerate().rev().take_while(|(_, entry)| until.since(entry.at) <= *usual_latency);
-    let lines =
-        recent.filter(|(_, entry)| matches!(entry.event, Event::Note(node, Note::Log) if node == offender));
-    let ranked = lines.filter_map(|(position, entry)| {
+    let mut ranked = Vec::new();
+    for (position, entry) in entries.iter().enumerate().rev() {
+        if until.since(entry.at) > *usual_latency {
+            break;
+        }
+        if !matches!(entry.event, Event::Note(node, Note::Log) if node == offender) {
+            continue;
+        }
+
         let line = &*entry.body;
         let is_quoted = focus.sentence.ends_with(&format!(": {}", line.trim()));
         let is_own = !is_noise(line) && !is_of_client(line);
-        (is_quoted || is_own).then_some((is_quoted, is_loud(line), position))
-    });
+        if is_quoted || is_own {
+            ranked.push((is_quoted, is_loud(line), position));
+        }
+    }
 
-    ranked.max().map(|(.., position)| position)
+    let (.., position) = ranked.into_iter().max()?;
+    Some(position)
 }

@@ -33,9 +33,11 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
         FaultKind::Link(change) => describe_links(change, cluster),
         FaultKind::Skew(skew) => describe_skew(skew),
         FaultKind::Busy(busy) => format!("{} slow: an input every {}", subject(&busy.nodes), busy.every),
-        FaultKind::Disk(disks) => match disks.sync.filter(|_| !disks.fails) {
-            Some(time) => format!("a sync of {} takes about {}", names(&disks.nodes), time.typical()),
-            None => fault_without_index(fault),
+        FaultKind::Disk(disks) => match disks.sync {
+            Some(time) if !disks.fails => {
+                format!("a sync of {} takes about {}", names(&disks.nodes), time.typical())
+            }
+            Some(_) | None => fault_without_index(fault),
         },
         FaultKind::PauseClients(nodes) => format!("the clients of {} are paused", names(nodes)),
         FaultKind::CutClients(cut) => cut.describe(),
@@ -78,24 +80,37 @@ pub(super) fn describe_deviation(deviation: &Deviation) -> Option<String> {
 
 /// Returns words such as "messages from n0 take about 500ms".
 fn describe_links(change: &LinkOverride, cluster: &[NodeId]) -> String {
-    let end = |word: &str, nodes: &Option<NodeSet>| {
-        nodes.as_ref().map(|nodes| format!(" {word} {}", names(nodes))).unwrap_or_default()
-    };
-
     let links = match &change.between {
         Some([a, b]) if a == b && cluster.iter().all(|node| a.contains(*node)) => " between nodes".to_owned(),
         Some([a, b]) if a == b => format!(" among {}", names(a)),
         Some([a, b]) => format!(" between {} and {}", names(a), names(b)),
-        None => end("from", &change.from) + &end("to", &change.to),
+        None => describe_side("from", change.from.as_ref()) + &describe_side("to", change.to.as_ref()),
     };
 
-    let percent = |chance: Chance| (chance.as_f64() * 1e6).round() / 1e4;
-    let effects = [
-        change.latency.map(|latency| format!("take about {}", latency.typical())),
-        change.loss.map(|loss| format!("get lost ({} %)", percent(loss))),
-        change.duplicate.map(|duplicate| format!("arrive twice ({} %)", percent(duplicate))),
-    ];
-    format!("messages{links} {}", effects.into_iter().flatten().collect::<Vec<_>>().join(" or "))
+    let mut effects = Vec::new();
+    if let Some(latency) = change.latency {
+        effects.push(format!("take about {}", latency.typical()));
+    }
+    if let Some(loss) = change.loss {
+        effects.push(format!("get lost ({} %)", to_percent(loss)));
+    }
+    if let Some(duplicate) = change.duplicate {
+        effects.push(format!("arrive twice ({} %)", to_percent(duplicate)));
+    }
+    format!("messages{links} {}", effects.join(" or "))
+}
+
+/// Returns words such as " from n0", or "" if the side has no restriction.
+fn describe_side(preposition: &str, nodes: Option<&NodeSet>) -> String {
+    match nodes {
+        Some(nodes) => format!(" {preposition} {}", names(nodes)),
+        None => String::new(),
+    }
+}
+
+/// Returns a chance in percent, rounded to four decimals.
+fn to_percent(chance: Chance) -> f64 {
+    (chance.as_f64() * 1e6).round() / 1e4
 }
 
 fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
@@ -117,29 +132,28 @@ fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
 }
 
 fn describe_partition(groups: &[Group], cluster: &[NodeId]) -> String {
-    let is_named =
-        |node| groups.iter().any(|group| matches!(group, Group::Nodes(nodes) if nodes.contains(node)));
-    let members = |group: &Group| -> Vec<NodeId> {
-        let belongs = |node: &NodeId| match group {
-            Group::Nodes(nodes) => nodes.contains(*node),
-            Group::Rest => !is_named(*node),
-        };
-        cluster.iter().copied().filter(belongs).collect()
-    };
+    let mut sides: Vec<NodeSet> = groups.iter().map(|group| list_members(group, groups, cluster)).collect();
+    sides.retain(|side| !side.is_empty());
+    sides.sort_by_cached_key(|side| side.iter().count());
 
-    let mut sides: Vec<Vec<NodeId>> = groups.iter().map(members).filter(|side| !side.is_empty()).collect();
-    sides.sort_by_key(Vec::len);
-    let set = |side: &Vec<NodeId>| NodeSet::from_nodes(side.iter().copied());
     match &sides[..] {
-        [small, large] if small.len() + large.len() == cluster.len() && small.len() == 1 => {
-            format!("{} cut off", subject(&set(small)))
+        [small, large] if small.iter().count() == 1 && large.iter().count() + 1 == cluster.len() => {
+            format!("{} cut off", subject(small))
         }
-        [small, large] => format!("{} cut off from {}", subject(&set(small)), names(&set(large))),
-        _ => format!(
-            "the network splits: {}",
-            sides.iter().map(|side| names(&set(side))).collect::<Vec<_>>().join(" | ")
-        ),
+        [small, large] => format!("{} cut off from {}", subject(small), names(large)),
+        _ => format!("the network splits: {}", sides.iter().map(names).collect::<Vec<_>>().join(" | ")),
     }
+}
+
+/// Returns the nodes of the cluster that are in one of the `groups` of a partition.
+fn list_members(group: &Group, groups: &[Group], cluster: &[NodeId]) -> NodeSet {
+    let members = cluster.iter().copied().filter(|&node| match group {
+        Group::Nodes(nodes) => nodes.contains(node),
+        Group::Rest => {
+            !groups.iter().any(|other| matches!(other, Group::Nodes(nodes) if nodes.contains(node)))
+        }
+    });
+    NodeSet::from_nodes(members)
 }
 
 fn names(nodes: &NodeSet) -> String {

@@ -8,42 +8,55 @@ use crate::base::hash::hash_of;
 
 /// Iterates over the words of a text and over what lies between them. A decimal number is one word.
 fn split_pieces(text: &str) -> impl Iterator<Item = &str> {
-    let is_in_word = move |offset: usize, c: char| {
-        let is_digit = |c: char| c.is_ascii_digit();
-        let is_point =
-            c == '.' && text[..offset].ends_with(is_digit) && text[offset + 1..].starts_with(is_digit);
-        c.is_alphanumeric() || c == '_' || is_point
-    };
-
     let mut chars = text.char_indices().peekable();
     std::iter::from_fn(move || {
         let (start, first) = chars.next()?;
-        let is_word = is_in_word(start, first);
-        while chars.next_if(|(offset, c)| is_in_word(*offset, *c) == is_word).is_some() {}
-        Some(&text[start..chars.peek().map_or(text.len(), |(offset, _)| *offset)])
+        let is_word = is_in_word(text, start, first);
+        while let Some(&(offset, c)) = chars.peek() {
+            if is_in_word(text, offset, c) != is_word {
+                return Some(&text[start..offset]);
+            }
+            chars.next();
+        }
+        Some(&text[start..])
     })
+}
+
+/// Returns whether the character `c`, at this offset of a text, belongs to a word.
+fn is_in_word(text: &str, offset: usize, c: char) -> bool {
+    if c == '.' {
+        return text[..offset].ends_with(|c: char| c.is_ascii_digit())
+            && text[offset + 1..].starts_with(|c: char| c.is_ascii_digit());
+    }
+    c.is_alphanumeric() || c == '_'
 }
 
 /// Returns the hash of a label without its words that have a digit.
 pub(super) fn hash_frame(label: &Label) -> u64 {
-    let hash_text = |hash: u64, text: &String| {
-        let pieces = split_pieces(text).map(|piece| if has_digit(piece) { "0" } else { piece });
-        pieces.fold(hash_of(&hash), |hash, piece| hash_of(&(hash, piece)))
-    };
-    [&label.head].into_iter().chain(&label.fields).fold(0, hash_text)
+    let mut hash = 0_u64;
+    for text in std::iter::once(&label.head).chain(&label.fields) {
+        // This marks where a field begins.
+        hash = hash_of(&hash);
+        for piece in split_pieces(text) {
+            hash = hash_of(&(hash, if has_digit(piece) { "0" } else { piece }));
+        }
+    }
+    hash
 }
 
 /// Returns one label for several that have the same [frame](hash_frame). There must be at least one.
 pub(super) fn fold_labels(labels: &[&Label]) -> Label {
-    let fold_field =
-        |index: usize| fold_texts(&mut labels.iter().filter_map(|label| label.fields.get(index)));
-    Label {
-        head: fold_texts(&mut labels.iter().map(|label| &label.head)),
-        fields: (0..labels[0].fields.len()).map(fold_field).collect(),
+    let head = fold_texts(&mut labels.iter().map(|label| &label.head));
+    let mut fields = Vec::new();
+    for index in 0..labels[0].fields.len() {
+        fields.push(fold_texts(&mut labels.iter().filter_map(|label| label.fields.get(index))));
     }
+    Label { head, fields }
 }
 
+/// Merges texts piece by piece. A piece that differs becomes a range if it rises, and otherwise "*".
 fn fold_texts(texts: &mut dyn Iterator<Item = &String>) -> String {
+    // For each piece, the values that it has in turn.
     let mut columns: Vec<Vec<&str>> = Vec::new();
     for text in texts {
         for (index, piece) in split_pieces(text).enumerate() {

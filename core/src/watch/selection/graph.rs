@@ -50,58 +50,56 @@ impl Timeline {
 
         let focus = Focus::default();
         let analysis = Analysis::new(&part, &focus);
-        let link = |(index, step): (usize, &Step)| {
-            let mut causes = list_causes(&analysis.steps, index);
-            causes.sort_by_key(|(_, length)| *length);
-            causes.truncate(MAX_CAUSES);
-            let to_operation = |effect: &usize| match analysis.entries[*effect].event {
-                Event::Ends { operation, .. } => Some(operation),
-                _ => None,
-            };
-
-            let sender = step.input.and_then(|input| match analysis.entries[input].event {
-                Event::Message(envelope, _) => Some(envelope.src),
-                _ => None,
-            });
-
-            let answers = step.effects.iter().filter_map(to_operation).collect();
-            LinkedStep {
-                at: step.at,
-                node: step.node,
-                sender,
-                text: describe(&analysis, step),
-                answers,
-                causes,
-            }
-        };
-
-        analysis.steps.list.iter().enumerate().map(link).collect()
+        (0..analysis.steps.list.len()).map(|index| link_step(&analysis, index)).collect()
     }
+}
+
+/// Returns the step with this index, with its nearest causes.
+fn link_step(analysis: &Analysis<'_>, index: usize) -> LinkedStep {
+    let step = &analysis.steps.list[index];
+    let mut causes = list_causes(&analysis.steps, index);
+    causes.sort_by_key(|(_, length)| *length);
+    causes.truncate(MAX_CAUSES);
+
+    let sender = step.input.and_then(|input| match analysis.entries[input].event {
+        Event::Message(envelope, _) => Some(envelope.src),
+        _ => None,
+    });
+
+    let mut answers = Vec::new();
+    for &effect in &step.effects {
+        if let Event::Ends { operation, .. } = analysis.entries[effect].event {
+            answers.push(operation);
+        }
+    }
+
+    LinkedStep { at: step.at, node: step.node, sender, text: describe(analysis, step), answers, causes }
+}
+
+fn short_label(analysis: &Analysis<'_>, position: usize) -> String {
+    truncate_chars(&analysis.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
 }
 
 fn describe(analysis: &Analysis<'_>, step: &Step) -> String {
     let Some(input) = step.input else { return String::new() };
     let entry = &analysis.entries[input];
-    let label = |position| {
-        truncate_chars(&analysis.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
-    };
+    let label = short_label(analysis, input);
 
     let text = match entry.event {
-        Event::Message(envelope, fate) => {
-            let is_overtaken = analysis.overtaken.contains(&input);
-            match describe_fate(fate, envelope.dst).or_else(|| is_overtaken.then(|| "overtaken".to_owned())) {
-                Some(remark) => format!("{} ({remark})", label(input)),
-                None => label(input),
-            }
-        }
-        Event::Arrives { .. } => analysis.origins[input]
-            .input
-            .map_or("a request".to_owned(), |invoke| format!("request {}", label(invoke))),
+        Event::Message(envelope, fate) => match describe_fate(fate, envelope.dst) {
+            Some(remark) => format!("{label} ({remark})"),
+            None if analysis.overtaken.contains(&input) => format!("{label} (overtaken)"),
+            None => label,
+        },
+        Event::Arrives { .. } => match analysis.origins[input].input {
+            Some(invoke) => format!("request {}", short_label(analysis, invoke)),
+            None => "a request".to_owned(),
+        },
         Event::Life(_, Life::Starts) => "starts".to_owned(),
         Event::Life(_, Life::Resumes) => "resumes".to_owned(),
         Event::Life(..) => "restarts".to_owned(),
         Event::Note(_, Note::Timer) if entry.changes.is_empty() => String::new(),
-        _ => label(input),
+        _ => label,
     };
 
     if entry.changes.is_empty() {

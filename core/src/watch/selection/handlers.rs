@@ -66,31 +66,35 @@ impl Handlers {
         let state = &mut self.nodes.entry(node).or_default().state;
         let is_first = state.is_none();
         let state = state.get_or_insert_default();
-        let mut changes: Vec<Change> = Vec::new();
-        let mut replace = |old: &mut Json, new: Json| {
+
+        // The parts of the state that may have changed, each with its new value.
+        let mut durable_part = None;
+        if let Some((hash, durable)) = inspected.0.to_changed_durable(state.durable_hash) {
+            state.durable_hash = Some(hash);
+            durable_part = Some((&mut state.durable, durable));
+        }
+        let offered_part = (&mut state.offered, inspected.0.to_offered());
+
+        let mut changes = Vec::new();
+        for (old, new) in durable_part.into_iter().chain([offered_part]) {
             let new = expand_debug_texts(new);
             if count_values(&new) > MAX_STATE_VALUES {
                 self.with_large_state.insert(node);
             }
-
             if !is_first {
-                for change in list_changes(old, &new) {
-                    // A node may also offer what is durable.
-                    if !changes.iter().any(|other| other.is_same_as(&change)) {
-                        changes.push(change);
-                    }
-                }
+                add_distinct(&mut changes, list_changes(old, &new));
             }
-
             *old = new;
-        };
-
-        if let Some((hash, durable)) = inspected.0.to_changed_durable(state.durable_hash) {
-            state.durable_hash = Some(hash);
-            replace(&mut state.durable, durable);
         }
-
-        replace(&mut state.offered, inspected.0.to_offered());
         changes
+    }
+}
+
+/// Adds the changes that are not listed yet. A node may also offer what is durable.
+fn add_distinct(changes: &mut Vec<Change>, found: Vec<Change>) {
+    for change in found {
+        if !changes.iter().any(|other| other.is_same_as(&change)) {
+            changes.push(change);
+        }
     }
 }

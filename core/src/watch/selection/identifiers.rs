@@ -23,24 +23,31 @@ const MIN_ID_DIGITS: usize = 4;
 pub fn find_values(text: &str) -> impl Iterator<Item = &str> {
     let words =
         text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_').filter(|word| has_digit(word));
-    words.flat_map(|word| {
-        let parts = word
-            .split(['-', '_'])
-            .filter(move |part| *part != word && has_digit(part) && part.starts_with(char::is_alphabetic));
-        [word].into_iter().chain(parts)
-    })
+    words.flat_map(|word| std::iter::once(word).chain(find_parts(word)))
+}
+
+/// Iterates over the parts of a compound word that begin with a letter and have a digit.
+fn find_parts(word: &str) -> impl Iterator<Item = &str> {
+    word.split(['-', '_'])
+        .filter(move |part| *part != word && has_digit(part) && part.starts_with(char::is_alphabetic))
 }
 
 /// Returns the values that only one request has, and that are no small numbers, each with the index of that
 /// request.
 pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -> IndexMap<&'a str, usize> {
+    // A value that several requests have maps to `None`.
     let mut owners: IndexMap<&str, Option<usize>> = IndexMap::default();
     for (index, request) in requests.iter().enumerate() {
-        let values = find_values(&entries[request.invoke].body);
-        for value in
-            values.filter(|value| value.len() >= MIN_ID_DIGITS || value.contains(char::is_alphabetic))
-        {
-            owners.entry(value).or_insert(Some(index)).take_if(|owner| *owner != index);
+        for value in find_values(&entries[request.invoke].body) {
+            let is_small_number = value.len() < MIN_ID_DIGITS && !value.contains(char::is_alphabetic);
+            if is_small_number {
+                continue;
+            }
+
+            let owner = owners.entry(value).or_insert(Some(index));
+            if *owner != Some(index) {
+                *owner = None;
+            }
         }
     }
 
@@ -50,29 +57,38 @@ pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -
 /// Returns the hashes of the tokens that have a letter and several groups of digits, and are not a quantity
 /// such as "2.5ms".
 pub(super) fn find_identifiers(text: &str) -> Vec<u64> {
-    let is_identifier = |token: &&str| {
-        let groups = token.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty());
-        groups.count() >= 2
-            && token.contains(char::is_alphabetic)
-            && token.trim_end_matches(char::is_alphabetic).parse::<f64>().is_err()
-    };
     let tokens = text.split(|c: char| !c.is_alphanumeric() && !".-_:/#".contains(c));
     let tokens = tokens.map(|token| token.trim_matches(|c: char| !c.is_alphanumeric()));
-    tokens.filter(is_identifier).take(MAX_PER_TEXT).map(hash_of).collect()
+    tokens.filter(|token| is_identifier(token)).take(MAX_PER_TEXT).map(hash_of).collect()
+}
+
+fn is_identifier(token: &str) -> bool {
+    let digit_groups = token.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty());
+    if digit_groups.count() < 2 || !token.contains(char::is_alphabetic) {
+        return false;
+    }
+
+    let is_quantity = token.trim_end_matches(char::is_alphabetic).parse::<f64>().is_ok();
+    !is_quantity
 }
 
 /// Returns for each identifier that first appears in the chain of a request the position of that request.
 pub(super) fn find_owners(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexMap<u64, usize> {
+    // For each identifier: the origin of its first use, and the number of uses.
     let mut uses: IndexMap<u64, (Origin, usize)> = IndexMap::default();
     for (position, origin) in origins.iter().enumerate() {
         for identifier in &texts.at(position).identifiers {
-            uses.entry(*identifier).or_insert((*origin, 0)).1 += 1;
+            let (_, count) = uses.entry(*identifier).or_insert((*origin, 0));
+            *count += 1;
         }
     }
 
-    let owner = |(identifier, (first, count)): (u64, (Origin, usize))| {
+    let mut owners = IndexMap::default();
+    for (identifier, (first, count)) in uses {
         let is_of_request = first.depth > 0 && matches!(entries[first.chain].event, Event::Invoke { .. });
-        (is_of_request && count <= MAX_USES).then_some((identifier, first.chain))
-    };
-    uses.into_iter().filter_map(owner).collect()
+        if is_of_request && count <= MAX_USES {
+            owners.insert(identifier, first.chain);
+        }
+    }
+    owners
 }

@@ -86,8 +86,8 @@ pub(super) struct Labeller<'a> {
 /// Returns the label of a message whose sender has given it a text.
 fn label_carried(fields: &Fields<'_>) -> Option<Label> {
     let CarriedText { head, fields } = read_text(fields)?;
-    let shorten = |text: &String| truncate_chars(text, MAX_FIELD_CHARS).into_owned();
-    Some(Label { head: shorten(&head), fields: fields.iter().map(shorten).collect() })
+    let fields = fields.iter().map(|text| truncate_field(text)).collect();
+    Some(Label { head: truncate_field(&head), fields })
 }
 
 impl Labeller<'_> {
@@ -108,26 +108,18 @@ impl Labeller<'_> {
         // In nested objects, keys such as "op" and "t" are usually data.
         let type_keys = if depth == 0 { &TYPE_KEYS[..] } else { &TYPE_KEYS[..1] };
         let tag = type_keys.iter().find_map(|key| Some((*key, as_string(fields.get(*key)?.get())?)));
-        let is_shown = |(key, value): &(&String, &&RawValue)| {
-            let key = key.as_str();
-            let value = value.get();
-            let is_address = depth == 0 && ADDRESS_KEYS.contains(&key) && is_node_name(value);
-            let is_empty = value == "null" && !CONTENT_KEYS.contains(&key);
-            let is_tag = tag.as_ref().is_some_and(|(tag_key, _)| *tag_key == key);
-            !(is_address || is_empty || is_tag || ENVELOPE_KEYS.contains(&key))
-        };
+        let tag_key = tag.as_ref().map(|(key, _)| *key);
+        let shown: Vec<_> = fields
+            .iter()
+            .filter(|(key, value)| tag_key != Some(key.as_str()) && is_data_field(key, value.get(), depth))
+            .collect();
 
-        let shown: Vec<_> = fields.iter().filter(is_shown).collect();
         let mut texts = Vec::new();
         for (key, value) in shown.iter().take(MAX_FIELDS) {
             let value = self.field(value.get(), depth + 1);
             if tag.is_some() && shown.len() == 1 && CONTENT_KEYS.contains(&key.as_str()) {
                 texts.push(value);
-            } else if key.is_empty()
-                || key.starts_with(|c: char| c.is_ascii_digit() || c == '-')
-                || key.contains(' ')
-            {
-                // Without quotes, the key "0" would look like a number.
+            } else if needs_quotes(key) {
                 texts.push(format!("\"{}\": {value}", short_text(key)));
             } else {
                 texts.push(format!("{} {value}", short_text(key)));
@@ -151,30 +143,29 @@ impl Labeller<'_> {
         } else if let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) {
             self.list(&items, depth)
         } else if let Some(text) = as_string(json) {
-            let is_word = text.starts_with(char::is_alphabetic)
-                && text.chars().all(|c| c.is_alphanumeric() || "_-".contains(c))
-                && !["true", "false", "null"].contains(&text.as_str());
-            if is_word { short_text(&text) } else { format!("\"{}\"", short_text(&text)) }
+            show_string(&text)
         } else {
-            match json.split_once('.').zip(json.parse::<f64>().ok()) {
-                Some(((_, decimals), number)) if decimals.len() > 6 && number.abs() >= 0.1 => {
-                    format!("{number:.3}")
-                }
-                Some(_) | None => printable(&truncate_chars(json, MAX_FIELD_CHARS)),
-            }
+            show_scalar(json)
         };
 
-        truncate_chars(&text, MAX_FIELD_CHARS).into_owned()
+        truncate_field(&text)
     }
 
     /// Shows one of several records, such as the entries of a log: the last that has the followed values, or
     /// else the last.
     fn records(self, items: &[&RawValue], depth: usize) -> String {
         let index = self.find_followed(items).unwrap_or(items.len() - 1);
-        let others = |count: usize| (count > 0).then(|| format!("{count} more"));
-        let parts =
-            [others(index), Some(self.field(items[index].get(), depth + 1)), others(items.len() - index - 1)];
-        format!("[{}]", parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
+        let later_count = items.len() - index - 1;
+
+        let mut parts = Vec::new();
+        if index > 0 {
+            parts.push(format!("{index} more"));
+        }
+        parts.push(self.field(items[index].get(), depth + 1));
+        if later_count > 0 {
+            parts.push(format!("{later_count} more"));
+        }
+        format!("[{}]", parts.join(", "))
     }
 
     /// Returns the index of the last item that has the followed values.
@@ -192,33 +183,47 @@ impl Labeller<'_> {
         }
 
         let mut texts = Vec::new();
-        let mut omitted = 0;
+        let mut has_gap = false;
         for (index, item) in items.iter().enumerate() {
             let is_at_end = items.len() <= MAX_LIST_ITEMS || index == 0 || index + 2 >= items.len();
-            let may_be_followed = || self.followed.iter().any(|value| item.get().contains(value.as_str()));
-            let text = (is_at_end || (texts.len() < MAX_LIST_ITEMS && may_be_followed()))
-                .then(|| self.field(item.get(), depth + 1));
-            let is_followed = |text: &str| words(text).any(|word| self.followed.iter().any(|v| v == word));
+            let text = if is_at_end {
+                Some(self.field(item.get(), depth + 1))
+            } else if texts.len() < MAX_LIST_ITEMS {
+                self.followed_field(item.get(), depth + 1)
+            } else {
+                None
+            };
 
-            match text.filter(|text| is_at_end || is_followed(text)) {
-                None => omitted += 1,
-                Some(text) => {
-                    if std::mem::take(&mut omitted) > 0 {
-                        texts.push("..".to_owned());
-                    }
-                    texts.push(text);
-                }
+            let Some(text) = text else {
+                has_gap = true;
+                continue;
+            };
+            if has_gap {
+                texts.push("..".to_owned());
+                has_gap = false;
             }
+            texts.push(text);
         }
 
         format!("[{}]", texts.join(", "))
     }
 
+    /// Returns a JSON value as it appears in labels, if a followed value is among the words of that text.
+    fn followed_field(self, json: &str, depth: usize) -> Option<String> {
+        // Searching is much faster than labelling.
+        if !self.followed.iter().any(|value| json.contains(value.as_str())) {
+            return None;
+        }
+
+        let text = self.field(json, depth);
+        let is_followed = words(&text).any(|word| self.followed.iter().any(|value| value == word));
+        if is_followed { Some(text) } else { None }
+    }
+
     /// Labels a packet, whose type has the form "tcp:2379" and whose data is under "text" or "base64", and
     /// decoded under "content".
     fn label_packet(self, packet: &Fields<'_>) -> (Label, Content) {
-        let string = |key: &str| as_string(packet.get(key)?.get());
-        let name = short_text(&string("type").unwrap_or_default());
+        let name = short_text(&string_field(packet, "type").unwrap_or_default());
         match name.split(':').next().unwrap_or_default() {
             "tcp" | "udp" => {}
             "tcp_open" => return (Label::plain(name), Content::TcpOpen),
@@ -226,34 +231,36 @@ impl Labeller<'_> {
             _ => return (Label::plain(name), Content::TcpControl),
         }
 
-        if let Some(text) = string("text") {
+        if let Some(text) = string_field(packet, "text") {
             let label = self.label_text(&text);
             let has_type = label.head.is_empty() || label.head.contains(char::is_alphabetic);
             let label = if has_type { label } else { Label { head: name, fields: vec![label.to_string()] } };
             return (label, Content::Readable);
         }
 
-        let data = string("base64").and_then(|data| STANDARD.decode(data).ok()).unwrap_or_default();
-        if let Some(content) = packet.get("content") {
-            // JSON behind a length prefix still has its keys in the program's order.
-            let start = data.iter().take(16).position(|byte| *byte == b'{');
-            let embedded = start.and_then(|start| self.label_documents(&data[start..]));
-            let label = embedded.or_else(|| self.label_documents(content.get().as_bytes()));
-            let label =
-                label.unwrap_or_else(|| Label { head: name, fields: vec![self.field(content.get(), 0)] });
-            return (label, Content::Readable);
+        let base64 = string_field(packet, "base64").unwrap_or_default();
+        let data = STANDARD.decode(base64).unwrap_or_default();
+        match packet.get("content") {
+            Some(content) => (self.label_decoded(name, &data, content.get()), Content::Readable),
+            None => label_binary(name, &data),
+        }
+    }
+
+    /// Labels the binary `data` of a packet that was decoded as the JSON `content`.
+    fn label_decoded(self, name: String, data: &[u8], content: &str) -> Label {
+        const MAX_PREFIX_BYTES: usize = 16;
+
+        // JSON behind a length prefix still has its keys in the program's order.
+        if let Some(start) = data.iter().take(MAX_PREFIX_BYTES).position(|byte| *byte == b'{')
+            && let Some(label) = self.label_documents(&data[start..])
+        {
+            return label;
         }
 
-        let mut fields = vec![format_count(data.len() as u64, "byte")];
-        let (strings, tail) = printable_strings(&data);
-        if !strings.is_empty() {
-            fields.push(format!("\"{}\"", truncate_chars(&strings.join(" "), MAX_FIELD_CHARS)));
+        match self.label_documents(content.as_bytes()) {
+            Some(label) => label,
+            None => Label { head: name, fields: vec![self.field(content, 0)] },
         }
-        if (1..=MAX_HEX_BYTES / (1 + strings.len())).contains(&tail.len()) {
-            fields.push(tail.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
-        }
-
-        (Label { head: name, fields }, if strings.is_empty() { Content::Opaque } else { Content::Words })
     }
 
     /// Labels the JSON documents at the start of `data`. Returns `None` if there is none.
@@ -285,9 +292,14 @@ impl Labeller<'_> {
     fn label_document(self, document: &RawValue) -> Option<Label> {
         if let Ok(fields) = serde_json::from_str::<Fields<'_>>(document.get()) {
             // Some programs send whole lines of the Maelstrom protocol.
-            let body = fields.get("body").filter(|_| fields.contains_key("src") && fields.len() <= 4);
-            let body = body.and_then(|body| serde_json::from_str::<Fields<'_>>(body.get()).ok());
-            return Some(self.label_object(body.as_ref().unwrap_or(&fields), 0));
+            let is_line = fields.contains_key("src") && fields.len() <= 4;
+            if is_line
+                && let Some(body) = fields.get("body")
+                && let Ok(body) = serde_json::from_str::<Fields<'_>>(body.get())
+            {
+                return Some(self.label_object(&body, 0));
+            }
+            return Some(self.label_object(&fields, 0));
         }
 
         let items: Vec<&RawValue> = serde_json::from_str(document.get()).ok()?;
@@ -303,22 +315,26 @@ impl Labeller<'_> {
         };
 
         label.fields.extend(others.iter().take(MAX_FIELDS).map(|item| self.field(item.get(), 1)));
-        label
-            .fields
-            .extend((others.len() > MAX_FIELDS).then(|| format!("{} more", others.len() - MAX_FIELDS)));
+        if others.len() > MAX_FIELDS {
+            label.fields.push(format!("{} more", others.len() - MAX_FIELDS));
+        }
         Some(label)
     }
 
     /// Labels the text of a packet, without HTTP's headers and the length prefixes of Redis' protocol (RESP).
     fn label_text(self, text: &str) -> Label {
         let first_line = text.lines().next().unwrap_or_default();
-        if first_line.contains("HTTP/1.") {
-            let head: Vec<&str> = first_line.split(' ').filter(|word| !word.starts_with("HTTP/1.")).collect();
-            let body = text.split_once("\r\n\r\n").map_or("", |(_, body)| body.trim());
-            let fields = (!["", "{}"].contains(&body)).then(|| self.label_body(body).to_string());
-            return Label { head: short_text(&head.join(" ")), fields: fields.into_iter().collect() };
+        if !first_line.contains("HTTP/1.") {
+            return self.label_body(text);
         }
-        self.label_body(text)
+
+        let head: Vec<&str> = first_line.split(' ').filter(|word| !word.starts_with("HTTP/1.")).collect();
+        let mut label = Label::plain(short_text(&head.join(" ")));
+        let body = text.split_once("\r\n\r\n").map_or("", |(_, body)| body.trim());
+        if !body.is_empty() && body != "{}" {
+            label.fields.push(self.label_body(body).to_string());
+        }
+        label
     }
 
     fn label_body(self, text: &str) -> Label {
@@ -338,18 +354,77 @@ impl Labeller<'_> {
             return Label { head: format!("{} {head}", short_text(command)).trim_end().to_owned(), fields };
         }
 
-        let is_length = |line: &str| line.strip_prefix(['*', '$']).is_some_and(|n| n.parse::<i64>().is_ok());
-        let separator = if text.lines().any(is_length) { " " } else { "; " };
-        let lines: Vec<&str> =
-            text.lines().map(str::trim).filter(|line| !line.is_empty() && !is_length(line)).collect();
-        let text = printable(&truncate_chars(&lines.join(separator).replace('\t', " "), MAX_FIELD_CHARS));
-
-        match text.split_once(' ') {
-            Some((head, rest)) => Label { head: head.to_owned(), fields: vec![rest.to_owned()] },
-            None if text.is_empty() => Label::plain("an empty line"),
-            None => Label::plain(text),
-        }
+        label_lines(text)
     }
+}
+
+/// Labels plain text, without the length prefixes of RESP. Its first word is the head.
+fn label_lines(text: &str) -> Label {
+    let separator = if text.lines().any(is_resp_length) { " " } else { "; " };
+    let lines: Vec<&str> =
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !is_resp_length(line)).collect();
+    let text = printable(&truncate_field(&lines.join(separator).replace('\t', " ")));
+
+    match text.split_once(' ') {
+        Some((head, rest)) => Label { head: head.to_owned(), fields: vec![rest.to_owned()] },
+        None if text.is_empty() => Label::plain("an empty line"),
+        None => Label::plain(text),
+    }
+}
+
+/// Returns whether a line has the length of an array or a string in RESP, such as "*2" or "$5".
+fn is_resp_length(line: &str) -> bool {
+    line.strip_prefix(['*', '$']).is_some_and(|length| length.parse::<i64>().is_ok())
+}
+
+/// Labels data in an unknown encoding by its size, the strings in it, and the bytes after them if they are
+/// few.
+fn label_binary(name: String, data: &[u8]) -> (Label, Content) {
+    let mut fields = vec![format_count(data.len() as u64, "byte")];
+    let (strings, tail) = printable_strings(data);
+    if !strings.is_empty() {
+        fields.push(format!("\"{}\"", truncate_field(&strings.join(" "))));
+    }
+
+    let max_hex_bytes = MAX_HEX_BYTES / (1 + strings.len());
+    if (1..=max_hex_bytes).contains(&tail.len()) {
+        fields.push(tail.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
+    }
+
+    let content = if strings.is_empty() { Content::Opaque } else { Content::Words };
+    (Label { head: name, fields }, content)
+}
+
+/// Returns whether a field says more than the arrow does: it is no address, no id of a message, and not null.
+fn is_data_field(key: &str, json: &str, depth: usize) -> bool {
+    let is_address = depth == 0 && ADDRESS_KEYS.contains(&key) && is_node_name(json);
+    let is_empty = json == "null" && !CONTENT_KEYS.contains(&key);
+    !is_address && !is_empty && !ENVELOPE_KEYS.contains(&key)
+}
+
+/// Returns whether a key would be misread without quotes. The key "0" would look like a number, for example.
+fn needs_quotes(key: &str) -> bool {
+    key.is_empty() || key.starts_with(|c: char| c.is_ascii_digit() || c == '-') || key.contains(' ')
+}
+
+/// Shortens a string, and quotes it unless it is one word that cannot be taken for another value.
+fn show_string(text: &str) -> String {
+    let is_word = text.starts_with(char::is_alphabetic)
+        && text.chars().all(|c| c.is_alphanumeric() || "_-".contains(c))
+        && !["true", "false", "null"].contains(&text);
+    if is_word { short_text(text) } else { format!("\"{}\"", short_text(text)) }
+}
+
+/// Shows JSON that is no object, list or string. A long fraction is rounded, unless the number is small.
+fn show_scalar(json: &str) -> String {
+    if let Some((_, decimals)) = json.split_once('.')
+        && decimals.len() > 6
+        && let Ok(number) = json.parse::<f64>()
+        && number.abs() >= 0.1
+    {
+        return format!("{number:.3}");
+    }
+    printable(&truncate_chars(json, MAX_FIELD_CHARS))
 }
 
 pub(super) fn is_http_request(body: &str) -> bool {
@@ -368,27 +443,41 @@ fn label_http(fields: &Fields<'_>) -> Option<Label> {
     let first = label_http_message(fields)?;
     let Some(then) = fields.get("then") else { return Some(first) };
     let steps: Vec<Fields<'_>> = serde_json::from_str(then.get()).unwrap_or_default();
-    let describe = |step: &Fields<'_>| {
-        let words = ["method", "path", "body"].into_iter().filter_map(|key| as_string(step.get(key)?.get()));
-        format!(", then {}", short_text(words.into_iter().collect::<Vec<_>>().join(" ").trim()))
-    };
-    Some(Label::plain(first.to_string() + &steps.iter().map(describe).collect::<String>()))
+
+    let mut text = first.to_string();
+    for step in &steps {
+        let words: Vec<String> =
+            ["method", "path", "body"].into_iter().filter_map(|key| string_field(step, key)).collect();
+        text += &format!(", then {}", short_text(words.join(" ").trim()));
+    }
+    Some(Label::plain(text))
 }
 
 fn label_http_message(fields: &Fields<'_>) -> Option<Label> {
-    let string = |key: &str| as_string(fields.get(key)?.get());
-    let head = match string("type")?.as_str() {
-        "http_ok" => fields.get("status")?.get().to_owned(),
-        kind => {
-            format!("{} {}", string("method").filter(|method| kind.starts_with(method))?, string("path")?)
-        }
+    let kind = string_field(fields, "type")?;
+    let head = if kind == "http_ok" {
+        fields.get("status")?.get().to_owned()
+    } else {
+        // The type of a request begins with its method.
+        let method = string_field(fields, "method").filter(|method| kind.starts_with(method))?;
+        format!("{method} {}", string_field(fields, "path")?)
     };
 
-    let body = string("body").filter(|body| !body.trim().is_empty());
-    Some(Label {
-        head: short_text(&head),
-        fields: body.map(|body| short_text(body.trim())).into_iter().collect(),
-    })
+    let mut label = Label::plain(short_text(&head));
+    if let Some(body) = string_field(fields, "body")
+        && !body.trim().is_empty()
+    {
+        label.fields.push(short_text(body.trim()));
+    }
+    Some(label)
+}
+
+fn string_field(fields: &Fields<'_>, key: &str) -> Option<String> {
+    as_string(fields.get(key)?.get())
+}
+
+fn truncate_field(text: &str) -> String {
+    truncate_chars(text, MAX_FIELD_CHARS).into_owned()
 }
 
 fn as_string(json: &str) -> Option<String> {
@@ -403,10 +492,13 @@ fn short_text(text: &str) -> String {
     printable(&truncate_chars(text, MAX_STRING_CHARS))
 }
 
+/// Returns whether all bytes are letters of the same case.
+fn has_one_case(bytes: &[u8]) -> bool {
+    bytes.iter().all(u8::is_ascii_lowercase) || bytes.iter().all(u8::is_ascii_uppercase)
+}
+
 /// Returns the runs of printable bytes that contain a word, and the data after the last of them.
 fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
-    let is_word =
-        |bytes: &[u8]| bytes.iter().all(u8::is_ascii_lowercase) || bytes.iter().all(u8::is_ascii_uppercase);
     let mut strings = Vec::new();
     let mut tail = data;
     let mut offset = 0;
@@ -414,7 +506,7 @@ fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
         // Among words, a short string is known by the length before it.
         let is_counted = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
         let is_counted = is_counted && run.iter().all(u8::is_ascii_alphanumeric);
-        if strings.len() < MAX_FIELDS && (is_counted || run.windows(MIN_WORD_BYTES).any(is_word)) {
+        if strings.len() < MAX_FIELDS && (is_counted || run.windows(MIN_WORD_BYTES).any(has_one_case)) {
             strings.extend(str::from_utf8(run));
             tail = &data[offset + run.len()..];
         }

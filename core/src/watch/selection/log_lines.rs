@@ -77,50 +77,81 @@ fn from_json(line: &str) -> Option<String> {
     Some(head.join(" "))
 }
 
+/// Returns a line of plain text without the timestamp, the quiet level and the node's name at its start.
 fn from_words(line: &str, node: &str) -> String {
     let line = split_python_prefix(line);
     let all: Vec<&str> = line.split_whitespace().collect();
     let clock = all.iter().take(PREFIX_WORDS).position(|word| is_clock(bare(word)));
     let mut kept: Vec<String> = Vec::new();
 
-    // Whether only the prefix has been seen so far, and an opening bracket that was dropped with its word.
+    // Whether only the prefix has been seen so far, and whether an opening bracket was dropped with its word.
     let mut is_leading = true;
-    let mut open_bracket = None;
+    let mut has_open_bracket = false;
     for (index, word) in all.iter().enumerate() {
         let text = bare(word);
-        let value =
-            |keys: &[&str]| text.split_once('=').filter(|(key, _)| keys.contains(key)).map(|(_, v)| v);
-        let level = value(&LEVEL_KEYS).unwrap_or(text).to_lowercase();
-        let is_marked = value(&LEVEL_KEYS).is_some() || text != *word || !text.contains(char::is_lowercase);
-        let is_level = |levels: &[&str]| is_marked && levels.contains(&level.as_str());
-        let is_part_of_date = clock.is_some_and(|clock| index < clock) && is_date_part(text);
-        let is_time = is_clock(value(&TIME_KEYS).unwrap_or(text))
-            || is_part_of_date
-            || (text == "UTC" && clock.is_some_and(|clock| index == clock + 1))
-            || (is_leading && is_seconds(value(&TIME_KEYS).or(value(&["t"])).unwrap_or(text)));
-
-        let is_own_name = value(&["node", "id"]).unwrap_or(text) == node;
-        // As in "I | text".
-        let is_initial_of_level = ["I", "N", "D"].contains(word) && all.get(index + 1) == Some(&"|");
-        let is_filler = is_leading && (is_own_name || is_initial_of_level || text.is_empty());
-        let is_dropped = (is_leading || kept.len() <= 2) && (is_time || is_level(&QUIET_LEVELS)) || is_filler;
-
-        if index < PREFIX_WORDS && is_dropped {
-            match (word.starts_with('['), word.contains(']')) {
-                (true, false) => open_bracket = Some('['),
-                (false, true) if open_bracket.take().is_none() => {
-                    if let Some(last) = kept.last_mut() {
-                        last.push(']');
-                    }
-                }
-                (true, true) | (false, _) => {}
-            }
+        let is_time_or_level = is_part_of_timestamp(text, index, clock) || is_level(word, &QUIET_LEVELS);
+        let is_dropped = if is_leading {
+            is_time_or_level || is_filler(word, all.get(index + 1).copied(), node)
         } else {
-            is_leading &= is_level(&LOUD_LEVELS);
-            kept.push(open_bracket.take().into_iter().chain(shorten_id(word).chars()).collect());
+            is_time_or_level && kept.len() <= 2
+        };
+
+        if index >= PREFIX_WORDS || !is_dropped {
+            is_leading &= is_level(word, &LOUD_LEVELS);
+            let bracket = if has_open_bracket { "[" } else { "" };
+            kept.push(format!("{bracket}{}", shorten_id(word)));
+            has_open_bracket = false;
+            continue;
+        }
+
+        // The bracket of a dropped word moves to the nearest word that is kept.
+        match (word.starts_with('['), word.contains(']')) {
+            (true, false) => has_open_bracket = true,
+            (false, true) if has_open_bracket => has_open_bracket = false,
+            (false, true) => {
+                if let Some(last) = kept.last_mut() {
+                    last.push(']');
+                }
+            }
+            (true, true) | (false, false) => {}
         }
     }
     kept.join(" ")
+}
+
+/// Returns the value of a word such as "level=info", if it has one of these keys.
+fn value_under<'a>(text: &'a str, keys: &[&str]) -> Option<&'a str> {
+    let (key, value) = text.split_once('=')?;
+    if keys.contains(&key) { Some(value) } else { None }
+}
+
+/// Returns whether a word is one of these levels, and is marked as a level by a key, punctuation or capitals.
+fn is_level(word: &str, levels: &[&str]) -> bool {
+    let text = bare(word);
+    let value = value_under(text, &LEVEL_KEYS);
+    let is_marked = value.is_some() || text != word || !text.contains(char::is_lowercase);
+    is_marked && levels.contains(&value.unwrap_or(text).to_lowercase().as_str())
+}
+
+/// Returns whether the word with this index is a time of day, or the date before or the zone after the one at
+/// the index `clock`.
+fn is_part_of_timestamp(text: &str, index: usize, clock: Option<usize>) -> bool {
+    if is_clock(value_under(text, &TIME_KEYS).unwrap_or(text)) {
+        return true;
+    }
+    let Some(clock) = clock else { return false };
+    (index < clock && is_date_part(text)) || (index == clock + 1 && text == "UTC")
+}
+
+/// Returns whether a word before the message is a reading of a clock, the name of the node, the initial of a
+/// quiet level, or punctuation.
+fn is_filler(word: &str, next_word: Option<&str>, node: &str) -> bool {
+    let text = bare(word);
+    let time = value_under(text, &TIME_KEYS).or(value_under(text, &["t"])).unwrap_or(text);
+    let is_own_name = value_under(text, &["node", "id"]).unwrap_or(text) == node;
+    // As in "I | text".
+    let is_initial_of_level = ["I", "N", "D"].contains(&word) && next_word == Some("|");
+    is_seconds(time) || is_own_name || is_initial_of_level || text.is_empty()
 }
 
 /// Turns "INFO:name:text", the default format of Python's `logging`, into "INFO text".
@@ -150,9 +181,14 @@ fn bare(word: &str) -> &str {
 
 /// Returns whether a word has a time of day, such as "12:00:07,250" or "2024-01-01T12:00:07Z".
 fn is_clock(word: &str) -> bool {
-    let has_time = |part: &[u8]| matches!(part, [a, b':', b, c, b':', d, e] if [a, b, c, d, e].iter().all(|byte| byte.is_ascii_digit()));
     word.chars().all(|c| c.is_ascii_digit() || "-/:.,+TZ\"".contains(c))
-        && word.as_bytes().windows(7).any(has_time)
+        && word.as_bytes().windows("0:00:00".len()).any(is_time_of_day)
+}
+
+/// Returns whether the bytes have the form "0:00:00".
+fn is_time_of_day(bytes: &[u8]) -> bool {
+    let [a, b':', b, c, b':', d, e] = bytes else { return false };
+    [a, b, c, d, e].iter().all(|byte| byte.is_ascii_digit())
 }
 
 fn is_date_part(word: &str) -> bool {

@@ -5,7 +5,7 @@
 //! written numbers has ever appeared.
 
 use super::labels::{Content, ENVELOPE_KEYS};
-use super::texts::{Number, Texts};
+use super::texts::{Number, Text, Texts};
 use super::timeline::{Entry, Event};
 use crate::base::hash::IndexSet;
 use crate::base::value::Value;
@@ -26,7 +26,24 @@ pub(super) struct Written {
 /// Returns false only if a readable body certainly lacks the value.
 /// It searches the whole body, because a label shows only a part.
 pub(super) fn may_contain(body: &str, value: &Value) -> bool {
-    let data = match serde_json::from_str::<Fields<'_>>(body) {
+    let data = extract_data(body);
+    let value = value.text();
+    // An escape sequence can stand for any character.
+    if value.contains('\\') || data.contains("\\u") {
+        return true;
+    }
+
+    let has_numbers = digit_runs(&value).all(|digits| digit_runs(&data).any(|other| other == digits));
+    has_numbers && value.split(|c: char| !c.is_ascii_alphabetic()).all(|letters| data.contains(letters))
+}
+
+fn digit_runs(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty())
+}
+
+/// Returns the text of a body without the header of a packet and the ids of a message.
+fn extract_data(body: &str) -> String {
+    match serde_json::from_str::<Fields<'_>>(body) {
         Ok(packet) if packet.contains_key("packet_header") => match packet.get("text") {
             Some(text) => serde_json::from_str(text.get()).unwrap_or_default(),
             None => packet.get("content").map_or_else(String::new, |content| content.get().to_owned()),
@@ -36,68 +53,79 @@ pub(super) fn may_contain(body: &str, value: &Value) -> bool {
             data.flat_map(|(key, value)| [key, " ", value.get(), " "]).collect()
         }
         Err(_) => body.to_owned(),
-    };
-
-    let value = value.text();
-    // An escape sequence can stand for any character.
-    if value.contains('\\') || data.contains("\\u") {
-        return true;
     }
-
-    let is_separator = |c: char| !c.is_ascii_digit();
-    value
-        .split(is_separator)
-        .all(|digits| digits.is_empty() || data.split(is_separator).any(|other| other == digits))
-        && value.split(|c: char| !c.is_ascii_alphabetic()).all(|letters| data.contains(letters))
 }
 
 /// Returns for each entry the indices in `followed` of what it carries: the only number, or two of the
 /// numbers.
 pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<Vec<usize>> {
-    let mut requested = IndexSet::default();
-    let mut request_names = IndexSet::default();
+    let names = NumberNames::new(entries, texts, followed);
+    let mut mentions = Vec::with_capacity(entries.len());
+    for position in 0..entries.len() {
+        let mut carried = Vec::new();
+        for (index, written) in followed.iter().enumerate() {
+            if position >= written.since && carries(texts.at(position), written, &names) {
+                carried.push(index);
+            }
+        }
+        mentions.push(carried);
+    }
+    mentions
+}
 
-    // Names that hold other numbers too, and followed numbers that appeared before any request had them.
-    let mut foreign_names = IndexSet::default();
-    let mut premature = IndexSet::default();
-    for (position, entry) in entries.iter().enumerate() {
-        let is_write = matches!(entry.event, Event::Invoke { access: ReadOrWrite::Changes, .. });
-        for number in &texts.at(position).numbers {
-            if matches!(entry.event, Event::Invoke { .. }) {
-                requested.insert(number.value);
-                request_names.extend(is_write.then_some(number.name));
-            } else if entry.event.is_traffic() && !requested.contains(&number.value) {
-                foreign_names.insert(number.name);
-                if followed.iter().any(|written| written.values.contains(&number.value)) {
-                    premature.insert(*number);
+fn carries(text: &Text, written: &Written, names: &NumberNames) -> bool {
+    if !matches!(text.content, Content::Readable | Content::Words) {
+        return false;
+    }
+    if let Some(value) = &written.text {
+        return text.label.fields.iter().any(|field| field.contains(value.as_str()));
+    }
+
+    // In binary data, the word before a number is not its name.
+    let is_binary = text.content == Content::Words;
+    let found = written.values.iter().filter(|&&value| {
+        text.numbers.iter().any(|number| number.value == value && (is_binary || names.is_data(number)))
+    });
+    found.count() >= written.values.len().clamp(1, 2)
+}
+
+/// What a run shows about the names under which numbers appear.
+#[derive(Default)]
+struct NumberNames {
+    /// The names that writes use.
+    of_writes: IndexSet<u64>,
+    /// The names that also hold numbers which no request had.
+    foreign: IndexSet<u64>,
+    /// The followed numbers that appeared before any request had them.
+    premature: IndexSet<Number>,
+}
+
+impl NumberNames {
+    fn new(entries: &[Entry], texts: &Texts, followed: &[Written]) -> NumberNames {
+        let mut names = NumberNames::default();
+        let mut requested = IndexSet::default();
+        for (position, entry) in entries.iter().enumerate() {
+            for number in &texts.at(position).numbers {
+                if let Event::Invoke { access, .. } = entry.event {
+                    requested.insert(number.value);
+                    if access == ReadOrWrite::Changes {
+                        names.of_writes.insert(number.name);
+                    }
+                } else if entry.event.is_traffic() && !requested.contains(&number.value) {
+                    names.foreign.insert(number.name);
+                    if followed.iter().any(|written| written.values.contains(&number.value)) {
+                        names.premature.insert(*number);
+                    }
                 }
             }
         }
+        names
     }
 
-    let is_data = |number: &Number| {
-        request_names.contains(&number.name)
-            || !foreign_names.contains(&number.name)
-            || (number.is_distinctive && !premature.contains(number))
-    };
-
-    let mentions = |position: usize| {
-        let text = texts.at(position);
-        let has = |value: &&u64| {
-            text.numbers
-                .iter()
-                .any(|number| number.value == **value && (is_data(number) || text.content == Content::Words))
-        };
-
-        let carries = |written: &Written| match &written.text {
-            _ if position < written.since => false,
-            Some(value) => text.label.fields.iter().any(|field| field.contains(value.as_str())),
-            None => written.values.iter().filter(has).count() >= written.values.len().clamp(1, 2),
-        };
-
-        let is_readable = matches!(text.content, Content::Readable | Content::Words);
-        (0..followed.len()).filter(|index| is_readable && carries(&followed[*index])).collect::<Vec<_>>()
-    };
-
-    (0..entries.len()).map(mentions).collect()
+    /// Returns whether a number probably comes from a client, and not from the protocol.
+    fn is_data(&self, number: &Number) -> bool {
+        self.of_writes.contains(&number.name)
+            || !self.foreign.contains(&number.name)
+            || (number.is_distinctive && !self.premature.contains(number))
+    }
 }

@@ -4,7 +4,7 @@
 //! For the messages and responses of a node in Rust, the timeline knows that input. Any other effect is
 //! attributed to the latest input of its node, if that input is recent, and otherwise to a timer.
 
-use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
+use super::timeline::{Entry, Event, Life, Note, Outcome};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -24,71 +24,105 @@ pub(super) struct Origin {
     pub(super) depth: u32,
 }
 
+impl Origin {
+    /// Returns the origin of an event that begins a chain.
+    fn root(position: usize) -> Origin {
+        Origin { input: None, chain: position, depth: 0 }
+    }
+}
+
 /// Returns the origin of each entry.
 pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
-    let mut origins: Vec<Origin> = Vec::with_capacity(entries.len());
-    let mut inputs: IndexMap<NodeId, Vec<(Time, usize)>> = IndexMap::default();
-    let mut timers: IndexMap<(NodeId, Time), usize> = IndexMap::default();
-    let mut invokes: IndexMap<usize, usize> = IndexMap::default();
-    for (position, Entry { at, event, cause, .. }) in entries.iter().enumerate() {
-        let first = Origin { input: None, chain: position, depth: 0 };
-        let after = |input: usize| {
-            let Origin { chain, depth, .. } = origins[input];
-            Origin { input: Some(input), chain, depth: depth + 1 }
-        };
-
-        let latest_input = |node: NodeId, time: Time| {
-            let inputs = inputs.get(&node)?;
-            inputs[..inputs.partition_point(|(at, _)| *at <= time)].last().copied()
-        };
-
-        let known = cause.and_then(|cause| entries.binary_search_by_key(&cause, |entry| entry.serial).ok());
-        let mut effect_of = |node: NodeId, time: Time| match (known, latest_input(node, time)) {
-            (Some(input), _) => after(input),
-            (None, Some((at, input))) if time.since(at) <= REACTION_TIME => after(input),
-            (None, _) => Origin { chain: *timers.entry((node, time)).or_insert(position), ..first },
-        };
-
-        let (origin, receiver) = match *event {
-            Event::FaultBegins(..) | Event::FaultEnds(_) | Event::Deviates(_) => (first, None),
-            Event::Life(node, Life::Starts | Life::Restarts | Life::Resumes)
-            | Event::Note(node, Note::Timer) => (first, Some(node)),
-            Event::Life(..) => (first, None),
-            Event::Invoke { operation, .. } => {
-                invokes.insert(operation, position);
-                (first, None)
-            }
-            Event::Arrives { operation, node } => {
-                (invokes.get(&operation).map_or(first, |invoke| after(*invoke)), Some(node))
-            }
-            Event::Ends { node, outcome: Outcome::Ok | Outcome::Error(_), .. } => {
-                (effect_of(node, *at), None)
-            }
-            Event::Ends { .. } => (first, None),
-            Event::Message(envelope, fate) => {
-                (effect_of(envelope.src, envelope.sent), (fate == Fate::Delivered).then_some(envelope.dst))
-            }
-            Event::Note(
-                node,
-                Note::Log
-                | Note::Emits
-                | Note::BeginsSync
-                | Note::Stalls(_)
-                | Note::File { .. }
-                | Note::Split
-                | Note::Waits,
-            ) => (effect_of(node, *at), None),
-            // These continue what the node was doing, however long the service or the disk takes.
-            Event::Note(node, note) => {
-                let origin = latest_input(node, *at).map_or(first, |(_, input)| after(input));
-                (origin, matches!(note, Note::Told(_) | Note::HasSynced).then_some(node))
-            }
-        };
-
-        origins.push(origin);
-        if let Some(node) = receiver {
-            inputs.entry(node).or_default().push((*at, position));
+    let mut finder =
+        OriginFinder { entries, origins: Vec::with_capacity(entries.len()), ..OriginFinder::default() };
+    for (position, entry) in entries.iter().enumerate() {
+        let origin = finder.find(position);
+        finder.origins.push(origin);
+        if let Some(node) = find_handling_node(&entry.event) {
+            finder.inputs.entry(node).or_default().push((entry.at, position));
         }
     }
-    origins
+    finder.origins
+}
+
+/// Returns the node for which an event is an input, so that it may cause later events there.
+fn find_handling_node(event: &Event) -> Option<NodeId> {
+    match *event {
+        Event::Life(node, Life::Resumes) | Event::Note(node, Note::HasSynced) => Some(node),
+        _ => event.receiver(),
+    }
+}
+
+/// What is known about the entries before the one whose origin is sought.
+#[derive(Default)]
+struct OriginFinder<'a> {
+    entries: &'a [Entry],
+    origins: Vec<Origin>,
+    /// The time and the position of each input of each node.
+    inputs: IndexMap<NodeId, Vec<(Time, usize)>>,
+    /// The position of the first effect of each presumed timer.
+    timers: IndexMap<(NodeId, Time), usize>,
+    /// The position of the latest request of each operation.
+    invokes: IndexMap<usize, usize>,
+}
+
+impl OriginFinder<'_> {
+    fn find(&mut self, position: usize) -> Origin {
+        let Entry { at, ref event, .. } = self.entries[position];
+        let root = Origin::root(position);
+        match *event {
+            Event::FaultBegins(..)
+            | Event::FaultEnds(_)
+            | Event::Deviates(_)
+            | Event::Life(..)
+            | Event::Note(_, Note::Timer) => root,
+            Event::Invoke { operation, .. } => {
+                self.invokes.insert(operation, position);
+                root
+            }
+            Event::Arrives { operation, .. } => {
+                self.invokes.get(&operation).map_or(root, |invoke| self.after(*invoke))
+            }
+            Event::Ends { node, outcome: Outcome::Ok | Outcome::Error(_), .. } => {
+                self.find_for_effect(position, node, at)
+            }
+            Event::Ends { .. } => root,
+            Event::Message(envelope, _) => self.find_for_effect(position, envelope.src, envelope.sent),
+            // These continue what the node was doing, however long the service or the disk takes.
+            Event::Note(node, Note::Asks(_) | Note::Told(_) | Note::MissesAnswer(_) | Note::HasSynced) => {
+                self.latest_input(node, at).map_or(root, |(_, input)| self.after(input))
+            }
+            Event::Note(node, _) => self.find_for_effect(position, node, at),
+        }
+    }
+
+    /// Returns the origin of an effect that `node` has at `time`: its known cause, or else a recent input, or
+    /// else a timer.
+    fn find_for_effect(&mut self, position: usize, node: NodeId, time: Time) -> Origin {
+        if let Some(cause) = self.entries[position].cause
+            && let Ok(input) = self.entries.binary_search_by_key(&cause, |entry| entry.serial)
+        {
+            return self.after(input);
+        }
+        if let Some((at, input)) = self.latest_input(node, time)
+            && time.since(at) <= REACTION_TIME
+        {
+            return self.after(input);
+        }
+
+        let first_effect = *self.timers.entry((node, time)).or_insert(position);
+        Origin::root(first_effect)
+    }
+
+    /// Returns the origin of an event that this input has caused.
+    fn after(&self, input: usize) -> Origin {
+        let Origin { chain, depth, .. } = self.origins[input];
+        Origin { input: Some(input), chain, depth: depth + 1 }
+    }
+
+    /// Returns the time and the position of the last input of a node up to `time`.
+    fn latest_input(&self, node: NodeId, time: Time) -> Option<(Time, usize)> {
+        let inputs = self.inputs.get(&node)?;
+        inputs[..inputs.partition_point(|(at, _)| *at <= time)].last().copied()
+    }
 }

@@ -9,7 +9,7 @@ use super::analysis::Analysis;
 use super::contrast::Novelty;
 use super::identifiers::find_values;
 use super::labels::Content;
-use super::texts::Text;
+use super::texts::{Text, Texts};
 use super::timeline::{Entry, Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
@@ -90,7 +90,7 @@ struct Stream {
 
 /// Returns all series. An event that serves a request begins one, and so does each of `landmarks`.
 pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>) -> Repeats {
-    let Analysis { entries, texts, request_ids, .. } = analysis;
+    let Analysis { entries, texts, .. } = analysis;
     let mut streams: IndexMap<Stream, Vec<usize>> = IndexMap::default();
     let mut repeats = Repeats::default();
     let mut restarts: IndexMap<NodeId, Vec<usize>> = IndexMap::default();
@@ -113,10 +113,7 @@ pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>)
             _ => continue,
         };
 
-        let label = &texts.at(position).label;
-        let values = label.fields.iter().chain([&label.head]).flat_map(|text| find_values(text));
-        let ids =
-            values.filter(|value| request_ids.contains_key(*value)).fold(0, |hash, id| hash_of(&(hash, id)));
+        let ids = hash_request_ids(analysis, position);
         streams.entry(Stream { node, receiver, note, frame, ids }).or_default().push(position);
     }
 
@@ -129,6 +126,14 @@ pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>)
     repeats
 }
 
+/// Returns the hash of the ids of requests in the label of an event.
+fn hash_request_ids(analysis: &Analysis<'_>, position: usize) -> u64 {
+    let label = &analysis.texts.at(position).label;
+    let values = label.fields.iter().chain([&label.head]).flat_map(|text| find_values(text));
+    let ids = values.filter(|value| analysis.request_ids.contains_key(*value));
+    ids.fold(0, |hash, id| hash_of(&(hash, id)))
+}
+
 /// Adds the series of one stream to `repeats`. `restarts` are the positions at which its node restarts.
 fn split_stream(
     analysis: &Analysis<'_>,
@@ -138,68 +143,98 @@ fn split_stream(
     repeats: &mut Repeats,
 ) {
     let Analysis { entries, texts, mentions, .. } = analysis;
-    let novelties = &analysis.contrast.novelties;
-    let phase = |position| {
-        (restarts.partition_point(|restart| *restart < position), analysis.request_behind(position))
-    };
+    let is_counter = find_counters(texts, positions);
+    let departures: Vec<Time> = positions.iter().map(|position| departure(&entries[*position])).collect();
+    let pace = Pace::new(&departures);
 
-    let stream_length = positions.len();
-    let changed = |pair: &[usize]| {
-        let old = &texts.at(pair[0]).numbers;
-        let new = &texts.at(pair[1]).numbers;
-        (0..old.len().max(new.len())).filter(|index| old.get(*index) != new.get(*index))
-    };
-
-    let mut changes: Vec<usize> = Vec::new();
-    for index in positions.windows(2).flat_map(changed) {
-        changes.resize(changes.len().max(index + 1), 0);
-        changes[index] += 1;
-    }
-
-    let is_counter =
-        |index: &usize| stream_length >= MIN_PERIODIC && 3 * changes[*index] >= 2 * (stream_length - 1);
-    let pace =
-        Pace::new(&positions.iter().map(|position| departure(&entries[*position])).collect::<Vec<_>>());
-    let begin = |index: usize| {
+    let mut series = Series { position: positions[0], count: 1, is_on_schedule: pace.is_on_schedule(0) };
+    for index in 1..positions.len() {
+        let previous = positions[index - 1];
         let position = positions[index];
-        let is_on_schedule = pace.is_on_schedule(index);
-        Series { position, count: 1, is_on_schedule }
-    };
+        let single = Series { position, count: 1, is_on_schedule: pace.is_on_schedule(index) };
 
-    let mut series = begin(0);
-    for (pair, index) in positions.windows(2).zip(1..) {
-        let has_news =
-            changed(pair).any(|index| !is_counter(&index)) || mentions[pair[0]] != mentions[pair[1]];
-        let [was_late, is_late] =
-            [pair[0], pair[1]].map(|position| novelties[position] == Some(Novelty::Late));
-        let is_duplicate = novelties[pair[1]] == Some(Novelty::Duplicate);
-        let [(old_restarts, old_request), (restarts, request)] = [pair[0], pair[1]].map(phase);
-        let is_equal = texts.at(pair[0]).hash == texts.at(pair[1]).hash;
-        let is_own_story = match (old_request, request) {
-            _ if landmarks.contains(&pair[1]) || is_late != was_late => true,
-            _ if pair.iter().any(|position| {
-                !entries[*position].changes.is_empty() || analysis.overtaken.contains(position)
-            }) =>
-            {
-                true
-            }
-            _ if landmarks.contains(&series.position) && !is_equal => true,
-            _ if pace.is_on_schedule(index) && series.is_on_schedule => false,
-            _ if (is_late || is_duplicate) && (!is_equal || novelties[pair[0]] != novelties[pair[1]]) => true,
-            (None, None) => false,
-            (Some(_), None) => !is_equal,
-            (_, Some(_)) => !is_equal || old_request != request,
-        };
-
-        if !has_news && old_restarts == restarts && !is_own_story && !pace.follows_pause(index) {
-            series.count += 1;
-            repeats.next.insert(pair[0], pair[1]);
+        let has_news = changed_numbers(texts, previous, position).any(|number| !is_counter[number])
+            || mentions[previous] != mentions[position];
+        let follows_restart = restarts.partition_point(|restart| *restart < previous)
+            != restarts.partition_point(|restart| *restart < position);
+        if has_news
+            || follows_restart
+            || pace.follows_pause(index)
+            || stands_out(analysis, landmarks, series, previous, single)
+        {
+            repeats.series.push(series);
+            series = single;
         } else {
-            repeats.series.push(std::mem::replace(&mut series, begin(index)));
+            series.count += 1;
+            repeats.next.insert(previous, position);
         }
     }
 
     repeats.series.push(series);
+}
+
+/// Iterates over the indices of the numbers that differ between the texts of two events.
+fn changed_numbers(texts: &Texts, earlier: usize, later: usize) -> impl Iterator<Item = usize> {
+    let old = &texts.at(earlier).numbers;
+    let new = &texts.at(later).numbers;
+    (0..old.len().max(new.len())).filter(|index| old.get(*index) != new.get(*index))
+}
+
+/// Returns for each number in the texts of a stream whether it changes at least two times out of three.
+/// The list ends with the last number that ever changes.
+fn find_counters(texts: &Texts, positions: &[usize]) -> Vec<bool> {
+    let mut change_counts: Vec<usize> = Vec::new();
+    for pair in positions.windows(2) {
+        for index in changed_numbers(texts, pair[0], pair[1]) {
+            change_counts.resize(change_counts.len().max(index + 1), 0);
+            change_counts[index] += 1;
+        }
+    }
+
+    let is_long = positions.len() >= MIN_PERIODIC;
+    change_counts.iter().map(|count| is_long && 3 * count >= 2 * (positions.len() - 1)).collect()
+}
+
+/// Returns whether the event `next` needs a row of its own although its text is no news.
+/// `previous` is the position of the last event of `series`.
+fn stands_out(
+    analysis: &Analysis<'_>,
+    landmarks: &IndexSet<usize>,
+    series: Series,
+    previous: usize,
+    next: Series,
+) -> bool {
+    let old_novelty = analysis.contrast.novelties[previous];
+    let novelty = analysis.contrast.novelties[next.position];
+    let was_late = old_novelty == Some(Novelty::Late);
+    let is_late = novelty == Some(Novelty::Late);
+    if landmarks.contains(&next.position) || is_late != was_late {
+        return true;
+    }
+
+    for position in [previous, next.position] {
+        if !analysis.entries[position].changes.is_empty() || analysis.overtaken.contains(&position) {
+            return true;
+        }
+    }
+
+    let is_equal = analysis.texts.at(previous).hash == analysis.texts.at(next.position).hash;
+    if landmarks.contains(&series.position) && !is_equal {
+        return true;
+    }
+    // A heartbeat serves no request, even if it is sent in the same instant.
+    if series.is_on_schedule && next.is_on_schedule {
+        return false;
+    }
+    if (is_late || novelty == Some(Novelty::Duplicate)) && (!is_equal || novelty != old_novelty) {
+        return true;
+    }
+
+    let old_request = analysis.request_behind(previous);
+    match analysis.request_behind(next.position) {
+        None => old_request.is_some() && !is_equal,
+        request => request != old_request || !is_equal,
+    }
 }
 
 /// Returns when a node sent a message or wrote a note.
@@ -225,12 +260,14 @@ impl Pace {
             times.windows(2).map(|pair| pair[1].as_nanos().abs_diff(pair[0].as_nanos())).collect();
         let mut sorted: Vec<u64> = intervals.iter().copied().filter(|interval| *interval > 0).collect();
         sorted.sort_unstable();
-        let usual = sorted.get(sorted.len() / 2).copied().filter(|_| times.len() >= MIN_PERIODIC);
+        let usual = if times.len() >= MIN_PERIODIC { sorted.get(sorted.len() / 2).copied() } else { None };
+
         let pace = Pace { intervals, usual, is_regular: false };
         let usual_count = sorted.iter().filter(|interval| pace.is_usual(**interval)).count();
         Pace { is_regular: usual_count + 1 >= MIN_PERIODIC && 2 * usual_count >= sorted.len(), ..pace }
     }
 
+    /// Returns whether an interval is within 5 % of the usual one.
     fn is_usual(&self, interval: u64) -> bool {
         self.usual.is_some_and(|usual| interval.abs_diff(usual) <= usual / 20)
     }

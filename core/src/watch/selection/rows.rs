@@ -4,7 +4,7 @@
 //! end, equal lines of several nodes, equal messages to one node. The copies of a message share one unless an
 //! event of their receiver lies between. A row says only what holds for all its events.
 
-use super::analysis::{Analysis, FaultPeriod, Request, Role};
+use super::analysis::{Analysis, Request, Role};
 use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
 use super::candidates::{Candidate, Subject};
 use super::changes::summarize_changes;
@@ -45,6 +45,10 @@ struct Item<'a> {
 }
 
 impl Item<'_> {
+    fn is_message(self) -> bool {
+        matches!(self.candidate.subject, Subject::Messages(_))
+    }
+
     /// Returns the series that begins with the item, if it is a message or a note.
     fn series(self) -> Option<Series> {
         self.candidate.series().iter().copied().find(|series| series.position == self.position)
@@ -77,9 +81,9 @@ impl Fold {
     }
 
     fn to_label(&self, analysis: &Analysis<'_>) -> Label {
-        fold_labels(
-            &self.positions.iter().map(|position| &analysis.texts.at(*position).label).collect::<Vec<_>>(),
-        )
+        let labels: Vec<&Label> =
+            self.positions.iter().map(|position| &analysis.texts.at(*position).label).collect();
+        fold_labels(&labels)
     }
 }
 
@@ -90,7 +94,7 @@ fn list_receivers(analysis: &Analysis<'_>, chosen: &[&Candidate]) -> IndexSet<No
         if let Subject::Messages(copies) = &candidate.subject
             && analysis.cluster.len() <= SMALL_CLUSTER
         {
-            nodes.extend(copies.iter().map(|copy| message(analysis, copy.position).0.dst));
+            nodes.extend(copies.iter().map(|copy| envelope_at(analysis, copy.position).dst));
         }
     }
     nodes
@@ -103,51 +107,63 @@ pub fn count_rows(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&Candid
 
 /// Returns the items of each row.
 fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
+    let mut items = list_items(analysis, chosen);
+    items.retain(|item| !calls.replaced.contains(&item.position));
+    items.sort_by_key(|item| item.position);
+    move_immediate_answers_up(analysis, &mut items);
+
+    let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
+    for item in items {
+        if let Some(index) = find_row_of_copies(analysis, &rows, item)
+            && !has_call_between(calls, rows[index][0], item)
+        {
+            rows[index].push(item);
+        } else if let Some(row) = rows.last_mut()
+            && joins(analysis, row, item)
+            && !has_call_between(calls, row[0], item)
+        {
+            row.push(item);
+        } else {
+            rows.push(vec![item]);
+        }
+    }
+    rows
+}
+
+fn list_items<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Item<'a>> {
     let receivers = list_receivers(analysis, chosen);
     let mut items = Vec::new();
     for candidate in chosen {
         if let Subject::Messages(copies) = &candidate.subject {
             let drawn =
-                copies.iter().filter(|copy| receivers.contains(&message(analysis, copy.position).0.dst));
+                copies.iter().filter(|copy| receivers.contains(&envelope_at(analysis, copy.position).dst));
             items.extend(drawn.map(|copy| Item { position: copy.position, candidate }));
             continue;
         }
 
         items.push(Item { position: candidate.position, candidate });
-        if let Subject::Request(index) = candidate.subject {
-            items.extend(analysis.requests[index].end.map(|position| Item { position, candidate }));
+        if let Subject::Request(index) = candidate.subject
+            && let Some(end) = analysis.requests[index].end
+        {
+            items.push(Item { position: end, candidate });
         }
     }
+    items
+}
 
-    items.retain(|item| !calls.replaced.contains(&item.position));
-    items.sort_by_key(|item| item.position);
+/// Moves each immediate answer above the messages directly before it. The handler has answered before the
+/// messages that it sent have arrived.
+fn move_immediate_answers_up(analysis: &Analysis<'_>, items: &mut [Item<'_>]) {
     for index in 1..items.len() {
         if is_immediate_answer(analysis, items[index]) {
-            // The handler has answered before the messages that it sent have arrived.
-            let is_message = |item: &&Item<'_>| matches!(item.candidate.subject, Subject::Messages(_));
-            let messages = items[..index].iter().rev().take_while(is_message).count();
-            items[index - messages..=index].rotate_right(1);
+            let message_count = items[..index].iter().rev().take_while(|item| item.is_message()).count();
+            items[index - message_count..=index].rotate_right(1);
         }
     }
+}
 
-    let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
-    for item in items {
-        let is_after_call = |row: &[Item<'_>]| {
-            calls.places.iter().any(|&place| row[0].position < place && place <= item.position)
-        };
-        if let Some(index) =
-            find_row_of_copies(analysis, &rows, item).filter(|index| !is_after_call(&rows[*index]))
-        {
-            rows[index].push(item);
-            continue;
-        }
-
-        match rows.last_mut() {
-            Some(row) if joins(analysis, row, item) && !is_after_call(row) => row.push(item),
-            Some(_) | None => rows.push(vec![item]),
-        }
-    }
-    rows
+fn has_call_between(calls: &CallPlaces, earlier: Item<'_>, later: Item<'_>) -> bool {
+    calls.places.iter().any(|&place| earlier.position < place && place <= later.position)
 }
 
 /// Returns the index of the row with other copies of a message, unless a later row concerns its receiver.
@@ -155,7 +171,7 @@ fn find_row_of_copies(analysis: &Analysis<'_>, rows: &[Vec<Item<'_>>], item: Ite
     let Event::Message(envelope, _) = analysis.entries[item.position].event else { return None };
     let index = rows.iter().rposition(|row| row[0].candidate.position == item.candidate.position)?;
     let is_overtaken = rows[index + 1..].iter().flatten().any(|other| other.concerns(analysis, envelope.dst));
-    (!is_overtaken).then_some(index)
+    if is_overtaken { None } else { Some(index) }
 }
 
 /// Returns whether an item is an answer that its node gave at once.
@@ -164,9 +180,11 @@ fn is_immediate_answer(analysis: &Analysis<'_>, item: Item<'_>) -> bool {
     let Subject::Request(index) = item.candidate.subject else { return false };
     let Request { invoke, end, role, .. } = analysis.requests[index];
     let origin = analysis.origins[item.position];
+    // The chain is the request, its arrival and the answer.
+    let is_from_first_handler = origin.chain == invoke && origin.depth == 2;
     end == Some(item.position)
         && role != Role::Offending
-        && (origin.chain, origin.depth) == (invoke, 2)
+        && is_from_first_handler
         && analysis.entries[invoke].at == analysis.entries[item.position].at
 }
 
@@ -174,7 +192,8 @@ fn is_immediate_answer(analysis: &Analysis<'_>, item: Item<'_>) -> bool {
 fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
     let first = row[0];
     let last = row[row.len() - 1];
-    let [earlier, later] = [first, item].map(|item| &analysis.entries[item.position]);
+    let earlier = &analysis.entries[first.position];
+    let later = &analysis.entries[item.position];
     let is_same_text = analysis.texts.at(first.position).hash == analysis.texts.at(item.position).hash;
     let is_soon = later.at.since(earlier.at) <= analysis.usual_latency;
     let is_new_node = row.iter().all(|other| other.candidate.nodes.first() != item.candidate.nodes.first());
@@ -197,15 +216,15 @@ fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
             a == b && is_uniform && !has_details && earlier.at == later.at && is_new_node
         }
         (Subject::Note(a, Note::Asks(_), asked), Subject::Note(b, Note::Told(_), told)) => {
-            let input = |series: &Series| analysis.origins[series.position].input;
-            a == b && row.len() == 1 && input(asked) == input(told)
+            let is_answer = analysis.origins[asked.position].input == analysis.origins[told.position].input;
+            a == b && row.len() == 1 && is_answer
         }
         (Subject::Note(_, Note::Timer, _), _) => false,
         (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,
         (Subject::Messages(a), Subject::Messages(b)) => {
-            let to = |item: Item<'_>| item.candidate.nodes[1];
-            let fate = |item: Item<'_>| message(analysis, item.position).1;
-            let is_alike = a.len() == 1 && b.len() == 1 && to(first) == to(item) && fate(first) == fate(item);
+            let has_same_receiver = first.candidate.nodes[1] == item.candidate.nodes[1];
+            let has_same_fate = fate_at(analysis, first.position) == fate_at(analysis, item.position);
+            let is_alike = a.len() == 1 && b.len() == 1 && has_same_receiver && has_same_fate;
             // The row of a late message says when it was sent.
             let is_late = analysis.is_late(first.position) || analysis.is_late(item.position);
             is_alike && is_same_text && is_soon && is_new_node && !is_late
@@ -219,6 +238,16 @@ fn message(analysis: &Analysis<'_>, position: usize) -> (Envelope, Fate) {
         Event::Message(envelope, fate) => (envelope, fate),
         _ => unreachable!("the copies of a message are messages"),
     }
+}
+
+fn envelope_at(analysis: &Analysis<'_>, position: usize) -> Envelope {
+    let (envelope, _) = message(analysis, position);
+    envelope
+}
+
+fn fate_at(analysis: &Analysis<'_>, position: usize) -> Fate {
+    let (_, fate) = message(analysis, position);
+    fate
 }
 
 /// The chosen candidates, grouped into rows that have no words yet.
@@ -241,9 +270,7 @@ impl<'a> Layout<'a> {
     /// Returns the format for the times of these rows, and of calls at these times.
     pub fn choose_format(&self, call_times: &[Time]) -> TimeFormat {
         // The order of the rows tells apart what happens within a millisecond.
-        let to_millis =
-            |time: &Time| Time::from_nanos(time.as_nanos().saturating_add(500_000) / 1_000_000 * 1_000_000);
-        TimeFormat::telling_apart(self.list_times(call_times).iter().map(to_millis))
+        TimeFormat::telling_apart(self.list_times(call_times).into_iter().map(round_to_millis))
     }
 
     fn list_times(&self, call_times: &[Time]) -> Vec<Time> {
@@ -260,36 +287,15 @@ impl<'a> Layout<'a> {
         let times = self.list_times(&call_times);
         let mut writer = RowWriter::new(self.analysis, calls, self.chosen, self.choose_format(&call_times));
 
+        let placed = writer.merge(&self.groups);
         let whole = times.last().map_or(Span::ZERO, |last| last.since(times[0]));
-        let mut spare_rows = max_rows.saturating_sub(times.len());
-        let mut rows: Vec<Row> = Vec::new();
-        let mut previous: Option<(usize, Time)> = None;
-        for PlacedRow { row, first, last, until } in writer.merge(&self.groups) {
-            if let Some((position, at)) = previous
-                && let gap = row.at.since(at)
-                && spare_rows > 0
-                && gap >= MIN_GAP
-                && gap.as_nanos() >= whole.as_nanos() / 3
-            {
-                rows.push(Row { at, ..writer.gap(position, first, gap) });
-                spare_rows -= 1;
-            }
-
-            rows.push(row);
-            previous = Some((last, until));
+        let mut rows = writer.insert_gaps(placed, whole, max_rows.saturating_sub(times.len()));
+        if !rows.is_empty()
+            && let Some(problem) = writer.problem()
+        {
+            rows.push(problem);
         }
-
-        if !rows.is_empty() {
-            rows.extend(writer.problem());
-        }
-
-        let mut latest = String::new();
-        for row in rows.iter_mut().filter(|row| row.shape != Shape::Gap) {
-            let time = writer.format.format(row.at);
-            if time != latest {
-                (row.time, latest) = (time.clone(), time);
-            }
-        }
+        writer.write_times(&mut rows);
 
         Selection {
             omitted: writer.describe_omitted(),
@@ -300,6 +306,12 @@ impl<'a> Layout<'a> {
             rows,
         }
     }
+}
+
+fn round_to_millis(time: Time) -> Time {
+    const NANOS_PER_MILLI: u64 = 1_000_000;
+    let millis = time.as_nanos().saturating_add(NANOS_PER_MILLI / 2) / NANOS_PER_MILLI;
+    Time::from_nanos(millis * NANOS_PER_MILLI)
 }
 
 /// A row with the positions of its first and its last event, and the time of the last one.
@@ -334,7 +346,6 @@ impl<'a> RowWriter<'a> {
         format: TimeFormat,
     ) -> RowWriter<'a> {
         let receivers = list_receivers(analysis, chosen);
-        let mut lanes = receivers.clone();
         let mut clients = IndexSet::default();
         for candidate in chosen {
             if let Subject::Request(index) = candidate.subject {
@@ -342,15 +353,22 @@ impl<'a> RowWriter<'a> {
             }
         }
 
+        let mut lanes = receivers.clone();
         if analysis.cluster.len() <= 3 {
             lanes.extend(&analysis.cluster);
         }
-
-        lanes.extend(analysis.focus.problem.as_ref().and(analysis.focus.nodes.first()));
+        if analysis.focus.problem.is_some()
+            && let Some(&offender) = analysis.focus.nodes.first()
+        {
+            lanes.insert(offender);
+        }
         lanes.extend(calls.lanes.keys());
-        lanes.extend((calls.has_clients && !clients.is_empty()).then_some(CLIENT_LANE));
+        if calls.has_clients && !clients.is_empty() {
+            lanes.insert(CLIENT_LANE);
+        }
         let mut lanes: Vec<_> = lanes.into_iter().collect();
         lanes.sort_by_cached_key(|lane| calls.rank_lane(*lane));
+
         RowWriter {
             analysis,
             calls,
@@ -368,27 +386,64 @@ impl<'a> RowWriter<'a> {
     fn merge(&mut self, groups: &[Vec<Item<'_>>]) -> Vec<PlacedRow> {
         let mut rows = Vec::new();
         let mut calls = self.calls.rows.iter().peekable();
-        for items in groups.iter().map(Some).chain([None]) {
-            while let Some((place, row)) =
-                calls.next_if(|(place, _)| items.is_none_or(|items| *place <= items[0].position))
-            {
-                let last = place.saturating_sub(1);
-                let row = Row { states: self.states_at(last), ..row.clone() };
-                rows.push(PlacedRow { until: row.at, row, first: *place, last });
+        for items in groups {
+            while let Some((place, row)) = calls.next_if(|(place, _)| *place <= items[0].position) {
+                rows.push(self.place_call(*place, row));
             }
-            if let Some(items) = items {
-                // Later copies of a message may arrive after the next row.
-                let is_message = matches!(items[0].candidate.subject, Subject::Messages(_));
-                let last = items[if is_message { 0 } else { items.len() - 1 }].position;
-                rows.push(PlacedRow {
-                    row: Row { change: self.describe_changes(items), ..self.row(items) },
-                    first: items[0].position,
-                    last,
-                    until: self.analysis.entries[last].at,
-                });
-            }
+            rows.push(self.place_group(items));
+        }
+
+        for (place, row) in calls {
+            rows.push(self.place_call(*place, row));
         }
         rows
+    }
+
+    /// Returns the row of a call. `place` is the position of the first entry after it.
+    fn place_call(&self, place: usize, row: &Row) -> PlacedRow {
+        let last = place.saturating_sub(1);
+        let row = Row { states: self.states_at(last), ..row.clone() };
+        PlacedRow { until: row.at, row, first: place, last }
+    }
+
+    fn place_group(&mut self, items: &[Item<'_>]) -> PlacedRow {
+        let first = items[0].position;
+        // Later copies of a message may arrive after the next row.
+        let last = if items[0].is_message() { first } else { items[items.len() - 1].position };
+        let row = Row { change: self.describe_changes(items), ..self.row(items) };
+        PlacedRow { row, first, last, until: self.analysis.entries[last].at }
+    }
+
+    /// Adds at most `spare_rows` rows for long gaps. `whole` is the time from the first row to the last.
+    fn insert_gaps(&self, placed: Vec<PlacedRow>, whole: Span, mut spare_rows: usize) -> Vec<Row> {
+        let min_gap = MIN_GAP.max(Span::from_nanos(whole.as_nanos() / 3));
+        let mut rows = Vec::new();
+        let mut previous: Option<(usize, Time)> = None;
+        for PlacedRow { row, first, last, until } in placed {
+            if let Some((position, at)) = previous {
+                let gap = row.at.since(at);
+                if spare_rows > 0 && gap >= min_gap {
+                    rows.push(Row { at, ..self.gap(position, first, gap) });
+                    spare_rows -= 1;
+                }
+            }
+
+            rows.push(row);
+            previous = Some((last, until));
+        }
+        rows
+    }
+
+    /// Gives each row its time as text, unless it is a gap or the row above shows the same.
+    fn write_times(&self, rows: &mut [Row]) {
+        let mut latest = String::new();
+        for row in rows.iter_mut().filter(|row| row.shape != Shape::Gap) {
+            let time = self.format.format(row.at);
+            if time != latest {
+                row.time.clone_from(&time);
+                latest = time;
+            }
+        }
     }
 
     fn states_at(&self, position: usize) -> Vec<LaneState> {
@@ -416,11 +471,8 @@ impl<'a> RowWriter<'a> {
 
     fn gap(&self, after: usize, before: usize, gap: Span) -> Row {
         let between = &self.analysis.entries[after.min(before)..before];
-        let is_silent = self.analysis.total.messages > 0
-            && self.analysis.is_whole
-            && !between
-                .iter()
-                .any(|entry| matches!(entry.event, Event::Message(..)) && entry.at > between[0].at);
+        let has_message = between.iter().any(|entry| entry.event.is_message() && entry.at > between[0].at);
+        let is_silent = self.analysis.total.messages > 0 && self.analysis.is_whole && !has_message;
         let text = format!("{} {}", format_span(gap), if is_silent { "without a message" } else { "later" });
         self.new_row(after, Shape::Gap, Label::plain(text), &[])
     }
@@ -436,14 +488,14 @@ impl<'a> RowWriter<'a> {
             _ => (Mark::Note, printable(problem_title(kind))),
         };
 
-        let lane = match focus.nodes.first() {
-            _ if focus.is_check && self.lanes.contains(&CHECK_LANE) => Some(CHECK_LANE),
-            // That is the node of a cited request, and not where the check has run.
-            Some(_) if focus.offending.is_some() => None,
-            node => node.copied(),
+        let lanes = match focus.nodes.first() {
+            _ if focus.is_check && self.lanes.contains(&CHECK_LANE) => vec![CHECK_LANE],
+            // With an offending request, that is its node, and not where the check has run.
+            Some(&node) if focus.offending.is_none() => vec![node],
+            Some(_) | None => Vec::new(),
         };
 
-        let shape = Shape::Marks(mark, lane.into_iter().collect::<Vec<_>>());
+        let shape = Shape::Marks(mark, lanes);
         Some(Row { at, is_offending: true, ..self.new_row(last, shape, Label::plain(text), &[]) })
     }
 
@@ -468,11 +520,16 @@ impl<'a> RowWriter<'a> {
             }
         }
 
-        let describe = |(text, mut nodes): (String, Vec<NodeId>)| {
-            nodes.sort_unstable();
-            if receivers.len() == 1 { text } else { format!("{}: {text}", NodeSet::from_nodes(nodes)) }
-        };
-        nodes_by_text.into_iter().map(describe).collect::<Vec<_>>().join("; ")
+        let mut parts = Vec::new();
+        for (text, mut nodes) in nodes_by_text {
+            if receivers.len() == 1 {
+                parts.push(text);
+            } else {
+                nodes.sort_unstable();
+                parts.push(format!("{}: {text}", NodeSet::from_nodes(nodes)));
+            }
+        }
+        parts.join("; ")
     }
 
     fn row(&mut self, items: &[Item<'_>]) -> Row {
@@ -481,12 +538,10 @@ impl<'a> RowWriter<'a> {
         match candidate.subject {
             Subject::Request(index) => self.request(&analysis.requests[index], items),
             Subject::FaultBegins(index) => self.fault(index, items),
-            Subject::FaultEnds(index) => self.new_row(
-                position,
-                Shape::Fault,
-                Label::plain(describe_end(analysis.faults[&index].fault)),
-                &[],
-            ),
+            Subject::FaultEnds(index) => {
+                let text = describe_end(analysis.faults[&index].fault);
+                self.new_row(position, Shape::Fault, Label::plain(text), &[])
+            }
             Subject::Deviation => {
                 let text = match &analysis.entries[position].event {
                     Event::Deviates(deviation) => describe_deviation(deviation),
@@ -500,64 +555,78 @@ impl<'a> RowWriter<'a> {
         }
     }
 
+    /// Returns the row of a request, of its outcome, or of both.
     fn request(&mut self, request: &Request, items: &[Item<'_>]) -> Row {
-        let Analysis { entries, texts, focus, .. } = self.analysis;
+        let Analysis { entries, focus, usual_latency, .. } = self.analysis;
         let position = items[0].position;
         let has_request = position == request.invoke;
         let end = request.end.filter(|end| items.iter().any(|item| item.position == *end));
         let cited = request.cited.map(|position| &focus.cited[position]);
-        let label = &texts.at(request.invoke).label;
 
-        let mut text = match cited {
-            // The evidence may have cut off the request that the outcome belongs to.
-            _ if is_http_flow(&entries[request.invoke].body) => label.to_string(),
-            Some(cited) => cited.request_text.clone(),
-            None => match self.wording.and_then(|describe| describe(&entries[request.invoke].body)) {
-                Some(text) => printable(&truncate_chars(&text, MAX_REQUEST_CHARS)),
-                None => label.to_string(),
-            },
-        };
-
+        let mut text = self.describe_request(request);
         if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
-            text.clone_from(&label.head);
+            text.clone_from(&self.analysis.texts.at(request.invoke).label.head);
         }
-
-        if let Some(position) =
-            focus.transactions.iter().position(|operation| *operation == request.operation)
-        {
-            text = format!("T{}: {text}", position + 1);
-        } else if self.names_clients {
-            text = format!("{}: {text}", request.client);
-        }
+        text.insert_str(0, &self.request_prefix(request));
 
         let mut remarks = Vec::new();
-        match end {
-            Some(end) => {
-                text = format!(
-                    "{text} → {}",
-                    self.describe_outcome(request, end, cited.map(|cited| &*cited.outcome_text))
-                );
-                if has_request && entries[end].at.since(entries[position].at) > self.analysis.usual_latency {
-                    remarks.push(format!("at {}", self.time(end)));
-                }
+        if let Some(end) = end {
+            let outcome = self.describe_outcome(request, end, cited.map(|cited| &*cited.outcome_text));
+            text += &format!(" → {outcome}");
+            if has_request && entries[end].at.since(entries[position].at) > *usual_latency {
+                remarks.push(format!("at {}", self.time(end)));
             }
-            None if request.end.is_none() => match cited.and_then(|cited| Some((cited, cited.completed?))) {
-                // The evidence knows an outcome that comes after the violation.
-                Some((cited, at)) => {
-                    text = format!("{text} → {}", cited.outcome_text);
-                    let at = self.format.format(at);
-                    remarks.extend((at != self.time(position)).then(|| format!("at {at}")));
+        } else if request.end.is_none() {
+            // The evidence may know an outcome that comes after the violation.
+            if let Some(cited) = cited
+                && let Some(completed) = cited.completed
+            {
+                text += &format!(" → {}", cited.outcome_text);
+                let at = self.format.format(completed);
+                if at != self.time(position) {
+                    remarks.push(format!("at {at}"));
                 }
-                None => remarks.push("no answer yet".to_owned()),
-            },
-            None => {}
+            } else {
+                remarks.push("no answer yet".to_owned());
+            }
         }
 
-        self.shown.requests += usize::from(has_request);
+        if has_request {
+            self.shown.requests += 1;
+        }
         Row {
             operation: Some(request.operation),
             is_offending: request.role == Role::Offending && end == request.end,
             ..self.new_row(position, self.shape_request(request, position), Label::plain(text), &remarks)
+        }
+    }
+
+    /// Describes a request in the words of the evidence if possible, and otherwise by its label.
+    fn describe_request(&self, request: &Request) -> String {
+        let Analysis { entries, texts, focus, .. } = self.analysis;
+        let body = &entries[request.invoke].body;
+        let label = &texts.at(request.invoke).label;
+
+        // The evidence may have cut off the request that the outcome belongs to.
+        if is_http_flow(body) {
+            return label.to_string();
+        }
+        if let Some(cited) = request.cited {
+            return focus.cited[cited].request_text.clone();
+        }
+        match self.wording.and_then(|describe| describe(body)) {
+            Some(text) => printable(&truncate_chars(&text, MAX_REQUEST_CHARS)),
+            None => label.to_string(),
+        }
+    }
+
+    /// Returns what precedes a request: its transaction as in "T1: ", its client, or nothing.
+    fn request_prefix(&self, request: &Request) -> String {
+        let transactions = &self.analysis.focus.transactions;
+        match transactions.iter().position(|operation| *operation == request.operation) {
+            Some(index) => format!("T{}: ", index + 1),
+            None if self.names_clients => format!("{}: ", request.client),
+            None => String::new(),
         }
     }
 
@@ -567,19 +636,20 @@ impl<'a> RowWriter<'a> {
         let Analysis { entries, requests, .. } = self.analysis;
         let event = &entries[position].event;
         let node = event.actor().unwrap_or(request.node);
-        let is_followed = self.calls.requests.iter().any(|index| requests[*index].invoke == request.invoke);
-        let arrow = |src, dst| Shape::Arrows(vec![Arrow { src, dst, is_dropped: false }]);
+        if !self.calls.has_clients {
+            return Shape::Marks(Mark::Request, vec![node]);
+        }
 
+        let is_followed = self.calls.requests.iter().any(|index| requests[*index].invoke == request.invoke);
         match event {
-            _ if !self.calls.has_clients => Shape::Marks(Mark::Request, vec![node]),
-            Event::Invoke { .. } if !is_followed => arrow(CLIENT_LANE, node),
-            Event::Ends { outcome: Outcome::Ok, .. } if !is_followed => arrow(node, CLIENT_LANE),
+            Event::Invoke { .. } if !is_followed => single_arrow(CLIENT_LANE, node),
+            Event::Ends { outcome: Outcome::Ok, .. } if !is_followed => single_arrow(node, CLIENT_LANE),
             _ => Shape::Marks(Mark::Request, vec![CLIENT_LANE]),
         }
     }
 
     fn describe_outcome(&self, request: &Request, end: usize, cited: Option<&str>) -> String {
-        let Analysis { entries, texts, values, .. } = self.analysis;
+        let Analysis { entries, texts, .. } = self.analysis;
         let Event::Ends { outcome, .. } = entries[end].event else {
             unreachable!("a request ends with an outcome")
         };
@@ -596,20 +666,35 @@ impl<'a> RowWriter<'a> {
             (Outcome::Error(code), _) if !body.is_empty() => format!("error {code}, {}", texts.at(end).label),
             (Outcome::Error(code), None) => format!("error {code}"),
             (Outcome::Ok | Outcome::Error(_), Some(cited)) => cited.to_owned(),
-            (Outcome::Ok, None) if body.is_empty() => "ok".to_owned(),
-            (Outcome::Ok, None) if !request.is_write() && !values.is_empty() => {
-                match self.analysis.lacked_values(end)[..] {
-                    [] => format!("has {}", values.join(", ")),
-                    ref lacked => format!("lacks {}", lacked.join(", ")),
-                }
-            }
-            (Outcome::Ok, None) => match Labeller::default().label(body).0 {
-                label if label.head != format!("{}_ok", texts.at(request.invoke).label.head) => {
-                    label.to_string()
-                }
-                label if label.fields.is_empty() => "ok".to_owned(),
-                label => label.fields.join(", "),
-            },
+            (Outcome::Ok, None) => self.describe_response(request, end),
+        }
+    }
+
+    /// Describes the successful response at `end` to a request that is not cited.
+    fn describe_response(&self, request: &Request, end: usize) -> String {
+        let Analysis { entries, texts, values, .. } = self.analysis;
+        let body = &entries[end].body;
+        if body.is_empty() {
+            return "ok".to_owned();
+        }
+
+        if !request.is_write() && !values.is_empty() {
+            let lacked = self.analysis.lacked_values(end);
+            return if lacked.is_empty() {
+                format!("has {}", values.join(", "))
+            } else {
+                format!("lacks {}", lacked.join(", "))
+            };
+        }
+
+        // A type such as "read_ok" only repeats that of the request.
+        let (label, _) = Labeller::default().label(body);
+        if label.head != format!("{}_ok", texts.at(request.invoke).label.head) {
+            label.to_string()
+        } else if label.fields.is_empty() {
+            "ok".to_owned()
+        } else {
+            label.fields.join(", ")
         }
     }
 
@@ -620,77 +705,91 @@ impl<'a> RowWriter<'a> {
             text += &format!(" until {}", self.time(end));
         }
 
-        let dropped = format!("{} messages dropped", format_thousands(period.dropped as u64));
-        let remarks: Vec<_> =
-            (period.dropped > 1 && self.analysis.is_whole).then_some(dropped).into_iter().collect();
+        let mut remarks = Vec::new();
+        if period.dropped > 1 && self.analysis.is_whole {
+            remarks.push(format!("{} messages dropped", format_thousands(period.dropped as u64)));
+        }
+
         self.shown.faults += 1;
         self.new_row(period.begin, Shape::Fault, Label::plain(text), &remarks)
     }
 
+    /// Returns the row of a start, a crash or a pause: of several nodes at once, or of one with what follows.
     fn life(&mut self, node: NodeId, life: Life, items: &[Item<'_>]) -> Row {
         let position = items[0].position;
         let nodes: IndexSet<NodeId> = items.iter().flat_map(|item| &item.candidate.nodes).copied().collect();
-        let is_kill = nodes.iter().all(|node| self.is_killed(*node, position));
-        let verb = |life| {
-            let (one, several) = match life {
-                Life::Starts => ("starts", "start"),
-                Life::Restarts => ("restarts", "restart"),
-                Life::Crashes if is_kill => ("is killed", "are killed"),
-                Life::Crashes => ("crashes", "crash"),
-                Life::LosesDisk => ("crashes and loses its disk", "crash and lose their disks"),
-                Life::LosesWrites => ("loses unsynced writes", "lose unsynced writes"),
-                Life::Pauses => ("is paused", "are paused"),
-                Life::Resumes => ("resumes", "resume"),
-            };
-            if nodes.len() == 1 { one } else { several }
-        };
+        let nodes: Vec<NodeId> = nodes.into_iter().collect();
 
+        let predicate = if life == Life::LosesWrites && nodes.len() == 1 {
+            self.describe_loss(node, position)
+        } else if life == Life::Crashes && nodes.iter().all(|node| self.is_killed(*node, position)) {
+            if nodes.len() == 1 { "is killed" } else { "are killed" }.to_owned()
+        } else {
+            life_verb(life, nodes.len()).to_owned()
+        };
         let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
-        let describe_loss = |position: usize| match &self.analysis.list_losses(position)[..] {
-            [] => verb(Life::LosesWrites).to_owned(),
-            // The change at the restart says which.
-            _ if self.has_change_at_restart(node, position) => verb(Life::LosesWrites).to_owned(),
-            losses => format!("loses {}", printable(&summarize_losses(losses.iter().copied()))),
-        };
-
-        let is_one_loss = life == Life::LosesWrites && nodes.len() == 1;
-        let predicate = if is_one_loss { describe_loss(position) } else { verb(life).to_owned() };
         let mut text = format!("{} {predicate}", names.join(", "));
-        if let Some(activity) = self.interrupted_activity(node, position).filter(|_| life == Life::Crashes) {
+
+        if life == Life::Crashes
+            && let Some(activity) = self.interrupted_activity(node, position)
+        {
             text += &format!(" during a {}", activity.name());
         }
-
-        for item in items.iter().skip(1).filter(|_| nodes.len() == 1) {
-            match item.candidate.subject {
-                Subject::Life(_, Life::LosesDisk) => text += ", loses its disk",
-                Subject::Life(_, Life::LosesWrites) => text += &format!(", {}", describe_loss(item.position)),
-                _ => {}
+        if nodes.len() == 1 {
+            for item in &items[1..] {
+                match item.candidate.subject {
+                    Subject::Life(_, Life::LosesDisk) => text += ", loses its disk",
+                    Subject::Life(_, Life::LosesWrites) => {
+                        text += &format!(", {}", self.describe_loss(node, item.position))
+                    }
+                    _ => {}
+                }
             }
         }
 
         let state = self.analysis.state_at(node, position);
-        let is_shown_below =
-            |end: &usize| self.positions.contains(end) && items.iter().all(|item| item.position != *end);
         if state != LaneState::Up
             && life != Life::LosesWrites
-            && let Some(end) = self.analysis.recovery_after(node, position).filter(|end| !is_shown_below(end))
-            && let Event::Life(_, recovery) = self.analysis.entries[end].event
-            && nodes.iter().all(|node| {
-                self.analysis
-                    .recovery_after(*node, position)
-                    .is_some_and(|other| self.time(other) == self.time(end))
-            })
+            && let Some(recovery) = self.describe_recovery(&nodes, items)
         {
-            text += &format!(", and {} at {}", verb(recovery), self.time(end));
+            text += &format!(", and {recovery}");
         }
 
-        self.shown.faults += if is_fault(life) { nodes.len() } else { 0 };
-        self.new_row(
-            position,
-            Shape::Marks(Mark::Becomes(state), nodes.into_iter().collect::<Vec<_>>()),
-            Label::plain(text),
-            &[],
-        )
+        if is_fault(life) {
+            self.shown.faults += nodes.len();
+        }
+        self.new_row(position, Shape::Marks(Mark::Becomes(state), nodes), Label::plain(text), &[])
+    }
+
+    /// Says which writes a node loses at this position.
+    fn describe_loss(&self, node: NodeId, position: usize) -> String {
+        let losses = self.analysis.list_losses(position);
+        // The change at the restart says which.
+        if losses.is_empty() || self.has_change_at_restart(node, position) {
+            return life_verb(Life::LosesWrites, 1).to_owned();
+        }
+        format!("loses {}", printable(&summarize_losses(losses.into_iter())))
+    }
+
+    /// Says when the nodes of a row run again, as in "restarts at 3 s".
+    /// Returns `None` if a later row shows that, or if the nodes do not all recover at the same time.
+    fn describe_recovery(&self, nodes: &[NodeId], items: &[Item<'_>]) -> Option<String> {
+        let position = items[0].position;
+        let end = self.analysis.recovery_after(nodes[0], position)?;
+        let is_shown_below = self.positions.contains(&end) && items.iter().all(|item| item.position != end);
+        if is_shown_below {
+            return None;
+        }
+
+        let time = self.time(end);
+        for &node in nodes {
+            if self.time(self.analysis.recovery_after(node, position)?) != time {
+                return None;
+            }
+        }
+
+        let Event::Life(_, recovery) = self.analysis.entries[end].event else { return None };
+        Some(format!("{} at {time}", life_verb(recovery, nodes.len())))
     }
 
     /// Returns whether a row shows how a node that goes down at this position is changed at its restart.
@@ -715,12 +814,15 @@ impl<'a> RowWriter<'a> {
     /// It ends at that instant.
     fn interrupted_activity(&self, node: NodeId, position: usize) -> Option<Activity> {
         let Analysis { entries, faults, .. } = self.analysis;
-        let ends_now =
-            |period: &&FaultPeriod<'_>| period.end.is_some_and(|end| entries[end].at == entries[position].at);
-        faults.values().filter(ends_now).find_map(|period| match &period.fault.fault {
-            FaultKind::Aimed(aimed) if aimed.nodes.contains(node) => Some(aimed.during),
-            _ => None,
-        })
+        for period in faults.values() {
+            if let FaultKind::Aimed(aimed) = &period.fault.fault
+                && aimed.nodes.contains(node)
+                && period.end.is_some_and(|end| entries[end].at == entries[position].at)
+            {
+                return Some(aimed.during);
+            }
+        }
+        None
     }
 
     fn note(&mut self, note: Note, items: &[Item<'_>]) -> Row {
@@ -738,28 +840,15 @@ impl<'a> RowWriter<'a> {
 
         let fold = Fold::new(analysis, &series);
         let has_answer = matches!(items, [asks, told] if asks.candidate.nodes == told.candidate.nodes);
-        let label_of = |series: Series| Fold::new(analysis, &[series]).to_label(analysis);
-
-        let mut label = if has_answer { label_of(series[0]) } else { fold.to_label(analysis) };
-        match note {
+        let label = match note {
             Note::Asks(service) if has_answer => {
-                label = Label::plain(format!("asks {}: {label} → {}", service.name(), label_of(series[1])));
+                let question = Fold::new(analysis, &series[..1]).to_label(analysis);
+                let answer = Fold::new(analysis, &series[1..2]).to_label(analysis);
+                Label::plain(format!("asks {}: {question} → {answer}", service.name()))
             }
-            Note::Asks(service) => label.head = format!("asks {}: {}", service.name(), label.head),
-            Note::Told(service) => label.head = format!("{} answers: {}", service.name(), label.head),
-            Note::MissesAnswer(service) => {
-                label.head = format!("misses the answer of {}: {}", service.name(), label.head);
-            }
-            Note::Timer
-            | Note::Log
-            | Note::Emits
-            | Note::BeginsSync
-            | Note::HasSynced
-            | Note::Stalls(_)
-            | Note::File { .. }
-            | Note::Split
-            | Note::Waits => {}
-        }
+            _ if has_answer => name_service(note, Fold::new(analysis, &series[..1]).to_label(analysis)),
+            _ => name_service(note, fold.to_label(analysis)),
+        };
 
         let mut nodes = IndexSet::default();
         for item in items {
@@ -772,10 +861,8 @@ impl<'a> RowWriter<'a> {
             }
         }
 
-        let shape = Shape::Marks(
-            if note == Note::Log { Mark::Log } else { Mark::Note },
-            nodes.into_iter().collect::<Vec<_>>(),
-        );
+        let mark = if note == Note::Log { Mark::Log } else { Mark::Note };
+        let shape = Shape::Marks(mark, nodes.into_iter().collect());
 
         let remark = match note {
             Note::File { syncs: true, .. } => self.describe_sync(position),
@@ -784,7 +871,7 @@ impl<'a> RowWriter<'a> {
 
         Row {
             is_fatal_line: items.iter().any(|item| analysis.fatal_line == Some(item.position)),
-            ..self.new_row(position, shape, label, &remark.into_iter().collect::<Vec<_>>())
+            ..self.new_row(position, shape, label, remark.as_slice())
         }
     }
 
@@ -793,22 +880,20 @@ impl<'a> RowWriter<'a> {
     fn describe_sync(&self, position: usize) -> Option<String> {
         let Analysis { entries, usual_latency, .. } = self.analysis;
         let begin = &entries[position];
-        let mut later =
-            (position..entries.len()).filter(|later| entries[*later].event.actor() == begin.event.actor());
-        let end = later.find(|later| {
-            matches!(
-                entries[*later].event,
-                Event::Note(_, Note::HasSynced | Note::File { syncs: true, fails: true, .. })
-                    | Event::Life(_, Life::Crashes)
-            )
-        })?;
-
-        match entries[end].event {
-            Event::Life(..) => Some("the sync never finishes".to_owned()),
-            Event::Note(_, Note::File { .. }) => None,
-            _ => (entries[end].at.since(begin.at) > *usual_latency)
-                .then(|| format!("until {}", self.time(end))),
+        for (later, entry) in entries.iter().enumerate().skip(position) {
+            if entry.event.actor() != begin.event.actor() {
+                continue;
+            }
+            match entry.event {
+                Event::Life(_, Life::Crashes) => return Some("the sync never finishes".to_owned()),
+                Event::Note(_, Note::HasSynced) if entry.at.since(begin.at) > *usual_latency => {
+                    return Some(format!("until {}", self.time(later)));
+                }
+                Event::Note(_, Note::HasSynced | Note::File { syncs: true, fails: true, .. }) => return None,
+                _ => {}
+            }
         }
+        None
     }
 
     fn describe_repeats(&self, fold: &Fold) -> Option<String> {
@@ -824,7 +909,7 @@ impl<'a> RowWriter<'a> {
     /// Returns the copies to nodes without a lane, if the row of this item is the first of its message.
     fn list_undrawn(&self, item: Item<'_>) -> Vec<Series> {
         let (drawn, undrawn): (Vec<Series>, Vec<Series>) = (item.candidate.series().iter())
-            .partition(|copy| self.receivers.contains(&message(self.analysis, copy.position).0.dst));
+            .partition(|copy| self.receivers.contains(&envelope_at(self.analysis, copy.position).dst));
         if drawn[0].position == item.position { undrawn } else { Vec::new() }
     }
 
@@ -838,43 +923,40 @@ impl<'a> RowWriter<'a> {
         self.shown.messages += fold.positions.len();
 
         let mut arrows = Vec::new();
-        let mut drops = Vec::new();
         for item in items {
             let (Envelope { src, dst, .. }, fate) = message(analysis, item.position);
             arrows.push(Arrow { src, dst, is_dropped: fate != Fate::Delivered });
-            drops.extend(describe_fate(fate, dst).map(|text| (dst, text)));
         }
 
+        let remarks = self.remark_on_messages(items, &undrawn, &fold);
+        self.new_row(position, Shape::Arrows(arrows), fold.to_label(analysis), &remarks)
+    }
+
+    /// Returns what the label of a row of messages does not say: a missing value, drops, undrawn copies,
+    /// delays and repeats.
+    fn remark_on_messages(&self, items: &[Item<'_>], undrawn: &[Series], fold: &Fold) -> Vec<String> {
+        let analysis = self.analysis;
+        let position = items[0].position;
         let mut remarks = Vec::new();
         if analysis.withholds_value(position)
             && fold.positions.iter().all(|member| analysis.lacks_values(*member))
         {
             remarks.push(format!("without {}", analysis.values.join(", ")));
         }
-
-        match &drops[..] {
-            [] => {}
-            [(_, text), ..]
-                if drops.len() == arrows.len() && drops.iter().all(|(_, other)| other == text) =>
-            {
-                remarks.push(text.clone());
-            }
-            _ => {
-                remarks.push(format!("dropped to {}", NodeSet::from_nodes(drops.iter().map(|(dst, _)| *dst))))
-            }
+        if let Some(drops) = describe_drops(analysis, items) {
+            remarks.push(drops);
         }
 
         if !undrawn.is_empty() {
-            let has_arrived =
-                undrawn.iter().any(|copy| message(analysis, copy.position).1 == Fate::Delivered);
+            let has_arrived = undrawn.iter().any(|copy| fate_at(analysis, copy.position) == Fate::Delivered);
             let verb = if has_arrived { "sent" } else { "dropped" };
             remarks.push(format!("also {verb} to {}", format_count(undrawn.len() as u64, "other node")));
         }
 
         let is_known = analysis.has_mention(position) || !analysis.texts.at(position).identifiers.is_empty();
         let is_duplicate =
-            |item: &Item<'_>| analysis.contrast.novelties[item.position] == Some(Novelty::Duplicate);
-        if is_known && items.iter().all(is_duplicate) {
+            items.iter().all(|item| analysis.contrast.novelties[item.position] == Some(Novelty::Duplicate));
+        if is_known && is_duplicate {
             remarks.push("again".to_owned());
         }
 
@@ -885,29 +967,93 @@ impl<'a> RowWriter<'a> {
 
         if is_overtaken || analysis.is_late(position) {
             let verb = if fold.count > 1 { "first sent" } else { "sent" };
-            remarks.push(format!("{verb} at {}", self.format.format(message(analysis, position).0.sent)));
+            remarks.push(format!("{verb} at {}", self.format.format(envelope_at(analysis, position).sent)));
         }
 
-        remarks.extend(self.describe_repeats(&fold));
-        self.new_row(position, Shape::Arrows(arrows), fold.to_label(analysis), &remarks)
+        if let Some(repeats) = self.describe_repeats(fold) {
+            remarks.push(repeats);
+        }
+        remarks
     }
 
     fn describe_omitted(&self) -> String {
         let analysis = self.analysis;
-        let has_row = |period: &&FaultPeriod<'_>| describe_beginning(period.fault, &[]).is_some();
+        let faults =
+            analysis.faults.values().filter(|period| describe_beginning(period.fault, &[]).is_some());
         let stops = analysis.lives.values().flatten().filter(|(_, life)| is_fault(*life));
-        let total = Tally {
-            faults: analysis.faults.values().filter(has_row).count() + stops.count(),
-            ..analysis.total
-        };
+        let total = Tally { faults: faults.count() + stops.count(), ..analysis.total };
 
         let mut text = total.describe_beyond(self.shown);
         if let Some(at) = analysis.full_at {
             text += &format!("; the run is too long to keep its messages after {}", self.format.format(at));
         }
 
-        let omitted = (!text.is_empty()).then(|| format!("not shown: {text}"));
-        omitted.into_iter().chain(self.calls.advice.clone()).collect::<Vec<_>>().join("; ")
+        let mut parts = Vec::new();
+        if !text.is_empty() {
+            parts.push(format!("not shown: {text}"));
+        }
+        if let Some(advice) = &self.calls.advice {
+            parts.push(advice.clone());
+        }
+        parts.join("; ")
+    }
+}
+
+fn single_arrow(src: NodeId, dst: NodeId) -> Shape {
+    Shape::Arrows(vec![Arrow { src, dst, is_dropped: false }])
+}
+
+/// Returns the verb for what this number of nodes does.
+fn life_verb(life: Life, node_count: usize) -> &'static str {
+    let (one, several) = match life {
+        Life::Starts => ("starts", "start"),
+        Life::Restarts => ("restarts", "restart"),
+        Life::Crashes => ("crashes", "crash"),
+        Life::LosesDisk => ("crashes and loses its disk", "crash and lose their disks"),
+        Life::LosesWrites => ("loses unsynced writes", "lose unsynced writes"),
+        Life::Pauses => ("is paused", "are paused"),
+        Life::Resumes => ("resumes", "resume"),
+    };
+    if node_count == 1 { one } else { several }
+}
+
+/// Puts the name of the service in front of a label, if the note is about one.
+fn name_service(note: Note, label: Label) -> Label {
+    let head = match note {
+        Note::Asks(service) => format!("asks {}: {}", service.name(), label.head),
+        Note::Told(service) => format!("{} answers: {}", service.name(), label.head),
+        Note::MissesAnswer(service) => format!("misses the answer of {}: {}", service.name(), label.head),
+        Note::Timer
+        | Note::Log
+        | Note::Emits
+        | Note::BeginsSync
+        | Note::HasSynced
+        | Note::Stalls(_)
+        | Note::File { .. }
+        | Note::Split
+        | Note::Waits => return label,
+    };
+    Label { head, ..label }
+}
+
+/// Says why the messages of a row were dropped if all have the same reason, and otherwise to whom. `None` if
+/// all have arrived.
+fn describe_drops(analysis: &Analysis<'_>, items: &[Item<'_>]) -> Option<String> {
+    let mut receivers = Vec::new();
+    let mut reasons = Vec::new();
+    for item in items {
+        let (Envelope { dst, .. }, fate) = message(analysis, item.position);
+        if let Some(reason) = describe_fate(fate, dst) {
+            receivers.push(dst);
+            reasons.push(reason);
+        }
+    }
+
+    let first = reasons.first()?;
+    if reasons.len() == items.len() && reasons.iter().all(|reason| reason == first) {
+        Some(first.clone())
+    } else {
+        Some(format!("dropped to {}", NodeSet::from_nodes(receivers)))
     }
 }
 

@@ -12,9 +12,11 @@ use super::contrast::{FEW, Novelty};
 use super::event_kind::words;
 use super::labels::Content;
 use super::log_lines::{is_loud, is_noise};
+use super::texts::Number;
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::IndexMap;
-use crate::base::time::{Span, Time};
+use crate::base::id::NodeId;
+use crate::base::time::Time;
 
 mod disks;
 
@@ -46,9 +48,7 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
     let faults = [faults.concat(), rules.hang()].concat();
     let arrivals = rules.at_positions(&analysis.arrivals);
     let (lines, more_lines) = rules.new_kinds(is_line);
-    let (notes, _) = rules.new_kinds(|candidate| {
-        matches!(candidate.subject, Subject::Note(_, note, _) if !matches!(note, Note::Log | Note::Timer | Note::Emits))
-    });
+    let (notes, _) = rules.new_kinds(is_use_of_resource);
 
     let stages = [
         in_turns([
@@ -76,6 +76,37 @@ fn is_line(candidate: &Candidate) -> bool {
     matches!(candidate.subject, Subject::Note(_, Note::Log, _))
 }
 
+/// Returns whether a candidate is a note about a service, a disk, a connection or a thread.
+fn is_use_of_resource(candidate: &Candidate) -> bool {
+    let Subject::Note(_, note, _) = candidate.subject else { return false };
+    !matches!(note, Note::Log | Note::Timer | Note::Emits)
+}
+
+fn is_loss(candidate: &Candidate) -> bool {
+    matches!(candidate.subject, Subject::Life(_, Life::LosesWrites | Life::LosesDisk))
+}
+
+/// Returns the positions of the cited requests of the load and of the first one that hung, or else the end of
+/// the run.
+fn list_anchors(analysis: &Analysis<'_>) -> Vec<usize> {
+    let mut anchors = Vec::new();
+    for request in &analysis.requests {
+        // A write is usually lost soon after it was made, however long it takes a final read to show that.
+        let is_final = request.cited.is_some_and(|cited| analysis.focus.cited[cited].is_final);
+        if request.role >= Role::Cited && !is_final {
+            anchors.extend(request.positions());
+        }
+    }
+    if let Some(request) = analysis.first_unanswered() {
+        anchors.extend(request.positions());
+    }
+
+    if anchors.is_empty() {
+        anchors.push(analysis.entries.len());
+    }
+    anchors
+}
+
 fn is_file(candidate: &Candidate) -> bool {
     matches!(candidate.subject, Subject::Note(_, Note::File { .. }, _))
 }
@@ -100,6 +131,17 @@ fn group_by<'a, K: Hash + Eq>(list: List<'a>, key: impl Fn(&Candidate) -> K) -> 
     groups.into_values().collect()
 }
 
+/// Candidates that count as one piece of news.
+#[derive(PartialEq, Eq, Hash)]
+enum Burst {
+    /// The lines that a node logs at one time.
+    Lines(NodeId, Time),
+    /// The file operations and splits of a node.
+    Files(NodeId),
+    /// The candidate at this position.
+    Single(usize),
+}
+
 struct Rules<'a> {
     analysis: &'a Analysis<'a>,
     /// The candidates in the order of the run.
@@ -114,18 +156,7 @@ struct Rules<'a> {
 
 impl<'a> Rules<'a> {
     fn new(analysis: &'a Analysis<'a>, all: &'a [Candidate]) -> Rules<'a> {
-        // A write is usually lost soon after it was made, however long it takes a final read to show that.
-        let is_anchor = |request: &&Request| {
-            request.role >= Role::Cited
-                && request.cited.is_none_or(|cited| !analysis.focus.cited[cited].is_final)
-        };
-        let anchors = analysis.requests.iter().filter(is_anchor).chain(analysis.first_unanswered());
-
-        let mut anchors: Vec<usize> = anchors.flat_map(Request::positions).collect();
-        if anchors.is_empty() {
-            anchors.push(analysis.entries.len());
-        }
-
+        let anchors = list_anchors(analysis);
         let mut nearest: List<'a> = all.iter().collect();
         nearest.sort_by_cached_key(|candidate| {
             let distance = anchors.iter().map(|anchor| anchor.abs_diff(candidate.position)).min();
@@ -150,7 +181,10 @@ impl<'a> Rules<'a> {
     }
 
     fn requests(&self, is_wanted: impl Fn(&Request) -> bool) -> List<'a> {
-        self.filter(|candidate| matches!(candidate.subject, Subject::Request(index) if is_wanted(&self.analysis.requests[index])))
+        self.filter(|candidate| match candidate.subject {
+            Subject::Request(index) => is_wanted(&self.analysis.requests[index]),
+            _ => false,
+        })
     }
 
     /// Returns the candidates that have the events at these positions.
@@ -183,11 +217,14 @@ impl<'a> Rules<'a> {
         let mut positions = Vec::new();
         for &position in causes {
             match entries[position].event {
+                // The candidate of a request is where its client sends it.
                 Event::Arrives { .. } => positions.extend(origins[position].input),
                 // The row of an outage says when it ends.
                 Event::Life(node, _) => {
                     positions.extend(self.analysis.list_outage_before(node, position));
-                    positions.extend((!entries[position].changes.is_empty()).then_some(position));
+                    if !entries[position].changes.is_empty() {
+                        positions.push(position);
+                    }
                 }
                 _ => positions.push(position),
             }
@@ -211,10 +248,10 @@ impl<'a> Rules<'a> {
     fn is_carrier(&self, candidate: &Candidate) -> bool {
         let analysis = self.analysis;
         let position = candidate.position;
-        let is_named = |word: &str| word.parse().is_ok_and(|node| analysis.focus.nodes.contains(&node));
         match candidate.subject {
             Subject::Note(_, Note::Emits, _) if analysis.focus.cited.is_empty() => {
-                words(&analysis.texts.at(position).label.to_string()).any(is_named)
+                let text = analysis.texts.at(position).label.to_string();
+                words(&text).any(|word| word.parse().is_ok_and(|node| analysis.focus.nodes.contains(&node)))
             }
             Subject::Note(
                 _,
@@ -248,16 +285,14 @@ impl<'a> Rules<'a> {
     /// Returns the faults in groups that begin together. The first loss of data after a cited write leads,
     /// because later ones find the damage done. Then come the faults during cited requests.
     fn faults(&self) -> Vec<List<'a>> {
-        let Analysis { entries, requests, faults, .. } = self.analysis;
-        let is_loss = |candidate: &&Candidate| {
-            matches!(candidate.subject, Subject::Life(_, Life::LosesWrites | Life::LosesDisk))
-        };
-
-        let cited: Vec<&Request> = requests.iter().filter(|request| request.role >= Role::Cited).collect();
-        let writes = cited.iter().filter(|request| request.is_write());
-        let first_losses: Vec<Time> = writes
-            .filter_map(|write| Some(self.entry(self.after(write.invoke).iter().find(is_loss)?).at))
-            .collect();
+        let cited: Vec<&Request> =
+            self.analysis.requests.iter().filter(|request| request.role >= Role::Cited).collect();
+        let mut first_losses: Vec<Time> = Vec::new();
+        for write in cited.iter().filter(|request| request.is_write()) {
+            if let Some(loss) = self.after(write.invoke).iter().find(|candidate| is_loss(candidate)) {
+                first_losses.push(self.entry(loss).at);
+            }
+        }
 
         let mut list = self.filter(|candidate| match candidate.subject {
             Subject::FaultBegins(_) | Subject::Deviation => true,
@@ -266,25 +301,26 @@ impl<'a> Rules<'a> {
         });
 
         list.sort_by_cached_key(|candidate| {
-            let end = match candidate.subject {
-                Subject::FaultBegins(index) => faults[&index].end,
-                Subject::Life(node, _) => self.analysis.recovery_after(node, candidate.position),
-                _ => Some(candidate.position),
-            };
-
-            let [begin, last] = [candidate.position, entries.len()];
-            let overlaps = |request: &&Request| {
-                begin < request.end.unwrap_or(last) && request.invoke < end.unwrap_or(last)
-            };
-
-            (
-                !first_losses.contains(&self.entry(candidate).at),
-                !cited.iter().any(overlaps),
-                !is_loss(candidate),
-            )
+            let is_first_loss = first_losses.contains(&self.entry(candidate).at);
+            (!is_first_loss, !self.overlaps_any(candidate, &cited), !is_loss(candidate))
         });
 
         group_by(list, |candidate| self.entry(candidate).at)
+    }
+
+    /// Returns whether a fault is active during one of these requests.
+    fn overlaps_any(&self, fault: &Candidate, requests: &[&Request]) -> bool {
+        let end = match fault.subject {
+            Subject::FaultBegins(index) => self.analysis.faults[&index].end,
+            Subject::Life(node, _) => self.analysis.recovery_after(node, fault.position),
+            _ => Some(fault.position),
+        };
+
+        let end_of_run = self.analysis.entries.len();
+        let end = end.unwrap_or(end_of_run);
+        requests
+            .iter()
+            .any(|request| fault.position < request.end.unwrap_or(end_of_run) && request.invoke < end)
     }
 
     /// Returns the first request that hung, and what threads wait for.
@@ -301,13 +337,12 @@ impl<'a> Rules<'a> {
             is_wanted(candidate) && self.novelty(candidate).is_some() && self.is_telling(candidate)
         });
 
-        let is_tied =
-            |candidate: &Candidate| self.is_carrier(candidate) || self.role(candidate) >= Role::Cited;
         list.sort_by_cached_key(|candidate| {
+            let is_tied = self.is_tied(candidate);
             // What names only other requests belongs to another story, however alarming it sounds.
-            let is_foreign = !is_tied(candidate) && self.analysis.named_request(candidate.position).is_some();
+            let is_foreign = !is_tied && self.analysis.named_request(candidate.position).is_some();
             let is_loud = is_line(candidate) && is_loud(&self.entry(candidate).body);
-            (is_foreign, !is_loud, !is_tied(candidate), self.novelty(candidate))
+            (is_foreign, !is_loud, !is_tied, self.novelty(candidate))
         });
 
         let mut groups =
@@ -316,73 +351,92 @@ impl<'a> Rules<'a> {
 
         // The lines that a node logs at once count as one piece of news, and so do its file operations.
         let bursts = group_by(examples, |candidate| match candidate.subject {
-            Subject::Note(node, Note::Log, _) => Ok((node, Some(entries[candidate.position].at))),
-            Subject::Note(node, Note::File { .. } | Note::Split, _) => Ok((node, None)),
-            _ => Err(candidate.position),
+            Subject::Note(node, Note::Log, _) => Burst::Lines(node, entries[candidate.position].at),
+            Subject::Note(node, Note::File { .. } | Note::Split, _) => Burst::Files(node),
+            _ => Burst::Single(candidate.position),
         });
 
         groups.retain(|group| !group.is_empty());
         // Without a neighbour, all that the cited requests cause is new, so it takes turns with the rest.
-        (in_turns(group_by(in_turns(bursts), is_tied)), in_turns(groups))
+        let tied_and_others = group_by(in_turns(bursts), |candidate| self.is_tied(candidate));
+        (in_turns(tied_and_others), in_turns(groups))
+    }
+
+    /// Returns whether a candidate carries something of a request that matters, or serves a cited one.
+    fn is_tied(&self, candidate: &Candidate) -> bool {
+        self.is_carrier(candidate) || self.role(candidate) >= Role::Cited
     }
 
     /// Returns the stalls during which a node crashes, or gets an input while a request that matters is
     /// concerned.
     fn stalls(&self) -> List<'a> {
-        let Analysis { entries, focus, .. } = self.analysis;
-        let matters = |candidate: &Candidate, node, lasts: Span| {
-            let end = self.entry(candidate).at + lasts;
-            let serves = self.role(candidate) > Role::Other;
-            let mut during =
-                entries[candidate.position..].iter().take(MAX_SEARCHED).take_while(|entry| entry.at <= end);
-            during.any(|entry| match entry.event {
-                Event::Life(other, Life::Crashes) => other == node,
-                Event::Arrives { operation, node: other } => {
-                    other == node && (serves || focus.cited(operation).is_some())
-                }
-                Event::Message(envelope, Fate::Delivered) => envelope.dst == node && serves,
-                _ => false,
-            })
-        };
+        self.filter(|candidate| self.is_disruptive_stall(candidate))
+    }
 
-        self.filter(|candidate| matches!(candidate.subject, Subject::Note(node, Note::Stalls(lasts), _) if matters(candidate, node, lasts)))
+    fn is_disruptive_stall(&self, candidate: &Candidate) -> bool {
+        let Analysis { entries, focus, .. } = self.analysis;
+        let Subject::Note(node, Note::Stalls(lasts), _) = candidate.subject else { return false };
+        let end = self.entry(candidate).at + lasts;
+        let serves = self.role(candidate) > Role::Other;
+
+        let mut during =
+            entries[candidate.position..].iter().take(MAX_SEARCHED).take_while(|entry| entry.at <= end);
+        during.any(|entry| match entry.event {
+            Event::Life(other, Life::Crashes) => other == node,
+            Event::Arrives { operation, node: other } => {
+                other == node && (serves || focus.cited(operation).is_some())
+            }
+            Event::Message(envelope, Fate::Delivered) => envelope.dst == node && serves,
+            _ => false,
+        })
     }
 
     /// Returns the writes that probably matter.
     /// Without evidence, it adds the last reads of the followed values, first those that lack one.
     fn suspects(&self) -> List<'a> {
         let Analysis { focus, requests, .. } = self.analysis;
-        let follows_values = focus.cited.is_empty() && !focus.values.is_empty();
-        let reads =
-            requests.iter().rev().filter(|request| follows_values && !request.is_write()).take(MAX_SEARCHED);
-        let mut reads: Vec<&Request> = reads.collect();
+        let writes = self.requests(|request| request.role == Role::Suspect);
+        if !focus.cited.is_empty() || focus.values.is_empty() {
+            return writes;
+        }
+
+        let mut reads: Vec<&Request> =
+            requests.iter().rev().filter(|request| !request.is_write()).take(MAX_SEARCHED).collect();
         reads.sort_by_cached_key(|read| {
             read.end.is_none_or(|end| self.analysis.lacked_values(end).is_empty())
         });
-
         let reads = reads.iter().take(FEW).map(|read| self.by_position[&read.invoke]).collect();
-        in_turns([self.requests(|request| request.role == Role::Suspect), reads])
+        in_turns([writes, reads])
     }
 
     /// Returns what carries a value or an id of the requests that matter, first where its copies have ended.
     /// A few messages that keep the value from the offending node take turns with these.
     fn carriers(&self) -> List<'a> {
-        let Analysis { entries, focus, .. } = self.analysis;
-        let is_to_offender = |candidate: &Candidate| candidate.nodes.get(1) == focus.nodes.first();
-        let is_dropped = |candidate: &Candidate| {
-            let mut events = candidate.series().iter().map(|copy| &entries[copy.position].event);
-            events.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
-        };
-
         let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
         carriers.sort_by_key(|candidate| {
-            (!is_to_offender(candidate), !is_dropped(candidate), self.novelty(candidate).is_none())
+            (
+                !self.is_to_offender(candidate),
+                !self.has_dropped_copy(candidate),
+                self.novelty(candidate).is_none(),
+            )
         });
 
         let withholders = self.filter(|candidate| {
-            is_to_offender(candidate) && self.analysis.withholds_value(candidate.position)
+            self.is_to_offender(candidate) && self.analysis.withholds_value(candidate.position)
         });
-        in_turns([self.vary(carriers), self.vary(withholders).into_iter().take(FEW).collect()])
+        let mut withholders = self.vary(withholders);
+        withholders.truncate(FEW);
+        in_turns([self.vary(carriers), withholders])
+    }
+
+    fn is_to_offender(&self, candidate: &Candidate) -> bool {
+        // The second node of a message is its receiver.
+        candidate.nodes.get(1) == self.analysis.focus.nodes.first()
+    }
+
+    fn has_dropped_copy(&self, candidate: &Candidate) -> bool {
+        let mut events = candidate.series().iter().map(|copy| &self.analysis.entries[copy.position].event);
+        events.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
     }
 
     /// Returns the log lines of which the run has few.
@@ -401,45 +455,47 @@ impl<'a> Rules<'a> {
 
     /// Returns the first request with each new outcome, and then the writes with the key of a cited request.
     fn related_requests(&self) -> List<'a> {
-        let Analysis { requests, texts, entries, contrast, focus, .. } = self.analysis;
-        // The first number of a request is usually its key.
-        let key = |request: &Request| texts.at(request.invoke).numbers.first();
-        let keys: Vec<_> =
-            requests.iter().filter(|request| request.role >= Role::Cited).filter_map(key).collect();
-        let has_no_effect = |end: usize| {
-            matches!(entries[end].event, Event::Ends { outcome: Outcome::Error(_) | Outcome::Dropped, .. })
-        };
-
-        let is_related =
-            |request: &Request| request.is_write() && key(request).is_some_and(|key| keys.contains(&key));
-        let is_small = requests.len() <= SMALL_RUN;
-        let mut failed =
+        let Analysis { requests, contrast, focus, .. } = self.analysis;
+        let mut list =
             self.requests(|request| request.end.is_some_and(|end| contrast.novelties[end].is_some()));
-        failed.truncate(1);
+        list.truncate(1);
+        if !focus.values.is_empty() {
+            return list;
+        }
 
-        let others = self.requests(|request| {
-            request.role < Role::Cited
-                && focus.values.is_empty()
-                && (is_small || focus.cited.is_empty() || is_related(request))
-                && !request.end.is_some_and(has_no_effect)
-        });
-        [failed, others].concat()
+        let cited = requests.iter().filter(|request| request.role >= Role::Cited);
+        let cited_keys: Vec<&Number> = cited.filter_map(|request| self.key_of(request)).collect();
+        let wants_all = requests.len() <= SMALL_RUN || focus.cited.is_empty();
+        list.extend(self.requests(|request| {
+            let is_related =
+                request.is_write() && self.key_of(request).is_some_and(|key| cited_keys.contains(&key));
+            let has_no_effect =
+                matches!(self.analysis.outcome_of(request), Some(Outcome::Error(_) | Outcome::Dropped));
+            request.role < Role::Cited && (wants_all || is_related) && !has_no_effect
+        }));
+        list
+    }
+
+    /// Returns the first number of a request, which is usually its key.
+    fn key_of(&self, request: &Request) -> Option<&'a Number> {
+        self.analysis.texts.at(request.invoke).numbers.first()
     }
 
     /// Returns the ends of these faults.
     /// The row of a beginning says when the fault ends, so they only need spare rows.
     fn ends_of(&self, faults: &[&'a Candidate]) -> List<'a> {
-        let end = |fault: &&Candidate| match fault.subject {
+        let ends: Vec<usize> = faults.iter().filter_map(|fault| self.end_of(fault)).collect();
+        self.at_positions(&ends)
+    }
+
+    /// Returns the position at which a fault or an outage ends.
+    fn end_of(&self, fault: &Candidate) -> Option<usize> {
+        match fault.subject {
             Subject::FaultBegins(index) => self.analysis.faults[&index].end,
             Subject::Life(node, Life::Crashes | Life::LosesDisk | Life::Pauses) => {
                 self.analysis.recovery_after(node, fault.position)
             }
             _ => None,
-        };
-        faults
-            .iter()
-            .filter_map(end)
-            .filter_map(|position| self.by_position.get(&position).copied())
-            .collect()
+        }
     }
 }

@@ -61,6 +61,23 @@ struct History {
     by_kind: IndexMap<(u64, Option<NodeId>), Vec<usize>>,
 }
 
+impl History {
+    /// See [`Steps::list_latest`].
+    fn list_latest(&self, index: usize) -> impl Iterator<Item = (usize, usize)> {
+        let earlier_count = count_before(&self.all, index);
+        self.by_kind.values().filter_map(move |steps| {
+            let latest = *steps[..count_before(steps, index)].last()?;
+            let later_count = earlier_count - count_before(&self.all, latest) - 1;
+            Some((latest, later_count))
+        })
+    }
+}
+
+/// Returns how many of the ascending indices are below `index`.
+fn count_before(steps: &[usize], index: usize) -> usize {
+    steps.partition_point(|step| *step < index)
+}
+
 /// What a step is known by, with its position.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Beginning {
@@ -72,8 +89,12 @@ impl Steps {
     pub(super) fn new(analysis: &Analysis<'_>) -> Steps {
         let mut steps = Steps { list: list_steps(analysis), ..Steps::default() };
         for (index, step) in steps.list.iter().enumerate() {
-            steps.by_input.extend(step.input.map(|input| (input, index)));
-            steps.by_effect.extend(step.effects.iter().map(|effect| (*effect, index)));
+            if let Some(input) = step.input {
+                steps.by_input.insert(input, index);
+            }
+            for &effect in &step.effects {
+                steps.by_effect.insert(effect, index);
+            }
         }
 
         for index in 0..steps.list.len() {
@@ -102,14 +123,7 @@ impl Steps {
         node: NodeId,
         index: usize,
     ) -> impl Iterator<Item = (usize, usize)> + '_ {
-        self.histories.get(&node).into_iter().flat_map(move |history| {
-            let count_before = |steps: &[usize], index| steps.partition_point(|step| *step < index);
-            let earlier_count = count_before(&history.all, index);
-            history.by_kind.values().filter_map(move |steps| {
-                let latest = *steps[..count_before(steps, index)].last()?;
-                Some((latest, earlier_count - count_before(&history.all, latest) - 1))
-            })
-        })
+        self.histories.get(&node).into_iter().flat_map(move |history| history.list_latest(index))
     }
 
     fn find_influence(&self, analysis: &Analysis<'_>, step: &Step) -> Influence {
@@ -137,29 +151,24 @@ impl Steps {
             let outcome_kind = find_outcome_kind(analysis, step);
             let kind = hash_of(&(input_kind, step.influence, outcome_kind));
             let is_as_before = previous_kinds.insert((step.node, sender, input_kind), kind) == Some(kind);
-            let has_news = match step.input.map(|input| (input, &analysis.entries[input].event)) {
-                Some((input, Event::Message(..))) if is_of_transport(analysis, input) => false,
-                Some((input, Event::Message(..))) => {
+
+            let message = step.input.filter(|input| analysis.entries[*input].event.is_message());
+            let has_news = match message {
+                Some(message) if is_of_transport(analysis, message) => false,
+                Some(message) => {
                     // A heartbeat that has often had the same outcome is no news, however late it is.
-                    let copy = (step.node, sender, analysis.texts.at(input).hash, outcome_kind);
+                    let copy = (step.node, sender, analysis.texts.at(message).hash, outcome_kind);
                     let count = copy_counts.entry(copy).or_default();
                     *count += 1;
                     let is_stale =
-                        *count > FEW && is_out_of_turn(analysis, input) && !analysis.has_mention(input);
-                    !is_stale && (series.contains_key(&input) || !is_as_before)
+                        *count > FEW && is_out_of_turn(analysis, message) && !analysis.has_mention(message);
+                    !is_stale && (series.contains_key(&message) || !is_as_before)
                 }
-                Some((_, Event::Arrives { .. })) => !only_answers(analysis, step),
-                None | Some((_, Event::Note(_, Note::Timer))) => {
-                    step.effects.iter().any(|effect| series.contains_key(effect))
-                }
-                Some(_) => true,
+                None => has_local_news(analysis, step, &series),
             };
-
             step.is_routine = !has_news && !has_changes(analysis, step);
 
             // A lost heartbeat is as frequent as any heartbeat, and the first one counts for the others.
-            let message =
-                step.input.filter(|input| matches!(analysis.entries[*input].event, Event::Message(..)));
             if let Some(message) = message {
                 *counts.entry(outline(analysis, message)).or_default() += 1;
             }
@@ -213,7 +222,9 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
             _ => None,
         };
 
-        if let Some((at, node)) = caused_at.zip(entry.event.actor()) {
+        if let Some(at) = caused_at
+            && let Some(node) = entry.event.actor()
+        {
             // The end of a sync continues the step that has begun it.
             let mut causes = std::iter::successors(origins[position].input, |input| origins[*input].input);
             let input = causes.find(|input| steps.contains_key(&Beginning::Input(*input)));
@@ -236,6 +247,18 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
     let mut steps: Vec<_> = steps.into_values().collect();
     steps.sort_by_key(|step| step.at);
     steps
+}
+
+/// Returns whether a step whose input is no message does anything new. `series` has each series by its
+/// position.
+fn has_local_news(analysis: &Analysis<'_>, step: &Step, series: &IndexMap<usize, Series>) -> bool {
+    match step.input.map(|input| &analysis.entries[input].event) {
+        Some(Event::Arrives { .. }) => !only_answers(analysis, step),
+        None | Some(Event::Note(_, Note::Timer)) => {
+            step.effects.iter().any(|effect| series.contains_key(effect))
+        }
+        Some(_) => true,
+    }
 }
 
 fn is_out_of_turn(analysis: &Analysis<'_>, message: usize) -> bool {

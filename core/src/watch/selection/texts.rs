@@ -71,28 +71,13 @@ impl Texts {
         let mut known: IndexMap<(Format, &str), u32> = IndexMap::default();
         let mut distinct = Vec::new();
         let mut indices = Vec::new();
-        for Entry { event, body, .. } in entries {
-            let (format, body) = match *event {
-                Event::Note(node, Note::Log) => (Format::Log(node), &**body),
-                Event::Note(_, Note::BeginsSync) => (Format::Plain, "begins a sync"),
-                Event::Note(_, Note::HasSynced) => (Format::Plain, "has synced"),
-                Event::Note(_, Note::File { kind, .. }) => (Format::OfKind(kind), &**body),
-                Event::Note(_, Note::Split) => (Format::OfKind(EventKind::of_line("split")), &**body),
-                Event::Note(_, Note::Timer | Note::Stalls(_) | Note::Waits)
-                | Event::Ends { outcome: Outcome::Error(_), .. } => (Format::Plain, &**body),
-                // A response is labelled only if it is shown, because it can be long.
-                Event::Ends { .. } => (Format::Plain, ""),
-                _ => (Format::Json, &**body),
-            };
-            indices.push(*known.entry((format, body)).or_insert_with(|| {
-                let (label, content) = match format {
-                    Format::Json => labeller.label(body),
-                    Format::Log(node) => (Label::plain(without_prefix(body, node)), Content::Readable),
-                    Format::OfKind(_) | Format::Plain => (Label::plain(printable(body)), Content::Readable),
-                };
-                distinct.push(Text::new(label, content, format, body));
+        for entry in entries {
+            let (format, body) = choose_text(entry);
+            let index = *known.entry((format, body)).or_insert_with(|| {
+                distinct.push(Text::new(format, body, labeller));
                 distinct.len() as u32 - 1
-            }));
+            });
+            indices.push(index);
         }
         Texts { distinct, indices }
     }
@@ -102,8 +87,31 @@ impl Texts {
     }
 }
 
+/// Returns the text that stands for an entry, and how it is read.
+fn choose_text(entry: &Entry) -> (Format, &str) {
+    let body = &*entry.body;
+    match entry.event {
+        Event::Note(node, Note::Log) => (Format::Log(node), body),
+        Event::Note(_, Note::BeginsSync) => (Format::Plain, "begins a sync"),
+        Event::Note(_, Note::HasSynced) => (Format::Plain, "has synced"),
+        Event::Note(_, Note::File { kind, .. }) => (Format::OfKind(kind), body),
+        Event::Note(_, Note::Split) => (Format::OfKind(EventKind::of_line("split")), body),
+        Event::Note(_, Note::Timer | Note::Stalls(_) | Note::Waits)
+        | Event::Ends { outcome: Outcome::Error(_), .. } => (Format::Plain, body),
+        // A response is labelled only if it is shown, because it can be long.
+        Event::Ends { .. } => (Format::Plain, ""),
+        _ => (Format::Json, body),
+    }
+}
+
 impl Text {
-    fn new(label: Label, content: Content, format: Format, body: &str) -> Text {
+    fn new(format: Format, body: &str, labeller: Labeller<'_>) -> Text {
+        let (label, content) = match format {
+            Format::Json => labeller.label(body),
+            Format::Log(node) => (Label::plain(without_prefix(body, node)), Content::Readable),
+            Format::OfKind(_) | Format::Plain => (Label::plain(printable(body)), Content::Readable),
+        };
+
         let text = label.to_string();
         let template = match format {
             Format::OfKind(kind) => kind,

@@ -129,14 +129,23 @@ impl Entry {
 
     /// Returns whether this is an operation on a file that a loss names.
     pub(super) fn is_on_file_of(&self, loss: &str) -> bool {
-        let is_named = |path: &String| {
-            loss.match_indices(path.as_str()).any(|(start, _)| {
-                let rest = &loss[start + path.len()..];
-                loss[..start].ends_with(' ') && (rest.is_empty() || rest.starts_with([' ', '\n']))
-            })
-        };
-        self.paths.iter().any(is_named)
+        self.paths.iter().any(|path| names_path(loss, path))
     }
+}
+
+/// Returns whether a text has a path as a whole word, after a space.
+fn names_path(text: &str, path: &str) -> bool {
+    text.match_indices(path).any(|(start, _)| {
+        let rest = &text[start + path.len()..];
+        text[..start].ends_with(' ') && (rest.is_empty() || rest.starts_with([' ', '\n']))
+    })
+}
+
+/// The body of a message or a note. A payload is serialized only if it is kept.
+#[derive(Clone, Copy)]
+enum Body<'a> {
+    Json(&'a dyn Payload),
+    Text(&'a str),
 }
 
 #[derive(Clone, Debug)]
@@ -248,6 +257,10 @@ impl Event {
         }
     }
 
+    pub(super) fn is_message(&self) -> bool {
+        matches!(self, Event::Message(..))
+    }
+
     pub(super) fn is_traffic(&self) -> bool {
         matches!(self, Event::Message(..) | Event::Note(..))
     }
@@ -339,25 +352,28 @@ impl Timeline {
         self.entries.push(Entry::new(at, self.serial, event, &body));
     }
 
-    fn push_traffic(&mut self, at: Time, event: Event, body: Result<&dyn Payload, &str>) {
+    fn push_traffic(&mut self, at: Time, event: Event, body: Body<'_>) {
         if !self.traffic.is_below(1) && self.focus.is_some() {
             self.discard_oldest();
         }
 
         if !self.traffic.is_below(1) || self.full_at.is_some() {
             self.full_at.get_or_insert(at);
-            return self.discarded.add(&event, 1);
+            self.discarded.add(&event, 1);
+            return;
         }
 
-        let has_value = |focus: &Focus| body.is_ok_and(|body| focus.values.iter().any(|v| body.mentions(v)));
-        let is_pinned =
-            self.pinned.is_below(4) && (self.pin_next > 0 || self.focus.as_ref().is_some_and(has_value));
+        let is_pinned = self.pinned.is_below(4) && (self.pin_next > 0 || self.has_followed_value(body));
         self.pin_next = self.pin_next.saturating_sub(1);
         if !is_pinned && self.serial < self.window_start {
-            return self.discarded.add(&event, 1);
+            self.discarded.add(&event, 1);
+            return;
         }
 
-        let body = body.map_or_else(str::to_owned, Payload::body);
+        let body = match body {
+            Body::Json(payload) => payload.body(),
+            Body::Text(text) => text.to_owned(),
+        };
         self.traffic.add(&body);
         if is_pinned {
             self.pinned.add(&body);
@@ -366,37 +382,82 @@ impl Timeline {
         self.entries.push(Entry { is_pinned, ..Entry::new(at, self.serial, event, &body) });
     }
 
+    fn has_followed_value(&self, body: Body<'_>) -> bool {
+        let (Some(focus), Body::Json(payload)) = (&self.focus, body) else { return false };
+        focus.values.iter().any(|value| payload.mentions(value))
+    }
+
+    fn push_note(&mut self, at: Time, node: NodeId, note: Note, body: Body<'_>) {
+        self.push_traffic(at, Event::Note(node, note), body);
+    }
+
+    /// Passes a packet of a client, of a check or of the boot to the reader.
+    fn keep_packet(&mut self, at: Time, src: PacketHost, dst: PacketHost, sent: Time, body: &dyn Payload) {
+        let Some(packets) = &mut self.packets else { return };
+        let is_down = matches!(dst, PacketHost::Node(node) if self.down_nodes.contains(&node));
+        let fate = if is_down { Fate::Dropped(Cause::Down) } else { Fate::Delivered };
+        packets.keep(Passage { src, dst, sent, at, serial: self.serial, fate }, &body.body());
+    }
+
+    /// Inserts a wait at the time at which it began, with a serial number just below that of the next event.
+    fn insert_wait(&mut self, at: Time, node: NodeId, text: &str) {
+        let position = self.entries.partition_point(|entry| entry.at <= at);
+        let mut next_serial = self.serial;
+        if let Some(next) = self.entries.get(position) {
+            next_serial = next_serial.min(next.serial);
+        }
+        if let Some(packets) = &self.packets
+            && let Some(serial) = packets.find_serial_after(at)
+        {
+            next_serial = next_serial.min(serial);
+        }
+
+        let entry = Entry::new(at, next_serial.saturating_sub(1), Event::Note(node, Note::Waits), text);
+        self.entries.insert(position, Entry { is_pinned: true, ..entry });
+    }
+
     fn push_message(&mut self, at: Time, envelope: Envelope, fate: Fate, message: &dyn Payload) {
         let event = Event::Message(envelope, fate);
         // The messages of Rust nodes know their type, and are no packets.
         if let Some(packets) = &mut self.packets
             && message.type_name().is_none()
         {
-            let [src, dst] = [envelope.src, envelope.dst].map(PacketHost::Node);
+            let src = PacketHost::Node(envelope.src);
+            let dst = PacketHost::Node(envelope.dst);
             let passage = Passage { src, dst, sent: envelope.sent, at, serial: self.serial, fate };
             if let Some(body) = packets.keep(passage, &message.body()).readable_body {
-                return self.push_traffic(at, event, Ok(&JsonBody::new(body)));
+                self.push_traffic(at, event, Body::Json(&JsonBody::new(body)));
+                return;
             }
         }
 
-        self.push_traffic(at, event, Ok(message));
+        self.push_traffic(at, event, Body::Json(message));
+    }
+
+    /// Adds a successful sync to the note of the change directly before it. Returns whether there is such a
+    /// note.
+    fn merge_sync(&mut self, now: Time, node: NodeId, operation: &FileOperation) -> bool {
+        const AND_SYNCS: &str = ", and syncs it";
+        if operation.call != FileCall::Sync || operation.error.is_some() {
+            return false;
+        }
+
+        let Some(last) = self.entries.last_mut() else { return false };
+        let Event::Note(actor, Note::File { syncs, reads: false, .. }) = &mut last.event else {
+            return false;
+        };
+        if *syncs || *actor != node || last.at != now || last.paths.first() != Some(&operation.path) {
+            return false;
+        }
+
+        *syncs = true;
+        last.body = format!("{}{AND_SYNCS}", last.body).into();
+        self.traffic.bytes += AND_SYNCS.len();
+        true
     }
 
     fn push_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) {
-        const AND_SYNCS: &str = ", and syncs it";
-        if let Some(Entry {
-            at,
-            event: Event::Note(actor, Note::File { syncs: syncs @ false, reads: false, .. }),
-            body,
-            paths,
-            ..
-        }) = self.entries.last_mut()
-            && (*at, *actor, operation.call) == (now, node, FileCall::Sync)
-            && paths.first() == Some(&operation.path)
-            && operation.error.is_none()
-        {
-            (*syncs, *body) = (true, format!("{body}{AND_SYNCS}").into());
-            self.traffic.bytes += AND_SYNCS.len();
+        if self.merge_sync(now, node, operation) {
             return;
         }
 
@@ -413,7 +474,7 @@ impl Timeline {
             reads: operation.call == FileCall::Read,
         };
 
-        self.push_traffic(now, Event::Note(node, note), Err(&operation.to_string()));
+        self.push_note(now, node, note, Body::Text(&operation.to_string()));
         if let Some(entry) = self.entries.last_mut().filter(|entry| entry.serial == self.serial) {
             entry.paths = [&operation.path].into_iter().chain(&operation.new_path).cloned().collect();
             if operation.call == FileCall::Read {
@@ -500,7 +561,6 @@ impl Observer for Timeline {
         }
 
         self.serial += 1;
-        let ends = |operation, node, outcome| Event::Ends { operation, node, outcome };
         match *event {
             TraceEvent::Deviates(_, deviation) => self.push(now, Event::Deviates(Box::new(*deviation))),
             TraceEvent::FaultBegins(index, fault) => {
@@ -522,9 +582,7 @@ impl Observer for Timeline {
                 self.entries.push(Entry::new(now, self.serial, event, &losses));
             }
             TraceEvent::ChangeLost(_, change) => self.push_lost_change(change),
-            TraceEvent::Split(node, text) => {
-                self.push_traffic(now, Event::Note(node, Note::Split), Err(text))
-            }
+            TraceEvent::Split(node, text) => self.push_note(now, node, Note::Split, Body::Text(text)),
             TraceEvent::Pause(node) => self.push(now, Event::Life(node, Life::Pauses)),
             TraceEvent::Resume(node) => self.push(now, Event::Life(node, Life::Resumes)),
             TraceEvent::Invoke(operation, client, node, request, access) => {
@@ -534,17 +592,22 @@ impl Observer for Timeline {
             TraceEvent::Request(operation, _, node) => self.push(now, Event::Arrives { operation, node }),
             TraceEvent::RequestDropped(operation, _, node)
             | TraceEvent::RequestUnread(operation, _, node) => {
-                self.push(now, ends(operation, node, Outcome::Dropped));
+                self.push(now, Event::Ends { operation, node, outcome: Outcome::Dropped });
             }
             TraceEvent::TimedOut(operation, _, node) => {
-                self.push(now, ends(operation, node, Outcome::TimedOut))
+                self.push(now, Event::Ends { operation, node, outcome: Outcome::TimedOut })
             }
             TraceEvent::Response(operation, _, node, Ok(response)) => {
-                self.push_operation(now, operation, ends(operation, node, Outcome::Ok), &|| response.body());
+                self.push_operation(
+                    now,
+                    operation,
+                    Event::Ends { operation, node, outcome: Outcome::Ok },
+                    &|| response.body(),
+                );
             }
             TraceEvent::Response(operation, _, node, Err(rejection)) => {
                 let (code, text) = rejection.code_and_text();
-                let event = ends(operation, node, Outcome::Error(code));
+                let event = Event::Ends { operation, node, outcome: Outcome::Error(code) };
                 self.push_operation(now, operation, event, &|| {
                     truncate_chars(text, MAX_ERROR_CHARS).into_owned()
                 });
@@ -552,61 +615,40 @@ impl Observer for Timeline {
             TraceEvent::Deliver(envelope, message) => {
                 self.push_message(now, envelope, Fate::Delivered, message);
             }
-            TraceEvent::Packet { src, dst, sent, body } => {
-                let is_down = matches!(dst, PacketHost::Node(node) if self.down_nodes.contains(&node));
-                let fate = if is_down { Fate::Dropped(Cause::Down) } else { Fate::Delivered };
-                if let Some(packets) = &mut self.packets {
-                    packets
-                        .keep(Passage { src, dst, sent, at: now, serial: self.serial, fate }, &body.body());
-                }
-            }
+            TraceEvent::Packet { src, dst, sent, body } => self.keep_packet(now, src, dst, sent, body),
             TraceEvent::Drop(envelope, cause, message) => {
                 let fate = message.send_failure().map_or(Fate::Dropped(cause), Fate::Unsent);
                 self.push_message(now, envelope, fate, message);
             }
             TraceEvent::Log(node, line) if !line.trim().is_empty() => {
                 self.last_line = Some((now, node));
-                self.push_traffic(now, Event::Note(node, Note::Log), Err(line));
+                self.push_note(now, node, Note::Log, Body::Text(line));
             }
             TraceEvent::Event(node, event) if self.full_at.is_none() && !is_about_values(event) => {
-                self.push_traffic(now, Event::Note(node, Note::Emits), Ok(event));
+                self.push_note(now, node, Note::Emits, Body::Json(event));
             }
             TraceEvent::Asks(node, service, request) => {
-                self.push_traffic(now, Event::Note(node, Note::Asks(service)), Ok(request));
+                self.push_note(now, node, Note::Asks(service), Body::Json(request));
             }
             TraceEvent::Told(node, service, answer) => {
-                self.push_traffic(now, Event::Note(node, Note::Told(service)), Ok(answer));
+                self.push_note(now, node, Note::Told(service), Body::Json(answer));
             }
             TraceEvent::AnswerDropped(node, service, answer) => {
-                self.push_traffic(now, Event::Note(node, Note::MissesAnswer(service)), Ok(answer));
+                self.push_note(now, node, Note::MissesAnswer(service), Body::Json(answer));
             }
-            TraceEvent::Sync { node, .. } => {
-                self.push_traffic(now, Event::Note(node, Note::BeginsSync), Err(""))
-            }
-            TraceEvent::Synced { node, .. } => {
-                self.push_traffic(now, Event::Note(node, Note::HasSynced), Err(""))
-            }
+            TraceEvent::Sync { node, .. } => self.push_note(now, node, Note::BeginsSync, Body::Text("")),
+            TraceEvent::Synced { node, .. } => self.push_note(now, node, Note::HasSynced, Body::Text("")),
             TraceEvent::Stall { node, thread, call, lasts } => {
                 let text = describe_stall(thread, call, lasts);
-                self.push_traffic(now, Event::Note(node, Note::Stalls(lasts)), Err(&text));
+                self.push_note(now, node, Note::Stalls(lasts), Body::Text(&text));
             }
             TraceEvent::File(node, operation) => self.push_file(now, node, operation),
             TraceEvent::Wait { node, waiter, awaited, since } => {
-                let at = since.unwrap_or(now);
-                let event = Event::Note(node, Note::Waits);
-                let position = self.entries.partition_point(|entry| entry.at <= at);
-                let next_serials = [
-                    self.entries.get(position).map(|next| next.serial),
-                    self.packets.as_ref().and_then(|packets| packets.find_serial_after(at)),
-                ];
-                let serial = next_serials.into_iter().flatten().fold(self.serial, u64::min).saturating_sub(1);
-                let body = describe_wait(waiter, awaited, since);
-                self.entries
-                    .insert(position, Entry { is_pinned: true, ..Entry::new(at, serial, event, &body) });
+                self.insert_wait(since.unwrap_or(now), node, &describe_wait(waiter, awaited, since));
             }
             TraceEvent::Timer(node, timer) if self.has_rust_nodes() => {
                 let text = format!("timer {timer:?}");
-                self.push_traffic(now, Event::Note(node, Note::Timer), Err(text.trim_end_matches(" ()")));
+                self.push_note(now, node, Note::Timer, Body::Text(text.trim_end_matches(" ()")));
             }
             // The timer of a program is known by its effects: they follow no input of their node.
             TraceEvent::Timer(..)
@@ -625,14 +667,19 @@ impl Observer for Timeline {
 
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         let handlers = self.handlers.get_or_insert_default();
-        let input = self.open_input.take().filter(|(receiver, _)| *receiver == node).map(|(_, input)| input);
-        let position = input.and_then(|input| self.entries.iter().rposition(|entry| entry.serial == input));
-        let Some((input, position)) = input.zip(position) else { return handlers.skip(node) };
-        let outputs = state.0.list_outputs();
-        handlers.add_outputs(now, node, input, &outputs);
+        let open_input = self.open_input.take().filter(|(receiver, _)| *receiver == node);
+        let position =
+            open_input.and_then(|(_, serial)| self.entries.iter().rposition(|entry| entry.serial == serial));
+        let Some(position) = position else {
+            handlers.skip(node);
+            return;
+        };
 
+        let outputs = state.0.list_outputs();
+        handlers.add_outputs(now, node, self.entries[position].serial, &outputs);
         let changes = handlers.update_state(node, state);
 
+        // A timer whose handler does nothing is not worth an entry.
         let is_idle = outputs.is_empty() && changes.is_empty() && position + 1 == self.entries.len();
         if is_idle && matches!(self.entries[position].event, Event::Note(_, Note::Timer)) {
             self.traffic.remove(&self.entries[position].body);

@@ -2,7 +2,7 @@
 //! then reads of that which was lost.
 
 use super::{List, Rules, group_by, is_file};
-use crate::watch::selection::analysis::Analysis;
+use crate::base::id::NodeId;
 use crate::watch::selection::candidates::{Candidate, Subject};
 use crate::watch::selection::contrast::FEW;
 use crate::watch::selection::timeline::{Life, Note};
@@ -12,24 +12,14 @@ use crate::watch::selection::timeline::{Life, Note};
 pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<'a> {
     let Subject::Life(node, Life::Crashes) = crash.subject else { return Vec::new() };
     let analysis = rules.analysis;
-    let Analysis { entries, texts, .. } = analysis;
+    let entries = analysis.entries;
     let loss = analysis.lives[&node].iter().find(|(position, life)| {
         *life == Life::LosesWrites && entries[*position].at == entries[crash.position].at
     });
     let reads = loss.map(|(position, _)| analysis.list_reads_after(*position)).unwrap_or_default();
     let losses = loss.map_or("", |(position, _)| &entries[*position].body);
 
-    let earlier = rules.all.iter().rev().filter(|candidate| candidate.position < crash.position);
-    let own = earlier.filter(|candidate| candidate.nodes == [node]);
-    let life: List<'a> =
-        own.take_while(|candidate| !matches!(candidate.subject, Subject::Life(_, Life::Restarts))).collect();
-    let operations = life.into_iter().filter(|candidate| is_file(candidate));
-    let kinds = group_by(operations.collect(), |operation| {
-        let syncs = matches!(operation.subject, Subject::Note(_, Note::File { syncs: true, .. }, _));
-        (texts.at(operation.position).kind, syncs)
-    });
-
-    let mut last: List<'a> = kinds.into_iter().map(|kind| kind[0]).collect();
+    let mut last = list_last_operations(rules, node, crash.position);
     last.sort_by_key(|operation| {
         let entry = rules.entry(operation);
         let is_read = reads.iter().any(|read| entry.paths.contains(&entries[*read].paths[0]));
@@ -37,4 +27,19 @@ pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<
     });
 
     [rules.at_positions(reads.first()), last, rules.at_positions(reads.iter().take(FEW))].concat()
+}
+
+/// Returns the last file operation of each kind between a node's restart and its crash, the latest first.
+fn list_last_operations<'a>(rules: &Rules<'a>, node: NodeId, crash: usize) -> List<'a> {
+    let own =
+        rules.all.iter().rev().filter(|candidate| candidate.position < crash && candidate.nodes == [node]);
+    let since_restart =
+        own.take_while(|candidate| !matches!(candidate.subject, Subject::Life(_, Life::Restarts)));
+    let operations = since_restart.filter(|candidate| is_file(candidate)).collect();
+
+    let kinds = group_by(operations, |operation| {
+        let syncs = matches!(operation.subject, Subject::Note(_, Note::File { syncs: true, .. }, _));
+        (rules.analysis.texts.at(operation.position).kind, syncs)
+    });
+    kinds.into_iter().map(|kind| kind[0]).collect()
 }
