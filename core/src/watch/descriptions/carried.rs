@@ -60,7 +60,7 @@ fn flatten_variant(json: &str) -> Option<String> {
 pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
     if let Some(debug) = string_field(fields, "rust_debug") {
         let debug = printable(&debug);
-        return Some(match Group::parse(&debug) {
+        return Some(match DebugGroup::parse(&debug) {
             Some(group) => group.to_carried_text(),
             None => CarriedText { head: debug, fields: Vec::new() },
         });
@@ -106,7 +106,7 @@ pub(crate) fn expand_debug_texts(state: Json) -> Json {
 /// Reads the `Debug` text of a field. A name stays, because it may be that of a variant, unless it only
 /// repeats the key or names the whole state.
 fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
-    let group = if depth < MAX_DEPTH { Group::parse(text) } else { None };
+    let group = if depth < MAX_DEPTH { DebugGroup::parse(text) } else { None };
     let Some(group) = group else {
         return match text {
             "None" => Json::Null,
@@ -144,14 +144,14 @@ fn split_field(item: &str) -> Option<(&str, &str)> {
 }
 
 /// A `Debug` text of the form `Name { a: 1 }`, `Name(1, 2)` or `[1, 2]`.
-struct Group<'a> {
+struct DebugGroup<'a> {
     name: &'a str,
     brackets: [char; 2],
     items: Vec<&'a str>,
 }
 
-impl<'a> Group<'a> {
-    fn parse(text: &'a str) -> Option<Group<'a>> {
+impl<'a> DebugGroup<'a> {
+    fn parse(text: &'a str) -> Option<DebugGroup<'a>> {
         let (name, rest) = split_name(text);
         let rest = rest.trim();
         let brackets = match rest.chars().next()? {
@@ -161,7 +161,7 @@ impl<'a> Group<'a> {
             _ => return None,
         };
         let items = split_items(rest[1..].strip_suffix(brackets[1])?)?;
-        Some(Group { name, brackets, items })
+        Some(DebugGroup { name, brackets, items })
     }
 
     /// Converts what is between the brackets. `key` names the group's field, and `depth` is that of its
@@ -203,7 +203,7 @@ impl<'a> Group<'a> {
         }
 
         let first = self.items[0];
-        let mut text = match Group::parse(first).filter(|group| !group.name.is_empty()) {
+        let mut text = match DebugGroup::parse(first).filter(|group| !group.name.is_empty()) {
             Some(group) => group.to_carried_text(),
             None => CarriedText { head: shorten(first, "", 1), fields: Vec::new() },
         };
@@ -241,7 +241,7 @@ fn shorten(value: &str, key: &str, depth: usize) -> String {
     if depth >= MAX_DEPTH {
         return value.to_owned();
     }
-    let Some(group) = Group::parse(value) else { return value.to_owned() };
+    let Some(group) = DebugGroup::parse(value) else { return value.to_owned() };
     if let ("Some", [content]) = (group.name, group.items.as_slice()) {
         return shorten(content, key, depth + 1);
     }

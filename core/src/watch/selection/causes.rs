@@ -10,7 +10,7 @@ use std::collections::BinaryHeap;
 
 use super::analysis::{Analysis, Role};
 use super::contrast::FEW;
-use super::steps::{Influence, Step, Steps};
+use super::steps::{HandlerStep, Influence, Steps};
 use super::timeline::{Event, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -64,7 +64,7 @@ fn count_notes(analysis: &Analysis<'_>) -> IndexMap<u64, usize> {
 /// failure.
 fn list_events(
     analysis: &Analysis<'_>,
-    step: &Step,
+    step: &HandlerStep,
     distance: u32,
     note_counts: &IndexMap<u64, usize>,
 ) -> Vec<(u32, usize)> {
@@ -232,7 +232,7 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
 ///
 /// That holds for a request that does not matter, if it leaves no trace at other nodes or in the state. If a
 /// value is lost, it holds for all that such a request causes, and for a heartbeat that gets no reaction.
-fn is_unrelated(analysis: &Analysis<'_>, step: &Step) -> bool {
+fn is_unrelated(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
     let Analysis { entries, origins, requests, .. } = analysis;
     let Some(input) = step.input else { return false };
     let request = analysis.find_request(origins[input].chain);

@@ -24,7 +24,7 @@ const MAX_EQUAL_FILE_ROWS: usize = 3;
 /// In a cluster of up to this many nodes, any node may have a lane. Larger ones get one more lane than this.
 pub(super) const SMALL_CLUSTER: usize = 5;
 
-struct Choice<'a, 's> {
+struct RowChoice<'a, 's> {
     analysis: &'a Analysis<'a>,
     calls: &'s CallPlaces,
     chosen: IndexMap<usize, &'a Candidate>,
@@ -42,7 +42,7 @@ pub fn choose<'a>(
     let Proposals { cited, faults, stages, rest } = proposals;
     let shows_all = max_rows >= ROWS_FOR_ALL;
     let cited_nodes = cited.iter().flat_map(|candidate| &candidate.nodes);
-    let mut choice = Choice {
+    let mut choice = RowChoice {
         analysis,
         calls,
         chosen: cited.iter().map(|candidate| (candidate.position, *candidate)).collect(),
@@ -67,7 +67,7 @@ pub fn choose<'a>(
     choice.chosen.into_values().collect()
 }
 
-impl<'a> Choice<'a, '_> {
+impl<'a> RowChoice<'a, '_> {
     fn count_rows(&self) -> usize {
         count_rows(self.analysis, self.calls, &self.chosen.values().copied().collect::<Vec<_>>())
     }

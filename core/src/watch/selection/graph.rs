@@ -7,7 +7,7 @@ use super::analysis::Analysis;
 use super::causes::list_causes;
 use super::changes::summarize_changes;
 use super::rows::describe_fate;
-use super::steps::Step;
+use super::steps::HandlerStep;
 use super::timeline::{Event, Life, Note, Timeline};
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
@@ -80,7 +80,7 @@ fn short_label(analysis: &Analysis<'_>, position: usize) -> String {
     truncate_chars(&analysis.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
 }
 
-fn describe(analysis: &Analysis<'_>, step: &Step) -> String {
+fn describe(analysis: &Analysis<'_>, step: &HandlerStep) -> String {
     let Some(input) = step.input else { return String::new() };
     let entry = &analysis.entries[input];
     let label = short_label(analysis, input);

@@ -16,7 +16,7 @@ use crate::workload::ReadOrWrite;
 
 /// One run of a handler. A dropped message counts as a step of its receiver, because it may be missed there.
 #[derive(Clone, Debug)]
-pub(super) struct Step {
+pub(super) struct HandlerStep {
     pub(super) at: Time,
     pub(super) node: NodeId,
     /// The position of its input. `None` for a timer of a program, which is known only by its effects.
@@ -46,7 +46,7 @@ pub(super) enum Influence {
 /// The steps of a run, in its order.
 #[derive(Debug, Default)]
 pub(super) struct Steps {
-    pub(super) list: Vec<Step>,
+    pub(super) list: Vec<HandlerStep>,
     /// By position: the index of the step whose input is there, and of the one whose effect is there.
     by_input: IndexMap<usize, usize>,
     by_effect: IndexMap<usize, usize>,
@@ -126,7 +126,7 @@ impl Steps {
         self.histories.get(&node).into_iter().flat_map(move |history| history.list_latest(index))
     }
 
-    fn find_influence(&self, analysis: &Analysis<'_>, step: &Step) -> Influence {
+    fn find_influence(&self, analysis: &Analysis<'_>, step: &HandlerStep) -> Influence {
         let is_told_of_change = step.sender.is_some_and(|sender| has_changes(analysis, &self.list[sender]));
         if has_changes(analysis, step) || (is_told_of_change && !step.is_drop) {
             Influence::Changes
@@ -194,9 +194,9 @@ impl Steps {
     }
 }
 
-impl Step {
-    fn new(at: Time, node: NodeId) -> Step {
-        Step {
+impl HandlerStep {
+    fn new(at: Time, node: NodeId) -> HandlerStep {
+        HandlerStep {
             at,
             node,
             input: None,
@@ -211,9 +211,9 @@ impl Step {
 }
 
 /// Returns the steps with their inputs and effects.
-fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
+fn list_steps(analysis: &Analysis<'_>) -> Vec<HandlerStep> {
     let Analysis { entries, origins, .. } = analysis;
-    let mut steps: IndexMap<Beginning, Step> = IndexMap::default();
+    let mut steps: IndexMap<Beginning, HandlerStep> = IndexMap::default();
     for (position, entry) in entries.iter().enumerate() {
         let caused_at = match entry.event {
             Event::Message(envelope, _) => Some(envelope.sent),
@@ -229,7 +229,7 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
             let mut causes = std::iter::successors(origins[position].input, |input| origins[*input].input);
             let input = causes.find(|input| steps.contains_key(&Beginning::Input(*input)));
             let beginning = input.map_or(Beginning::FirstEffect(origins[position].chain), Beginning::Input);
-            steps.entry(beginning).or_insert_with(|| Step::new(at, node)).effects.push(position);
+            steps.entry(beginning).or_insert_with(|| HandlerStep::new(at, node)).effects.push(position);
         }
 
         let (receiver, is_drop) = match entry.event {
@@ -239,7 +239,7 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
         };
 
         if let Some(node) = receiver {
-            let step = Step { input: Some(position), is_drop, ..Step::new(entry.at, node) };
+            let step = HandlerStep { input: Some(position), is_drop, ..HandlerStep::new(entry.at, node) };
             steps.insert(Beginning::Input(position), step);
         }
     }
@@ -251,7 +251,7 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<Step> {
 
 /// Returns whether a step whose input is no message does anything new. `series` has each series by its
 /// position.
-fn has_local_news(analysis: &Analysis<'_>, step: &Step, series: &IndexMap<usize, Series>) -> bool {
+fn has_local_news(analysis: &Analysis<'_>, step: &HandlerStep, series: &IndexMap<usize, Series>) -> bool {
     match step.input.map(|input| &analysis.entries[input].event) {
         Some(Event::Arrives { .. }) => !only_answers(analysis, step),
         None | Some(Event::Note(_, Note::Timer)) => {
@@ -265,12 +265,12 @@ fn is_out_of_turn(analysis: &Analysis<'_>, message: usize) -> bool {
     analysis.is_late(message) || analysis.overtaken.contains(&message)
 }
 
-fn has_changes(analysis: &Analysis<'_>, step: &Step) -> bool {
+fn has_changes(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
     step.input.is_some_and(|input| !analysis.entries[input].changes.is_empty())
 }
 
 /// Returns whether a step only refuses its request, or answers one that reads.
-fn only_answers(analysis: &Analysis<'_>, step: &Step) -> bool {
+fn only_answers(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
     let Analysis { entries, origins, .. } = analysis;
     let [response] = step.effects[..] else { return false };
     let Some(invoke) = step.input.and_then(|input| origins[input].input) else { return false };
@@ -308,7 +308,7 @@ fn find_input_kind(analysis: &Analysis<'_>, position: usize) -> u64 {
 }
 
 /// Returns a hash of the kinds of a step's effects and changes, however many there are of each.
-fn find_outcome_kind(analysis: &Analysis<'_>, step: &Step) -> u64 {
+fn find_outcome_kind(analysis: &Analysis<'_>, step: &HandlerStep) -> u64 {
     let effects = step.effects.iter().map(|effect| match analysis.entries[*effect].event {
         Event::Ends { outcome, .. } => hash_of(&outcome),
         _ => outline(analysis, *effect),

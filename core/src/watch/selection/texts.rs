@@ -58,7 +58,7 @@ pub struct Texts {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Format {
+enum TextFormat {
     Json,
     Log(NodeId),
     /// Plain text whose kind does not follow from its words.
@@ -68,7 +68,7 @@ enum Format {
 
 impl Texts {
     pub(super) fn new(entries: &[Entry], labeller: Labeller<'_>) -> Texts {
-        let mut known: IndexMap<(Format, &str), u32> = IndexMap::default();
+        let mut known: IndexMap<(TextFormat, &str), u32> = IndexMap::default();
         let mut distinct = Vec::new();
         let mut indices = Vec::new();
         for entry in entries {
@@ -88,43 +88,47 @@ impl Texts {
 }
 
 /// Returns the text that stands for an entry, and how it is read.
-fn choose_text(entry: &Entry) -> (Format, &str) {
+fn choose_text(entry: &Entry) -> (TextFormat, &str) {
     let body = &*entry.body;
     match entry.event {
-        Event::Note(node, Note::Log) => (Format::Log(node), body),
-        Event::Note(_, Note::BeginsSync) => (Format::Plain, "begins a sync"),
-        Event::Note(_, Note::HasSynced) => (Format::Plain, "has synced"),
-        Event::Note(_, Note::File { kind, .. }) => (Format::OfKind(kind), body),
-        Event::Note(_, Note::Split) => (Format::OfKind(EventKind::of_line("split")), body),
+        Event::Note(node, Note::Log) => (TextFormat::Log(node), body),
+        Event::Note(_, Note::BeginsSync) => (TextFormat::Plain, "begins a sync"),
+        Event::Note(_, Note::HasSynced) => (TextFormat::Plain, "has synced"),
+        Event::Note(_, Note::File { kind, .. }) => (TextFormat::OfKind(kind), body),
+        Event::Note(_, Note::Split) => (TextFormat::OfKind(EventKind::of_line("split")), body),
         Event::Note(_, Note::Timer | Note::Stalls(_) | Note::Waits)
-        | Event::Ends { outcome: Outcome::Error(_), .. } => (Format::Plain, body),
+        | Event::Ends { outcome: Outcome::Error(_), .. } => (TextFormat::Plain, body),
         // A response is labelled only if it is shown, because it can be long.
-        Event::Ends { .. } => (Format::Plain, ""),
-        _ => (Format::Json, body),
+        Event::Ends { .. } => (TextFormat::Plain, ""),
+        _ => (TextFormat::Json, body),
     }
 }
 
 impl Text {
-    fn new(format: Format, body: &str, labeller: Labeller<'_>) -> Text {
+    fn new(format: TextFormat, body: &str, labeller: Labeller<'_>) -> Text {
         let (label, content) = match format {
-            Format::Json => labeller.label(body),
-            Format::Log(node) => (Label::plain(without_prefix(body, node)), Content::Readable),
-            Format::OfKind(_) | Format::Plain => (Label::plain(printable(body)), Content::Readable),
+            TextFormat::Json => labeller.label(body),
+            TextFormat::Log(node) => (Label::plain(without_prefix(body, node)), Content::Readable),
+            TextFormat::OfKind(_) | TextFormat::Plain => (Label::plain(printable(body)), Content::Readable),
         };
 
         let text = label.to_string();
         let template = match format {
-            Format::OfKind(kind) => kind,
-            Format::Json | Format::Log(_) | Format::Plain => EventKind::of_line(&text),
+            TextFormat::OfKind(kind) => kind,
+            TextFormat::Json | TextFormat::Log(_) | TextFormat::Plain => EventKind::of_line(&text),
         };
 
         Text {
             hash: hash_of(&text),
-            outline: if format == Format::Json { hash_outline(&text) } else { hash_of(&template) },
+            outline: if format == TextFormat::Json { hash_outline(&text) } else { hash_of(&template) },
             frame: hash_frame(&label),
             identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
             numbers: find_numbers(if content == Content::Words { &label.fields[1] } else { &text }),
-            kind: if format == Format::Json { EventKind::of_message(&strip_frame(body)) } else { template },
+            kind: if format == TextFormat::Json {
+                EventKind::of_message(&strip_frame(body))
+            } else {
+                template
+            },
             label,
             content,
             template,

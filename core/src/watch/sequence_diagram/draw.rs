@@ -46,7 +46,7 @@ impl Colour {
     }
 }
 
-struct Layout<'a> {
+struct LaneLayout<'a> {
     selection: &'a Selection,
     colour: Colour,
     time_width: usize,
@@ -66,7 +66,7 @@ pub(super) fn draw(selection: &Selection, style: DiagramStyle) -> Vec<String> {
     }
 
     let width = style.width.max(MIN_WIDTH);
-    let layout = Layout::new(selection, style, width);
+    let layout = LaneLayout::new(selection, style, width);
     let mut lines = Vec::new();
     if let Some(header) = layout.header(style.lines >= MIN_LINES_FOR_FOOTER) {
         lines.push(header);
@@ -141,8 +141,8 @@ fn ink_of(row: &Row) -> Ink {
     }
 }
 
-impl<'a> Layout<'a> {
-    fn new(selection: &'a Selection, style: DiagramStyle, width: usize) -> Layout<'a> {
+impl<'a> LaneLayout<'a> {
+    fn new(selection: &'a Selection, style: DiagramStyle, width: usize) -> LaneLayout<'a> {
         let longest_time = selection.rows.iter().map(|row| row.time.len()).max().unwrap_or(0);
         let time_width = (MARGIN + longest_time).min(width / 2);
         let room = width - time_width - MARGIN;
@@ -162,7 +162,15 @@ impl<'a> Layout<'a> {
             _ => 6,
         };
 
-        Layout { selection, colour: style.colour, time_width, pitch, labels_arrows, text_width, row_lines }
+        LaneLayout {
+            selection,
+            colour: style.colour,
+            time_width,
+            pitch,
+            labels_arrows,
+            text_width,
+            row_lines,
+        }
     }
 
     /// Returns the line with the names of the lanes, and with a legend of the marks that need one.
