@@ -43,20 +43,23 @@ impl Quantity for ByteSize {
 #[error("`{0}` is no size; write a number with B, kB, MB, KiB or MiB, such as \"10kB\", and at most 1GB")]
 pub struct ParseByteSizeError(String);
 
+/// Parses a number with a unit. Returns `None` also for a size above [`ByteSize::MAX`].
+fn parse_size(text: &str) -> Option<ByteSize> {
+    let (number, unit) = split_number_and_unit(text)?;
+    // Accept the common spelling "KB".
+    // Other variants, such as "kb" and "Mb", are rejected because they may mean bits.
+    let unit = if unit == "KB" { "kB" } else { unit };
+    let (_, unit_bytes) = UNITS.iter().find(|(name, _)| *name == unit)?;
+
+    let bytes = (number.parse::<f64>().ok()? * *unit_bytes as f64).round();
+    if bytes <= ByteSize::MAX.0 as f64 { Some(ByteSize(bytes as u64)) } else { None }
+}
+
 impl FromStr for ByteSize {
     type Err = ParseByteSizeError;
 
     fn from_str(text: &str) -> Result<ByteSize, ParseByteSizeError> {
-        let parse = || {
-            let (number, unit) = split_number_and_unit(text)?;
-            // Accept the common spelling "KB".
-            // Other variants, such as "kb" and "Mb", are rejected because they may mean bits.
-            let unit = if unit == "KB" { "kB" } else { unit };
-            let (_, unit_bytes) = UNITS.iter().find(|(name, _)| *name == unit)?;
-            let bytes = (number.parse::<f64>().ok()? * *unit_bytes as f64).round();
-            (bytes <= ByteSize::MAX.0 as f64).then_some(ByteSize(bytes as u64))
-        };
-        parse().ok_or_else(|| ParseByteSizeError(text.to_owned()))
+        parse_size(text).ok_or_else(|| ParseByteSizeError(text.to_owned()))
     }
 }
 

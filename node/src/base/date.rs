@@ -34,34 +34,60 @@ impl Date {
     }
 }
 
-/// Returns each month since 1970 as its year, its number from 1, and its days counted from 1970-01-01.
-fn months() -> impl Iterator<Item = (u64, u64, Range<u64>)> {
-    let mut end = 0;
-    YEARS.flat_map(|year| (1..=12).map(move |month| (year, month))).map(move |(year, month)| {
-        let is_leap_year = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-        let start = end;
-        end += match month {
-            2 => 28 + u64::from(is_leap_year),
-            4 | 6 | 9 | 11 => 30,
-            _ => 31,
-        };
-        (year, month, start..end)
-    })
+/// A month of the calendar.
+struct Month {
+    year: u64,
+    /// From 1 to 12.
+    number: u64,
+    /// Its days, counted from 1970-01-01.
+    days: Range<u64>,
 }
 
+/// Returns all months of [`YEARS`] in order.
+fn months() -> Vec<Month> {
+    let mut months = Vec::new();
+    let mut start = 0;
+    for year in YEARS {
+        for number in 1..=12 {
+            let end = start + days_in_month(year, number);
+            months.push(Month { year, number, days: start..end });
+            start = end;
+        }
+    }
+    months
+}
+
+fn days_in_month(year: u64, month: u64) -> u64 {
+    let is_leap_year = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
+    match month {
+        2 if is_leap_year => 29,
+        2 => 28,
+        4 | 6 | 9 | 11 => 30,
+        _ => 31,
+    }
+}
+
+/// Parses exactly three numbers with a separator between them, such as "08:30:00".
 fn parse_three(text: &str, separator: char) -> Option<[u64; 3]> {
     let numbers: Option<Vec<u64>> = text.split(separator).map(|part| part.parse().ok()).collect();
     numbers?.try_into().ok()
 }
 
 fn parse(text: &str) -> Option<Date> {
-    let (day, time) = text.split_once('T').unwrap_or((text, "0:0:0"));
-    let [year, month, day] = parse_three(day, '-')?;
+    let (date, time) = text.split_once('T').unwrap_or((text, "0:0:0"));
+    let [year, month_number, day_of_month] = parse_three(date, '-')?;
     let [hour, minute, second] = parse_three(time.strip_suffix('Z').unwrap_or(time), ':')?;
-    let (_, _, mut days) = months().find(|each| (each.0, each.1) == (year, month))?;
-    let day = days.nth(usize::try_from(day).ok()?.checked_sub(1)?)?;
-    (hour < 24 && minute < 60 && second < 60)
-        .then(|| Date(day * SECONDS_PER_DAY + hour * 3_600 + minute * 60 + second))
+    if hour >= 24 || minute >= 60 || second >= 60 {
+        return None;
+    }
+
+    let month = months().into_iter().find(|month| month.year == year && month.number == month_number)?;
+    let day = month.days.start.checked_add(day_of_month.checked_sub(1)?)?;
+    if !month.days.contains(&day) {
+        return None;
+    }
+
+    Some(Date(day * SECONDS_PER_DAY + hour * 3_600 + minute * 60 + second))
 }
 
 impl FromStr for Date {
@@ -80,9 +106,10 @@ impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let day = self.0 / SECONDS_PER_DAY;
         let seconds = self.0 % SECONDS_PER_DAY;
-        let (year, month, days) =
-            months().take_while(|(.., days)| days.start <= day).last().ok_or(fmt::Error)?;
-        write!(f, "{year}-{month:02}-{:02}", day - days.start + 1)?;
+        let month = months().into_iter().rfind(|month| month.days.start <= day).ok_or(fmt::Error)?;
+        let day_of_month = day - month.days.start + 1;
+
+        write!(f, "{}-{:02}-{day_of_month:02}", month.year, month.number)?;
         if seconds > 0 {
             write!(f, "T{:02}:{:02}:{:02}Z", seconds / 3_600, seconds / 60 % 60, seconds % 60)?;
         }

@@ -181,10 +181,15 @@ impl NodeSet {
 
     /// Formats each range, as "n3" or "n0..n11".
     fn range_names(&self) -> Vec<String> {
-        let name = |(first, last): &(NodeId, NodeId)| {
-            if first == last { format!("{first:?}") } else { format!("{first:?}..{last:?}") }
-        };
-        self.ranges.iter().map(name).collect()
+        let mut names = Vec::new();
+        for (first, last) in self.ranges() {
+            if first == last {
+                names.push(format!("{first:?}"));
+            } else {
+                names.push(format!("{first:?}..{last:?}"));
+            }
+        }
+        names
     }
 
     /// Parses one node ("n3") or inclusive range ("n0..n11"), and appends it.
@@ -203,9 +208,13 @@ impl NodeSet {
 /// Parses a name such as "n3". Rejects signs, leading zeros and `u32::MAX`.
 fn parse_node(text: &str) -> Option<NodeId> {
     let digits = text.strip_prefix('n')?;
-    let is_canonical = digits == "0" || !digits.starts_with('0');
-    let id = digits.parse().ok().filter(|_| is_canonical && digits.bytes().all(|b| b.is_ascii_digit()));
-    id.filter(|id| *id < u32::MAX).map(NodeId)
+    let has_leading_zero = digits != "0" && digits.starts_with('0');
+    if has_leading_zero || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+
+    let id = digits.parse().ok()?;
+    if id < u32::MAX { Some(NodeId(id)) } else { None }
 }
 
 impl FromStr for NodeId {
@@ -243,7 +252,8 @@ impl fmt::Display for NodeSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A range of labels could span several roles.
         let labels: Option<Vec<String>> = self.iter().map(labels::label_of).collect();
-        f.write_str(&labels.map_or_else(|| self.range_names().join(", "), |labels| labels.join(", ")))
+        let names = labels.unwrap_or_else(|| self.range_names());
+        f.write_str(&names.join(", "))
     }
 }
 
@@ -339,8 +349,9 @@ impl Members {
                 self.present_count -= 1;
             }
         }
-        self.end_of_present =
-            (0..self.id_count).rfind(|id| self.contains(NodeId(*id))).map_or(0, |id| id + 1);
+
+        let last_present = (0..self.id_count).rfind(|id| self.contains(NodeId(*id)));
+        self.end_of_present = last_present.map_or(0, |id| id + 1);
         self
     }
 

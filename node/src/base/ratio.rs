@@ -70,8 +70,9 @@ impl ChanceThreshold {
 impl<'de> Deserialize<'de> for Chance {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Chance, D::Error> {
         let probability = f64::deserialize(deserializer)?;
-        let invalid = || format!("{probability} is not a probability; write a number from 0 to 1");
-        Chance::new(probability).ok_or_else(|| de::Error::custom(invalid()))
+        Chance::new(probability).ok_or_else(|| {
+            de::Error::custom(format!("{probability} is not a probability; write a number from 0 to 1"))
+        })
     }
 }
 
@@ -141,8 +142,9 @@ impl Default for Rate {
 impl<'de> Deserialize<'de> for Rate {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Rate, D::Error> {
         let rate = f64::deserialize(deserializer)?;
-        let invalid = || format!("{rate} is not a valid clock rate; write a number from 0.001 to 1000");
-        Rate::new(rate).ok_or_else(|| de::Error::custom(invalid()))
+        Rate::new(rate).ok_or_else(|| {
+            de::Error::custom(format!("{rate} is not a valid clock rate; write a number from 0.001 to 1000"))
+        })
     }
 }
 

@@ -27,12 +27,15 @@ impl Key {
     pub const fn new(seed: u64, domain: &str) -> Key {
         let bytes = domain.as_bytes();
         assert!(bytes.len() <= 8, "the name of a domain has at most eight bytes");
+
+        // Pack the name into a little-endian word. A `const fn` cannot use a `for` loop.
         let mut word = 0_u64;
         let mut i = 0;
         while i < bytes.len() {
             word |= (bytes[i] as u64) << (8 * i);
             i += 1;
         }
+
         Key(mix(seed ^ 0x9E37_79B9_7F4A_7C15)).with(word)
     }
 
@@ -76,7 +79,8 @@ impl DomainKeys {
 
     /// Changes the seed from a given time on.
     pub fn reseed(&mut self, Reseed { from, seed }: Reseed, domain: &str) {
-        (self.from, self.after) = (from, Key::new(seed, domain));
+        self.from = from;
+        self.after = Key::new(seed, domain);
     }
 
     /// Returns the key that applies at `now`.
@@ -106,6 +110,9 @@ impl Stream {
     #[inline]
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "the bound must be greater than 0");
+
+        // The high half of the product is the result. A low half below `2^64 % bound` would bias it, and is
+        // drawn again. The first comparison saves that division in almost all calls.
         let mut product = u128::from(self.next_word()) * u128::from(bound);
         if (product as u64) < bound {
             let threshold = bound.wrapping_neg() % bound;
@@ -355,6 +362,7 @@ impl PairCounts {
             self.add(*pair);
         }
         self.inserted_count = pairs.len();
+
         let slot = self.slots[self.find_slot(pair)];
         if slot.epoch == self.epoch { slot.count.into() } else { 0 }
     }
@@ -369,10 +377,11 @@ impl PairCounts {
     #[inline]
     fn next_epoch(&mut self) {
         self.used_slots = 0;
-        self.epoch = self.epoch.checked_add(1).unwrap_or_else(|| {
+        if self.epoch == u32::MAX {
             self.slots.fill(PairSlot::default());
-            1
-        });
+            self.epoch = 0;
+        }
+        self.epoch += 1;
     }
 
     #[inline]

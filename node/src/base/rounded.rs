@@ -13,10 +13,12 @@ pub fn format_span(span: Span) -> String {
         return "forever".to_owned();
     }
 
+    // Round to three significant digits, but never round whole seconds away.
     let nanos = span.as_nanos();
-    // Whole seconds are never rounded away.
-    let step = 10_u64.pow(nanos.checked_ilog10().unwrap_or(0).saturating_sub(2)).min(NANOS_PER_SECOND);
+    let dropped_digits = nanos.checked_ilog10().unwrap_or(0).saturating_sub(2);
+    let step = 10_u64.pow(dropped_digits).min(NANOS_PER_SECOND);
     let rounded = nanos.saturating_add(step / 2) / step * step;
+
     let (unit_nanos, unit) = match rounded {
         0 | NANOS_PER_SECOND.. => (NANOS_PER_SECOND, "s"),
         1_000_000.. => (1_000_000, "ms"),
@@ -51,6 +53,7 @@ impl TimeFormat {
         let mut times: Vec<Time> = times.into_iter().collect();
         times.sort_unstable();
         times.dedup();
+
         let is_early = times.first().is_some_and(|first| first.as_nanos() < NANOS_PER_SECOND);
         let mut format = TimeFormat { decimals: if is_early { 3 } else { 2 } };
         while times.windows(2).any(|pair| format.round(pair[0]) == format.round(pair[1])) {
@@ -63,7 +66,8 @@ impl TimeFormat {
     pub fn format(self, time: Time) -> String {
         let units = self.round(time);
         let per_second = 10_u128.pow(self.decimals);
-        format!("{}.{:02$} s", units / per_second, units % per_second, self.decimals as usize)
+        let width = self.decimals as usize;
+        format!("{}.{:0width$} s", units / per_second, units % per_second)
     }
 
     /// Returns the instant in units of the last decimal.

@@ -15,26 +15,32 @@ pub fn is_deceptive(c: char) -> bool {
 /// Escapes control characters and invisible characters that reorder text.
 /// Text from a node or a file may contain such characters, which must not reach the terminal.
 pub fn printable(text: &str) -> String {
-    let escape = |c: char| match file_names::raw_byte(c) {
-        Some(byte) => format!("\\x{byte:02x}"),
-        None if c.is_control() || is_deceptive(c) => c.escape_default().to_string(),
-        None => c.to_string(),
-    };
-    text.chars().map(escape).collect()
+    let mut escaped = String::with_capacity(text.len());
+    for c in text.chars() {
+        match file_names::raw_byte(c) {
+            Some(byte) => escaped += &format!("\\x{byte:02x}"),
+            None if c.is_control() || is_deceptive(c) => escaped.extend(c.escape_default()),
+            None => escaped.push(c),
+        }
+    }
+    escaped
 }
 
 /// Truncates a text to at most `max_chars` characters. A truncated text ends with "..".
 pub fn truncate_chars(text: &str, max_chars: usize) -> Cow<'_, str> {
-    match text.char_indices().nth(max_chars) {
-        None => Cow::Borrowed(text),
-        Some(_) => Cow::Owned(text.chars().take(max_chars.saturating_sub(2)).chain("..".chars()).collect()),
+    if text.chars().nth(max_chars).is_none() {
+        return Cow::Borrowed(text);
     }
+
+    let kept: String = text.chars().take(max_chars.saturating_sub(2)).collect();
+    Cow::Owned(kept + "..")
 }
 
 /// Splits a text such as "1.5 ms" into its number and its unit.
 /// Returns `None` if the text has only digits and dots.
 pub fn split_number_and_unit(text: &str) -> Option<(&str, &str)> {
-    let (number, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
+    let unit_start = text.find(|c: char| !c.is_ascii_digit() && c != '.')?;
+    let (number, unit) = text.split_at(unit_start);
     Some((number, unit.trim_start()))
 }
 
@@ -46,7 +52,9 @@ pub fn format_count(count: u64, noun: &str) -> String {
 /// Formats a number with commas between groups of three digits: "1,830".
 pub fn format_thousands(number: u64) -> String {
     let mut text = number.to_string();
-    for group_start in (1..text.len().saturating_sub(2)).rev().step_by(3) {
+    let mut group_start = text.len();
+    while group_start > 3 {
+        group_start -= 3;
         text.insert(group_start, ',');
     }
     text

@@ -258,12 +258,17 @@ impl FromStr for Span {
     }
 }
 
+/// Maximum number of digits after the point of a duration.
+const MAX_DECIMALS: usize = 12;
+
 /// Parses a decimal number with a unit, such as "1.5s", to nanoseconds. Saturates on overflow.
 fn parse_nanos(text: &str) -> Option<u64> {
     let (number, unit) = split_number_and_unit(text)?;
-    let unit_nanos = u128::from(UNITS.iter().find(|(name, _)| *name == unit)?.1);
+    let (_, unit_nanos) = UNITS.iter().find(|(name, _)| *name == unit)?;
+    let unit_nanos = u128::from(*unit_nanos);
+
     let (integer, fraction) = number.split_once('.').unwrap_or((number, "0"));
-    if integer.is_empty() || fraction.is_empty() || fraction.len() > 12 || fraction.contains('.') {
+    if integer.is_empty() || fraction.is_empty() || fraction.len() > MAX_DECIMALS || fraction.contains('.') {
         return None;
     }
 
@@ -273,7 +278,8 @@ fn parse_nanos(text: &str) -> Option<u64> {
         return None; // finer than a nanosecond
     }
 
-    let nanos = u128::from(integer.parse::<u64>().unwrap_or(u64::MAX)) * unit_nanos + scaled_fraction / scale;
+    let whole_units = u128::from(integer.parse::<u64>().unwrap_or(u64::MAX));
+    let nanos = whole_units * unit_nanos + scaled_fraction / scale;
     Some(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
 
@@ -291,7 +297,10 @@ impl FromStr for Offset {
     type Err = ParseSpanError;
 
     fn from_str(text: &str) -> Result<Offset, ParseSpanError> {
-        let (sign, magnitude) = text.strip_prefix('-').map_or((1, text), |magnitude| (-1, magnitude));
+        let (sign, magnitude) = match text.strip_prefix('-') {
+            Some(magnitude) => (-1, magnitude),
+            None => (1, text),
+        };
         let span: Span = magnitude.parse()?;
         Ok(Offset(sign * i64::try_from(span.0).expect("the longest span is far below 2^63 ns")))
     }

@@ -60,32 +60,18 @@ impl Topology {
     /// Returns the neighbours of a node in a cluster of `count` nodes.
     /// The list may contain nodes that were removed from the cluster.
     pub fn neighbours(self, node: NodeId, count: u32) -> Vec<NodeId> {
-        let me = u64::from(node.0);
-        let node_count = u64::from(count);
-        let candidates = match self {
-            Topology::Line => vec![me.checked_sub(1), Some(me + 1)],
-            Topology::Grid => {
-                let width = u64::from(count - 1).isqrt() + 1;
-                let left = (!me.is_multiple_of(width)).then(|| me - 1);
-                let right = (me % width != width - 1).then_some(me + 1);
-                vec![me.checked_sub(width), left, right, Some(me + width)]
-            }
-            Topology::Ring => {
-                let previous = (me + node_count - 1) % node_count;
-                let next = (me + 1) % node_count;
-                vec![Some(previous), (next != previous).then_some(next)]
-            }
-            Topology::Tree | Topology::Tree2 => return tree(node, count, 2),
-            Topology::Tree3 => return tree(node, count, 3),
-            Topology::Tree4 => return tree(node, count, 4),
-            Topology::Total => return (0..count).map(NodeId).filter(|peer| *peer != node).collect(),
+        match self {
+            Topology::Line => grid(node, count, 1),
+            Topology::Grid => grid(node, count, (count - 1).isqrt() + 1),
+            Topology::Ring => ring(node, count),
+            Topology::Tree | Topology::Tree2 => tree(node, count, 2),
+            Topology::Tree3 => tree(node, count, 3),
+            Topology::Tree4 => tree(node, count, 4),
+            Topology::Total => (0..count).map(NodeId).filter(|peer| *peer != node).collect(),
             Topology::RandomRegular(_) | Topology::Random { .. } | Topology::SmallWorld { .. } => {
-                return drawn::draw_links(self, count, None).swap_remove(node.index());
+                drawn::draw_links(self, count, None).swap_remove(node.index())
             }
-        };
-
-        let to_peer = |id: u64| (id != me && id < node_count).then_some(NodeId(id as u32));
-        candidates.into_iter().filter_map(|id| to_peer(id?)).collect()
+        }
     }
 
     /// Returns the neighbours of all nodes.
@@ -110,45 +96,10 @@ impl Topology {
 
     /// Returns an error message if the topology is impossible with this number of nodes.
     pub fn validation_error(self, nodes: u32) -> Option<String> {
-        let too_few = || Some(format!("{nodes} nodes are too few for random links"));
         match self {
-            Topology::RandomRegular(_) if nodes < 2 => too_few(),
-            Topology::RandomRegular(degree) => {
-                let is_possible =
-                    (1..nodes).contains(&degree) && (nodes.is_multiple_of(2) || degree.is_multiple_of(2));
-                let hint = match nodes {
-                    2 => "1".to_owned(),
-                    _ if nodes.is_multiple_of(2) => format!("a number from 1 to {}", nodes - 1),
-                    3 => "2".to_owned(),
-                    _ => format!("an even number from 2 to {}", nodes - 1),
-                };
-
-                (!is_possible)
-                    .then(|| format!("{nodes} nodes cannot have {degree} neighbours each; write {hint}"))
-            }
-            Topology::SmallWorld { .. } if nodes < 3 => too_few(),
-            Topology::SmallWorld { k, .. } => {
-                let max = (nodes - 1) / 2 * 2;
-                let is_possible = (2..=max).contains(&k) && k.is_multiple_of(2);
-                (!is_possible).then(|| {
-                    format!("`k` is {k}; write an even number from 2 to {max}, as half of the neighbours are on each side")
-                })
-            }
-            Topology::Random { outbound, inbound } => {
-                let max = nodes.saturating_sub(1) / 2;
-                let text = match (outbound, inbound) {
-                    (0, _) => "`outbound` is 0; a node needs a neighbour".to_owned(),
-                    _ if max == 0 => return too_few(),
-                    _ if outbound > max => {
-                        format!("{outbound} neighbours are too many; write at most {max} for `outbound`")
-                    }
-                    _ if inbound < outbound => {
-                        format!("`inbound` must be at least {outbound}, like `outbound`")
-                    }
-                    _ => return None,
-                };
-                Some(text)
-            }
+            Topology::RandomRegular(degree) => validate_regular(degree, nodes).err(),
+            Topology::SmallWorld { k, .. } => validate_small_world(k, nodes).err(),
+            Topology::Random { outbound, inbound } => validate_random(outbound, inbound, nodes).err(),
             Topology::Line
             | Topology::Grid
             | Topology::Tree
@@ -159,6 +110,94 @@ impl Topology {
             | Topology::Ring => None,
         }
     }
+}
+
+fn validate_regular(degree: u32, nodes: u32) -> Result<(), String> {
+    if nodes < 2 {
+        return Err(too_few_nodes(nodes));
+    }
+
+    // Each link has two ends, so `nodes * degree` must be even.
+    if (1..nodes).contains(&degree) && (nodes.is_multiple_of(2) || degree.is_multiple_of(2)) {
+        return Ok(());
+    }
+
+    let hint = match nodes {
+        2 => "1".to_owned(),
+        _ if nodes.is_multiple_of(2) => format!("a number from 1 to {}", nodes - 1),
+        3 => "2".to_owned(),
+        _ => format!("an even number from 2 to {}", nodes - 1),
+    };
+    Err(format!("{nodes} nodes cannot have {degree} neighbours each; write {hint}"))
+}
+
+fn validate_small_world(k: u32, nodes: u32) -> Result<(), String> {
+    if nodes < 3 {
+        return Err(too_few_nodes(nodes));
+    }
+
+    let max = (nodes - 1) / 2 * 2;
+    if !(2..=max).contains(&k) || !k.is_multiple_of(2) {
+        return Err(format!(
+            "`k` is {k}; write an even number from 2 to {max}, as half of the neighbours are on each side"
+        ));
+    }
+    Ok(())
+}
+
+fn validate_random(outbound: u32, inbound: u32, nodes: u32) -> Result<(), String> {
+    let max = nodes.saturating_sub(1) / 2;
+    if outbound == 0 {
+        Err("`outbound` is 0; a node needs a neighbour".to_owned())
+    } else if max == 0 {
+        Err(too_few_nodes(nodes))
+    } else if outbound > max {
+        Err(format!("{outbound} neighbours are too many; write at most {max} for `outbound`"))
+    } else if inbound < outbound {
+        Err(format!("`inbound` must be at least {outbound}, like `outbound`"))
+    } else {
+        Ok(())
+    }
+}
+
+fn too_few_nodes(nodes: u32) -> String {
+    format!("{nodes} nodes are too few for random links")
+}
+
+/// Returns the nodes above, left of, right of and below a node, in rows of `width` nodes.
+/// A line is a grid of width 1.
+fn grid(node: NodeId, count: u32, width: u32) -> Vec<NodeId> {
+    let me = u64::from(node.0);
+    let width = u64::from(width);
+    let column = me % width;
+
+    let mut ids = Vec::with_capacity(4);
+    if me >= width {
+        ids.push(me - width);
+    }
+    if column > 0 {
+        ids.push(me - 1);
+    }
+    if column < width - 1 {
+        ids.push(me + 1);
+    }
+    ids.push(me + width);
+
+    ids.into_iter().filter(|id| *id < u64::from(count)).map(|id| NodeId(id as u32)).collect()
+}
+
+/// Returns the nodes before and after a node in a ring of `count` nodes.
+fn ring(node: NodeId, count: u32) -> Vec<NodeId> {
+    let me = u64::from(node.0);
+    let count = u64::from(count);
+    let previous = NodeId(((me + count - 1) % count) as u32);
+    let next = NodeId(((me + 1) % count) as u32);
+
+    // In a ring of two nodes, both are the same node. In a ring of one, they are the node itself.
+    let mut peers = vec![previous, next];
+    peers.dedup();
+    peers.retain(|peer| *peer != node);
+    peers
 }
 
 /// Returns a node's parent, then its children, in a tree of `count` nodes that are numbered breadth first.
@@ -222,8 +261,10 @@ impl Adjacency {
     pub fn renamed(&self, names: &[NodeId], id_count: u32) -> Adjacency {
         let mut adjacency = Adjacency::default();
         for name in (0..id_count).map(NodeId) {
-            let index = names.iter().position(|other| *other == name);
-            let peers = index.and_then(|index| self.neighbours_of(NodeId(index as u32))).unwrap_or_default();
+            let peers = match names.iter().position(|other| *other == name) {
+                Some(old_id) => self.neighbours_of(NodeId(old_id as u32)).unwrap_or_default(),
+                None => &[],
+            };
             adjacency.push_node(peers.iter().map(|peer| names[peer.index()]));
         }
         adjacency
@@ -244,8 +285,9 @@ impl Adjacency {
 
     /// Returns the neighbours of a node, or `None` if all other nodes are its neighbours.
     pub fn neighbours_of(&self, node: NodeId) -> Option<&[NodeId]> {
-        let end = *self.ends.get(node.index())? as usize;
-        let start = node.index().checked_sub(1).map_or(0, |previous| self.ends[previous] as usize);
+        let index = node.index();
+        let end = *self.ends.get(index)? as usize;
+        let start = if index == 0 { 0 } else { self.ends[index - 1] as usize };
         Some(&self.nodes[start..end])
     }
 

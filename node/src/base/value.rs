@@ -117,13 +117,16 @@ impl Value {
 
     /// Builds a value from syntactically valid JSON. Fails only if the text is too long or too deeply nested.
     fn from_valid_json(json: &str) -> Result<Value, ValueError> {
-        if let Some(integer) = json.parse().ok().filter(|integer| is_canonical_integer(*integer, json)) {
+        if let Ok(integer) = json.parse()
+            && is_canonical_integer(integer, json)
+        {
             return Ok(Value(ValueRepr::Int(integer)));
         }
+
         let original = normalize_spacing(json)?.into_boxed_str();
         let canonical = canonical(&original).map(String::into_boxed_str);
         // `-0` is stored as text, but must equal the integer 0. No other `i64` has a second spelling.
-        let integer = (canonical.as_deref() == Some("0")).then_some(0);
+        let integer = if canonical.as_deref() == Some("0") { Some(0) } else { None };
         Ok(Value(ValueRepr::Text(Arc::new(ValueText { original, canonical, integer, author: None }))))
     }
 
@@ -208,13 +211,17 @@ impl Value {
     pub fn to_short_text(&self) -> String {
         const MAX_CHARS: usize = 80;
         let text = self.text();
+
         // For external programs, values are padded with random letters to their simulated size, as in
         // "7~xkqz". Omit the padding.
-        let is_padded = |prefix| text.len() > MAX_CHARS && is_quote_then_number(prefix);
-        match text.split_once('~').filter(|(prefix, _)| is_padded(*prefix)) {
-            Some((prefix, _)) => format!("{prefix}~..\""),
-            None => truncate_chars(&text, MAX_CHARS).into_owned(),
+        if text.len() > MAX_CHARS
+            && let Some((prefix, _)) = text.split_once('~')
+            && is_quote_then_number(prefix)
+        {
+            return format!("{prefix}~..\"");
         }
+
+        truncate_chars(&text, MAX_CHARS).into_owned()
     }
 
     /// Returns the length of the value's JSON text in bytes.
@@ -223,7 +230,7 @@ impl Value {
         match &self.0 {
             ValueRepr::Int(integer) => {
                 let digits = integer.unsigned_abs().checked_ilog10().map_or(1, |log| log as usize + 1);
-                digits + usize::from(*integer < 0)
+                if *integer < 0 { digits + 1 } else { digits }
             }
             ValueRepr::Text(text) => text.original.len(),
         }
@@ -301,8 +308,13 @@ fn normalize_spacing(json: &str) -> Result<String, ValueError> {
     for c in json.chars() {
         if is_in_string {
             text.push(c);
-            is_in_string = is_escaped || c != '"';
-            is_escaped = !is_escaped && c == '\\';
+            if is_escaped {
+                is_escaped = false;
+            } else if c == '\\' {
+                is_escaped = true;
+            } else if c == '"' {
+                is_in_string = false;
+            }
             continue;
         }
 

@@ -23,7 +23,8 @@ struct Labels {
 
 impl Labels {
     fn find(&self, name: &str) -> Option<NodeId> {
-        (0..).zip(&self.names).find(|(_, label)| *label == name).map(|(id, _)| NodeId(id))
+        let index = self.names.iter().position(|label| label == name)?;
+        Some(NodeId(index as u32))
     }
 }
 

@@ -12,12 +12,13 @@ const PRIVATE_CHAR_BASE: u32 = 0x10_FF00;
 
 /// Converts a file name to a `String`, encoding bytes that are not valid UTF-8 as private-use characters.
 pub fn from_os(name: &OsStr) -> String {
-    let to_private =
-        |byte: u8| char::from_u32(PRIVATE_CHAR_BASE + u32::from(byte)).expect("it is no surrogate");
     let mut text = String::new();
     for chunk in name.as_encoded_bytes().utf8_chunks() {
         text.push_str(chunk.valid());
-        text.extend(chunk.invalid().iter().copied().map(to_private));
+        for byte in chunk.invalid() {
+            let code_point = PRIVATE_CHAR_BASE + u32::from(*byte);
+            text.push(char::from_u32(code_point).expect("it is no surrogate"));
+        }
     }
     text
 }
@@ -46,6 +47,6 @@ pub fn to_path(text: &str) -> PathBuf {
 
 /// Returns the non-UTF-8 byte that [`from_os`] encodes as `c`, or `None` for an ordinary character.
 pub fn raw_byte(c: char) -> Option<u8> {
-    let offset = u32::from(c).checked_sub(PRIVATE_CHAR_BASE);
-    offset.and_then(|byte| u8::try_from(byte).ok()).filter(|byte| *byte >= 0x80)
+    let offset = u32::from(c).checked_sub(PRIVATE_CHAR_BASE)?;
+    u8::try_from(offset).ok().filter(|byte| !byte.is_ascii())
 }

@@ -42,10 +42,13 @@ pub fn strip_escape_sequences(mut line: &str) -> String {
     let mut text = String::new();
     while let Some((before, after)) = line.split_once(ESCAPE) {
         text += before;
-        line = skip_escape_sequence(after).unwrap_or_else(|| {
-            text.push(ESCAPE);
-            after
-        });
+        match skip_escape_sequence(after) {
+            Some(rest) => line = rest,
+            None => {
+                text.push(ESCAPE);
+                line = after;
+            }
+        }
     }
     text + line
 }

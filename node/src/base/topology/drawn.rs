@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::Topology;
 use crate::base::id::NodeId;
+use crate::base::ratio::Chance;
 use crate::base::rng::{Key, Stream};
 
 /// The neighbours of each node, in ascending order.
@@ -15,43 +16,54 @@ pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> V
     let mut links: Links = vec![BTreeSet::new(); count as usize];
     let key = Key::new(u64::from(count), "topology");
     let mut stream = seed.map_or(key, |seed| key.with(seed)).stream();
+
     match topology {
         Topology::RandomRegular(degree) => add_regular_graph(&mut links, degree, &mut stream),
         Topology::Random { outbound, inbound } => {
-            let mut in_degree = vec![0; count as usize];
-            for node in 0..count {
-                let mut out_degree = 0;
-                // Rejection sampling with a bounded number of attempts.
-                // Free targets rarely run out, because `inbound >= outbound`.
-                for _ in 0..count.saturating_mul(4) {
-                    let peer = stream.below(count.into()) as u32;
-                    let has_room = out_degree < outbound && in_degree[peer as usize] < inbound;
-                    if has_room && can_link(&links, node, peer) {
-                        in_degree[peer as usize] += 1;
-                        link(&mut links, node, peer);
-                        out_degree += 1;
-                    }
-
-                    if out_degree == outbound {
-                        break;
-                    }
-                }
-            }
+            add_chosen_links(&mut links, outbound, inbound, &mut stream)
         }
-        Topology::SmallWorld { k, rewire } => {
-            for node in 0..count {
-                for step in 1..=k / 2 {
-                    let ring_neighbour = (node + step) % count;
-                    let random_node = stream.below(count.into()) as u32;
-                    let is_rewired = stream.chance(rewire) && can_link(&links, node, random_node);
-                    link(&mut links, node, if is_rewired { random_node } else { ring_neighbour });
-                }
-            }
-        }
+        Topology::SmallWorld { k, rewire } => add_small_world(&mut links, k, rewire, &mut stream),
         _ => {}
     }
 
     links.into_iter().map(|peers| peers.into_iter().map(NodeId).collect()).collect()
+}
+
+/// Lets each node choose `outbound` random neighbours. At most `inbound` nodes choose the same one.
+fn add_chosen_links(links: &mut Links, outbound: u32, inbound: u32, stream: &mut Stream) {
+    let count = links.len() as u32;
+    let mut in_degree = vec![0; links.len()];
+    for node in 0..count {
+        let mut out_degree = 0;
+        // Rejection sampling with a bounded number of attempts.
+        // Free targets rarely run out, because `inbound >= outbound`.
+        for _ in 0..count.saturating_mul(4) {
+            let peer = stream.below(count.into()) as u32;
+            let has_room = out_degree < outbound && in_degree[peer as usize] < inbound;
+            if has_room && can_link(links, node, peer) {
+                in_degree[peer as usize] += 1;
+                link(links, node, peer);
+                out_degree += 1;
+            }
+
+            if out_degree == outbound {
+                break;
+            }
+        }
+    }
+}
+
+/// Links each node to the next `k / 2` nodes of a ring, or with the probability `rewire` to a random one.
+fn add_small_world(links: &mut Links, k: u32, rewire: Chance, stream: &mut Stream) {
+    let count = links.len() as u32;
+    for node in 0..count {
+        for step in 1..=k / 2 {
+            let ring_neighbour = (node + step) % count;
+            let random_node = stream.below(count.into()) as u32;
+            let is_rewired = stream.chance(rewire) && can_link(links, node, random_node);
+            link(links, node, if is_rewired { random_node } else { ring_neighbour });
+        }
+    }
 }
 
 /// Returns whether two nodes are distinct and not yet linked.
@@ -78,12 +90,11 @@ fn unlink(links: &mut Links, a: u32, b: u32) {
 /// preserve degrees. The edges of the ring itself are never swapped, so the graph is connected if
 /// `degree >= 2`.
 fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
-    /// Number of attempted edge swaps per link.
-    const SWAPS_PER_LINK: usize = 4;
     let count = links.len();
     let mut ring: Vec<u32> = (0..count as u32).collect();
     stream.shuffle(&mut ring);
 
+    // Link each node to its nearest nodes on the ring, and for an odd degree also to the opposite one.
     let mut edges = Vec::new();
     for step in 1..=degree as usize / 2 {
         edges.extend((0..count).map(|i| [ring[i], ring[(i + step) % count]]));
@@ -97,14 +108,23 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
         link(links, *a, *b);
     }
 
-    // The first `count` edges form the ring, and stay in place.
-    let mut edges = edges.split_off(if degree >= 2 { count } else { 0 });
+    // The first `count` edges form the ring. They stay in place, so that the graph is connected.
+    let ring_edge_count = if degree >= 2 { count } else { 0 };
+    swap_edges(links, &mut edges[ring_edge_count..], stream);
+}
+
+/// Swaps the ends of random pairs of edges, which keeps the degree of every node.
+fn swap_edges(links: &mut Links, edges: &mut [[u32; 2]], stream: &mut Stream) {
+    /// Number of attempted edge swaps per link.
+    const SWAPS_PER_LINK: usize = 4;
+
     for _ in 0..SWAPS_PER_LINK * edges.len() {
-        let [first, second] = [(); 2].map(|()| stream.below(edges.len() as u64) as usize);
+        let first = stream.below(edges.len() as u64) as usize;
+        let second = stream.below(edges.len() as u64) as usize;
         let [a, b] = edges[first];
         let [mut c, mut d] = edges[second];
         if stream.below(2) == 1 {
-            (c, d) = (d, c);
+            std::mem::swap(&mut c, &mut d);
         }
 
         if can_link(links, a, d) && can_link(links, c, b) {
@@ -112,7 +132,8 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
             unlink(links, c, d);
             link(links, a, d);
             link(links, c, b);
-            (edges[first], edges[second]) = ([a, d], [c, b]);
+            edges[first] = [a, d];
+            edges[second] = [c, b];
         }
     }
 }
@@ -120,7 +141,6 @@ fn add_regular_graph(links: &mut Links, degree: u32, stream: &mut Stream) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::ratio::Chance;
 
     /// Returns whether there is a path between any two nodes.
     fn is_connected(links: &[Vec<NodeId>]) -> bool {

@@ -13,9 +13,10 @@ pub(super) fn canonical(json: &str) -> Option<String> {
     if is_plain_string || matches!(json, "null" | "true" | "false") {
         return None;
     }
+
     let mut parser = Canonicalizer { input: json, output: String::with_capacity(json.len()) };
     parser.write_value();
-    (parser.output != json).then_some(parser.output)
+    if parser.output == json { None } else { Some(parser.output) }
 }
 
 /// A parser that writes the canonical spelling of its input.
@@ -89,7 +90,8 @@ impl<'a> Canonicalizer<'a> {
             // Write the value to an empty buffer, so that it can be sorted with its key.
             let outer_output = std::mem::take(&mut self.output);
             self.write_value();
-            fields.push((key, std::mem::replace(&mut self.output, outer_output)));
+            let value = std::mem::replace(&mut self.output, outer_output);
+            fields.push((key, value));
         }
 
         self.skip('}');
@@ -105,17 +107,21 @@ impl<'a> Canonicalizer<'a> {
     /// Consumes a string literal, and returns it with its quotes and with normalized escapes.
     fn read_string(&mut self) -> String {
         self.input = self.input.trim_start();
-        let mut is_escaped = false;
-        let end = self.input[1..].find(|c| {
-            let is_end = c == '"' && !is_escaped;
-            is_escaped = c == '\\' && !is_escaped;
-            is_end
-        });
-
-        // `end` does not count the two quotes.
-        let string = self.take(end.map_or(self.input.len(), |end| end + 2));
+        let string = self.take(string_literal_len(self.input));
         if string.contains('\\') { normalize_escapes(string) } else { string.to_owned() }
     }
+}
+
+/// Returns the length in bytes of the string literal with which `json` begins, including its quotes.
+fn string_literal_len(json: &str) -> usize {
+    let mut is_escaped = false;
+    for (offset, byte) in json.bytes().enumerate().skip(1) {
+        if byte == b'"' && !is_escaped {
+            return offset + 1;
+        }
+        is_escaped = byte == b'\\' && !is_escaped;
+    }
+    json.len()
 }
 
 /// Rewrites a quoted string so that it escapes only what JSON requires.
@@ -127,39 +133,41 @@ fn normalize_escapes(string: &str) -> String {
         text += &unread[..offset];
         let escape = unread.as_bytes()[offset + 1];
         unread = &unread[offset + 2..];
-        if escape != b'u' {
-            match escape {
-                b'/' => text.push('/'),
-                _ => text.extend(['\\', char::from(escape)]),
-            }
-            continue;
-        }
-
-        // `unread` now starts with the four hex digits of a `\u` escape, or with the ten bytes of a surrogate
-        // pair such as `d83d\ude00`.
-        let parse_hex = |text: &str| text.get(..4).and_then(|digits| u16::from_str_radix(digits, 16).ok());
-        let low_surrogate = || parse_hex(unread.get(4..)?.strip_prefix("\\u")?);
-        let code_unit = parse_hex(unread).unwrap_or_default();
-        let as_surrogate_pair = char::decode_utf16([code_unit, low_surrogate().unwrap_or_default()]).next();
-        let as_single_unit = char::from_u32(code_unit.into());
-
-        match (as_single_unit, as_surrogate_pair) {
-            (Some(c), _) => {
-                push_escaped(&mut text, c);
-                unread = &unread[4..];
-            }
-            (None, Some(Ok(c))) => {
-                text.push(c);
-                unread = &unread[10..];
-            }
-            // An unpaired surrogate, which a Rust string cannot contain, stays escaped.
-            (None, _) => {
-                _ = write!(text, "\\u{code_unit:04x}");
-                unread = &unread[4..];
-            }
+        match escape {
+            b'u' => unread = push_unicode_escape(&mut text, unread),
+            b'/' => text.push('/'),
+            _ => text.extend(['\\', char::from(escape)]),
         }
     }
     text + unread + "\""
+}
+
+/// Appends the character of a `\u` escape, and returns the input that follows it.
+/// `input` starts with four hex digits, or with the ten bytes of a surrogate pair such as `d83d\ude00`.
+fn push_unicode_escape<'a>(text: &mut String, input: &'a str) -> &'a str {
+    let code_unit = parse_code_unit(input).unwrap_or_default();
+    let rest = &input[4..];
+    if let Some(c) = char::from_u32(code_unit.into()) {
+        push_escaped(text, c);
+        return rest;
+    }
+
+    if let Some(next_escape) = rest.strip_prefix("\\u")
+        && let Some(low_surrogate) = parse_code_unit(next_escape)
+        && let Some(Ok(c)) = char::decode_utf16([code_unit, low_surrogate]).next()
+    {
+        text.push(c);
+        return &next_escape[4..];
+    }
+
+    // An unpaired surrogate, which a Rust string cannot contain, stays escaped.
+    _ = write!(text, "\\u{code_unit:04x}");
+    rest
+}
+
+/// Parses the four hex digits with which `text` begins.
+fn parse_code_unit(text: &str) -> Option<u16> {
+    u16::from_str_radix(text.get(..4)?, 16).ok()
 }
 
 fn push_escaped(text: &mut String, c: char) {
@@ -177,15 +185,21 @@ fn push_escaped(text: &mut String, c: char) {
 
 /// Returns the canonical spelling of a number. The words true, false and null are returned unchanged.
 fn canonical_number(token: &str) -> String {
+    if token == "-0" {
+        return "0".to_owned();
+    }
+
     let is_number = token.starts_with(|c: char| c == '-' || c.is_ascii_digit());
     let is_float = is_number && token.contains(['.', 'e', 'E']);
+    if !is_float {
+        return token.to_owned();
+    }
+
     match token.parse::<f64>() {
-        _ if token == "-0" => "0".to_owned(),
-        // The sign of a zero is dropped, because -0.0 and 0.0 are equal.
-        Ok(float) if is_float && float == 0.0 => "0.0".to_owned(),
-        Ok(float) if is_float && float.is_finite() => format!("{float:?}"),
-        _ if is_float => canonical_huge_float(token),
-        _ => token.to_owned(),
+        // This also matches -0.0, which is equal to 0.0.
+        Ok(0.0) => "0.0".to_owned(),
+        Ok(float) if float.is_finite() => format!("{float:?}"),
+        _ => canonical_huge_float(token),
     }
 }
 
@@ -193,13 +207,16 @@ fn canonical_number(token: &str) -> String {
 /// becomes `15e399`.
 fn canonical_huge_float(token: &str) -> String {
     let (digits, exponent) = token.split_once(['e', 'E']).unwrap_or((token, "0"));
+    let Ok(exponent) = exponent.parse::<i64>() else { return token.to_owned() };
     let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+
+    // Dropping the point and the trailing zeros changes the exponent.
     let mantissa = format!("{}{fraction}", integer.trim_start_matches('-'));
     let significant = mantissa.trim_start_matches('0').trim_end_matches('0');
     let trailing_zeros = mantissa.len() - mantissa.trim_end_matches('0').len();
-    let sign = if token.starts_with('-') { "-" } else { "" };
-    let Ok(exponent) = exponent.parse::<i64>() else { return token.to_owned() };
     let exponent = i128::from(exponent) - fraction.len() as i128 + trailing_zeros as i128;
+
+    let sign = if token.starts_with('-') { "-" } else { "" };
     format!("{sign}{significant}e{exponent}")
 }
 

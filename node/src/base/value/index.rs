@@ -26,6 +26,9 @@ pub(super) struct Index {
     matches: PositionSet,
 }
 
+/// Maximum number of buckets for a scan that uses a table with a flag for each bucket.
+const MAX_SCAN_BUCKETS: usize = 1_024;
+
 /// Marks the end of a chain.
 const END: u32 = u32::MAX;
 
@@ -52,7 +55,8 @@ impl Index {
 
         if self.hashes.len() >= self.heads.len() && self.heads.len() < MAX_CHAINS {
             let chains = (2 * self.hashes.len()).next_power_of_two().min(MAX_CHAINS);
-            (self.heads, self.sums) = (vec![END; chains], vec![0; chains.div_ceil(CHAINS_PER_GROUP)]);
+            self.heads = vec![END; chains];
+            self.sums = vec![0; chains.div_ceil(CHAINS_PER_GROUP)];
             self.prev.clear();
         }
 
@@ -85,6 +89,7 @@ impl Index {
             return bucket_sums;
         }
 
+        // Group `g` belongs to bucket `g % modulus`, so add up the groups in rows of `modulus`.
         let (first_groups, later_groups) = group_sums.split_at(modulus as usize);
         bucket_sums.clear();
         bucket_sums.extend_from_slice(first_groups);
@@ -121,6 +126,7 @@ impl Index {
 
         self.matches.clear(self.hashes.len());
         for hash in hashes {
+            // `END` is out of bounds, which ends the chain.
             let mut pos = self.heads[*hash as usize & (self.heads.len() - 1)];
             while let Some(previous) = self.prev.get(pos as usize) {
                 if self.hashes[pos as usize] == *hash {
@@ -160,49 +166,65 @@ impl Index {
         /// Cost of visiting a chain, relative to scanning one fingerprint.
         /// It is high because of branch mispredictions.
         const COST_PER_CHAIN: usize = 16;
-
+        /// Cost of visiting one value in a chain, in the same unit.
         const COST_PER_CHAIN_ENTRY: usize = 4;
-        /// Maximum `modulus` for a scan, which needs a table with a flag for each bucket.
-        const MAX_SCAN_BUCKETS: usize = 1_024;
+
         let len = self.hashes.len();
         let chains_to_walk = self.heads.len() * buckets.len() / modulus as usize;
         let expected_matches = len * buckets.len() / modulus as usize;
+        let walk_cost = COST_PER_CHAIN * chains_to_walk + COST_PER_CHAIN_ENTRY * expected_matches;
+
         self.matches.clear(len);
-
-        let is_scan_cheaper =
-            len <= COST_PER_CHAIN * chains_to_walk + COST_PER_CHAIN_ENTRY * expected_matches;
-        if self.has_aligned_buckets(modulus) && modulus as usize <= MAX_SCAN_BUCKETS && is_scan_cheaper {
-            let mut wanted = [0_u8; MAX_SCAN_BUCKETS];
-            let in_range = buckets.iter().filter(|bucket| **bucket < modulus);
-            for bucket in in_range {
-                wanted[*bucket as usize] = 1;
-            }
-
-            let is_wanted = |hash: u64| u64::from(wanted[(hash & (modulus - 1)) as usize % MAX_SCAN_BUCKETS]);
-            for (word, hashes) in self.matches.bits.iter_mut().zip(self.hashes.chunks(64)) {
-                *word = pack_bits(hashes, is_wanted);
-            }
-
+        if !self.has_aligned_buckets(modulus) {
+            self.scan_with_search(modulus, buckets);
+        } else if modulus as usize <= MAX_SCAN_BUCKETS && len <= walk_cost {
+            self.scan_with_flags(modulus, buckets);
             self.matches.count = expected_matches;
-        } else if self.has_aligned_buckets(modulus) {
-            let Index { heads, prev, matches, .. } = self;
-            for bucket in buckets.iter().filter(|bucket| **bucket < modulus) {
-                let mut chain = *bucket as usize;
-                while let Some(last) = heads.get(chain) {
-                    let mut pos = *last;
-                    while let Some(previous) = prev.get(pos as usize) {
-                        matches.insert(pos);
-                        pos = *previous;
-                    }
-                    chain += modulus as usize;
-                }
-            }
         } else {
-            let mut wanted = buckets.to_vec();
-            wanted.sort_unstable();
-            let is_wanted = |hash: &u64| wanted.binary_search(&(hash % modulus)).is_ok();
-            let matching = (0..).zip(&self.hashes).filter(|(_, hash)| is_wanted(hash));
-            for (pos, _) in matching {
+            self.walk_chains(modulus, buckets);
+        }
+    }
+
+    /// Finds the values in the buckets by testing each fingerprint without a branch, 64 at a time.
+    /// `modulus` is a power of two, and at most [`MAX_SCAN_BUCKETS`].
+    fn scan_with_flags(&mut self, modulus: u64, buckets: &[u64]) {
+        let mut wanted = [0_u8; MAX_SCAN_BUCKETS];
+        for bucket in buckets.iter().filter(|bucket| **bucket < modulus) {
+            wanted[*bucket as usize] = 1;
+        }
+
+        for (word, hashes) in self.matches.bits.iter_mut().zip(self.hashes.chunks(64)) {
+            *word = pack_bits(hashes, |hash| {
+                let bucket = (hash & (modulus - 1)) as usize;
+                // The remainder changes nothing, but saves the bounds check.
+                u64::from(wanted[bucket % MAX_SCAN_BUCKETS])
+            });
+        }
+    }
+
+    /// Finds the values in the buckets by following their chains. The buckets must be aligned.
+    fn walk_chains(&mut self, modulus: u64, buckets: &[u64]) {
+        let Index { heads, prev, matches, .. } = self;
+        for bucket in buckets.iter().filter(|bucket| **bucket < modulus) {
+            let mut chain = *bucket as usize;
+            while let Some(last) = heads.get(chain) {
+                // `END` is out of bounds, which ends the chain.
+                let mut pos = *last;
+                while let Some(previous) = prev.get(pos as usize) {
+                    matches.insert(pos);
+                    pos = *previous;
+                }
+                chain += modulus as usize;
+            }
+        }
+    }
+
+    /// Finds the values in the buckets by a binary search for each fingerprint. Works for any `modulus`.
+    fn scan_with_search(&mut self, modulus: u64, buckets: &[u64]) {
+        let mut wanted = buckets.to_vec();
+        wanted.sort_unstable();
+        for (pos, hash) in (0..).zip(&self.hashes) {
+            if wanted.binary_search(&(hash % modulus)).is_ok() {
                 self.matches.insert(pos);
             }
         }
@@ -224,9 +246,19 @@ fn find_position(hashes: &[u64], heads: &[u32], prev: &[u32], hash: u64) -> Opti
 fn pack_bits(words: &[u64], bit: impl Fn(u64) -> u64) -> u64 {
     // Chunks of 8 make the shifts constant and avoid a data dependency between consecutive words.
     let (groups, tail) = words.as_chunks::<8>();
-    let pack = |group: &[u64; 8]| (0..8).fold(0, |bits, i| bits | bit(group[i]) << i);
-    let bits = (0..).step_by(8).zip(groups).fold(0, |bits, (i, group)| bits | pack(group) << i);
-    (8 * groups.len()..).zip(tail).fold(bits, |bits, (i, word)| bits | bit(*word) << i)
+    let mut bits = 0;
+    for (group_index, group) in groups.iter().enumerate() {
+        let mut byte = 0;
+        for (i, word) in group.iter().enumerate() {
+            byte |= bit(*word) << i;
+        }
+        bits |= byte << (8 * group_index);
+    }
+
+    for (i, word) in tail.iter().enumerate() {
+        bits |= bit(*word) << (8 * groups.len() + i);
+    }
+    bits
 }
 
 /// A bit set of positions. It lists the positions in ascending order without sorting.
@@ -264,6 +296,7 @@ impl PositionSet {
             let mut remaining_bits = *word;
             while remaining_bits != 0 {
                 mapped.push(f(start + remaining_bits.trailing_zeros()));
+                // Clear the lowest bit that is set.
                 remaining_bits &= remaining_bits - 1;
             }
         }

@@ -115,7 +115,10 @@ impl Blocks {
     }
 
     fn hash_of_full_blocks(&self) -> u64 {
-        self.full.as_ref().map_or_else(|| WordHasher::default().finish(), |full| full.hash_state().finish())
+        match &self.full {
+            Some(full) => full.hash_state().finish(),
+            None => WordHasher::default().finish(),
+        }
     }
 
     #[inline]
@@ -130,7 +133,8 @@ impl Blocks {
     /// Moves the values of `tail` into a new shared block.
     #[inline(never)]
     fn seal_block(&mut self) {
-        Arc::make_mut(self.full.get_or_insert_default()).push(self.tail.drain(..).collect());
+        let block = self.tail.drain(..).collect();
+        Arc::make_mut(self.full.get_or_insert_default()).push(block);
     }
 
     #[inline]
@@ -266,7 +270,11 @@ impl<'de> Visitor<'de> for ListOrNull {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<ValueList, A::Error> {
-        std::iter::from_fn(|| list.next_element::<Value>().transpose()).collect()
+        let mut blocks = Blocks::default();
+        while let Some(value) = list.next_element()? {
+            blocks.push(value);
+        }
+        Ok(ValueList(Arc::new(blocks)))
     }
 }
 

@@ -68,34 +68,39 @@ impl IndexedValues {
         const MIN_SLOTS: usize = 8;
         let max_slots = MAX_SLOTS_PER_VALUE * self.values.len() + MIN_SLOTS;
         if let Some(integer) = value.as_index().filter(|integer| *integer < max_slots) {
-            let old_len = self.small_ints.len();
-            self.small_ints.resize((integer + 1).next_power_of_two().max(MIN_SLOTS), 0);
-
-            // Enter the integers that `small_ints` now covers.
-            // Their hash table entries remain, but are no longer used.
-            for (pos, member) in (1..).zip(self.values.iter_from(0)) {
-                if let Some(integer) = member.as_index().filter(|integer| *integer >= old_len)
-                    && let Some(slot) = self.small_ints.get_mut(integer)
-                {
-                    *slot = pos;
-                }
-            }
-
+            self.grow_small_ints((integer + 1).next_power_of_two().max(MIN_SLOTS));
             return self.insert_full(value);
         }
 
         let pos = self.next_position();
         let IndexedValues { values, positions, .. } = self;
-        let is_equal = |pos: &u32| values.get(*pos as usize) == value;
-        let hash = |pos: &u32| hash_of(values.get(*pos as usize));
-
-        match positions.entry(hash_of(value), is_equal, hash) {
+        let entry = positions.entry(
+            hash_of(value),
+            |pos| values.get(*pos as usize) == value,
+            |pos| hash_of(values.get(*pos as usize)),
+        );
+        match entry {
             Entry::Occupied(entry) => return (*entry.get(), false),
             Entry::Vacant(vacant) => vacant.insert(pos),
         };
 
         values.push(value.clone());
         (pos, true)
+    }
+
+    /// Grows `small_ints`, and enters the integers that it now covers.
+    /// Their hash table entries remain, but are no longer used.
+    fn grow_small_ints(&mut self, new_len: usize) {
+        let old_len = self.small_ints.len();
+        self.small_ints.resize(new_len, 0);
+
+        for (pos, member) in (0..).zip(self.values.iter_from(0)) {
+            if let Some(integer) = member.as_index()
+                && (old_len..new_len).contains(&integer)
+            {
+                self.small_ints[integer] = pos + 1;
+            }
+        }
     }
 
     /// Adds the newest values to the index of fingerprints, and returns the index and the values.
@@ -126,7 +131,8 @@ impl ValueSet {
     /// Adds the value. Returns `false` if it was already in the set.
     #[inline]
     pub fn insert(&mut self, value: Value) -> bool {
-        self.insert_cloned(&value).1
+        let (_, is_new) = self.insert_cloned(&value);
+        is_new
     }
 
     /// Adds a copy of the value if it is not in the set. Returns its position, and whether it is new.
@@ -157,9 +163,9 @@ impl ValueSet {
     /// Returns the value at this position in the order of arrival.
     pub fn nth(&self, pos: u32) -> Option<&Value> {
         match &self.0 {
-            SetRepr::Empty => None,
-            SetRepr::One(only) => (pos == 0).then_some(only),
-            SetRepr::Many(set) => ((pos as usize) < set.values.len()).then(|| set.values.get(pos as usize)),
+            SetRepr::One(only) if pos == 0 => Some(only),
+            SetRepr::Many(set) if (pos as usize) < set.values.len() => Some(set.values.get(pos as usize)),
+            SetRepr::Empty | SetRepr::One(_) | SetRepr::Many(_) => None,
         }
     }
 
@@ -219,8 +225,10 @@ impl ValueSet {
             SetRepr::Many(set) => {
                 let (index, values) = set.update_index();
                 let positions = index.positions_in(modulus, buckets);
-                let entry = |pos| (index.fingerprint_at(pos), values.get(pos as usize));
-                positions.into_iter().map(entry).collect()
+                positions
+                    .into_iter()
+                    .map(|pos| (index.fingerprint_at(pos), values.get(pos as usize)))
+                    .collect()
             }
         }
     }
@@ -242,15 +250,22 @@ impl ValueSet {
     /// # Panics
     /// If `modulus` is 0.
     pub fn diff_buckets(&mut self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>) {
-        let SetRepr::Many(set) = &mut self.0 else {
-            let local = self.values_in_buckets(modulus, buckets);
-            let is_remote_only = |hash: &u64| local.iter().all(|(local_hash, _)| local_hash != hash);
-            let remote_only = remote.iter().copied().filter(is_remote_only).collect();
-            let local_only = local.into_iter().filter(|(hash, _)| !remote.contains(hash));
-            return (local_only.map(|(_, value)| value.clone()).collect(), remote_only);
-        };
-        let (index, values) = set.update_index();
-        index.diff_buckets(modulus, buckets, remote, |pos| values.get(pos as usize).clone())
+        if let SetRepr::Many(set) = &mut self.0 {
+            let (index, values) = set.update_index();
+            return index.diff_buckets(modulus, buckets, remote, |pos| values.get(pos as usize).clone());
+        }
+
+        // The set has at most one value.
+        let mut local_only = Vec::new();
+        let mut remote_only = remote.to_vec();
+        for (hash, value) in self.values_in_buckets(modulus, buckets) {
+            if remote.contains(&hash) {
+                remote_only.retain(|other| *other != hash);
+            } else {
+                local_only.push(value.clone());
+            }
+        }
+        (local_only, remote_only)
     }
 
     crate::former_name!(differ => diff_buckets(self: &mut Self, modulus: u64, buckets: &[u64], remote: &[u64]) -> (Vec<Value>, Vec<u64>));
@@ -258,10 +273,8 @@ impl ValueSet {
     /// Returns the values with these fingerprints, in order of arrival.
     pub fn values_with_fingerprints(&mut self, hashes: &[u64]) -> Vec<Value> {
         match &mut self.0 {
-            SetRepr::Empty => Vec::new(),
-            SetRepr::One(only) => {
-                hashes.contains(&fingerprint(only)).then(|| only.clone()).into_iter().collect()
-            }
+            SetRepr::One(only) if hashes.contains(&fingerprint(only)) => vec![only.clone()],
+            SetRepr::Empty | SetRepr::One(_) => Vec::new(),
             SetRepr::Many(set) => {
                 let (index, values) = set.update_index();
                 index.find_by_fingerprints(hashes, |pos| values.get(pos as usize).clone())

@@ -8,7 +8,7 @@ use std::hash::Hasher;
 use super::{UNREADABLE, Value};
 use crate::base::byte_size::ByteSize;
 use crate::base::distribution::Distribution;
-use crate::base::rng::Key;
+use crate::base::rng::{Key, Stream};
 use crate::base::time::Span;
 
 /// The simulated size of each value of a run, in addition to the length of its text.
@@ -43,18 +43,27 @@ impl ValueSizes {
     }
 
     fn draw_size(&self, identity: i128) -> ByteSize {
-        let stream = || self.key.with(identity as u64).with((identity >> 64) as u64).stream();
-        // Streams draw durations. One nanosecond stands for one byte here.
-        let as_span = |size: ByteSize| Span::from_nanos(size.as_bytes());
         let bytes_as_span = match self.distribution {
             Distribution::Constant(size) => return size,
-            Distribution::Uniform { min, max } => stream().span(as_span(min), as_span(max)),
-            Distribution::Exponential { mean } => stream().exponential(as_span(mean)),
-            Distribution::Lognormal { median, sigma } => stream().lognormal(as_span(median), sigma),
+            Distribution::Uniform { min, max } => self.stream(identity).span(as_span(min), as_span(max)),
+            Distribution::Exponential { mean } => self.stream(identity).exponential(as_span(mean)),
+            Distribution::Lognormal { median, sigma } => {
+                self.stream(identity).lognormal(as_span(median), sigma)
+            }
         };
 
         ByteSize::from_bytes(bytes_as_span.as_nanos())
     }
+
+    /// Returns the generator for the size of the value with this identity.
+    fn stream(&self, identity: i128) -> Stream {
+        self.key.with(identity as u64).with((identity >> 64) as u64).stream()
+    }
+}
+
+/// Converts a size for a stream, which draws durations. One nanosecond stands for one byte.
+fn as_span(size: ByteSize) -> Span {
+    Span::from_nanos(size.as_bytes())
 }
 
 /// A `Hasher` that computes no hash, but adds up the sizes of values.
