@@ -140,21 +140,10 @@ impl<'a, N: Node> Context<'a, N> {
     fn sample_peers(&mut self, k: usize, except: Option<NodeId>, list: &mut Vec<NodeId>, start: usize) {
         let me = self.me();
         let members = self.nodes();
-        let except = except.unwrap_or(me);
-        let are_all_present = members.present_count() == members.id_count();
-        let is_member = |node: NodeId| are_all_present || members.contains(node);
-        let is_peer = |node: NodeId| node != me && node != except && is_member(node);
-        let can_pick =
-            |node: NodeId, list: &[NodeId]| is_peer(node) && list[start..].iter().all(|other| *other != node);
-        let is_except_a_peer = except != me && members.contains(except);
-
-        let mut excluded_count = usize::from(is_member(me)) + usize::from(is_except_a_peer);
-        for node in &list[start..] {
-            excluded_count += usize::from(is_peer(*node) && members.contains(*node));
-        }
-
-        let available = members.present_count() as usize - excluded_count;
+        let candidates = PeerCandidates::new(members, me, except);
+        let available = candidates.count_without(&list[start..]);
         let target_len = list.len() + k.min(available);
+
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
             // All candidates or over half of all ids are needed, so random draws would mostly hit picked
             // nodes. Shuffle instead. The candidates stand at the end of the list, which saves an allocation.
@@ -164,22 +153,17 @@ impl<'a, N: Node> Context<'a, N> {
                 self.rng().shuffle(&mut list[old_len..]);
             }
 
-            let mut end = old_len;
-            for index in old_len..list.len() {
-                if can_pick(list[index], &list[..old_len]) {
-                    list[end] = list[index];
-                    end += 1;
-                }
-            }
-
-            return list.truncate(target_len);
+            let (old, new) = list.split_at_mut(old_len);
+            candidates.move_to_front(new, &old[start..]);
+            list.truncate(target_len);
+            return;
         }
 
         // Move the generator into a local variable, so that its state can stay in registers during the loop.
         let mut stream = self.stream.take().unwrap_or_else(|| self.env.stream());
         while list.len() < target_len {
             let node = NodeId(stream.below(members.id_count().into()) as u32);
-            if can_pick(node, list) {
+            if candidates.can_pick(node, &list[start..]) {
                 list.push(node);
             }
         }
@@ -272,6 +256,71 @@ impl<'a, N: Node> Context<'a, N> {
     pub fn note(&self, text: impl fmt::Display) {
         if let Some(log) = &self.outbox.notes.0 {
             log.push(self.env.host_time, self.env.me, &text);
+        }
+    }
+}
+
+/// The nodes from which a handler picks random peers: all members except itself and one other.
+#[derive(Clone, Copy)]
+struct PeerCandidates<'a> {
+    members: &'a Members,
+    /// Saves a lookup for each draw in a cluster without absent nodes.
+    are_all_present: bool,
+    me: NodeId,
+    /// Equal to `me` if no other node is excluded.
+    except: NodeId,
+}
+
+impl<'a> PeerCandidates<'a> {
+    #[inline]
+    fn new(members: &'a Members, me: NodeId, except: Option<NodeId>) -> PeerCandidates<'a> {
+        let are_all_present = members.present_count() == members.id_count();
+        PeerCandidates { members, are_all_present, me, except: except.unwrap_or(me) }
+    }
+
+    /// Returns whether a node is a member. Its id must be below `id_count`.
+    #[inline]
+    fn is_member(self, node: NodeId) -> bool {
+        self.are_all_present || self.members.contains(node)
+    }
+
+    #[inline]
+    fn contains(self, node: NodeId) -> bool {
+        node != self.me && node != self.except && self.is_member(node)
+    }
+
+    #[inline]
+    fn can_pick(self, node: NodeId, picked: &[NodeId]) -> bool {
+        self.contains(node) && picked.iter().all(|other| *other != node)
+    }
+
+    /// Returns the number of candidates that are not in `picked`.
+    #[inline]
+    fn count_without(self, picked: &[NodeId]) -> usize {
+        let mut count = self.members.present_count() as usize;
+        if self.is_member(self.me) {
+            count -= 1;
+        }
+        if self.except != self.me && self.members.contains(self.except) {
+            count -= 1;
+        }
+        for node in picked {
+            if self.contains(*node) && self.members.contains(*node) {
+                count -= 1;
+            }
+        }
+        count
+    }
+
+    /// Copies the candidates that are not in `picked` to the front of `nodes`, in order.
+    #[inline]
+    fn move_to_front(self, nodes: &mut [NodeId], picked: &[NodeId]) {
+        let mut end = 0;
+        for index in 0..nodes.len() {
+            if self.can_pick(nodes[index], picked) {
+                nodes[end] = nodes[index];
+                end += 1;
+            }
         }
     }
 }

@@ -295,7 +295,8 @@ impl<N: Node> Driver<N> {
         // A node without durable state need not implement `durable`.
         self.needs_store = !N::DURABILITY.needs_sync() && size_of::<N::Durable>() > 0;
         if const { !N::DURABILITY.needs_sync() } {
-            return self.queue_effects(outbox, time);
+            self.queue_effects(outbox, time);
+            return;
         }
 
         let mut rest = Some(Box::new(outbox));
@@ -304,12 +305,16 @@ impl<N: Node> Driver<N> {
             // Nothing happens between the syncs of one part, so only the last state is stored.
             let mut synced = None;
             for sync in part.syncs.drain(..) {
-                self.sync_timers.extend(sync.timer.map(|timer| (time.now, timer)));
+                if let Some(timer) = sync.timer {
+                    self.sync_timers.push_back((time.now, timer));
+                }
                 synced = Some(sync.state);
             }
 
             self.queue_effects(*part, time);
-            self.actions.extend(synced.map(Action::Store));
+            if let Some(state) = synced {
+                self.actions.push_back(Action::Store(state));
+            }
         }
     }
 

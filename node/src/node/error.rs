@@ -69,9 +69,10 @@ impl Rejection {
     pub fn from_code(code: u64, text: String) -> Rejection {
         // A `Crash` whose text already looks like "error 1001: ..." also needs a prefix, or `code_and_text`
         // would return 1001 for it.
-        let needs_prefix = |known: ErrorCode| known == ErrorCode::Crash && parse_custom_code(&text).is_some();
         match ErrorCode::from_number(code) {
-            Some(known) if !needs_prefix(known) => Rejection { code: known, text },
+            Some(known) if known != ErrorCode::Crash || parse_custom_code(&text).is_none() => {
+                Rejection { code: known, text }
+            }
             Some(_) | None => Rejection { code: ErrorCode::Crash, text: format!("error {code}: {text}") },
         }
     }
@@ -80,14 +81,21 @@ impl Rejection {
     ///
     /// The text may end with data for the judge: the character U+001E and a JSON object, as in RFC 7464.
     pub fn words(&self) -> &str {
-        self.text.rsplit_once("\u{1e}{").map_or(&self.text, |(words, _)| words)
+        match self.text.rsplit_once("\u{1e}{") {
+            Some((words, _data)) => words,
+            None => &self.text,
+        }
     }
 
     /// Returns the code and the words of the error response, as [`from_code`](Rejection::from_code) got them.
     #[doc(hidden)]
     pub fn code_and_text(&self) -> (u64, &str) {
-        let custom = if self.code == ErrorCode::Crash { parse_custom_code(self.words()) } else { None };
-        custom.unwrap_or((self.code.number(), self.words()))
+        if self.code == ErrorCode::Crash
+            && let Some(custom) = parse_custom_code(self.words())
+        {
+            return custom;
+        }
+        (self.code.number(), self.words())
     }
 
     #[doc(hidden)]
@@ -102,7 +110,10 @@ impl Rejection {
 fn parse_custom_code(text: &str) -> Option<(u64, &str)> {
     let (code, text) = text.strip_prefix("error ")?.split_once(": ")?;
     let code = code.parse().ok()?;
-    matches!(ErrorCode::from_number(code), None | Some(ErrorCode::Crash)).then_some((code, text))
+    match ErrorCode::from_number(code) {
+        None | Some(ErrorCode::Crash) => Some((code, text)),
+        Some(_) => None,
+    }
 }
 
 #[cfg(test)]

@@ -86,9 +86,7 @@ impl FileOperation {
 impl fmt::Display for FileOperation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let path = &self.path;
-        let size = self
-            .bytes
-            .map(|bytes| format!("{} byte{}", format_thousands(bytes), if bytes == 1 { "" } else { "s" }));
+        let size = self.bytes.map(format_bytes);
 
         match (self.call, size) {
             (FileCall::Create, _) => write!(f, "creates {path}"),
@@ -112,8 +110,15 @@ impl fmt::Display for FileOperation {
             (FileCall::Unlock, _) => write!(f, "unlocks {path}"),
         }?;
 
-        self.error.as_ref().map_or(Ok(()), |error| write!(f, ", which fails with {error}"))
+        if let Some(error) = &self.error {
+            write!(f, ", which fails with {error}")?;
+        }
+        Ok(())
     }
+}
+
+fn format_bytes(bytes: u64) -> String {
+    if bytes == 1 { "1 byte".to_owned() } else { format!("{} bytes", format_thousands(bytes)) }
 }
 
 /// Replaces numbers and random parts by `*`. Those that follow each other, as in a date or a UUID, become
@@ -127,16 +132,19 @@ fn mask_path(path: &str) -> String {
 
         // The names from Python's tempfile may contain underscores.
         let is_temporary = rest.starts_with("tmp");
-        let is_in_word = |c: char| c.is_ascii_alphanumeric() || (is_temporary && c == '_');
-        let word;
-        (word, rest) = rest.split_at(rest.find(|c| !is_in_word(c)).unwrap_or(rest.len()));
+        let word_end = rest.find(|c: char| !(c.is_ascii_alphanumeric() || (is_temporary && c == '_')));
+        let word = &rest[..word_end.unwrap_or(rest.len())];
+        rest = &rest[word.len()..];
 
         let stem = if is_temporary { "tmp" } else { find_stem(word) };
         if stem.is_empty() && (masked.ends_with("*-") || masked.ends_with("*_")) {
+            // The previous `*` covers this word and its separator, too.
             masked.pop();
         } else {
             masked += stem;
-            masked.extend((stem != word).then_some('*'));
+            if stem != word {
+                masked.push('*');
+            }
         }
     }
     masked + rest

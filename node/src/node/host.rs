@@ -126,8 +126,9 @@ impl HandlerEnv<'_> {
     #[inline]
     pub(crate) fn stream(&mut self) -> Stream {
         let HandlerEnv { me, host_time, rng, .. } = self;
-        let key = rng.run.key_at(*host_time).with(u64::from(me.0) << 32 | u64::from(rng.incarnation));
-        key.with(host_time.as_nanos()).with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()
+        let node_word = u64::from(me.0) << 32 | u64::from(rng.incarnation);
+        let instant_key = rng.run.key_at(*host_time).with(node_word).with(host_time.as_nanos());
+        instant_key.with(rng.source.to_seed_word()).with(rng.earlier.count()).stream()
     }
 }
 
@@ -245,8 +246,8 @@ impl<N: Node> Outbox<N> {
     /// Like [`split_off_blocked`](Outbox::split_off_blocked), but reuses the memory of an empty outbox.
     #[doc(hidden)]
     pub fn move_blocked_to(&mut self, spare: &mut Option<Box<Outbox<N>>>) -> Option<Box<Outbox<N>>> {
-        let is_blocking = |sync: &SyncRequest<N>| sync.timer.is_none();
-        let index = self.syncs.iter().position(is_blocking)?;
+        // A sync without a timer blocks.
+        let index = self.syncs.iter().position(|sync| sync.timer.is_none())?;
         let SyncRequest { effects_before, receivers_before, .. } = self.syncs[index];
 
         let mut blocked = spare.take().unwrap_or_default();

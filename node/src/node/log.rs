@@ -56,8 +56,10 @@ struct LastLines {
 
 impl LastLines {
     fn into_lines(self) -> Vec<LogLine> {
-        let to_mark = |(node, (at, count))| LogLine { at, node, text: describe_left_out(count) };
-        let mut lines: Vec<LogLine> = self.left_out.into_iter().map(to_mark).collect();
+        let mut lines = Vec::new();
+        for (node, (at, count)) in self.left_out {
+            lines.push(LogLine { at, node, text: describe_left_out(count) });
+        }
         lines.sort_by_key(|mark| mark.at);
         lines.extend(self.kept);
         lines
@@ -75,7 +77,8 @@ impl LogQueue {
                 && let Some(oldest) = lines.kept.pop_front()
             {
                 let (last_at, count) = lines.left_out.entry(oldest.node).or_insert((oldest.at, 0));
-                (*last_at, *count) = (oldest.at, *count + 1);
+                *last_at = oldest.at;
+                *count += 1;
             }
 
             lines.kept.push_back(LogLine { at, node, text });

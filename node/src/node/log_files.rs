@@ -11,21 +11,25 @@ const WORDS_OF_LOGS: [&str; 8] = ["access", "app", "debug", "err", "error", "ser
 /// Returns whether the text that a server writes to this path is part of its log. Paths in the data folder
 /// begin with `data/`.
 pub fn is_log_file(path: &str) -> bool {
+    if path.starts_with("/var/log/") {
+        return true;
+    }
+
     let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
-    let has_word = |words: &[&str]| {
-        name.split(|c: char| !c.is_ascii_alphabetic())
-            .any(|word| words.iter().any(|known| word.eq_ignore_ascii_case(known)))
-    };
+    let Some((stem, "log" | "err")) = name.rsplit_once('.') else { return false };
+    if !stem.contains(char::is_alphabetic) || has_word(name, &WORDS_OF_DATA) {
+        return false;
+    }
 
     let is_among_data = path.starts_with("/var/lib/") || folder.split('/').any(|part| part == "data");
     let is_in_log_folder = matches!(folder.rsplit('/').next(), Some("log" | "logs"));
-    match name.rsplit_once('.') {
-        _ if path.starts_with("/var/log/") => true,
-        Some((stem, "log" | "err")) if stem.contains(char::is_alphabetic) && !has_word(&WORDS_OF_DATA) => {
-            !is_among_data || is_in_log_folder || has_word(&WORDS_OF_LOGS)
-        }
-        Some(_) | None => false,
-    }
+    !is_among_data || is_in_log_folder || has_word(name, &WORDS_OF_LOGS)
+}
+
+/// Returns whether the name of a file contains one of these words, in any case.
+fn has_word(name: &str, words: &[&str]) -> bool {
+    name.split(|c: char| !c.is_ascii_alphabetic())
+        .any(|word| words.iter().any(|known| word.eq_ignore_ascii_case(known)))
 }
 
 #[cfg(test)]

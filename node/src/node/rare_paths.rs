@@ -50,6 +50,16 @@ pub struct RarePathUse {
     question_count: u64,
 }
 
+impl RarePathUse {
+    /// Returns the probability of the next yes, which is limited once the path has been taken often.
+    fn current_chance(&self) -> Chance {
+        match Chance::new(MAX_LASTING_CHANCE) {
+            Some(limit) if self.taken_count >= MAX_FORCED_USES => self.chance.min(limit),
+            Some(_) | None => self.chance,
+        }
+    }
+}
+
 #[derive(Clone)]
 struct SwitchState {
     chances: RarePathChances,
@@ -87,17 +97,19 @@ impl RarePathSwitch {
             return false;
         }
 
+        // A handler may ask several times, and each of its questions gets a draw of its own.
         let handler = env.stream().next_word();
-        if std::mem::replace(&mut path.last_handler, handler) != handler {
+        if path.last_handler != handler {
+            path.last_handler = handler;
             path.question_count = 0;
         }
-
         path.question_count += 1;
+
         let key = Key::new(handler, "rare").with(path.name_hash).with(path.question_count);
-        let limit = Chance::new(MAX_LASTING_CHANCE)
-            .filter(|limit| path.taken_count >= MAX_FORCED_USES && *limit < path.chance);
-        let is_taken = key.stream().chance(limit.unwrap_or(path.chance));
-        path.taken_count += u64::from(is_taken);
+        let is_taken = key.stream().chance(path.current_chance());
+        if is_taken {
+            path.taken_count += 1;
+        }
         is_taken
     }
 
@@ -112,9 +124,10 @@ impl SwitchState {
         if self.uses.get(index).is_none_or(|path| path.name != name) {
             let name_hash = stable_hash(name);
             let chance = match &self.chances {
-                RarePathChances::Drawn => Chance::new(
-                    Key::new(self.seed, "paths").with(name_hash).stream().pick_one(&DRAWN_CHANCES),
-                ),
+                RarePathChances::Drawn => {
+                    let mut stream = Key::new(self.seed, "paths").with(name_hash).stream();
+                    Chance::new(stream.pick_one(&DRAWN_CHANCES))
+                }
                 RarePathChances::Listed(chances) => chances.get(name).copied(),
             };
 

@@ -30,7 +30,9 @@ impl SettingsReview {
 
     /// Records the period of a timer that every node repeats. `None` means never.
     pub fn add_period(&mut self, key: &'static str, period: Option<Span>) {
-        self.periods.extend(period.map(|period| (key, period)));
+        if let Some(period) = period {
+            self.periods.push((key, period));
+        }
     }
 
     /// Records that the protocol uses another value than the one written.
@@ -46,7 +48,8 @@ impl SettingsReview {
     /// Records a change if a setting asks for more nodes than there are, not counting `excluded` of them,
     /// such as the node itself. The default is exempt: it is meant for clusters of every size.
     pub fn check_node_count(&mut self, key: &str, count: u32, default: u32, excluded: u32) {
-        let Some(available) = self.nodes.map(|nodes| nodes.saturating_sub(excluded)) else { return };
+        let Some(nodes) = self.nodes else { return };
+        let available = nodes.saturating_sub(excluded);
         if count > available && count != default {
             self.add_change(key, count, available, "the cluster has no more nodes to choose from");
         }

@@ -136,11 +136,11 @@ impl<N: Node> Solo<N> {
     /// If this incarnation of the node has no open request with this number.
     #[track_caller]
     pub fn answer(&mut self, request_id: u64, answer: Result<Answer, Rejection>) -> Vec<EffectOf<N>> {
-        let index = self.open_requests.iter().position(|(id, _)| *id == request_id);
         let open = &self.open_requests;
-        let index = index.unwrap_or_else(|| {
+        let Some(index) = open.iter().position(|(id, _)| *id == request_id) else {
             panic!("the node has no open request {request_id} to a service, but these: {open:?}")
-        });
+        };
+
         let (_, service) = self.open_requests.remove(index);
         self.dispatch_input(Input::Answer(request_id, Box::new(answer)), Source::Service(service))
     }
@@ -150,10 +150,10 @@ impl<N: Node> Solo<N> {
     pub fn elapse(&mut self, span: Span) -> Vec<(N::Timer, Vec<EffectOf<N>>)> {
         let until = self.host.now + span;
         let mut fired = Vec::new();
-        while let Some(i) = self.next_timer_index().filter(|i| self.timers[*i].0 <= until) {
-            let (due, timer) = self.timers.remove(i);
+        while let Some((due, timer)) = self.take_due_timer(until) {
             self.host.now = due;
-            fired.push((timer, self.dispatch_input(Input::Timer(timer), Source::timer(&timer))));
+            let effects = self.dispatch_input(Input::Timer(timer), Source::timer(&timer));
+            fired.push((timer, effects));
         }
         self.host.now = until;
         fired
@@ -177,6 +177,7 @@ impl<N: Node> Solo<N> {
         self.host.incarnation += 1;
         self.timers.clear();
         self.open_requests.clear();
+
         let mut outbox = Outbox::with_log(&self.log);
         let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(Source::Start, 0);
@@ -185,9 +186,10 @@ impl<N: Node> Solo<N> {
         &self.start_effects
     }
 
-    /// Returns the index of the timer that is due first.
-    fn next_timer_index(&self) -> Option<usize> {
-        (0..self.timers.len()).min_by_key(|i| self.timers[*i].0)
+    /// Removes and returns the earliest timer, if it is due by `until`.
+    fn take_due_timer(&mut self, until: Time) -> Option<(Time, N::Timer)> {
+        let (index, (due, _)) = self.timers.iter().enumerate().min_by_key(|(_, (due, _))| *due)?;
+        if *due <= until { Some(self.timers.remove(index)) } else { None }
     }
 
     fn dispatch_input(&mut self, input: InputOf<N>, source: Source) -> Vec<EffectOf<N>> {

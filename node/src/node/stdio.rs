@@ -97,6 +97,11 @@ struct RunningHost {
 }
 
 impl RunningHost {
+    fn new(me: NodeId, names: Vec<String>) -> RunningHost {
+        let ids = names.iter().cloned().zip((0..).map(NodeId)).collect();
+        RunningHost { me, names, ids, calls: BTreeMap::new(), next_call: 0, open_requests: BTreeMap::new() }
+    }
+
     fn name(&self) -> &str {
         &self.names[self.me.index()]
     }
@@ -187,11 +192,15 @@ impl Stdio {
     fn handle_line(&mut self, text: &str, now: Time) {
         let line = match Line::parse(text) {
             Ok(line) => line,
-            Err(error) => return self.skip_line(&format!("not a message: {error}")),
+            Err(error) => {
+                self.skip_line(&format!("not a message: {error}"));
+                return;
+            }
         };
 
-        let caller =
-            Caller { name: line.src.clone().into_owned(), msg_id: line.msg_id.filter(|_| !line.is_reply) };
+        // A reply is never answered, so its `msg_id` is dropped.
+        let msg_id = if line.is_reply { None } else { line.msg_id };
+        let caller = Caller { name: line.src.clone().into_owned(), msg_id };
         let tag = match &line.tag {
             Ok(tag) => tag.as_ref(),
             Err(error) => {
@@ -200,34 +209,41 @@ impl Stdio {
                     InitState::Running(running) => running.name(),
                 };
                 let text = (*error).to_owned();
-                return self.writer.send_error(src, &caller, ErrorCode::MalformedRequest, text);
+                self.writer.send_error(src, &caller, ErrorCode::MalformedRequest, text);
+                return;
             }
         };
 
-        match &mut self.state {
+        match &self.state {
             InitState::Running(_) => self.handle_message(tag, &line, caller, now),
             InitState::Waiting { .. } if tag == "init" && !line.is_reply => {
                 self.handle_init(&line, &caller, now)
             }
-            InitState::Waiting { .. } if text.len() > MAX_QUEUED_BYTES => {
-                self.skip_line("arrived before `init` and is too long to be queued");
-            }
-            InitState::Waiting { lines, bytes } => {
-                let is_request = self.node.is_request(tag, line.body)
-                    || self.extra_requests.is_some_and(|handler| handler.knows(tag));
-                if is_request && !line.is_reply {
-                    let text = "not initialised yet: send `init` first".to_owned();
-                    let code = ErrorCode::TemporarilyUnavailable;
-                    return self.writer.send_error(&line.dest, &caller, code, text);
-                }
+            InitState::Waiting { .. } => self.handle_early_line(text, tag, &line, &caller),
+        }
+    }
 
-                lines.push_back(text.to_owned());
-                *bytes += text.len();
-                while lines.len() > MAX_QUEUED_LINES || *bytes > MAX_QUEUED_BYTES {
-                    *bytes -= lines.pop_front().map_or(0, |oldest| oldest.len());
-                    self.writer.skip("too many lines arrived before `init`: the oldest one was dropped");
-                }
-            }
+    /// Handles a line that arrives before `init`: rejects a request, and queues any other message.
+    fn handle_early_line(&mut self, text: &str, tag: &str, line: &Line<'_>, caller: &Caller) {
+        if text.len() > MAX_QUEUED_BYTES {
+            self.skip_line("arrived before `init` and is too long to be queued");
+            return;
+        }
+
+        let is_request = self.node.is_request(tag, line.body)
+            || self.extra_requests.is_some_and(|handler| handler.knows(tag));
+        if is_request && !line.is_reply {
+            let text = "not initialised yet: send `init` first".to_owned();
+            self.writer.send_error(&line.dest, caller, ErrorCode::TemporarilyUnavailable, text);
+            return;
+        }
+
+        let InitState::Waiting { lines, bytes } = &mut self.state else { return };
+        lines.push_back(text.to_owned());
+        *bytes += text.len();
+        while lines.len() > MAX_QUEUED_LINES || *bytes > MAX_QUEUED_BYTES {
+            *bytes -= lines.pop_front().map_or(0, |oldest| oldest.len());
+            self.writer.skip("too many lines arrived before `init`: the oldest one was dropped");
         }
     }
 
@@ -236,21 +252,19 @@ impl Stdio {
         let (me, names) = match parse_init(line.body, self.node.role_layout()) {
             Ok(cluster) => cluster,
             Err(text) => {
-                return self.writer.send_error(&line.dest, caller, ErrorCode::MalformedRequest, text);
+                self.writer.send_error(&line.dest, caller, ErrorCode::MalformedRequest, text);
+                return;
             }
         };
 
         if let Err(error) = self.node.start(me, &names, self.folder.as_mut(), now) {
-            return self.writer.queue_store(Err(error));
+            self.writer.queue_store(Err(error));
+            return;
         }
 
         self.writer.reply(&names[me.index()], caller, &HostResponse::InitOk);
-        let ids = names.iter().enumerate().map(|(index, name)| (name.clone(), NodeId(index as u32)));
-        let ids = ids.collect();
-        let calls = BTreeMap::new();
-        let open_requests = BTreeMap::new();
-        let running = InitState::Running(RunningHost { me, names, ids, calls, next_call: 0, open_requests });
 
+        let running = InitState::Running(RunningHost::new(me, names));
         if let InitState::Waiting { lines, .. } = std::mem::replace(&mut self.state, running) {
             for text in &lines {
                 self.handle_line(text, now);
@@ -266,22 +280,28 @@ impl Stdio {
         };
 
         if let Some((service, request_id)) = running.answered_request(line) {
-            return match decode::<Reply>(tag, line.body) {
+            match decode::<Reply>(tag, line.body) {
                 Ok(reply) => {
                     running.open_requests.remove(&line.in_reply_to.unwrap_or_default());
                     node.answer(service, request_id, reply.into(), now);
                     self.apply_effects();
                 }
                 Err(error) => writer.skip(&format!("invalid response {tag:?} from {service}: {error}")),
-            };
+            }
+            return;
         }
 
-        let peer = running.ids.get(line.src.as_ref()).copied().filter(|id| *id != running.me);
-        if let Some(peer) = peer {
+        if let Some(&peer) = running.ids.get(line.src.as_ref())
+            && peer != running.me
+        {
             match node.on_message(peer, tag, line.body, now) {
-                Ok(()) => return self.apply_effects(),
+                Ok(()) => {
+                    self.apply_effects();
+                    return;
+                }
                 Err(DecodeError::Malformed(text)) if !line.is_reply && !node.is_request(tag, line.body) => {
-                    return writer.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
+                    writer.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
+                    return;
                 }
                 // Not a message of the protocol. A peer may also send requests, which are handled below.
                 Err(DecodeError::Unknown(_) | DecodeError::Malformed(_)) => {}
@@ -289,7 +309,8 @@ impl Stdio {
         }
 
         if line.is_reply || tag == "error" {
-            return writer.skip(&format!("{tag:?} from {:?} answers no open request", line.src));
+            writer.skip(&format!("{tag:?} from {:?} answers no open request", line.src));
+            return;
         }
 
         match (tag, extra_requests) {
@@ -388,7 +409,7 @@ impl RunningHost {
     /// gave the request.
     fn answered_request(&self, line: &Line<'_>) -> Option<(Service, u64)> {
         let &(service, request_id) = self.open_requests.get(&line.in_reply_to?)?;
-        (line.src == service.name()).then_some((service, request_id))
+        if line.src == service.name() { Some((service, request_id)) } else { None }
     }
 
     /// Returns this node's neighbours from a `topology` request, sorted and without duplicates.
@@ -400,11 +421,17 @@ impl RunningHost {
 
         let me = self.name();
         let names = topology.get(me).ok_or_else(|| format!("the topology does not contain {me}"))?;
-        let id_of = |name: &String| {
-            self.ids.get(name).copied().ok_or_else(|| format!("{name:?} is not one of node_ids"))
-        };
-        let mut neighbours = names.iter().map(id_of).collect::<Result<Vec<NodeId>, String>>()?;
-        neighbours.retain(|node| *node != self.me);
+
+        let mut neighbours = Vec::new();
+        for name in names {
+            let Some(&id) = self.ids.get(name) else {
+                return Err(format!("{name:?} is not one of node_ids"));
+            };
+            if id != self.me {
+                neighbours.push(id);
+            }
+        }
+
         neighbours.sort_unstable();
         neighbours.dedup();
         Ok(neighbours)

@@ -85,7 +85,6 @@ impl<'a> Line<'a> {
 
         let outer: Outer<'a> = serde_json::from_str(require_object(text)?)?;
         let header: BodyHeader<'a> = serde_json::from_str(require_object(outer.body.get())?)?;
-        let parse_id = |raw: &RawValue| raw.get().parse::<u64>().ok().filter(|number| *number < 1 << 63);
         let tag = match header.tag {
             None => Err("the body has no `type`"),
             Some(raw) => serde_json::from_str(raw.get()).map_err(|_| "the body's `type` is not a string"),
@@ -101,6 +100,11 @@ impl<'a> Line<'a> {
             in_reply_to: header.in_reply_to.and_then(parse_id),
         })
     }
+}
+
+/// Parses a `msg_id` or an `in_reply_to`: an integer from 0 to 2^63 - 1.
+fn parse_id(raw: &RawValue) -> Option<u64> {
+    raw.get().parse().ok().filter(|number| *number < 1 << 63)
 }
 
 /// Returns the text if it starts like a JSON object. serde's derived code alone would also accept an array of
@@ -383,15 +387,22 @@ pub struct Envelope<'a> {
 /// Appends a line with its newline. `body` is a flat body: a JSON object with a `type`.
 pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
     let Envelope { src, dest, in_reply_to, msg_id } = envelope;
-    let quote = |text: &str| serde_json::to_string(text).expect("a string can be written as JSON");
     let open_body = body.strip_suffix('}').expect("the body of a message is a JSON object");
-    let reply_to = in_reply_to.map_or(String::new(), |id| format!(", \"in_reply_to\": {id}"));
+    let reply_to = match in_reply_to {
+        Some(id) => format!(", \"in_reply_to\": {id}"),
+        None => String::new(),
+    };
     let src = quote(src);
     let dest = quote(dest);
+
     let text = format!(
         "{{\"src\": {src}, \"dest\": {dest}, \"body\": {open_body}{reply_to}, \"msg_id\": {msg_id}}}}}\n"
     );
     line.extend_from_slice(text.as_bytes());
+}
+
+fn quote(text: &str) -> String {
+    serde_json::to_string(text).expect("a string can be written as JSON")
 }
 
 /// Returns the length in bytes of a message's JSON line, without the newline, and overwrites `body` with the
@@ -400,13 +411,19 @@ pub fn write_line(line: &mut Vec<u8>, envelope: Envelope<'_>, body: &str) {
 pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn Payload) -> u64 {
     /// The fixed part of a line: everything except the node numbers and the body.
     const FRAME: &str = r#"{"src": "n", "dest": "n", "body": , "msg_id": 1}}"#;
+
     body.clear();
     message.write(body);
     if let Some(length) = message.printed_length() {
         return length.into();
     }
-    let digits = |node: NodeId| node.0.checked_ilog10().map_or(1, |log| log as usize + 1);
-    (FRAME.len() + digits(src) + digits(dst) + body.len()) as u64
+
+    (FRAME.len() + count_digits(src) + count_digits(dst) + body.len()) as u64
+}
+
+/// Returns the number of digits in the name of a node.
+fn count_digits(node: NodeId) -> usize {
+    node.0.max(1).ilog10() as usize + 1
 }
 
 #[cfg(test)]

@@ -111,7 +111,8 @@ impl Inbox {
         let message = Message { id: u32::from_le_bytes(*id), size: u32::from_le_bytes(*size) };
 
         // A damaged size must not make the inbox wait for bytes that never come.
-        let has_valid_header = message.draw_content().zip(rest.first_chunk::<4>()?).all(|(a, b)| a == *b);
+        let checksum = rest.first_chunk::<4>()?;
+        let has_valid_header = message.draw_content().take(checksum.len()).eq(*checksum);
         if has_valid_header {
             let bytes = self.0.get(..message.length())?;
             if bytes == message.to_bytes() {

@@ -20,8 +20,10 @@ pub trait Deltas: Clone + Copy + fmt::Debug + PartialEq + Eq + 'static {
 
     /// Returns the error message for an add of `delta`, or `None` if the counter allows that add.
     fn refusal(delta: i64) -> Option<String> {
-        (!Self::allow(delta))
-            .then(|| format!("a {} cannot add {delta}, because it only grows; add 0 or more", Self::NAME))
+        if Self::allow(delta) {
+            return None;
+        }
+        Some(format!("a {} cannot add {delta}, because it only grows; add 0 or more", Self::NAME))
     }
 }
 

@@ -71,16 +71,20 @@ impl Record {
 /// Serializes a state, and checks that it can be read back.
 /// Otherwise a node would acknowledge writes that it loses at its next start.
 pub(crate) fn encode_state<D: Data>(state: &D) -> Result<Box<RawValue>, DataError> {
-    let refuse = |reason| DataError::NotSerializable { type_name: std::any::type_name::<D>(), reason };
+    encode_checked(state)
+        .map_err(|reason| DataError::NotSerializable { type_name: std::any::type_name::<D>(), reason })
+}
+
+/// Does the work of [`encode_state`]. An error is the reason why the state cannot be stored.
+fn encode_checked<D: Data>(state: &D) -> Result<Box<RawValue>, String> {
     let json = to_raw_value(state).map_err(|error| {
-        refuse(format!("{error}; if a map has other keys than strings or numbers, use a list of pairs"))
+        format!("{error}; if a map has other keys than strings or numbers, use a list of pairs")
     })?;
 
-    let parsed: D =
-        decode_state(&json).map_err(|error| refuse(format!("it cannot be read back: {error}")))?;
+    let parsed: D = decode_state(&json).map_err(|error| format!("it cannot be read back: {error}"))?;
     if hash_of(&parsed) != hash_of(state) {
         let advice = "look for #[serde(skip)], and for an `Option` whose content is written as null";
-        return Err(refuse(format!("it is different when it is read back; {advice}")));
+        return Err(format!("it is different when it is read back; {advice}"));
     }
     Ok(json)
 }

@@ -43,7 +43,8 @@ impl<T: Copy + Eq> Timers<T> {
     pub(super) fn set(&mut self, timer: T, delay: Span, time: HandlerTime) {
         self.cancel(timer);
         let deadline = time.deadline(delay);
-        self.0.insert(self.0.partition_point(|(due, _)| *due <= deadline), (deadline, timer));
+        let index = self.0.partition_point(|(due, _)| *due <= deadline);
+        self.0.insert(index, (deadline, timer));
     }
 
     pub(super) fn cancel(&mut self, timer: T) {
@@ -52,11 +53,11 @@ impl<T: Copy + Eq> Timers<T> {
 
     /// Returns when the next timer is due.
     pub(super) fn next_due(&self) -> Option<Time> {
-        Some(self.0.first()?.0)
+        self.0.first().map(|(due, _)| *due)
     }
 
     /// Removes and returns the timer that has been due for the longest time.
     pub(super) fn take_due(&mut self, now: Time) -> Option<(Time, T)> {
-        (self.next_due()? <= now).then(|| self.0.remove(0))
+        if self.next_due()? <= now { Some(self.0.remove(0)) } else { None }
     }
 }

@@ -152,7 +152,9 @@ impl<M: Clone> Connections<M> {
     /// Removes a connection, remembers it as closed, and returns its connection ids.
     fn remove(&mut self, peer: NodeId) -> Option<Ends> {
         let connection = self.peers.remove(&peer)?;
-        self.closed_ids.extend(connection.remote_id.map(|remote_id| (peer, remote_id)));
+        if let Some(remote_id) = connection.remote_id {
+            self.closed_ids.insert(peer, remote_id);
+        }
         Some(connection.ends())
     }
 
@@ -167,29 +169,31 @@ impl<M: Clone> Connections<M> {
         let (Frame::Data { ends, .. } | Frame::Ack { ends, .. } | Frame::Close { ends }) = frame;
         let mut arrivals = Vec::new();
         let is_known = self.peers.get(&from).is_some_and(|connection| connection.accepts(ends));
-        match (&frame, ends.receiver) {
-            (Frame::Close { .. }, _) => {
-                if is_known {
-                    self.remove(from);
-                    arrivals.push(Arrival::Broken);
-                }
-                return arrivals;
+        if matches!(frame, Frame::Close { .. }) {
+            if is_known {
+                self.remove(from);
+                arrivals.push(Arrival::Broken);
             }
-            _ if is_known => {}
-            // The peer opens a new connection, which replaces any existing one.
-            (Frame::Data { .. }, None) if self.closed_ids.get(&from) != Some(&ends.sender) => {
-                if self.remove(from).is_some() {
-                    arrivals.push(Arrival::Broken);
-                }
-                let connection = Connection::new(ctx.rng().next_word(), Some(ends.sender), ctx.now());
-                self.peers.insert(from, connection);
-            }
-            // The frame belongs to a connection that this node no longer has.
-            _ => {
+            return arrivals;
+        }
+
+        if !is_known {
+            let opens_connection = matches!(frame, Frame::Data { .. })
+                && ends.receiver.is_none()
+                && self.closed_ids.get(&from) != Some(&ends.sender);
+            if !opens_connection {
+                // The frame belongs to a connection that this node no longer has.
                 let ends = Ends { sender: ends.receiver.unwrap_or(0), receiver: Some(ends.sender) };
                 ctx.send(from, Frame::Close { ends });
                 return arrivals;
             }
+
+            // The new connection replaces any existing one.
+            if self.remove(from).is_some() {
+                arrivals.push(Arrival::Broken);
+            }
+            let connection = Connection::new(ctx.rng().next_word(), Some(ends.sender), ctx.now());
+            self.peers.insert(from, connection);
         }
 
         let connection = self.peers.get_mut(&from).expect("the connection is known or new");
@@ -219,12 +223,7 @@ impl<M: Clone> Connections<M> {
         let keep_alive_interval = Span::from_nanos(tick.as_nanos() * TICKS_PER_KEEP_ALIVE);
         ctx.set_timer(timer, tick);
 
-        let has_expired = |since: Time| now.since(since) > self.timeout;
-        let is_broken = |connection: &Connection<M>| {
-            has_expired(connection.received_at)
-                || connection.unacked.front().is_some_and(|oldest| has_expired(oldest.first_sent))
-        };
-        let broken = self.peers.iter().filter(|(_, connection)| is_broken(connection));
+        let broken = self.peers.iter().filter(|(_, connection)| connection.has_timed_out(now, self.timeout));
         let broken: Vec<NodeId> = broken.map(|(peer, _)| *peer).collect();
         for peer in &broken {
             self.close(ctx, *peer);
@@ -235,7 +234,8 @@ impl<M: Clone> Connections<M> {
             let first_seq = connection.acked;
             for (number, outgoing) in (first_seq..).zip(&mut connection.unacked) {
                 if now.since(outgoing.last_sent) >= tick {
-                    (outgoing.last_sent, connection.sent_at) = (now, now);
+                    outgoing.last_sent = now;
+                    connection.sent_at = now;
                     ctx.send(*peer, Frame::Data { ends, number, content: outgoing.content.clone() });
                 }
             }
@@ -263,6 +263,12 @@ impl<M> Connection<M> {
             received_at: now,
             sent_at: now,
         }
+    }
+
+    /// Returns whether the peer has been silent, or a message unacknowledged, for longer than `timeout`.
+    fn has_timed_out(&self, now: Time, timeout: Span) -> bool {
+        now.since(self.received_at) > timeout
+            || self.unacked.front().is_some_and(|oldest| now.since(oldest.first_sent) > timeout)
     }
 
     fn ends(&self) -> Ends {

@@ -110,14 +110,21 @@ impl<T: Serialize> Hash for Portable<T> {
 
 /// Hashes JSON regardless of the order of fields and items, which parsing changes for a `HashSet`.
 fn hash_in_any_order(json: &Json) -> u64 {
-    let sum = |hashes: &mut dyn Iterator<Item = u64>| hash_of(&hashes.fold(0, u64::wrapping_add));
+    let mut sum = 0_u64;
     match json {
-        Json::Array(items) => sum(&mut items.iter().map(hash_in_any_order)),
-        Json::Object(fields) => {
-            sum(&mut fields.iter().map(|(key, value)| hash_of(&(key, hash_in_any_order(value)))))
+        Json::Array(items) => {
+            for item in items {
+                sum = sum.wrapping_add(hash_in_any_order(item));
+            }
         }
-        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => hash_of(&json.to_string()),
+        Json::Object(fields) => {
+            for (key, value) in fields {
+                sum = sum.wrapping_add(hash_of(&(key, hash_in_any_order(value))));
+            }
+        }
+        Json::Null | Json::Bool(_) | Json::Number(_) | Json::String(_) => return hash_of(&json.to_string()),
     }
+    hash_of(&sum)
 }
 
 impl<T: Debug + Serialize> Serialize for Portable<T> {

@@ -70,8 +70,11 @@ pub(super) fn take_role(role: &str, files: &mut Files) -> serde_json::Result<Box
     }
 
     let prefix = format!("{role}/");
-    let fields = files.extract_if(.., |name, _| name.starts_with(&prefix));
-    to_raw_value(&fields.map(|(name, file)| (name[prefix.len()..].to_owned(), file)).collect::<Files>())
+    let mut fields = Files::default();
+    for (name, file) in files.extract_if(.., |name, _| name.starts_with(&prefix)) {
+        fields.insert(name[prefix.len()..].to_owned(), file);
+    }
+    to_raw_value(&fields)
 }
 
 impl<A: RoleList, B: RoleList> Serialize for RoleDisks<A, B> {

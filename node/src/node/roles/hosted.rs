@@ -3,12 +3,27 @@
 use super::list::RoleList;
 use crate::base::hash::hash_of;
 use crate::node::library::wrappers::has_inexact_hash;
-use crate::node::{Context, Effect, Node, Outbox, QueuedEffect, SyncRequest};
+use crate::node::{Context, Effect, EffectOf, Node, Outbox, QueuedEffect, SyncRequest};
 
 /// The conversions from the types of a role to those of the outer node.
 pub(super) struct Embedding<R: Node, N: Node> {
     pub(super) timer: fn(R::Timer) -> N::Timer,
     pub(super) durable: fn(R::Durable) -> N::Durable,
+}
+
+impl<R: Node, N: Node<Workload = R::Workload, Message = R::Message>> Embedding<R, N> {
+    /// Returns an effect of the role as one of the outer node.
+    fn convert(&self, effect: EffectOf<R>) -> EffectOf<N> {
+        match effect {
+            Effect::Send(to, message) => Effect::Send(to, message),
+            Effect::Reply(call, response) => Effect::Reply(call, response),
+            Effect::Reject(call, rejection) => Effect::Reject(call, rejection),
+            Effect::SetTimer(timer, delay) => Effect::SetTimer((self.timer)(timer), delay),
+            Effect::CancelTimer(timer) => Effect::CancelTimer((self.timer)(timer)),
+            Effect::Emit(event) => Effect::Emit(event),
+            Effect::Ask(service, question, ask) => Effect::Ask(service, question, ask),
+        }
+    }
 }
 
 /// A running node of a role.
@@ -30,8 +45,9 @@ impl<R: RoleList> Hosted<R> {
     where
         N: Node<Workload = R::Workload, Config = R::Config, Message = R::Message>,
     {
-        let synced_hash =
-            (N::DURABILITY.needs_sync() && !R::DURABILITY.needs_sync()).then(|| hash_of(&durable));
+        let needs_implicit_syncs = N::DURABILITY.needs_sync() && !R::DURABILITY.needs_sync();
+        let synced_hash = if needs_implicit_syncs { Some(hash_of(&durable)) } else { None };
+
         let mut outbox = Outbox::new();
         let node = R::start_role(first_id, durable, &mut ctx.for_role(&mut outbox));
         let mut hosted = Hosted { node, outbox, synced_hash };
@@ -64,7 +80,8 @@ impl<R: RoleList> Hosted<R> {
         if let Some(synced_hash) = &mut self.synced_hash {
             let state = self.node.to_durable();
             let hash = hash_of(&state);
-            if std::mem::replace(synced_hash, hash) != hash || has_inexact_hash(&state) {
+            if hash != *synced_hash || has_inexact_hash(&state) {
+                *synced_hash = hash;
                 outer.push_sync((embedding.durable)(state), None);
             }
         }
@@ -79,21 +96,13 @@ impl<R: RoleList> Hosted<R> {
             });
         }
 
-        let convert = |effect| match effect {
-            Effect::Send(to, message) => Effect::Send(to, message),
-            Effect::Reply(call, response) => Effect::Reply(call, response),
-            Effect::Reject(call, rejection) => Effect::Reject(call, rejection),
-            Effect::SetTimer(timer, delay) => Effect::SetTimer((embedding.timer)(timer), delay),
-            Effect::CancelTimer(timer) => Effect::CancelTimer((embedding.timer)(timer)),
-            Effect::Emit(event) => Effect::Emit(event),
-            Effect::Ask(service, question, ask) => Effect::Ask(service, question, ask),
-        };
-
         outer.receivers.append(&mut self.outbox.receivers);
         outer.effects.extend(self.outbox.effects.drain(..).map(|effect| match effect {
             QueuedEffect::SendToMany(count, message) => QueuedEffect::SendToMany(count, message),
             QueuedEffect::Emit(event) => QueuedEffect::Emit(event),
-            QueuedEffect::Effect(effect) => QueuedEffect::Effect(effect.map(convert)),
+            QueuedEffect::Effect(effect) => {
+                QueuedEffect::Effect(effect.map(|effect| embedding.convert(effect)))
+            }
             QueuedEffect::Stall(stall) => QueuedEffect::Stall(stall),
             QueuedEffect::File(operation) => QueuedEffect::File(operation),
         }));

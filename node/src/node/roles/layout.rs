@@ -111,10 +111,15 @@ impl RoleLayout {
 
     /// Returns the members of each role that has any, in ascending order.
     pub fn split_members(&self, members: &Members) -> Vec<Vec<NodeId>> {
-        let list = |role: &RoleIds| {
-            role.nodes(members.id_count()).filter(|node| members.contains(*node)).collect::<Vec<_>>()
-        };
-        self.0.iter().map(list).filter(|nodes| !nodes.is_empty()).collect()
+        let mut groups = Vec::new();
+        for role in &self.0 {
+            let nodes: Vec<NodeId> =
+                role.nodes(members.id_count()).filter(|node| members.contains(*node)).collect();
+            if !nodes.is_empty() {
+                groups.push(nodes);
+            }
+        }
+        groups
     }
 
     /// Says why these members cannot have these roles, if so.

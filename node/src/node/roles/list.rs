@@ -94,8 +94,14 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
 /// Keeps a node from overwriting what it stored while it had another role.
 fn assert_unused<N: Node>(durable: &N::Durable) {
     let hash_default = || hash_of(&N::Durable::default());
+    if hash_of(durable) == hash_default() {
+        return;
+    }
+
     // The default of a library may contain a random id or the time. An `Opaque` is never stored for real.
-    let is_comparable = || !has_opaque_parts(durable) && hash_default() == hash_default();
-    let is_unused = hash_of(durable) == hash_default() || !is_comparable();
-    assert!(is_unused, "the stored state is that of another role; start the node with its earlier settings");
+    let is_comparable = !has_opaque_parts(durable) && hash_default() == hash_default();
+    assert!(
+        !is_comparable,
+        "the stored state is that of another role; start the node with its earlier settings"
+    );
 }

@@ -5,9 +5,9 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use super::{LONGEST_LINE, Stdio};
+use super::{LONGEST_LINE, Output, Stdio};
 use crate::base::time::{Span, Time};
 use crate::node::data_folder::{DataError, DataFolder};
 use crate::node::wire::NotSerializable;
@@ -78,37 +78,26 @@ pub fn serve(
     // All handlers run on the current thread.
     let reader = std::thread::Builder::new().spawn(move || read_lines(input, &sender));
     reader.map_err(Failure::NoThread)?;
-    #[expect(clippy::disallowed_methods, reason = "this host runs in real time")]
-    let start = Instant::now();
-    let age = host.folder.as_ref().map_or(Span::ZERO, DataFolder::age);
+
+    let clock = Clock::start(host.folder.as_ref().map_or(Span::ZERO, DataFolder::age));
 
     loop {
-        let now = || Time::from_nanos(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX)) + age;
-        let timeout = host.next_timer().map(|due| Duration::from_nanos(due.since(now()).as_nanos()));
-        let event = match timeout {
+        let event = match host.next_timer() {
             None => receiver.recv().map_err(RecvTimeoutError::from),
-            Some(timeout) => receiver.recv_timeout(timeout),
+            Some(due) => receiver.recv_timeout(due.since(clock.now()).into()),
         };
         let is_input_open = !matches!(event, Err(RecvTimeoutError::Disconnected));
 
         match event {
-            Ok(ReaderEvent::Line(line)) => host.line(&line, now()),
+            Ok(ReaderEvent::Line(line)) => host.line(&line, clock.now()),
             Ok(ReaderEvent::TooLong) => host.skip_long_line(),
             Ok(ReaderEvent::Failed(error)) => return Err(error.into()),
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
         }
 
-        host.fire(now());
+        host.fire(clock.now());
         let out = host.take_output();
-        for line in &out.log {
-            // Errors are ignored: stderr may be closed, and there is no other place to report an error.
-            _ = writeln!(log, "rumormill: {line}");
-        }
-
-        for note in &out.notes {
-            _ = log.write_all(format!("{note}\n").as_bytes());
-        }
-
+        write_log(&out, log);
         match store_and_write(&mut host, &out.lines, output) {
             Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
             result => result?,
@@ -120,6 +109,37 @@ pub fn serve(
         if !is_input_open {
             return Ok(());
         }
+    }
+}
+
+/// The real clock of a served node.
+struct Clock {
+    started: Instant,
+    /// The reading at `started`.
+    age: Span,
+}
+
+impl Clock {
+    fn start(age: Span) -> Clock {
+        #[expect(clippy::disallowed_methods, reason = "this host runs in real time")]
+        let started = Instant::now();
+        Clock { started, age }
+    }
+
+    fn now(&self) -> Time {
+        let elapsed_nanos = u64::try_from(self.started.elapsed().as_nanos()).unwrap_or(u64::MAX);
+        Time::from_nanos(elapsed_nanos) + self.age
+    }
+}
+
+/// Writes the host's log and the node's notes.
+/// Errors are ignored: stderr may be closed, and there is no other place to report an error.
+fn write_log(out: &Output, log: &mut dyn Write) {
+    for line in &out.log {
+        _ = writeln!(log, "rumormill: {line}");
+    }
+    for note in &out.notes {
+        _ = log.write_all(format!("{note}\n").as_bytes());
     }
 }
 

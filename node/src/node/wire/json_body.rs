@@ -45,25 +45,27 @@ impl Hash for JsonBody {
 /// Recursively hashes each array element and each non-metadata field of `json` as a `Value`.
 fn hash_parts<H: Hasher>(json: &str, state: &mut H) {
     type RawFieldMap<'a> = indexmap::IndexMap<String, &'a RawValue, BuildWordHasher>;
-    let mut hash_part = |json: &str| {
-        if let Ok(value) = &Value::parse(json) {
-            value.hash(state);
-        }
-        hash_parts(json, state);
-    };
 
     if json.starts_with('[') {
         let items = serde_json::from_str::<Vec<&RawValue>>(json).unwrap_or_default();
         for item in items {
-            hash_part(item.get());
+            hash_with_parts(item.get(), state);
         }
     } else if json.starts_with('{') {
         let fields = serde_json::from_str::<RawFieldMap<'_>>(json).unwrap_or_default();
         let fields = fields.iter().filter(|(key, _)| !METADATA.contains(&key.as_str()));
         for (_, item) in fields {
-            hash_part(item.get());
+            hash_with_parts(item.get(), state);
         }
     }
+}
+
+/// Hashes `json` as a `Value`, and then its parts.
+fn hash_with_parts<H: Hasher>(json: &str, state: &mut H) {
+    if let Ok(value) = Value::parse(json) {
+        value.hash(state);
+    }
+    hash_parts(json, state);
 }
 
 impl Serialize for JsonBody {

@@ -18,7 +18,7 @@ const RAW_PREFIX: &str = "$serde_json::private::";
 pub(super) fn measure(payload: &impl Serialize) -> Option<usize> {
     let mut counter = Counter::default();
     payload.serialize(&mut counter).ok()?;
-    counter.is_flat.then_some(counter.bytes)
+    if counter.is_flat { Some(counter.bytes) } else { None }
 }
 
 #[derive(Default)]
@@ -37,11 +37,13 @@ struct Items<'a> {
     separator: usize,
 }
 
+/// Returns the length of a text in a JSON string, without the quotes.
 #[inline]
 fn measure_escaped(text: &str) -> usize {
     let mut length = text.len();
     for byte in text.bytes() {
         if byte < b' ' || byte == b'"' || byte == b'\\' {
+            // A short escape such as `\n` adds one byte, and one such as `\u001b` adds five.
             length += if matches!(byte, b'"' | b'\\' | b'\n' | b'\r' | b'\t' | 0x08 | 0x0c) { 1 } else { 5 };
         }
     }
@@ -57,7 +59,10 @@ fn measure_variant(name: &str) -> usize {
 #[inline]
 fn count_digits(number: u64) -> usize {
     // Most numbers are small, and the logarithm of a `u16` needs no division.
-    let logarithm = u16::try_from(number).map_or_else(|_| number.ilog10(), |small| small.max(1).ilog10());
+    let logarithm = match u16::try_from(number) {
+        Ok(small) => small.max(1).ilog10(),
+        Err(_) => number.ilog10(),
+    };
     logarithm as usize + 1
 }
 
@@ -100,7 +105,8 @@ impl Write for Counter {
 impl Items<'_> {
     #[inline]
     fn begin_item(&mut self, key_bytes: usize) -> &mut Counter {
-        self.counter.bytes += std::mem::replace(&mut self.separator, ", ".len()) + key_bytes;
+        self.counter.bytes += self.separator + key_bytes;
+        self.separator = ", ".len();
         self.counter
     }
 
@@ -184,7 +190,8 @@ impl<'a> Serializer for &'a mut Counter {
 
     #[inline]
     fn serialize_i64(self, number: i64) -> fmt::Result {
-        self.add(usize::from(number < 0) + count_digits(number.unsigned_abs()))
+        let sign_bytes = usize::from(number < 0);
+        self.add(sign_bytes + count_digits(number.unsigned_abs()))
     }
 
     #[inline]
@@ -286,6 +293,7 @@ impl<'a> Serializer for &'a mut Counter {
         } else if self.is_flat || self.bytes == 0 {
             self.nest("{}".len())
         } else {
+            // The type has been counted, so this is the struct inside the payload's newtype variant.
             Ok(self.begin_flat_fields())
         }
     }

@@ -26,9 +26,10 @@ impl NotSerializable {
     pub(crate) fn of_opaque<T>() -> Option<NotSerializable> {
         let type_path = std::any::type_name::<T>();
         let opaque_path = std::any::type_name::<Opaque<()>>().trim_end_matches("()>");
-        let to_error =
-            || NotSerializable { type_path: type_path.to_owned(), reason: NOT_SERVABLE.to_owned() };
-        type_path.contains(opaque_path).then(to_error)
+        if !type_path.contains(opaque_path) {
+            return None;
+        }
+        Some(NotSerializable { type_path: type_path.to_owned(), reason: NOT_SERVABLE.to_owned() })
     }
 
     /// Returns the error for a message that contains the id of a node outside the cluster.
@@ -48,13 +49,16 @@ impl NotSerializable {
 /// # Errors
 /// If the payload cannot be serialized or parsed, or the result differs.
 pub fn check_round_trip<T: Data>(payload: &T) -> Result<String, NotSerializable> {
-    let parse = |tag: &str, body: &str| {
-        let parsed: T = decode(tag, body)?;
-        Ok((hash_of(&parsed), Box::new(parsed) as Box<dyn fmt::Debug>))
-    };
-    let round_trip = RoundTripCheck { payload, hash: hash_of(payload), parse: &parse };
-    let type_path = || variant_path(std::any::type_name::<T>(), &format!("{payload:?}"));
-    round_trip.check(encoded(payload)).map_err(|reason| NotSerializable { type_path: type_path(), reason })
+    let round_trip = RoundTripCheck { payload, hash: hash_of(payload), parse: &parse_and_hash::<T> };
+    round_trip.check(encoded(payload)).map_err(|reason| {
+        let type_path = variant_path(std::any::type_name::<T>(), &format!("{payload:?}"));
+        NotSerializable { type_path, reason }
+    })
+}
+
+fn parse_and_hash<T: Data>(tag: &str, body: &str) -> Result<(u64, Box<dyn fmt::Debug>), DecodeError> {
+    let parsed: T = decode(tag, body)?;
+    Ok((hash_of(&parsed), Box::new(parsed)))
 }
 
 /// The part of [`check_round_trip`] that is not generic, so that it is compiled once instead of for each
@@ -101,13 +105,19 @@ impl RoundTripCheck<'_> {
             return Err(format!("its type is {tag:?}, which Maelstrom reserves; choose another name"));
         }
 
-        let reason = match (self.parse)(tag, parsed.body) {
-            Ok((hash, _)) if hash == self.hash => return Ok(body),
+        self.check_parsing(tag, parsed.body, &body)?;
+        Ok(body)
+    }
+
+    /// Checks that `received`, which is `body` with the keys of an envelope, parses to an equal payload.
+    fn check_parsing(&self, tag: &str, received: &str, body: &str) -> Result<(), String> {
+        let reason = match (self.parse)(tag, received) {
+            Ok((hash, _)) if hash == self.hash => return Ok(()),
             Ok((_, parsed)) => format!(
                 "{} is serialized as {}, but parsed as {}; is a field skipped, or do its serializer and its deserializer \
                  differ?",
                 abbreviate(&format!("{:?}", self.payload)),
-                abbreviate(&body),
+                abbreviate(body),
                 abbreviate(&format!("{parsed:?}"))
             ),
             Err(error) if error.to_string().contains("unknown field `type`") => {
@@ -115,13 +125,13 @@ impl RoundTripCheck<'_> {
                 return Err(reason.to_owned());
             }
             Err(error) => {
-                format!("it is serialized as {}, which cannot be parsed: {error}", abbreviate(&body))
+                format!("it is serialized as {}, which cannot be parsed: {error}", abbreviate(body))
             }
         };
 
         // If the round trip succeeds without the envelope, a payload field collides with an envelope key such
         // as `msg_id`.
-        let passes_alone = (self.parse)(tag, &body).is_ok_and(|(hash, _)| hash == self.hash);
+        let passes_alone = (self.parse)(tag, body).is_ok_and(|(hash, _)| hash == self.hash);
         Err(if passes_alone { RESERVED_FIELD_HINT.to_owned() } else { reason })
     }
 }

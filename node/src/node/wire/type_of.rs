@@ -6,7 +6,10 @@ use serde::ser::{self, Impossible, Serialize, Serializer};
 
 /// Returns the `type` that the payload has on the wire, or `None` if the payload is not an enum.
 pub fn type_of<T: Serialize + ?Sized>(payload: &T) -> Option<&'static str> {
-    payload.serialize(VariantNameFinder).err()?.0
+    match payload.serialize(VariantNameFinder) {
+        Err(VariantName(name)) => name,
+        Ok(()) => None,
+    }
 }
 
 /// A serializer that aborts at the first call, and returns the variant name through its error type.

@@ -23,8 +23,14 @@ const MAX_ATTEMPTS: usize = 100;
 
 /// Draws a value. The error is that of the last attempt.
 pub(super) fn draw<T: DeserializeOwned>(rng: &mut Stream) -> Result<T> {
-    let mut attempt = || T::deserialize(&mut RandomData { rng, parts_left: MAX_PARTS });
-    (1..MAX_ATTEMPTS).find_map(|_| attempt().ok()).map_or_else(attempt, Ok)
+    let mut attempts = 0;
+    loop {
+        let result = T::deserialize(&mut RandomData { rng, parts_left: MAX_PARTS });
+        attempts += 1;
+        if result.is_ok() || attempts == MAX_ATTEMPTS {
+            return result;
+        }
+    }
 }
 
 struct RandomData<'a> {
