@@ -44,17 +44,20 @@ impl BitRate {
 #[error("`{0}` is no bandwidth; write a number with a unit, such as \"100Mbit/s\" or \"2MB/s\"")]
 pub struct ParseBitRateError(String);
 
+/// Parses a number with a unit.
+/// Returns `None` also for a rate below 1 bit/s, or one near the limit of a `u64`.
+fn parse_rate(text: &str) -> Option<BitRate> {
+    let (number, unit) = split_number_and_unit(text)?;
+    let (_, bits_per_unit) = UNITS.iter().find(|(name, _)| *name == unit)?;
+    let bits = number.parse::<f64>().ok()? * *bits_per_unit as f64;
+    if (1.0..1e18).contains(&bits) { Some(BitRate(bits.round() as u64)) } else { None }
+}
+
 impl FromStr for BitRate {
     type Err = ParseBitRateError;
 
     fn from_str(text: &str) -> Result<BitRate, ParseBitRateError> {
-        let parse = || {
-            let (number, unit) = split_number_and_unit(text)?;
-            let (_, bits_per_unit) = UNITS.iter().find(|(name, _)| *name == unit)?;
-            let bits = number.parse::<f64>().ok()? * *bits_per_unit as f64;
-            (1.0..1e18).contains(&bits).then(|| BitRate(bits.round() as u64))
-        };
-        parse().ok_or_else(|| ParseBitRateError(text.to_owned()))
+        parse_rate(text).ok_or_else(|| ParseBitRateError(text.to_owned()))
     }
 }
 

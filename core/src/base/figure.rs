@@ -213,9 +213,12 @@ impl Times {
         let mut finished = Vec::new();
         let mut unfinished = 0;
         for time in times {
-            unfinished += usize::from(time.is_none());
-            finished.extend(time);
+            match time {
+                Some(span) => finished.push(span),
+                None => unfinished += 1,
+            }
         }
+
         finished.sort_unstable();
         Times { name, finished, unfinished }
     }

@@ -82,7 +82,8 @@ fn list(
 ) -> Vec<String> {
     let mut lines: Vec<String> =
         differences.iter().take(extent.limit(MAX_DIFFERENCES)).map(describe).collect();
-    if let more @ 1.. = differences.len() - lines.len() {
+    let more = differences.len() - lines.len();
+    if more > 0 {
         lines.push(format!("and {}", format_count(more as u64, "more difference")));
     }
     lines
@@ -104,7 +105,8 @@ fn compare<'a>(
         _ if first == second => {}
         (Some(Json::Object(first)), Some(Json::Object(second))) => {
             let dot = if path.is_empty() { "" } else { "." };
-            for key in first.keys().chain(second.keys().filter(|key| !first.contains_key(*key))) {
+            let only_second = second.keys().filter(|key| !first.contains_key(*key));
+            for key in first.keys().chain(only_second) {
                 compare(first.get(key), second.get(key), format!("{path}{dot}{}", printable(key)), found);
             }
         }
@@ -180,23 +182,23 @@ impl Difference<'_> {
         let text = match &self.kind {
             DifferenceKind::Values(first, second) => describe_values(show_both(*first, *second, extent)),
             DifferenceKind::Elements(first, second) => {
-                let sides =
-                    labels.into_iter().zip([first, second]).filter(|(_, elements)| !elements.is_empty());
-                let parts: Vec<String> = sides
-                    .map(|(label, elements)| format!("{label} {}", show_elements(elements, extent)))
-                    .collect();
+                let mut parts = Vec::new();
+                for (label, elements) in labels.into_iter().zip([first, second]) {
+                    if !elements.is_empty() {
+                        parts.push(format!("{label} {}", show_elements(elements, extent)));
+                    }
+                }
                 parts.join("; ")
             }
             DifferenceKind::Order(index, rests) => {
                 let text = format!("the same elements, in another order from index {index} on");
-                let show_rest =
-                    |rest: &[Json]| format!("[{}]", show_elements(&rest.iter().collect::<Vec<_>>(), extent));
                 match extent {
                     Extent::Short => text,
-                    Extent::Whole => format!("{text}: {}", describe_values(rests.map(show_rest))),
+                    Extent::Whole => format!("{text}: {}", describe_values(rests.map(show_whole_list))),
                 }
             }
         };
+
         if self.path.is_empty() {
             text
         } else {
@@ -225,8 +227,14 @@ fn show_both(first: Option<&Json>, second: Option<&Json>, extent: Extent) -> [St
         return texts.map(|text| shorten(&text, extent));
     }
     texts.map(|text| {
-        shorten(&"..".chars().chain(text.chars().skip(common - CONTEXT_CHARS)).collect::<String>(), extent)
+        let rest: String = text.chars().skip(common - CONTEXT_CHARS).collect();
+        shorten(&format!("..{rest}"), extent)
     })
+}
+
+fn show_whole_list(elements: &[Json]) -> String {
+    let elements: Vec<&Json> = elements.iter().collect();
+    format!("[{}]", show_elements(&elements, Extent::Whole))
 }
 
 fn show_elements(elements: &[&Json], extent: Extent) -> String {

@@ -25,8 +25,16 @@ pub fn escape_invisible(text: &str) -> Cow<'_, str> {
     if !text.contains(is_deceptive) {
         return Cow::Borrowed(text);
     }
-    let escape = |c: char| if is_deceptive(c) { format!("\\u{:04x}", u32::from(c)) } else { c.to_string() };
-    Cow::Owned(text.chars().map(escape).collect())
+
+    let mut escaped = String::new();
+    for c in text.chars() {
+        if is_deceptive(c) {
+            escaped += &format!("\\u{:04x}", u32::from(c));
+        } else {
+            escaped.push(c);
+        }
+    }
+    Cow::Owned(escaped)
 }
 
 /// Quotes a field of a CSV file (RFC 4180).
@@ -44,7 +52,8 @@ pub fn csv_field(field: &str) -> String {
 #[cfg(feature = "cli")]
 pub fn capitalized(text: &str) -> String {
     let mut chars = text.chars();
-    chars.next().map_or_else(String::new, |first| first.to_uppercase().collect::<String>() + chars.as_str())
+    let Some(first) = chars.next() else { return String::new() };
+    format!("{}{}", first.to_uppercase(), chars.as_str())
 }
 
 #[doc(hidden)]
@@ -69,20 +78,32 @@ fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'
     let mut lines = Vec::new();
     while !words.is_empty() {
         let width = widths[lines.len().min(1)].max(WIDTH / 4);
-        let fitting = wrap_first_fit(&words[..words.len().min(WIDTH)], &[width as f64])[0].len();
-
-        // Spaces at the start are an empty word, which gets no line of its own.
-        let fitting = if words[0].is_empty() { fitting.max(2).min(words.len()) } else { fitting };
-        let start =
-            |index| words.iter().take(index).map(|word| word.width + word.whitespace.len()).sum::<usize>();
-        let phrase_end = words[..fitting].iter().rposition(|word| word.ends_with([',', ';', ':']));
-        let is_late =
-            |end: &usize| fitting < words.len() && 3 * (start(*end) + words[*end].width) > 2 * width;
-        let (line, rest) = words.split_at(phrase_end.filter(is_late).map_or(fitting, |end| end + 1));
+        let (line, rest) = words.split_at(count_words_of_line(words, width));
         lines.push(line);
         words = rest;
     }
     lines
+}
+
+/// Returns how many of the words go into the next line, which has `width` columns.
+fn count_words_of_line(words: &[Word<'_>], width: usize) -> usize {
+    let candidates = &words[..words.len().min(WIDTH)];
+    let mut fitting = wrap_first_fit(candidates, &[width as f64])[0].len();
+    if words[0].is_empty() {
+        // Spaces at the start are an empty word, which gets no line of its own.
+        fitting = fitting.max(2).min(words.len());
+    }
+    if fitting == words.len() {
+        return fitting;
+    }
+
+    let Some(phrase_end) = words[..fitting].iter().rposition(|word| word.ends_with([',', ';', ':'])) else {
+        return fitting;
+    };
+    let start_column: usize = words[..phrase_end].iter().map(|word| word.width + word.whitespace.len()).sum();
+    let end_column = start_column + words[phrase_end].width;
+    let is_in_last_third = 3 * end_column > 2 * width;
+    if is_in_last_third { phrase_end + 1 } else { fitting }
 }
 
 #[doc(hidden)]
@@ -98,10 +119,12 @@ pub fn shell_word(text: &str) -> String {
     if printable(text) == text && !text.contains("##[") {
         return script_word(text);
     }
+
     // A shell removes the line breaks at the end of a command's output.
     // So these come from IFS, which is a space, a tab and a line break.
     let start = text.trim_end_matches('\n');
-    printf_word(start) + &r#""${IFS#??}""#.repeat(text.len() - start.len())
+    let line_break_count = text.len() - start.len();
+    printf_word(start) + &r#""${IFS#??}""#.repeat(line_break_count)
 }
 
 /// Quotes text as one word of a script that no person reads.
@@ -119,24 +142,33 @@ pub(crate) fn script_word(text: &str) -> String {
 
 /// Returns a word in which `printf` writes the text, because not every shell supports $'...' quoting.
 fn printf_word(text: &str) -> String {
-    let octal = |byte: u8| format!("\\{byte:03o}");
-    let escape = |(offset, c): (usize, char)| match (raw_byte(c), c) {
-        (Some(byte), _) => octal(byte),
-        (None, '%') => "%%".to_owned(),
-        (None, '\\') => r"\\".to_owned(),
-        (None, '\n') => r"\n".to_owned(),
-        (None, '\t') => r"\t".to_owned(),
-        // `printf` would take a leading dash for an option, and an interactive bash may expand `!` between
-        // double quotes.
-        (None, '-') if offset == 0 => octal(b'-'),
-        (None, '[') if text[..offset].ends_with("##") => octal(b'['),
-        (None, c) if matches!(c, '\'' | '!') || c.is_control() || is_deceptive(c) => {
-            c.to_string().bytes().map(octal).collect()
+    let mut escaped = String::new();
+    for (offset, c) in text.char_indices() {
+        match (raw_byte(c), c) {
+            (Some(byte), _) => push_octal(&mut escaped, &[byte]),
+            (None, '%') => escaped += "%%",
+            (None, '\\') => escaped += r"\\",
+            (None, '\n') => escaped += r"\n",
+            (None, '\t') => escaped += r"\t",
+            // `printf` would take a leading dash for an option, and an interactive bash may expand `!`
+            // between double quotes.
+            (None, '-') if offset == 0 => push_octal(&mut escaped, b"-"),
+            (None, '[') if text[..offset].ends_with("##") => push_octal(&mut escaped, b"["),
+            (None, c) if matches!(c, '\'' | '!') || c.is_control() || is_deceptive(c) => {
+                push_octal(&mut escaped, c.to_string().as_bytes());
+            }
+            (None, c) => escaped.push(c),
         }
-        (None, c) => c.to_string(),
-    };
+    }
 
-    format!("\"$(printf '{}')\"", text.char_indices().map(escape).collect::<String>())
+    format!("\"$(printf '{escaped}')\"")
+}
+
+/// Appends the escapes with which `printf` writes these bytes.
+fn push_octal(text: &mut String, bytes: &[u8]) {
+    for byte in bytes {
+        *text += &format!("\\{byte:03o}");
+    }
 }
 
 /// Formats a standard error, such as " +- 1.00e-3".

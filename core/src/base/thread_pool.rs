@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::panic::resume_unwind;
-use std::sync::mpsc::{Receiver, sync_channel};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::Builder;
 
@@ -42,6 +42,7 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
         states.push(Mutex::new(worker));
     }
 
+    // The threads pass around only the slot of a result, so that their code does not depend on `T`.
     let results: Mutex<Vec<Option<Box<T>>>> = Mutex::new(Vec::new());
     let run_into = &|slot: Slot, worker: usize, task| {
         let result = run(&mut lock(&states[worker]), task)?;
@@ -53,6 +54,7 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
     let mut next_task = || {
         let task = tasks.next()?;
         let slot = slots.next()?;
+        // The ring grows during its first round.
         if lock(&results).len() == slot {
             lock(&results).push(None);
         }
@@ -82,11 +84,14 @@ fn run_tasks(next_task: NextTask<'_, '_>, thread_count: usize, deliver: Deliver<
         return;
     }
 
+    // Run the tasks on the calling thread, as worker 0.
     let mut progress = lock(&queue.progress);
-    while let Some(task) = (progress.next_task)()
-        && let Some(result) = task(0)
-        && deliver(result).is_continue()
-    {}
+    while let Some(task) = (progress.next_task)() {
+        let Some(slot) = task(0) else { return };
+        if deliver(slot).is_break() {
+            return;
+        }
+    }
 }
 
 /// Runs the tasks of `queue` in parallel. Returns `None`, and takes no task, if no thread can be spawned.
@@ -100,21 +105,11 @@ fn run_on_threads(
         let mut threads = Vec::new();
         for worker in 0..thread_count {
             let sender = sender.clone();
-            let work = move || {
-                let _guard = CloseOnDrop(queue);
-                while let Some((index, task)) = queue.pop()
-                    && let Some(result) = task(worker)
-                    && sender.send((index, result)).is_ok()
-                {}
-            };
-
-            let Ok(thread) =
-                Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, with_shown_labels(work))
-            else {
-                break;
-            };
-
-            threads.push(thread);
+            let work = with_shown_labels(move || run_worker(queue, worker, &sender));
+            match Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work) {
+                Ok(thread) => threads.push(thread),
+                Err(_) => break,
+            }
         }
 
         drop(sender);
@@ -128,6 +123,17 @@ fn run_on_threads(
         }
         Some(flow)
     })
+}
+
+/// Runs tasks until none is left, a task has no result, or the results are no longer received.
+fn run_worker(queue: &TaskQueue<'_, '_>, worker: usize, results: &SyncSender<(u64, Slot)>) {
+    let _guard = CloseOnDrop(queue);
+    while let Some((index, task)) = queue.pop() {
+        let Some(slot) = task(worker) else { return };
+        if results.send((index, slot)).is_err() {
+            return;
+        }
+    }
 }
 
 /// Delivers results until the workers have ended or `deliver` breaks.

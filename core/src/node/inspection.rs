@@ -78,20 +78,15 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
         }
 
         let _ambient = (self.begin_ambient)();
-        let take = || {
+        let (hash, mut json) = catch_unwind(AssertUnwindSafe(|| {
             let durable = self.node.to_durable();
             let hash = hash_of(&durable);
-            (Some(hash) != known_hash).then(|| (hash, to_json(&durable)))
-        };
-        let (hash, mut json) = catch_unwind(AssertUnwindSafe(take)).ok()??;
+            if Some(hash) == known_hash { None } else { Some((hash, to_json(&durable))) }
+        }))
+        .unwrap_or(None)?;
 
         if N::LIST_ROLES.is_some() {
-            // The state of each role is stored in a list of one element.
-            for state in json.as_object_mut().into_iter().flat_map(|roles| roles.values_mut()) {
-                if let Some([only]) = state.as_array_mut().map(Vec::as_mut_slice) {
-                    *state = only.take();
-                }
-            }
+            unwrap_role_states(&mut json);
         }
         Some((hash, json))
     }
@@ -121,6 +116,16 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
             }
         }
         outputs
+    }
+}
+
+/// Takes the durable state of each role out of the list of one element in which it is stored.
+fn unwrap_role_states(json: &mut Json) {
+    let Json::Object(roles) = json else { return };
+    for state in roles.values_mut() {
+        if let Some([only]) = state.as_array_mut().map(Vec::as_mut_slice) {
+            *state = only.take();
+        }
     }
 }
 
@@ -169,9 +174,10 @@ impl Snapshot {
             snapshot.offered = Arc::new(offered);
         }
 
-        if let Some(durable) = node.to_changed_durable(snapshot.durable.as_ref().map(|durable| durable.0)) {
-            *room = room.saturating_sub(count_values(&durable.1));
-            snapshot.durable = Some(Arc::new(durable));
+        let known_hash = snapshot.durable.as_deref().map(|(hash, _)| *hash);
+        if let Some((hash, durable)) = node.to_changed_durable(known_hash) {
+            *room = room.saturating_sub(count_values(&durable));
+            snapshot.durable = Some(Arc::new((hash, durable)));
         }
         snapshot
     }

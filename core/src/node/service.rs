@@ -56,9 +56,11 @@ impl Services {
         if !service.answers(request) {
             return None;
         }
+
         let Some(key) = key_of(request) else {
+            let timestamp = self.next_timestamp;
             self.next_timestamp += 1;
-            return Some(Ok(Answer::Timestamp(self.next_timestamp - 1)));
+            return Some(Ok(Answer::Timestamp(timestamp)));
         };
 
         match service {
@@ -74,7 +76,8 @@ impl Services {
     /// Returns `None` if the service sends no response to this request.
     pub fn answer(&mut self, service: Service, caller: u32, body: &str, rng: &mut Stream) -> Option<String> {
         let request = parse_request(body)?;
-        Some(Reply::from(&self.ask(service, caller, &request, rng)?).body())
+        let answer = self.ask(service, caller, &request, rng)?;
+        Some(Reply::from(&answer).body())
     }
 }
 

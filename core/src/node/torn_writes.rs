@@ -16,14 +16,17 @@ pub(crate) use crash_states::{CrashStates, MAX_CRASH_STATES};
 /// The synced version has probability 1/2, because losing all unsynced writes reveals the most bugs.
 pub(crate) fn pick_version<'a, T>(versions: &'a [T], stream: &mut Stream) -> &'a T {
     let unsynced_count = versions.len() as u64 - 1;
-    let keeps_unsynced = unsynced_count > 0 && stream.below(2) == 1;
-    &versions[if keeps_unsynced { 1 + stream.below(unsynced_count) as usize } else { 0 }]
+    if unsynced_count == 0 || stream.below(2) == 0 {
+        return &versions[0];
+    }
+    &versions[1 + stream.below(unsynced_count) as usize]
 }
 
 /// Treats each field as a file, and picks its surviving version independently.
 /// Returns the synced state if the mix is not a valid `D`.
 pub(crate) fn mix_files<D: Data>(versions: &[D], stream: &mut Stream) -> D {
-    from_files(&mix_fields(&versions.iter().map(to_files).collect::<Vec<_>>(), stream), &versions[0])
+    let files: Vec<Json> = versions.iter().map(to_files).collect();
+    from_files(&mix_fields(&files, stream), &versions[0])
 }
 
 /// Returns a durable state as JSON, whose fields are the files.
@@ -39,8 +42,11 @@ fn from_files<D: Data>(files: &Json, synced: &D) -> D {
 /// Returns the names of the files of all versions, or `None` if the state is one file because a version is no
 /// object.
 fn field_names(versions: &[Json]) -> Option<BTreeSet<&String>> {
-    let names = versions.iter().filter_map(Json::as_object).flat_map(|object| object.keys());
-    versions.iter().all(Json::is_object).then(|| names.collect())
+    let mut names = BTreeSet::new();
+    for version in versions {
+        names.extend(version.as_object()?.keys());
+    }
+    Some(names)
 }
 
 /// If a file is a list that has only grown since its sync, returns its synced length and its new entries with
@@ -48,20 +54,26 @@ fn field_names(versions: &[Json]) -> Option<BTreeSet<&String>> {
 fn torn_append<'a>(synced: Option<&Json>, new: Option<&'a Json>) -> Option<(usize, &'a [Json])> {
     let synced = synced?.as_array()?;
     let new = new?.as_array()?;
-    (new.len() > synced.len() && new.starts_with(synced)).then_some((synced.len(), new))
+    let has_only_grown = new.len() > synced.len() && new.starts_with(synced);
+    if has_only_grown { Some((synced.len(), new)) } else { None }
 }
 
 /// Builds a JSON object in which each field comes from an independently picked version.
 /// Any other value is treated as one file.
 fn mix_fields(versions: &[Json], stream: &mut Stream) -> Json {
     let Some(names) = field_names(versions) else {
-        return pick_file(&versions.iter().map(Some).collect::<Vec<_>>(), stream).unwrap_or_default();
+        let file_versions: Vec<_> = versions.iter().map(Some).collect();
+        return pick_file(&file_versions, stream).unwrap_or_default();
     };
-    let pick_field = |name: &String| {
+
+    let mut fields = serde_json::Map::new();
+    for name in names {
         let file_versions: Vec<_> = versions.iter().map(|version| version.get(name)).collect();
-        Some((name.clone(), pick_file(&file_versions, stream)?))
-    };
-    Json::Object(names.into_iter().filter_map(pick_field).collect())
+        if let Some(content) = pick_file(&file_versions, stream) {
+            fields.insert(name.clone(), content);
+        }
+    }
+    Json::Object(fields)
 }
 
 /// Picks a version of one file; `None` means that it does not exist.

@@ -38,6 +38,8 @@ pub fn utf8_reader(file: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     let mut prefix = Vec::new();
     reader.by_ref().take(3).read_to_end(&mut prefix)?;
     let (encoding, bom_len) = detect_encoding(&prefix);
+
+    // The bytes that were read beyond the byte-order mark belong to the text.
     let source = Cursor::new(prefix.split_off(bom_len)).chain(reader);
     Ok(match encoding {
         Encoding::Utf8 => Box::new(source),

@@ -31,10 +31,10 @@ impl LwwKv {
         request: &Ask,
         rng: &mut Stream,
     ) -> Result<Answer, Rejection> {
-        let mut pick_replica = || rng.below(REPLICAS as u64) as usize;
-        let from = pick_replica();
-        let to = pick_replica();
-        let replica = pick_replica();
+        let from = rng.below(REPLICAS as u64) as usize;
+        let to = rng.below(REPLICAS as u64) as usize;
+        let replica = rng.below(REPLICAS as u64) as usize;
+
         if from != to {
             let source = self.0[from].clone();
             self.0[to].merge(source);

@@ -29,7 +29,7 @@ impl VersionedMap {
     pub(super) fn get(&self, key: &Value, version: u64) -> Option<&Value> {
         let values = self.keys.get(key)?;
         let end = values.partition_point(|(written_at, _)| *written_at <= version);
-        end.checked_sub(1).map(|last| &values[last].1)
+        values[..end].last().map(|(_, value)| value)
     }
 
     /// Creates the next version of the map, in which `key` has `value`.
@@ -37,10 +37,12 @@ impl VersionedMap {
     pub(super) fn push_version(&mut self, key: &Value, value: Option<Value>) {
         self.newest += 1;
         let Some(value) = value else { return };
+
         let newest = self.newest;
         let oldest = self.oldest();
         let values = self.keys.entry(key.clone()).or_default();
         values.push((newest, value));
+
         // Garbage-collect values that were overwritten at or before the oldest retained version.
         let obsolete = values.partition_point(|(written_at, _)| *written_at <= oldest).saturating_sub(1);
         values.drain(..obsolete);

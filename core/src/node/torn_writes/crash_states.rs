@@ -51,11 +51,24 @@ struct Content {
     torn_len: Option<usize>,
 }
 
+impl Content {
+    /// Returns the entries of this content, if it is a list. `whole` has the file in each version.
+    fn entries<'a>(self, whole: &[Option<&'a Json>]) -> Option<&'a [Json]> {
+        let entries = whole[self.version]?.as_array()?;
+        Some(&entries[..self.torn_len.unwrap_or(entries.len())])
+    }
+}
+
 impl<D: Data> CrashStates<D> {
     pub(crate) fn new(versions: Vec<D>, durability: Durability) -> CrashStates<D> {
         let mut hashes = IndexSet::default();
-        let distinct: Vec<usize> =
-            (0..versions.len()).filter(|index| hashes.insert(hash_of(&versions[*index]))).collect();
+        let mut distinct = Vec::new();
+        for (index, version) in versions.iter().enumerate() {
+            if hashes.insert(hash_of(version)) {
+                distinct.push(index);
+            }
+        }
+
         let states = if durability == Durability::FilesOnSync && distinct.len() > 1 {
             States::Mixed(Mixes::new(distinct.iter().map(|index| to_files(&versions[*index])).collect()))
         } else {
@@ -93,27 +106,7 @@ impl Mixes {
             Some(names) => names.into_iter().map(|name| File::new(Some(name.clone()), &versions)).collect(),
             None => vec![File::new(None, &versions)],
         };
-        let whole = |version: usize| files.iter().map(|file| file.by_version[version]).collect::<Vec<_>>();
-        let oldest = whole(0);
-        let newest = whole(versions.len() - 1);
-        let with_one_other_file = files.iter().enumerate().flat_map(|(index, file)| {
-            let others =
-                (0..file.contents.len()).flat_map(|content| [(&oldest, content), (&newest, content)]);
-            others.filter(move |(pick, content)| pick[index] != *content).map(move |(pick, content)| {
-                let mut pick = pick.clone();
-                pick[index] = content;
-                pick
-            })
-        });
-
-        let all = std::iter::successors(Some(oldest.clone()), |pick| next_pick(pick, &files));
-        let mut picks = IndexSet::default();
-        for pick in (0..versions.len()).map(whole).chain(with_one_other_file).chain(all) {
-            picks.insert(pick);
-            if picks.len() > MAX_STATES {
-                break;
-            }
-        }
+        let picks = list_picks(&files, versions.len());
         Mixes { versions, files, picks }
     }
 
@@ -133,6 +126,47 @@ impl Mixes {
     }
 }
 
+/// Lists combinations until there are more than [`MAX_STATES`]: first the whole versions, then the oldest and
+/// the newest one with a single other file, and then all others.
+fn list_picks(files: &[File], version_count: usize) -> IndexSet<Vec<usize>> {
+    let mut picks = IndexSet::default();
+    for version in 0..version_count {
+        picks.insert(pick_whole(files, version));
+        if picks.len() > MAX_STATES {
+            return picks;
+        }
+    }
+
+    let oldest = pick_whole(files, 0);
+    let newest = pick_whole(files, version_count - 1);
+    for (index, file) in files.iter().enumerate() {
+        for content in 0..file.contents.len() {
+            for whole in [&oldest, &newest] {
+                let mut pick = whole.clone();
+                pick[index] = content;
+                picks.insert(pick);
+                if picks.len() > MAX_STATES {
+                    return picks;
+                }
+            }
+        }
+    }
+
+    let mut pick = oldest;
+    while picks.len() <= MAX_STATES
+        && let Some(next) = next_pick(&pick, files)
+    {
+        picks.insert(next.clone());
+        pick = next;
+    }
+    picks
+}
+
+/// Returns the combination in which all files are of one version.
+fn pick_whole(files: &[File], version: usize) -> Vec<usize> {
+    files.iter().map(|file| file.by_version[version]).collect()
+}
+
 /// Returns the combination after `pick`, counting with one digit for each file.
 fn next_pick(pick: &[usize], files: &[File]) -> Option<Vec<usize>> {
     let index = (0..files.len()).find(|index| pick[*index] + 1 < files[*index].contents.len())?;
@@ -146,39 +180,48 @@ impl File {
     fn new(name: Option<String>, versions: &[Json]) -> File {
         let mut file = File { name, contents: Vec::new(), by_version: Vec::new() };
         let whole: Vec<Option<&Json>> = versions.iter().map(|version| file.read(version)).collect();
-        for version in 0..versions.len() {
-            let known = file.contents.iter().position(|content| whole[content.version] == whole[version]);
-            file.by_version.push(known.unwrap_or(file.contents.len()));
-            if known.is_none() {
-                file.contents.push(Content { version, torn_len: None });
+        file.add_whole_contents(&whole);
+        file.add_torn_contents(&whole);
+        file
+    }
+
+    /// Adds the different contents among `whole`, which has this file in each version.
+    fn add_whole_contents(&mut self, whole: &[Option<&Json>]) {
+        for version in 0..whole.len() {
+            match self.contents.iter().position(|content| whole[content.version] == whole[version]) {
+                Some(index) => self.by_version.push(index),
+                None => {
+                    self.by_version.push(self.contents.len());
+                    self.contents.push(Content { version, torn_len: None });
+                }
             }
         }
+    }
 
-        for version in 1..versions.len() {
+    /// Adds the different prefixes that a torn append can leave.
+    fn add_torn_contents(&mut self, whole: &[Option<&Json>]) {
+        for version in 1..whole.len() {
             let Some((synced_len, entries)) = torn_append(whole[0], whole[version]) else { continue };
             for len in synced_len + 1..entries.len() {
-                if file.contents.len() > MAX_STATES {
-                    return file;
+                if self.contents.len() > MAX_STATES {
+                    return;
                 }
 
-                let is_same = |content: &Content| {
-                    let other = whole[content.version].and_then(Json::as_array);
-                    other.is_some_and(|other| {
-                        other[..content.torn_len.unwrap_or(other.len())] == entries[..len]
-                    })
-                };
-
-                if !file.contents.iter().any(is_same) {
-                    file.contents.push(Content { version, torn_len: Some(len) });
+                let is_known =
+                    self.contents.iter().any(|content| content.entries(whole) == Some(&entries[..len]));
+                if !is_known {
+                    self.contents.push(Content { version, torn_len: Some(len) });
                 }
             }
         }
-        file
     }
 
     /// Returns the content of this file in a version, or `None` if the file does not exist there.
     fn read<'a>(&self, version: &'a Json) -> Option<&'a Json> {
-        self.name.as_ref().map_or(Some(version), |name| version.get(name))
+        match &self.name {
+            Some(name) => version.get(name),
+            None => Some(version),
+        }
     }
 }
 
