@@ -76,18 +76,22 @@ pub fn compile<N: Node<Workload: Workload, Config: JsonSchema>>() -> CompiledPro
 // Without this, every build of the library would compile the simulator for all built-in protocols.
 #[inline]
 pub fn built_in(name: &str) -> CompiledProtocol {
-    struct Search<'a>(&'a str, Option<CompiledProtocol>);
+    struct Search<'a> {
+        name: &'a str,
+        found: Option<CompiledProtocol>,
+    }
+
     impl Registry for Search<'_> {
         fn add<N: Node<Workload: Workload, Config: JsonSchema>>(&mut self, name: &'static str) {
-            if name == self.0 {
-                self.1 = Some(compile::<N>());
+            if name == self.name {
+                self.found = Some(compile::<N>());
             }
         }
     }
 
-    let mut search = Search(name, None);
+    let mut search = Search { name, found: None };
     add_built_ins(&mut search);
-    search.1.unwrap_or_else(|| panic!("{name} is not a built-in protocol"))
+    search.found.unwrap_or_else(|| panic!("{name} is not a built-in protocol"))
 }
 
 /// The schemas of a protocol's settings and of its workload's settings.
@@ -107,8 +111,9 @@ where
 {
     let protocol = N::Config::json_schema(generator);
     let mut workload = <N::Workload as Workload>::Config::json_schema(generator);
-    let keys = workload.get_mut("properties").and_then(|keys| keys.as_object_mut());
-    if let Some(keys) = keys.filter(|_| has_unused_size::<N::Workload>()) {
+    if has_unused_size::<N::Workload>()
+        && let Some(serde_json::Value::Object(keys)) = workload.get_mut("properties")
+    {
         keys.remove("size");
     }
     SettingsSchemas { protocol, workload }

@@ -295,11 +295,16 @@ impl CasPaxos {
         if proposal.is_some() || queue.is_empty() {
             return;
         }
+
         ctx.set_timer(Timer::Leave(key_index as u32), ctx.config().patience);
         let proposal = proposal.insert(Proposal::new(std::mem::take(queue)));
-        let Some((ballot, register)) = last_decided.take() else { return self.start_phase_1(key_index, ctx) };
-        proposal.skip_phase_1(ballot, register);
-        self.start_phase_2(key_index, ctx);
+        match last_decided.take() {
+            Some((ballot, register)) => {
+                proposal.skip_phase_1(ballot, register);
+                self.start_phase_2(key_index, ctx);
+            }
+            None => self.start_phase_1(key_index, ctx),
+        }
     }
 
     /// Repeats the messages of the current proposal.
@@ -316,9 +321,11 @@ impl CasPaxos {
     fn start_phase_1(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index_mut(key_index) else { return };
         let Some(proposal) = &mut state.proposal else { return };
+
         state.round = state.round.max(self.acceptor.promised(key).round).saturating_add(1);
         let ballot = Ballot { round: state.round, node: ctx.me(), life: self.incarnation, step: 0 };
         proposal.start_phase_1(ballot);
+
         if let Ok((accepted, register)) = self.acceptor.promise(key, ballot) {
             proposal.record_promise(ctx.me(), accepted, register);
         }
@@ -332,6 +339,7 @@ impl CasPaxos {
         let Some((key, state)) = self.keys.get_index_mut(key_index) else { return };
         let Some(proposal) = &mut state.proposal else { return };
         let PaxosPhase::Accepting { register, .. } = &proposal.phase else { return };
+
         let vote = self.acceptor.accept(key, proposal.ballot, register);
         if vote.is_ok() {
             proposal.record_acceptance(ctx.me());
@@ -378,7 +386,8 @@ impl CasPaxos {
 
         let mut own_answers = None;
         for batch in batches {
-            let Some(answers) = register.answers(batch.node, batch.id()).map(<[_]>::to_vec) else { continue };
+            let Some(answers) = register.answers(batch.node, batch.id()) else { continue };
+            let answers = answers.to_vec();
             if batch.node == ctx.me() {
                 own_answers = Some((batch.id(), answers));
             } else if ctx.nodes().contains(batch.node) {

@@ -46,8 +46,10 @@ pub struct Tallies(Vec<Tally>);
 impl Tallies {
     /// Returns the totals of a slot, or zeros if the slot is unknown.
     fn get(&self, slot: Slot) -> Tally {
-        let index = self.0.binary_search_by_key(&slot, |tally| tally.slot);
-        index.map_or(Tally { slot, up: 0, down: 0 }, |index| self.0[index])
+        match self.0.binary_search_by_key(&slot, |tally| tally.slot) {
+            Ok(index) => self.0[index],
+            Err(_) => Tally { slot, up: 0, down: 0 },
+        }
     }
 
     /// Merges totals from another node. Returns the new totals of the slot if they changed.
@@ -67,11 +69,14 @@ impl Tallies {
 
     /// Returns the slots that are newer here than in `peer_tallies`.
     fn newer_than(&self, peer_tallies: &Tallies) -> Vec<Tally> {
-        let is_newer = |ours: &&Tally| {
+        let mut newer = Vec::new();
+        for ours in &self.0 {
             let theirs = peer_tallies.get(ours.slot);
-            ours.up > theirs.up || ours.down > theirs.down
-        };
-        self.0.iter().filter(is_newer).copied().collect()
+            if ours.up > theirs.up || ours.down > theirs.down {
+                newer.push(*ours);
+            }
+        }
+        newer
     }
 
     /// Returns the value of the counter: all increments minus all decrements, clamped to 64 bits.

@@ -98,9 +98,10 @@ pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> 
     let mut random_bits = sums.iter().fold(0, |bits, sum| bits ^ sum);
     while fingerprints.len() > MAX_FINGERPRINTS && buckets.len() > 1 {
         let half = buckets.len() / 2;
-        match random_bits % 2 {
-            0 => buckets.truncate(half),
-            _ => _ = buckets.drain(..half),
+        if random_bits % 2 == 0 {
+            buckets.truncate(half);
+        } else {
+            buckets.drain(..half);
         }
         random_bits /= 2;
         fingerprints = seen.fingerprints_in(bucket_count, &buckets);
@@ -116,8 +117,10 @@ fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
     for (offset, (ours, theirs)) in (0..).step_by(64).zip(ours.chunks(64).zip(theirs.chunks(64))) {
         // Build a bit mask of the differences, because a branch for each comparison would often be
         // mispredicted.
-        let bits =
-            ours.iter().zip(theirs).fold(0, |bits, (ours, theirs)| bits << 1 | u64::from(ours != theirs));
+        let mut bits = 0_u64;
+        for (ours, theirs) in ours.iter().zip(theirs) {
+            bits = bits << 1 | u64::from(ours != theirs);
+        }
 
         // Align the mask so that its highest bit stands for the first element of the chunk.
         let mut mask = bits << (64 - ours.len());
@@ -159,7 +162,11 @@ fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair>
         bytes += value.size();
         is_first || bytes < MAX_REPAIR_BYTES
     });
-    (!values.is_empty() || !requested.is_empty()).then_some(Repair { messages: values, want: requested })
+
+    if values.is_empty() && requested.is_empty() {
+        return None;
+    }
+    Some(Repair { messages: values, want: requested })
 }
 
 /// Maximum number of buckets in a digest.

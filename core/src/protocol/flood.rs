@@ -20,7 +20,7 @@
 //!
 //! A node keeps values for retransmission only as long as an acknowledgement is missing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -129,8 +129,9 @@ impl Node for Flood {
     fn start(config: &Config, durable: Durable, ctx: &mut Context<'_, Flood>) -> Flood {
         let me = ctx.me();
         let is_hub = Some(me) == hub(ctx.nodes());
+        let batch = if is_hub { config.hub_batch.unwrap_or(config.batch) } else { config.batch };
         let mut node = Flood {
-            batch: config.hub_batch.filter(|_| is_hub).unwrap_or(config.batch),
+            batch,
             retry: config.retry,
             overlay: config.overlay,
             without: config.without,
@@ -170,25 +171,7 @@ impl Node for Flood {
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Flood>) {
         match message {
-            Message::Tell { messages: values, receipt } => {
-                // Values are normally not sent back to their sender.
-                // But a sender that has lost its disk since sending no longer has them.
-                let is_stale = |receipt: &Receipt| !self.durable.is_current_disk(from, receipt.disk);
-                let doubts_old_disks = self.without != Some(Safeguard::DoubtOldDisks);
-                let sender_has_values = !(doubts_old_disks && receipt.as_ref().is_some_and(is_stale));
-                for received in values {
-                    let value = received.message.clone();
-                    if !self.store_and_queue(received, sender_has_values.then_some(from), ctx) {
-                        ctx.emit(Event::Redundant { value });
-                    }
-                }
-
-                if let Some(Receipt { numbers, .. }) = receipt {
-                    ctx.send(from, Message::Ack { numbers });
-                }
-
-                self.flush_unless_batching(ctx);
-            }
+            Message::Tell { messages: values, receipt } => self.handle_tell(from, values, receipt, ctx),
             Message::Ack { numbers: seqs } => self.handle_ack(from, &seqs, ctx),
             Message::Hello { disk } => self.handle_hello(from, disk, ctx),
             Message::Welcome { disk } => self.handle_welcome(from, disk, ctx),
@@ -239,6 +222,34 @@ impl Flood {
             Overlay::Star if Some(ctx.me()) == hub(ctx.nodes()) => Neighbours::All(ctx.me(), ctx.nodes()),
             Overlay::Star | Overlay::Tree(_) => Neighbours::Listed(&self.overlay_peers),
         }
+    }
+
+    /// Stores and forwards the values of a Tell, and acknowledges it.
+    #[inline]
+    fn handle_tell(
+        &mut self,
+        from: NodeId,
+        values: InlineList<Told>,
+        receipt: Option<Receipt>,
+        ctx: &mut Context<'_, Flood>,
+    ) {
+        // Values are normally not sent back to their sender.
+        // But a sender that has lost its disk since sending no longer has them.
+        let has_lost_disk = self.without != Some(Safeguard::DoubtOldDisks)
+            && receipt.as_ref().is_some_and(|receipt| !self.durable.is_current_disk(from, receipt.disk));
+        let except = if has_lost_disk { None } else { Some(from) };
+        for received in values {
+            let value = received.message.clone();
+            if !self.store_and_queue(received, except, ctx) {
+                ctx.emit(Event::Redundant { value });
+            }
+        }
+
+        if let Some(Receipt { numbers, .. }) = receipt {
+            ctx.send(from, Message::Ack { numbers });
+        }
+
+        self.flush_unless_batching(ctx);
     }
 
     /// Stores a value, and queues it for all neighbours but `except`.
@@ -325,19 +336,21 @@ impl Flood {
     /// If `retry` is set, gives it a sequence number and keeps a copy for retransmission.
     fn send_values(&mut self, peer: NodeId, values: InlineList<Told>, ctx: &mut Context<'_, Flood>) {
         self.tells_sent += 1;
-        let receipt = self.retry.map(|retry| {
-            let seq = self.next_seq;
-            self.next_seq += 1;
-            let in_flight = self.unacked.queue_for(peer);
-            if in_flight.is_empty() {
-                ctx.set_timer(Timer::Retry(peer), retry);
-            }
+        let Some(retry) = self.retry else {
+            ctx.send(peer, Message::Tell { messages: values, receipt: None });
+            return;
+        };
 
-            in_flight.push_back(UnackedMessage { seq, sent_at: ctx.now(), values: values.clone() });
-            Receipt { disk: self.durable.disk.nonce(), numbers: InlineList::one(seq) }
-        });
+        let seq = self.next_seq;
+        self.next_seq += 1;
+        let in_flight = self.unacked.queue_for(peer);
+        if in_flight.is_empty() {
+            ctx.set_timer(Timer::Retry(peer), retry);
+        }
+        in_flight.push_back(UnackedMessage { seq, sent_at: ctx.now(), values: values.clone() });
 
-        ctx.send(peer, Message::Tell { messages: values, receipt });
+        let receipt = Receipt { disk: self.durable.disk.nonce(), numbers: InlineList::one(seq) };
+        ctx.send(peer, Message::Tell { messages: values, receipt: Some(receipt) });
     }
 }
 
@@ -361,37 +374,57 @@ impl Flood {
         let now = ctx.now();
         let disk = self.durable.disk.nonce();
         let min_age = Span::from_nanos(retry.as_nanos() / 2);
-        let mut merged: Vec<(Vec<u64>, Vec<Told>)> = Vec::new();
-        let mut bytes_left = 0;
-
-        // A message with a timestamp in the future was sent before this node's clock was set back.
-        // Repeat it, too.
-        let is_due = |sent_at: Time| sent_at > now || sent_at + min_age <= now;
-        for unacked in in_flight.iter_mut().filter(|unacked| is_due(unacked.sent_at)) {
-            unacked.sent_at = now;
-            let size: usize = unacked.values.iter().map(encoded_size).sum();
-            if size > bytes_left || merged.is_empty() {
-                merged.push((Vec::new(), Vec::new()));
-                bytes_left = MAX_TELL_BYTES;
-            }
-
-            bytes_left = bytes_left.saturating_sub(size);
-            if let Some((seqs, values)) = merged.last_mut() {
-                seqs.push(unacked.seq);
-                values.extend_from_slice(&unacked.values);
-            }
-        }
+        let merged = merge_due_messages(in_flight, min_age, now);
 
         if let Some(earliest) = in_flight.iter().map(|unacked| unacked.sent_at).min() {
             ctx.set_timer(Timer::Retry(peer), (earliest + retry).since(now));
         }
 
-        for (seqs, values) in merged {
+        for MergedMessage { seqs, values } in merged {
             self.tells_sent += 1;
             let receipt = Some(Receipt { disk, numbers: seqs.into() });
             ctx.send(peer, Message::Tell { messages: values.into(), receipt });
         }
     }
+}
+
+/// Several unacknowledged messages that are retransmitted as one.
+#[derive(Default)]
+struct MergedMessage {
+    seqs: Vec<u64>,
+    values: Vec<Told>,
+}
+
+/// Merges the messages that were last sent at least `min_age` ago, and marks them as sent now.
+fn merge_due_messages(
+    in_flight: &mut VecDeque<UnackedMessage>,
+    min_age: Span,
+    now: Time,
+) -> Vec<MergedMessage> {
+    let mut merged: Vec<MergedMessage> = Vec::new();
+    let mut bytes_left = 0;
+    for unacked in in_flight {
+        // A message with a timestamp in the future was sent before this node's clock was set back.
+        // Repeat it, too.
+        let is_due = unacked.sent_at > now || unacked.sent_at + min_age <= now;
+        if !is_due {
+            continue;
+        }
+        unacked.sent_at = now;
+
+        let size: usize = unacked.values.iter().map(encoded_size).sum();
+        if size > bytes_left || merged.is_empty() {
+            merged.push(MergedMessage::default());
+            bytes_left = MAX_TELL_BYTES;
+        }
+
+        bytes_left = bytes_left.saturating_sub(size);
+        if let Some(message) = merged.last_mut() {
+            message.seqs.push(unacked.seq);
+            message.values.extend_from_slice(&unacked.values);
+        }
+    }
+    merged
 }
 
 /// Recovery after a restart.
@@ -404,6 +437,8 @@ impl Flood {
         let nonce = ctx.rng().next_word() >> 11;
         let first_seq = ctx.rng().next_word() >> 12;
         self.next_seq = first_seq;
+
+        // A disk that is blank after the start of the run may replace one that was lost.
         self.durable.disk = match self.durable.disk {
             Disk::Blank if ctx.now() == Time::ZERO => Disk::Complete(nonce),
             Disk::Blank => Disk::Recovering(nonce),
@@ -465,6 +500,7 @@ impl Flood {
     /// `disk` is the nonce of the peer's blank disk.
     fn handle_hello(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         ctx.send(from, Message::Welcome { disk });
+
         let is_duplicate = self.durable.peer_disks.insert(from, disk) == Some(disk);
         let has_values = self.retry.is_some() && !self.durable.values.is_empty();
         let should_refill = has_values && !is_duplicate && self.without != Some(Safeguard::Refill);

@@ -224,7 +224,8 @@ impl GossipSub {
         let config = ctx.config();
         self.cache.entry(id).add_holder(from);
         if self.has_received(id) {
-            return ctx.emit(Event::Redundant { value });
+            ctx.emit(Event::Redundant { value });
+            return;
         }
 
         if config.idontwant.is_some_and(|min_size| ctx.size_of(&value) >= min_size) {
@@ -235,23 +236,25 @@ impl GossipSub {
 
         let arrival = Arrival { value, hops, route };
         if config.validation == Span::ZERO {
-            return self.deliver(arrival, ctx);
+            self.deliver(arrival, ctx);
+        } else {
+            self.cache.entry(id).set_state(State::Validating(arrival));
+            ctx.set_timer(Timer::Validated(id), config.validation);
         }
-
-        self.cache.entry(id).set_state(State::Validating(arrival));
-        ctx.set_timer(Timer::Validated(id), config.validation);
     }
 
     /// Stores a validated value, and forwards it to the peers that may lack it.
     fn deliver(&mut self, Arrival { value, hops, route }: Arrival, ctx: &mut Ctx<'_>) {
         // Before the first heartbeat the mesh may be empty, so fill it now.
-        if !std::mem::replace(&mut self.has_joined, true) {
+        if !self.has_joined {
+            self.has_joined = true;
             self.mesh.maintain(ctx);
         }
 
         let id = fingerprint(&value);
         let entry = self.cache.entry(id);
         entry.set_state(State::Delivered { value: value.clone(), hops });
+
         let mut receivers: Vec<NodeId> = if route == Route::Client && ctx.config().flood_publish {
             ctx.neighbours().iter().collect()
         } else {

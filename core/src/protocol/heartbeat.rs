@@ -65,9 +65,12 @@ impl IntervalModel {
 
 fn deserialize_phi<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Rate>, D::Error> {
     let Some(phi) = Option::<f64>::deserialize(deserializer)? else { return Ok(None) };
-    let error =
-        || de::Error::custom(format!("{phi} is no threshold; write a number from 0.001 to 1000, such as 8"));
-    Rate::new(phi).map(Some).ok_or_else(error)
+    match Rate::new(phi) {
+        Some(threshold) => Ok(Some(threshold)),
+        None => Err(de::Error::custom(format!(
+            "{phi} is no threshold; write a number from 0.001 to 1000, such as 8"
+        ))),
+    }
 }
 
 impl Default for Config {
@@ -140,12 +143,14 @@ impl Node for Heartbeat {
         // block.
         let counter = disk.reserved.saturating_add(1);
         let disk = Disk { reserved: disk.reserved.saturating_add(COUNTERS_PER_WRITE), ..disk };
-        let new_peer = |id| MonitoredPeer {
-            counter: 0,
-            is_member: ctx.nodes().contains(NodeId(id)),
-            arrivals: ArrivalWindow::new(ctx.now()),
-        };
-        let peers = (0..ctx.nodes().id_count()).map(new_peer).collect();
+
+        let peers = (0..ctx.nodes().id_count())
+            .map(|id| MonitoredPeer {
+                counter: 0,
+                is_member: ctx.nodes().contains(NodeId(id)),
+                arrivals: ArrivalWindow::new(ctx.now()),
+            })
+            .collect();
 
         if !disk.has_left {
             ctx.emit(Event::Began { everybody: true });
@@ -184,36 +189,8 @@ impl Node for Heartbeat {
             return;
         }
 
-        let me = ctx.me();
-        let now = ctx.now();
-        for (node, counter) in (0..).map(NodeId).zip(counters).take(self.peers.len()) {
-            if node == me {
-                // If this node has lost its disk, its peers know a higher counter for it.
-                // Continue from there.
-                self.counter = self.counter.max(counter);
-                continue;
-            }
-
-            let peer = &mut self.peers[node.index()];
-            let has_left = reported_left.contains(&node.0) || self.departed.contains(&node.0);
-            if counter > peer.counter && !has_left {
-                peer.counter = counter;
-                peer.arrivals.record(now);
-                if !peer.is_member {
-                    peer.is_member = true;
-                    peer.arrivals = ArrivalWindow::new(now);
-                    ctx.emit(Event::Joined { peer: node });
-                }
-            }
-        }
-
-        for node in reported_left {
-            let Some(peer) = self.peers.get_mut(node as usize) else { continue };
-            if self.departed.insert(node) && peer.is_member {
-                peer.is_member = false;
-                ctx.emit(Event::Removed { peer: NodeId(node) });
-            }
-        }
+        self.merge_counters(counters, &reported_left, ctx);
+        self.remove_departed(reported_left, ctx);
     }
 
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
@@ -228,8 +205,8 @@ impl Node for Heartbeat {
             self.disk.reserved = self.counter.saturating_add(COUNTERS_PER_WRITE);
         }
 
-        for (node, peer) in (0..).map(NodeId).zip(&mut self.peers).filter(|(node, _)| *node != me) {
-            if peer.is_member && peer.arrivals.is_too_late(now, config) {
+        for (node, peer) in (0..).map(NodeId).zip(&mut self.peers) {
+            if node != me && peer.is_member && peer.arrivals.is_too_late(now, config) {
                 peer.is_member = false;
                 ctx.emit(Event::Removed { peer: node });
             }
@@ -270,6 +247,49 @@ impl Heartbeat {
     #[doc(hidden)]
     pub fn wrong_alarms_of_phi(count: u32) -> [f64; 3] {
         arrivals::false_alarm_rates(count)
+    }
+
+    /// Records the heartbeats that are new to this node.
+    /// A removed member whose counter has risen joins again.
+    fn merge_counters(
+        &mut self,
+        counters: Vec<u64>,
+        reported_left: &BTreeSet<u32>,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        let me = ctx.me();
+        let now = ctx.now();
+        for (node, counter) in (0..).map(NodeId).zip(counters).take(self.peers.len()) {
+            if node == me {
+                // If this node has lost its disk, its peers know a higher counter for it.
+                // Continue from there.
+                self.counter = self.counter.max(counter);
+                continue;
+            }
+
+            let peer = &mut self.peers[node.index()];
+            let has_left = reported_left.contains(&node.0) || self.departed.contains(&node.0);
+            if counter > peer.counter && !has_left {
+                peer.counter = counter;
+                peer.arrivals.record(now);
+                if !peer.is_member {
+                    peer.is_member = true;
+                    peer.arrivals = ArrivalWindow::new(now);
+                    ctx.emit(Event::Joined { peer: node });
+                }
+            }
+        }
+    }
+
+    /// Removes the members that have left voluntarily, according to a peer.
+    fn remove_departed(&mut self, reported_left: BTreeSet<u32>, ctx: &mut Context<'_, Self>) {
+        for node in reported_left {
+            let Some(peer) = self.peers.get_mut(node as usize) else { continue };
+            if self.departed.insert(node) && peer.is_member {
+                peer.is_member = false;
+                ctx.emit(Event::Removed { peer: NodeId(node) });
+            }
+        }
     }
 
     fn heartbeat_message(&self, me: NodeId) -> Message {

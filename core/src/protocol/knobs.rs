@@ -55,7 +55,8 @@ pub(super) fn interval_or_never<'de, D: Deserializer<'de>>(deserializer: D) -> R
 
 /// Serializes a delay. [`Span::FOREVER`] is written as null.
 pub(super) fn never_as_null<S: Serializer>(delay: &Span, serializer: S) -> Result<S::Ok, S::Error> {
-    Some(delay).filter(|delay| **delay != Span::FOREVER).serialize(serializer)
+    let delay = if *delay == Span::FOREVER { None } else { Some(delay) };
+    delay.serialize(serializer)
 }
 
 /// Deserializes null as zero, for settings where zero means disabled.

@@ -104,7 +104,8 @@ impl<D: Deltas> Node for KvCounter<D> {
         match request {
             Request::Add { delta } => {
                 if let Some(reason) = D::refusal(delta) {
-                    return ctx.reject(call, ErrorCode::MalformedRequest, reason);
+                    ctx.reject(call, ErrorCode::MalformedRequest, reason);
+                    return;
                 }
                 self.waiting.delta += i128::from(delta);
                 self.waiting.adds.push(call);
@@ -157,9 +158,8 @@ impl<D: Deltas> KvCounter<D> {
 
     /// Sends the compare-and-swap that adds the batch in flight to this node's stored sum.
     fn send_update(&mut self, ctx: &mut Context<'_, Self>) {
-        let to_value = |sum| Value::from_serialize(&sum).expect("numbers are JSON");
-        let from = to_value(self.own_sum);
-        let to = to_value(self.updated_sum());
+        let from = Value::from_serialize(&self.own_sum).expect("numbers are JSON");
+        let to = Value::from_serialize(&self.updated_sum()).expect("numbers are JSON");
         ctx.ask(Service::SeqKv, UPDATE, Ask::Cas { key: sum_key(ctx.me()), from, to, create: true });
     }
 
@@ -242,18 +242,18 @@ fn sum_key(node: NodeId) -> Value {
 
 /// Parses a stored sum. A missing key means that the node has not counted anything yet.
 fn parse_sum(answer: Result<Answer, Rejection>) -> Result<NodeSum, Rejection> {
-    let unexpected = |reply: &dyn std::fmt::Debug| Rejection {
-        code: ErrorCode::Abort,
-        text: format!(
-            "seq-kv answers {reply:?}, which is no share of a counter; does anybody else write there?"
-        ),
-    };
     match answer {
-        Ok(Answer::Value(value)) => value.read().map_err(|_| unexpected(&value)),
-        Ok(other) => Err(unexpected(&other)),
+        Ok(Answer::Value(value)) => value.read().map_err(|_| unexpected_reply(&value)),
+        Ok(other) => Err(unexpected_reply(&other)),
         Err(error) if error.code == ErrorCode::KeyDoesNotExist => Ok(NodeSum::default()),
         Err(error) => Err(error),
     }
+}
+
+fn unexpected_reply(reply: &dyn std::fmt::Debug) -> Rejection {
+    let text =
+        format!("seq-kv answers {reply:?}, which is no share of a counter; does anybody else write there?");
+    Rejection { code: ErrorCode::Abort, text }
 }
 
 /// Rejects requests with the error that the service returned.

@@ -102,14 +102,18 @@ impl Node for Log {
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Log>) {
         let ops = match Log::split_request(&request) {
             Ok(ops) => ops,
-            Err(error) => return ctx.reject(call, ErrorCode::MalformedRequest, format!("a key is {error}")),
+            Err(error) => {
+                ctx.reject(call, ErrorCode::MalformedRequest, format!("a key is {error}"));
+                return;
+            }
         };
 
         let id = self.next_id;
         self.next_id += 1;
         self.requests.insert(id, LogRequest { request, call, ops_left: ops.len() });
         if ops.is_empty() {
-            return self.reply(id, 0, ctx);
+            self.reply(id, 0, ctx);
+            return;
         }
 
         for (key, op) in ops {
@@ -156,17 +160,24 @@ impl Log {
     /// Splits a client request into operations on single logs.
     fn split_request(request: &Request) -> Result<Vec<(Value, LogOp)>, ValueError> {
         let mut ops = Vec::new();
-        let mut add_op = |key: &str, op: LogOp| kv_key(key).map(|key| ops.push((key, op)));
         match request {
-            Request::Send { key, msg } => add_op(key, LogOp::Append(msg.clone())),
-            Request::Poll { offsets } => offsets.keys().try_for_each(|key| add_op(key, LogOp::Read)),
+            Request::Send { key, msg } => ops.push((kv_key(key)?, LogOp::Append(msg.clone()))),
+            Request::Poll { offsets } => {
+                for key in offsets.keys() {
+                    ops.push((kv_key(key)?, LogOp::Read));
+                }
+            }
             Request::CommitOffsets { offsets } => {
-                offsets.iter().try_for_each(|(key, offset)| add_op(key, LogOp::Commit(*offset)))
+                for (key, offset) in offsets {
+                    ops.push((kv_key(key)?, LogOp::Commit(*offset)));
+                }
             }
             Request::ListCommittedOffsets { keys } => {
-                keys.iter().try_for_each(|key| add_op(key, LogOp::Read))
+                for key in keys {
+                    ops.push((kv_key(key)?, LogOp::Read));
+                }
             }
-        }?;
+        }
         Ok(ops)
     }
 
@@ -195,7 +206,8 @@ impl Log {
             Ask::Cas { key: key.clone(), from, to, create: topic.stored.is_none() }
         } else {
             // The log is too long for a value, or a message in it is nested too deeply.
-            return self.reject_writes(index, ctx);
+            self.reject_writes(index, ctx);
+            return;
         };
 
         ctx.ask(Service::LinKv, index as u64, kv_request);
@@ -216,14 +228,15 @@ impl Log {
     fn reply(&mut self, id: u64, offset: i64, ctx: &mut Context<'_, Log>) {
         let LogRequest { request, call, .. } =
             self.requests.swap_remove(&id).expect("each client request is answered only once");
-        let find_log = |key: &str| Some(&self.topics.get(&kv_key(key).ok()?)?.log);
+
         let response = match request {
             Request::Send { .. } => Response::SendOk { offset },
             Request::Poll { offsets } => {
                 let mut msgs = BTreeMap::new();
                 for (key, first_offset) in offsets {
-                    let entries = find_log(&key).map(|log| log.entries_from(first_offset));
-                    if let Some(entries) = entries.filter(|entries| !entries.is_empty()) {
+                    let Some(log) = self.find_log(&key) else { continue };
+                    let entries = log.entries_from(first_offset);
+                    if !entries.is_empty() {
                         msgs.insert(key, entries);
                     }
                 }
@@ -233,7 +246,7 @@ impl Log {
             Request::ListCommittedOffsets { keys } => {
                 let mut offsets = BTreeMap::new();
                 for key in keys {
-                    if let Some(committed) = find_log(&key).and_then(|log| log.committed) {
+                    if let Some(committed) = self.find_log(&key).and_then(|log| log.committed) {
                         offsets.insert(key, committed);
                     }
                 }
@@ -242,6 +255,12 @@ impl Log {
         };
 
         ctx.reply(call, response);
+    }
+
+    /// Returns this node's copy of the log of a key.
+    fn find_log(&self, key: &str) -> Option<&StoredLog> {
+        let topic = self.topics.get(&kv_key(key).ok()?)?;
+        Some(&topic.log)
     }
 }
 
@@ -262,7 +281,8 @@ impl Topic {
                 self.stored = Some(value);
             }
             (LogKvRequest::Read, Err(Rejection { code: ErrorCode::KeyDoesNotExist, .. })) => {
-                (self.log, self.stored) = (StoredLog::default(), None);
+                self.log = StoredLog::default();
+                self.stored = None;
             }
             // Another node changed the log first, or the outcome is unknown. Read the log again.
             _ => {

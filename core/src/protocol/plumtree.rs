@@ -127,8 +127,15 @@ impl Node for Plumtree {
     type Durable = ValueSet;
 
     fn start(config: &Config, seen: ValueSet, ctx: &mut Context<'_, Self>) -> Self {
-        let (eager, lazy, missing, view, repaired_early) = Default::default();
-        let mut node = Plumtree { seen, eager, lazy, missing, view, repaired_early };
+        let mut node = Plumtree {
+            seen,
+            eager: BTreeSet::new(),
+            lazy: BTreeSet::new(),
+            missing: IndexMap::default(),
+            view: PartialView::default(),
+            repaired_early: IndexSet::default(),
+        };
+
         set_timer_with_jitter(Timer::AntiEntropy, config.anti_entropy, ctx);
         match &config.hyparview {
             Some(views) => {
@@ -165,18 +172,7 @@ impl Node for Plumtree {
         self.view.record_contact(from, ctx.now());
         match message {
             Message::Gossip { message, hops } => self.handle_gossip(from, message, hops, ctx),
-            Message::IHave { print: hash, hops } => {
-                if !self.seen.values_with_fingerprints(&[hash]).is_empty() {
-                    return;
-                }
-
-                let announcers = self.missing.entry(hash).or_default();
-                if announcers.is_empty() {
-                    ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
-                }
-
-                announcers.push_back((from, hops));
-            }
+            Message::IHave { print: hash, hops } => self.handle_announcement(from, hash, hops, ctx),
             Message::Graft { print: hash, hops } => {
                 self.make_eager(from);
                 for message in self.seen.values_with_fingerprints(&[hash]) {
@@ -196,16 +192,7 @@ impl Node for Plumtree {
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
-            Timer::Missing(hash) => {
-                let Some(announcers) = self.missing.get_mut(&hash) else { return };
-                if let Some((announcer, hops)) = announcers.pop_front() {
-                    self.make_eager(announcer);
-                    ctx.send(announcer, Message::Graft { print: hash, hops });
-                    ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
-                } else {
-                    self.missing.swap_remove(&hash);
-                }
-            }
+            Timer::Missing(hash) => self.graft_next_announcer(hash, ctx),
             Timer::AntiEntropy => {
                 let digest = Message::Compare { step: Step::start(&mut self.seen) };
                 start_exchange(digest, timer, ctx.config().anti_entropy, ctx);
@@ -254,6 +241,32 @@ impl Plumtree {
             self.make_lazy(from);
             ctx.send(from, Message::Prune);
         }
+    }
+
+    /// Records the announcement of a missing value. The first announcement starts the wait for it.
+    fn handle_announcement(&mut self, from: NodeId, hash: u64, hops: u32, ctx: &mut Context<'_, Self>) {
+        if !self.seen.values_with_fingerprints(&[hash]).is_empty() {
+            return;
+        }
+
+        let announcers = self.missing.entry(hash).or_default();
+        if announcers.is_empty() {
+            ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
+        }
+        announcers.push_back((from, hops));
+    }
+
+    /// Requests an overdue value from the next node that has announced it, or gives up if none is left.
+    fn graft_next_announcer(&mut self, hash: u64, ctx: &mut Context<'_, Self>) {
+        let Some(announcers) = self.missing.get_mut(&hash) else { return };
+        let Some((announcer, hops)) = announcers.pop_front() else {
+            self.missing.swap_remove(&hash);
+            return;
+        };
+
+        self.make_eager(announcer);
+        ctx.send(announcer, Message::Graft { print: hash, hops });
+        ctx.set_timer(Timer::Missing(hash), ctx.config().graft_after);
     }
 
     /// Handles one step of an anti-entropy exchange. Values that arrive this way are not forwarded.

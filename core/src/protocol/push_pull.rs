@@ -212,9 +212,15 @@ impl PushPull {
     }
 
     fn rumours_to_send(&self) -> Vec<Rumour> {
-        let to_wire =
-            |HotRumour { value, level, hops, .. }| Rumour { value, level, hops: hops.saturating_add(1) };
-        self.hot_rumours.values().cloned().map(to_wire).collect()
+        let mut rumours = Vec::with_capacity(self.hot_rumours.len());
+        for hot in self.hot_rumours.values() {
+            rumours.push(Rumour {
+                value: hot.value.clone(),
+                level: hot.level,
+                hops: hot.hops.saturating_add(1),
+            });
+        }
+        rumours
     }
 
     /// Stores a peer's new rumours, and counts each known one as a vote on its level.

@@ -190,10 +190,12 @@ impl<S: Store> Node for Logger<S> {
         let job = Job { node: ctx.me(), life: self.incarnation, number: self.next_seq, txn };
 
         // The transaction must fit into an entry of any leader, also of the one with the longest name.
-        if let Err(error) = (TxnLogEntry { leader: NodeId(u32::MAX), jobs: vec![job.clone()] }).to_value() {
+        let entry = TxnLogEntry { leader: NodeId(u32::MAX), jobs: vec![job.clone()] };
+        if let Err(error) = entry.to_value() {
             let text =
                 format!("the transaction does not fit into an entry of the log, which would be {error}");
-            return ctx.reject(call, ErrorCode::MalformedRequest, text);
+            ctx.reject(call, ErrorCode::MalformedRequest, text);
+            return;
         }
 
         self.calls.insert(self.next_seq, (call, job.clone()));
@@ -231,7 +233,8 @@ impl<S: Store> Node for Logger<S> {
             if !self.waiting.contains(job) {
                 self.waiting.push(job.clone());
             }
-            (self.leader, self.conflicts) = (None, self.conflicts.max(1));
+            self.leader = None;
+            self.conflicts = self.conflicts.max(1);
         }
         self.append_waiting(ctx);
     }
@@ -277,14 +280,17 @@ impl<S: Store> Logger<S> {
         if !matches!(self.in_flight, LogAccess::Idle) {
             return;
         }
-        match (self.remote_leader(ctx), self.conflicts) {
-            _ if self.waiting.is_empty() => self.conflicts = 0,
-            (Some(leader), 1) => {
-                let jobs = std::mem::take(&mut self.waiting);
-                self.forward_to_leader(leader, jobs, ctx);
-                self.conflicts = 0;
-            }
-            _ => self.try_append(ctx),
+
+        if self.waiting.is_empty() {
+            self.conflicts = 0;
+        } else if self.conflicts == 1
+            && let Some(leader) = self.remote_leader(ctx)
+        {
+            let jobs = std::mem::take(&mut self.waiting);
+            self.forward_to_leader(leader, jobs, ctx);
+            self.conflicts = 0;
+        } else {
+            self.try_append(ctx);
         }
     }
 
@@ -306,18 +312,34 @@ impl<S: Store> Logger<S> {
     /// A node that keeps losing this race avoids starvation by writing `gap` entries beyond the end.
     /// The gap doubles with each conflict.
     fn try_append(&mut self, ctx: &mut Context<'_, Self>) {
+        // A node that keeps losing the race at the end of the log writes further and further beyond it.
         let gap = match self.conflicts.checked_sub(MAX_CONFLICTS_AT_END + 1) {
             Some(doublings) => 1 << doublings.min(MAX_GAP_DOUBLINGS),
             None => 0,
         };
 
         // Appending at the end makes this node the leader. An entry beyond the end keeps the current leader.
-        let leader = self.leader.filter(|_| gap > 0).unwrap_or(ctx.me());
+        let leader = match self.leader {
+            Some(leader) if gap > 0 => leader,
+            Some(_) | None => ctx.me(),
+        };
+        let (entry, to) = self.build_entry(leader);
+
+        let index = self.next_index + gap;
+        let key = Value::from(index as i64);
+        let from = Value::parse("null").expect("null is a value");
+        ctx.ask(Service::LinKv, index, Ask::Cas { key, from, to, create: true });
+        self.in_flight = LogAccess::Write(entry);
+    }
+
+    /// Returns an entry with the first waiting transactions, and its value.
+    /// The transactions are halved until the entry fits into a value.
+    fn build_entry(&mut self, leader: NodeId) -> (TxnLogEntry<S>, Value) {
         let jobs = self.waiting.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect();
         let mut entry = TxnLogEntry { leader, jobs };
-        let to = loop {
+        loop {
             if let Ok(value) = entry.to_value() {
-                break value;
+                return (entry, value);
             }
 
             // Only a faulty peer forwards a transaction that does not fit alone.
@@ -325,15 +347,8 @@ impl<S: Store> Logger<S> {
             if entry.jobs.len() == 1 {
                 self.waiting.remove(0);
             }
-
             entry.jobs.truncate(entry.jobs.len() / 2);
-        };
-
-        let index = self.next_index + gap;
-        let key = Value::from(index as i64);
-        let from = Value::parse("null").expect("null is a value");
-        ctx.ask(Service::LinKv, index, Ask::Cas { key, from, to, create: true });
-        self.in_flight = LogAccess::Write(entry);
+        }
     }
 
     /// Requests the next `batch_size` log entries from lin-kv, in parallel.

@@ -49,13 +49,19 @@ pub(super) type Vote<T> = Result<T, Ballot>;
 impl Acceptor {
     /// Returns the state for a key, and creates it if the key is new.
     fn slot(&mut self, key: &Value) -> &mut AcceptorSlot {
-        let index = self.0.binary_search_by(|slot| slot.key.cmp(key)).unwrap_or_else(|index| {
-            let promised = Ballot::NONE;
-            let accepted = Ballot::NONE;
-            let slot = AcceptorSlot { key: key.clone(), promised, accepted, register: Register::default() };
-            self.0.insert(index, slot);
-            index
-        });
+        let index = match self.0.binary_search_by(|slot| slot.key.cmp(key)) {
+            Ok(index) => index,
+            Err(index) => {
+                let slot = AcceptorSlot {
+                    key: key.clone(),
+                    promised: Ballot::NONE,
+                    accepted: Ballot::NONE,
+                    register: Register::default(),
+                };
+                self.0.insert(index, slot);
+                index
+            }
+        };
         &mut self.0[index]
     }
 
@@ -81,7 +87,10 @@ impl Acceptor {
         if slot.promised > ballot {
             return Err(slot.promised);
         }
-        (slot.promised, slot.accepted, slot.register) = (ballot, ballot, register.clone());
+
+        slot.promised = ballot;
+        slot.accepted = ballot;
+        slot.register = register.clone();
         Ok(())
     }
 }

@@ -50,13 +50,15 @@ impl CasPaxos {
         let Some((batch, _)) = &state.client_requests.in_flight else { return };
         let batch = batch.clone();
         let leader = choose_leader(key, state.client_requests.leader_timeouts, ctx);
+
         let timeout_nanos = ctx.config().retry.as_nanos().saturating_mul(LEADER_TIMEOUT_IN_RETRIES);
         ctx.set_timer(Timer::Submit(key_index as u32), Span::from_nanos(timeout_nanos));
-        if leader == ctx.me() {
-            return self.enqueue(key_index, batch, ctx);
-        }
 
-        ctx.send(leader, Message::Submit(Box::new(Submitted { key: key.clone(), batch })));
+        if leader == ctx.me() {
+            self.enqueue(key_index, batch, ctx);
+        } else {
+            ctx.send(leader, Message::Submit(Box::new(Submitted { key: key.clone(), batch })));
+        }
     }
 
     /// Submits the batch to the next leader, because the current one has not answered.
@@ -100,9 +102,10 @@ impl CasPaxos {
     /// Rejects the requests of the batch in flight with a timeout, and submits the next batch.
     pub(super) fn time_out_requests(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         ctx.cancel_timer(Timer::Submit(key_index as u32));
-        let calls = self.keys[key_index].client_requests.in_flight.take().map(|(_, calls)| calls);
-        for call in calls.into_iter().flatten() {
-            ctx.reject(call, ErrorCode::Timeout, "no majority answered in time; it may have happened");
+        if let Some((_, calls)) = self.keys[key_index].client_requests.in_flight.take() {
+            for call in calls {
+                ctx.reject(call, ErrorCode::Timeout, "no majority answered in time; it may have happened");
+            }
         }
         self.submit_waiting(key_index, ctx);
     }

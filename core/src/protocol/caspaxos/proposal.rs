@@ -44,7 +44,8 @@ impl Proposal {
 
     pub(super) fn start_phase_1(&mut self, ballot: Ballot) {
         let newest = (Ballot::NONE, Register::default());
-        (self.ballot, self.phase) = (ballot, PaxosPhase::Preparing { promised: BTreeSet::new(), newest });
+        self.ballot = ballot;
+        self.phase = PaxosPhase::Preparing { promised: BTreeSet::new(), newest };
         self.refused.clear();
     }
 
@@ -105,6 +106,7 @@ impl Proposal {
         if self.refused.len() <= max_refusals || matches!(self.phase, PaxosPhase::Defeated) {
             return None;
         }
+
         self.phase = PaxosPhase::Defeated;
         self.defeats += 1;
         let base_backoff = retry.as_nanos() / 4;

@@ -122,8 +122,11 @@ impl Register {
     /// Returns the stored answers to a batch of `node`, or `None` unless it is the last batch served for that
     /// incarnation of the node.
     pub(super) fn answers(&self, node: NodeId, BatchId { incarnation, seq }: BatchId) -> Option<&[Answer]> {
-        let is_match = |last: &&Served| (last.node, last.life, last.number) == (node, incarnation, seq);
-        self.served.iter().find(is_match).map(|served| &served.answers[..])
+        let served = self
+            .served
+            .iter()
+            .find(|last| last.node == node && last.life == incarnation && last.number == seq)?;
+        Some(&served.answers)
     }
 }
 

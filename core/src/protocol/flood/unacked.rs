@@ -30,10 +30,13 @@ impl UnackedMessages {
 
     /// Returns the unacknowledged messages to this neighbour.
     pub(super) fn queue_for(&mut self, peer: NodeId) -> &mut VecDeque<UnackedMessage> {
-        let index = self.0.binary_search_by_key(&peer, |(id, _)| *id).unwrap_or_else(|index| {
-            self.0.insert(index, (peer, VecDeque::new()));
-            index
-        });
+        let index = match self.0.binary_search_by_key(&peer, |(id, _)| *id) {
+            Ok(index) => index,
+            Err(index) => {
+                self.0.insert(index, (peer, VecDeque::new()));
+                index
+            }
+        };
         &mut self.0[index].1
     }
 
@@ -56,8 +59,10 @@ impl UnackedMessages {
 
     /// Removes all messages to the neighbour. Returns `false` if there were none.
     pub(super) fn forget(&mut self, peer: NodeId) -> bool {
-        let queue = self.0.iter_mut().find(|(id, queue)| *id == peer && !queue.is_empty());
-        queue.map(|(_, queue)| queue.clear()).is_some()
+        let Some((_, queue)) = self.0.iter_mut().find(|(id, _)| *id == peer) else { return false };
+        let had_messages = !queue.is_empty();
+        queue.clear();
+        had_messages
     }
 
     /// Removes all messages to the neighbours for which `keep` returns `false`.

@@ -51,8 +51,13 @@ impl Cache {
 
     /// Returns the ids of the values that were delivered within the last `windows` heartbeats.
     pub(super) fn recent_ids(&self, windows: u32) -> Vec<u64> {
-        let is_recent = |entry: &Entry| matches!(entry.state, State::Delivered { .. }) && entry.age < windows;
-        self.entries.iter().filter(|(_, entry)| is_recent(entry)).map(|(id, _)| *id).collect()
+        let mut ids = Vec::new();
+        for (id, entry) in &self.entries {
+            if matches!(entry.state, State::Delivered { .. }) && entry.age < windows {
+                ids.push(*id);
+            }
+        }
+        ids
     }
 
     /// Returns a requested value with its hop count, and records the answer.
@@ -81,7 +86,8 @@ impl Cache {
 
 impl Entry {
     pub(super) fn set_state(&mut self, state: State) {
-        (self.state, self.age) = (state, 0);
+        self.state = state;
+        self.age = 0;
     }
 
     pub(super) fn add_holder(&mut self, peer: NodeId) {

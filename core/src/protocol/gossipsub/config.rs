@@ -109,10 +109,14 @@ impl Config {
             ));
         }
 
-        let alive = self.alive.filter(|alive| alive <= heartbeat)?;
-        Some(format!(
-            "`alive` is {alive}, so live neighbours would be removed; write more than `heartbeat`, {heartbeat}"
-        ))
+        if let Some(alive) = self.alive
+            && alive <= *heartbeat
+        {
+            return Some(format!(
+                "`alive` is {alive}, so live neighbours would be removed; write more than `heartbeat`, {heartbeat}"
+            ));
+        }
+        None
     }
 }
 
@@ -121,7 +125,10 @@ impl<'de> Deserialize<'de> for Config {
     /// This is no recursion: `remote = "Self"` turns the derived code into an inherent function.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Config, D::Error> {
         let config = Config::deserialize(deserializer)?;
-        config.validation_error().map_or(Ok(config), |text| Err(de::Error::custom(text)))
+        match config.validation_error() {
+            Some(text) => Err(de::Error::custom(text)),
+            None => Ok(config),
+        }
     }
 }
 

@@ -50,14 +50,15 @@ impl Mesh {
     pub(super) fn on_graft(&mut self, from: NodeId, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         if self.contains(from) {
-            return self.confirm(from, now);
+            self.confirm(from, now);
+            return;
         }
 
-        let is_pruned = |backoff: &Backoff| {
-            backoff.peer == from && backoff.until > now && backoff.reason == Removal::Pruned
-        };
-
-        if self.backoffs.iter().any(is_pruned) || self.members.len() >= ctx.config().d_high as usize {
+        let is_pruned = self
+            .backoffs
+            .iter()
+            .any(|backoff| backoff.peer == from && backoff.until > now && backoff.reason == Removal::Pruned);
+        if is_pruned || self.members.len() >= ctx.config().d_high as usize {
             self.prune(from, ctx);
         } else {
             self.members.push(Member { id: from, confirmed_at: now });
@@ -86,21 +87,17 @@ impl Mesh {
         let now = ctx.now();
         let &Config { d, d_low, d_high, alive, .. } = ctx.config();
         self.backoffs.retain(|backoff| backoff.until > now);
-        let is_silent =
-            |member: &&Member| alive.is_some_and(|timeout| now.since(member.confirmed_at) > timeout);
-        while let Some(member) = self.members.iter().find(is_silent) {
-            self.remove(member.id, Removal::Silent, ctx);
+        if let Some(timeout) = alive {
+            while let Some(silent) =
+                self.members.iter().find(|member| now.since(member.confirmed_at) > timeout)
+            {
+                self.remove(silent.id, Removal::Silent, ctx);
+            }
         }
 
         let mesh_size = self.members.len();
         if mesh_size < d_low.min(d) as usize {
-            let has_backoff = |peer: NodeId| self.backoffs.iter().any(|backoff| backoff.peer == peer);
-            let candidates: Vec<NodeId> =
-                ctx.neighbours().iter().filter(|peer| !self.contains(*peer) && !has_backoff(*peer)).collect();
-            for peer in ctx.rng().pick_many(candidates, d as usize - mesh_size) {
-                self.members.push(Member { id: peer, confirmed_at: now });
-                ctx.send(peer, Message::Graft);
-            }
+            self.graft_random(d as usize - mesh_size, ctx);
         } else if mesh_size >= d_high as usize {
             ctx.rng().shuffle(&mut self.members);
             while let Some(surplus) = self.members.get(d as usize) {
@@ -113,6 +110,23 @@ impl Mesh {
                 ctx.send(peer, Message::Alive);
             }
         }
+    }
+
+    /// Adds up to `count` random neighbours that have no back-off.
+    fn graft_random(&mut self, count: usize, ctx: &mut Ctx<'_>) {
+        let candidates: Vec<NodeId> = ctx
+            .neighbours()
+            .iter()
+            .filter(|peer| !self.contains(*peer) && !self.has_backoff(*peer))
+            .collect();
+        for peer in ctx.rng().pick_many(candidates, count) {
+            self.members.push(Member { id: peer, confirmed_at: ctx.now() });
+            ctx.send(peer, Message::Graft);
+        }
+    }
+
+    fn has_backoff(&self, peer: NodeId) -> bool {
+        self.backoffs.iter().any(|backoff| backoff.peer == peer)
     }
 
     fn prune(&mut self, peer: NodeId, ctx: &mut Ctx<'_>) {

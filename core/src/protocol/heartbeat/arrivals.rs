@@ -1,7 +1,7 @@
 //! Tracks the intervals between a member's heartbeats, and decides whether its next heartbeat is overdue.
 
 use super::{Config, IntervalModel};
-use crate::base::rng::Key;
+use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 
 /// Number of intervals from which the mean and standard deviation are computed.
@@ -55,8 +55,8 @@ impl ArrivalWindow {
     pub(super) fn phi(&self, now: Time, period: Span) -> f64 {
         let count = self.intervals_ms.len() as f64;
         let mean = self.mean_millis();
-        let squared_error = |ms: &f32| (f64::from(*ms) - mean) * (f64::from(*ms) - mean);
-        let variance = self.intervals_ms.iter().map(squared_error).sum::<f64>() / count;
+        let errors = self.intervals_ms.iter().map(|ms| f64::from(*ms) - mean);
+        let variance = errors.map(|error| error * error).sum::<f64>() / count;
 
         // Without a minimum, perfectly regular intervals would make the slightest delay look like a failure.
         let min_deviation = to_millis(period) / 10.0;
@@ -90,23 +90,18 @@ fn to_millis(span: Span) -> f64 {
 /// Returns the shares that arrive only after φ exceeds 1, 2 and 3.
 pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
     let mut stream = Key::new(1, "phi").stream();
-    // The sum of twelve uniform numbers is close to a normal distribution, here with a mean of 1 s and a
-    // deviation of 200 ms.
-    let mut draw_interval = || {
-        let sum: u64 = (0..12).map(|_| stream.below(200_000_000)).sum();
-        Span::from_nanos(sum - 200_000_000)
-    };
-
     let mut now = Time::ZERO;
     let mut arrivals = ArrivalWindow::new(Time::ZERO);
     let mut alarms = [0_u32; 3];
     for heartbeat in 0..count as usize + WINDOW_LEN {
-        now = now + draw_interval();
+        now = now + draw_interval(&mut stream);
         let is_window_full = heartbeat >= WINDOW_LEN;
         if is_window_full {
             let phi = arrivals.phi(now, Span::from_secs(1));
             for (alarm_count, threshold) in alarms.iter_mut().zip([1.0, 2.0, 3.0]) {
-                *alarm_count += u32::from(phi > threshold);
+                if phi > threshold {
+                    *alarm_count += 1;
+                }
             }
         }
 
@@ -114,6 +109,13 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
     }
 
     alarms.map(|alarm_count| f64::from(alarm_count) / f64::from(count))
+}
+
+/// Draws an interval with a mean of 1 s and a deviation of 200 ms.
+/// It is the sum of twelve uniform numbers, which is close to a normal distribution.
+fn draw_interval(stream: &mut Stream) -> Span {
+    let sum: u64 = (0..12).map(|_| stream.below(200_000_000)).sum();
+    Span::from_nanos(sum - 200_000_000)
 }
 
 #[cfg(test)]

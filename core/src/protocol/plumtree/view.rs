@@ -47,14 +47,8 @@ impl Views {
         let &Views { active, passive, walk, passive_walk, period } = self;
         let default = Views::default();
         review.add_period("hyparview.period", Some(period));
-        for (key, size, default) in
-            [("hyparview.active", active, default.active), ("hyparview.passive", passive, default.passive)]
-        {
-            if size == 0 {
-                review.add_change(key, 0, 1, "a view always has room for the newest node");
-            }
-            review.check_node_count(key, size, default, 1);
-        }
+        review_view_size("hyparview.active", active, default.active, review);
+        review_view_size("hyparview.passive", passive, default.passive, review);
 
         if passive_walk > walk {
             review.add_unused(
@@ -63,6 +57,13 @@ impl Views {
             );
         }
     }
+}
+
+fn review_view_size(key: &str, size: u32, default: u32, review: &mut SettingsReview) {
+    if size == 0 {
+        review.add_change(key, 0, 1, "a view always has room for the newest node");
+    }
+    review.check_node_count(key, size, default, 1);
 }
 
 /// A message of HyParView.
@@ -156,7 +157,7 @@ fn is_peer(node: NodeId, ctx: &Context<'_, Plumtree>) -> bool {
 }
 
 fn pick_node(nodes: &[NodeId], rng: &mut Stream) -> Option<NodeId> {
-    (!nodes.is_empty()).then(|| rng.pick_one(nodes))
+    if nodes.is_empty() { None } else { Some(rng.pick_one(nodes)) }
 }
 
 impl PartialView {
@@ -262,19 +263,7 @@ impl PartialView {
                     send(ctx, peer, ViewMessage::Walk { node: from, steps: config.walk });
                 }
             }
-            ViewMessage::Walk { node, steps } if steps == 0 || self.active.len() <= 1 => {
-                if self.add_active(config, node, ctx) {
-                    send(ctx, node, ViewMessage::Answer { accepts: true });
-                }
-            }
-            ViewMessage::Walk { node, steps } => {
-                if steps == config.passive_walk {
-                    self.add_passive(config, node, ctx);
-                }
-                if let Some(next_hop) = pick_node(&self.neighbours_except(&[from, node]), ctx.rng()) {
-                    send(ctx, next_hop, ViewMessage::Walk { node, steps: steps - 1 });
-                }
-            }
+            ViewMessage::Walk { node, steps } => self.handle_walk(config, from, node, steps, ctx),
             ViewMessage::Neighbour { is_urgent } => {
                 let is_accepted = is_urgent || self.active.len() < config.active as usize;
                 if is_accepted {
@@ -297,9 +286,14 @@ impl PartialView {
             }
             ViewMessage::Shuffle { origin, steps, nodes } => {
                 let next_hop = pick_node(&self.neighbours_except(&[from]), ctx.rng());
-                if let Some(next_hop) = next_hop.filter(|_| steps > 1) {
-                    return send(ctx, next_hop, ViewMessage::Shuffle { origin, steps: steps - 1, nodes });
+                if steps > 1
+                    && let Some(next_hop) = next_hop
+                {
+                    send(ctx, next_hop, ViewMessage::Shuffle { origin, steps: steps - 1, nodes });
+                    return;
                 }
+
+                // The walk ends here.
                 let sample = ctx.rng().pick_many(self.passive_nodes(), nodes.len());
                 send(ctx, origin, ViewMessage::ShuffleReply { nodes: sample.clone() });
                 self.merge_shuffle(config, nodes, sample, ctx);
@@ -314,6 +308,23 @@ impl PartialView {
                 send(ctx, from, ViewMessage::Disconnect)
             }
             ViewMessage::Alive | ViewMessage::Disconnect => {}
+        }
+    }
+
+    /// Passes the random walk of a new node on, or ends it by making that node a neighbour.
+    fn handle_walk(&mut self, config: &Views, from: NodeId, node: NodeId, steps: u32, ctx: Ctx<'_, '_>) {
+        if steps == 0 || self.active.len() <= 1 {
+            if self.add_active(config, node, ctx) {
+                send(ctx, node, ViewMessage::Answer { accepts: true });
+            }
+            return;
+        }
+
+        if steps == config.passive_walk {
+            self.add_passive(config, node, ctx);
+        }
+        if let Some(next_hop) = pick_node(&self.neighbours_except(&[from, node]), ctx.rng()) {
+            send(ctx, next_hop, ViewMessage::Walk { node, steps: steps - 1 });
         }
     }
 
@@ -339,13 +350,18 @@ impl PartialView {
         }
 
         self.invite_neighbours(config, ctx);
-        if let Some(peer) = pick_node(&self.neighbours_except(&[]), ctx.rng()) {
-            let mut nodes = ctx.rng().pick_many(self.passive_nodes(), SHUFFLED_PASSIVE);
-            self.sent_in_shuffle.clone_from(&nodes);
-            nodes.extend(ctx.rng().pick_many(self.neighbours_except(&[peer]), SHUFFLED_ACTIVE));
-            nodes.push(ctx.me());
-            send(ctx, peer, ViewMessage::Shuffle { origin: ctx.me(), steps: config.walk, nodes });
-        }
+        self.start_shuffle(config, ctx);
+    }
+
+    /// Sends a sample of both views on a random walk.
+    fn start_shuffle(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
+        let Some(peer) = pick_node(&self.neighbours_except(&[]), ctx.rng()) else { return };
+        let mut nodes = ctx.rng().pick_many(self.passive_nodes(), SHUFFLED_PASSIVE);
+        self.sent_in_shuffle.clone_from(&nodes);
+
+        nodes.extend(ctx.rng().pick_many(self.neighbours_except(&[peer]), SHUFFLED_ACTIVE));
+        nodes.push(ctx.me());
+        send(ctx, peer, ViewMessage::Shuffle { origin: ctx.me(), steps: config.walk, nodes });
     }
 
     /// Invites one node of the passive view for each missing neighbour.
@@ -353,7 +369,8 @@ impl PartialView {
     fn invite_neighbours(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let mut candidates: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
         if self.active.is_empty() && candidates.is_empty() && self.invited.is_empty() {
-            return self.join(config, ctx);
+            self.join(config, ctx);
+            return;
         }
 
         while self.active.len() + self.invited.len() < config.active as usize && self.invitations_left > 0 {

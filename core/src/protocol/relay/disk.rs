@@ -57,7 +57,9 @@ impl WriteChains {
 
         let write = u32::try_from(self.previous.len()).expect("a disk holds fewer than 2^32 values");
         ensure_capacity(&mut self.previous, write as usize + 1);
-        self.previous.push(std::mem::replace(&mut self.last[id.index()], write));
+        self.previous.push(self.last[id.index()]);
+        self.last[id.index()] = write;
+
         if novelty == Novelty::Known {
             self.duplicates.push((write, position));
         }
@@ -65,15 +67,28 @@ impl WriteChains {
 
     /// Returns the positions of a stream's values, from the last to the first.
     fn positions(&self, id: StreamId) -> impl Iterator<Item = u32> {
-        let to_option = |write: u32| (write != NO_WRITE).then_some(write);
-        let last = self.last.get(id.index()).and_then(|last| to_option(*last));
-        let writes = std::iter::successors(last, move |write| to_option(self.previous[*write as usize]));
-        writes.map(|write| match self.duplicates.binary_search_by_key(&write, |(seq, _)| *seq) {
-            Ok(index) => self.duplicates[index].1,
+        let mut write = self.last.get(id.index()).copied().unwrap_or(NO_WRITE);
+        std::iter::from_fn(move || {
+            if write == NO_WRITE {
+                return None;
+            }
+            let position = self.position_of(write);
+            write = self.previous[write as usize];
+            Some(position)
+        })
+    }
+
+    /// Returns the position of a write's value in the list of all values.
+    fn position_of(&self, write: u32) -> u32 {
+        match self.duplicates.binary_search_by_key(&write, |(duplicate, _)| *duplicate) {
+            Ok(index) => {
+                let (_, position) = self.duplicates[index];
+                position
+            }
             // Not a duplicate. Only such writes append a value, so its position is the number of earlier
             // writes minus the duplicates among them.
             Err(earlier_duplicates) => write - earlier_duplicates as u32,
-        })
+        }
     }
 }
 
@@ -134,9 +149,11 @@ impl Durable {
 impl Hash for Durable {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.disk.hash(state);
-        let lengths = self.streams().map(|(stream, id)| (stream, self.lengths.len_of(id)));
-        for length in lengths.filter(|(_, length)| *length > 0) {
-            length.hash(state);
+        for (stream, id) in self.streams() {
+            let length = self.lengths.len_of(id);
+            if length > 0 {
+                (stream, length).hash(state);
+            }
         }
         self.values.hash(state);
     }

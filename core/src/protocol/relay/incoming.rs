@@ -61,6 +61,7 @@ impl Relay {
         }
 
         self.schedule_acknowledgement(from, &sender_lengths, expects_ack, ctx);
+
         // After a flush, all values of the sender have probably reached all nodes.
         if message.flush.is_some()
             && let Some(peer) = self.peers.get(&from)
@@ -167,7 +168,9 @@ impl Relay {
             ctx.emit(Event::Redundant { value });
         }
 
-        if let Some(hops) = hops.filter(|_| values.len() > 0) {
+        if values.len() > 0
+            && let Some(hops) = hops
+        {
             self.hops.insert(id, next_hop_count(hops));
         }
 
@@ -198,8 +201,10 @@ impl Relay {
         }
 
         let Some(peer) = self.peers.get_mut(&from) else { return };
-        let is_ack_owed = |id| peer.needs_acknowledgement_of(id, self.durable.lengths().len_of(id));
-        if !sender_lengths.iter().any(|(id, _)| is_ack_owed(*id)) {
+        let own_lengths = self.durable.lengths();
+        let is_ack_owed =
+            sender_lengths.iter().any(|(id, _)| peer.needs_acknowledgement_of(*id, own_lengths.len_of(*id)));
+        if !is_ack_owed {
             return;
         }
 

@@ -63,8 +63,13 @@ impl Relay {
         }
 
         let keeps_peer = candidates == [peer] || (stage == PullStage::Waiting && candidates.contains(&peer));
-        candidates.retain(|node| *node != peer);
-        let target = if keeps_peer { peer } else { ctx.rng().pick_one(&candidates) };
+        let target = if keeps_peer {
+            peer
+        } else {
+            candidates.retain(|node| *node != peer);
+            ctx.rng().pick_one(&candidates)
+        };
+
         self.pull = Some(Pull { peer: target, stage: PullStage::Queried });
         ctx.set_timer(Timer::Pull, PULL_TIMEOUT);
         self.send_message(target, SendPlan::QUERY, ctx);

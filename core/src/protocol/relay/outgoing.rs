@@ -56,8 +56,7 @@ impl Relay {
     pub(super) fn send_message(&mut self, to: NodeId, plan: SendPlan, ctx: &mut Context<'_, Relay>) {
         let hub = self.hub;
         let now = ctx.now();
-        let query_id = plan.is_query.then_some(self.next_query_id);
-        self.next_query_id += u64::from(plan.is_query);
+        let query_id = if plan.is_query { Some(self.take_query_id()) } else { None };
         self.messages_sent += 1;
 
         // The peer is taken out of the map until the message is sent, so that `self` can be borrowed
@@ -95,7 +94,7 @@ impl Relay {
             want: query_id,
             answer: plan.answered_query,
             flush: plan.flush_period,
-            clock: (to == hub).then_some(now),
+            clock: if to == hub { Some(now) } else { None },
             echo: echo.map(|(sent_at, received_at)| (sent_at, now.since(received_at))),
         };
 
@@ -108,6 +107,12 @@ impl Relay {
 
         self.start_ack_timeout(to, ctx);
         self.debug_assert_invariants(to, ctx);
+    }
+
+    fn take_query_id(&mut self) -> u64 {
+        let id = self.next_query_id;
+        self.next_query_id += 1;
+        id
     }
 
     /// Returns the values that the peer lacks and that `plan` includes, up to the size limit.
@@ -126,22 +131,14 @@ impl Relay {
             }
 
             let start = peer.assumed_len(id);
-            // The first value is always taken, even if it exceeds the limit.
-            let mut take_if_fits = |value: &Value| {
-                let size = encoded_size(value);
-                let fits = bytes_left == MAX_RELAYED_BYTES || size <= bytes_left;
-                bytes_left = if fits { bytes_left.saturating_sub(size) } else { 0 };
-                fits
-            };
-
-            let unsent = self.durable.values_from(start, id);
-            let values: Vec<Value> = unsent.take_while(|value| take_if_fits(value)).cloned().collect();
+            let values = take_fitting(self.durable.values_from(start, id), &mut bytes_left);
             if values.is_empty() {
                 break;
             }
 
             // Values in an answer count as repairs, which have no hop count.
-            let hops = self.hops.get(id).filter(|_| plan.answered_query.is_none()).map(|hops| hops.get());
+            let is_answer = plan.answered_query.is_some();
+            let hops = if is_answer { None } else { self.hops.get(id).map(|hops| hops.get()) };
             let batch = Batch { node: stream.node, disk: stream.disk, start, hops, messages: values };
 
             // The batch shows the peer that this node has these values, so their stream length counts as
@@ -224,24 +221,28 @@ impl Relay {
             return;
         }
 
-        // Skip flush targets: they get these values with the next flush anyway.
-        let is_eligible = |node: &NodeId| {
-            ![self.hub, ctx.me()].contains(node) && !self.suspects(*node) && !self.flushes_to(*node, ctx)
-        };
-        let Some(fallback) = ctx.nodes().iter().find(is_eligible) else { return };
-        let fallback_len = |id| self.peers.get(&fallback).map_or(0, |peer| peer.assumed_len(id));
-
-        // Values in `disseminated` were in a flush, so other nodes have a copy of them.
-        let own_lengths = self.durable.lengths();
-        let is_missing = |(_, id)| {
-            own_lengths.len_of(id) > self.disseminated.len_of(id).max(fallback_len(id))
-                && self.is_forwarded(id)
-        };
-
-        if self.durable.streams().any(is_missing) {
+        let Some(fallback) = self.find_fallback(ctx) else { return };
+        if self.has_values_for_fallback(fallback) {
             self.peers.entry(fallback).or_default().sent.join(&self.disseminated);
             self.send_message(fallback, SendPlan::new(Include::Forwarded), ctx);
         }
+    }
+
+    /// Returns the first trusted peer other than the hub.
+    /// Flush targets are skipped: they get this node's values with the next flush anyway.
+    fn find_fallback(&self, ctx: &Context<'_, Relay>) -> Option<NodeId> {
+        ctx.peers().find(|node| *node != self.hub && !self.suspects(*node) && !self.flushes_to(*node, ctx))
+    }
+
+    /// Returns whether this node forwards values that `fallback` lacks, and that were in no flush.
+    /// Other nodes have a copy of those that were.
+    fn has_values_for_fallback(&self, fallback: NodeId) -> bool {
+        let peer = self.peers.get(&fallback);
+        self.durable.streams().any(|(_, id)| {
+            let fallback_len = peer.map_or(0, |peer| peer.assumed_len(id));
+            let copied_len = self.disseminated.len_of(id).max(fallback_len);
+            self.durable.lengths().len_of(id) > copied_len && self.is_forwarded(id)
+        })
     }
 
     fn is_forwarded(&self, id: StreamId) -> bool {
@@ -251,7 +252,9 @@ impl Relay {
     /// Sends each flush target the values that it lacks and any pending acknowledgement, and starts the next
     /// flush period.
     pub(super) fn flush(&mut self, ctx: &mut Context<'_, Relay>) {
-        (self.needs_flush, self.flushed_at) = (false, ctx.now());
+        self.needs_flush = false;
+        self.flushed_at = ctx.now();
+
         for node in self.flush_targets(ctx) {
             let peer = self.peers.entry(node).or_default();
             if peer.is_behind(self.durable.lengths()) || peer.needs_acknowledgement(self.durable.lengths()) {
@@ -276,9 +279,9 @@ impl Relay {
     pub(super) fn schedule_follow_up(&mut self, ctx: &mut Context<'_, Relay>) {
         let now = ctx.now();
         let period_nanos = self.config.period.as_nanos();
-        let is_within = |since: Time, nanos: u64| since <= now && now.since(since).as_nanos() < nanos;
-        let is_cooldown_over = !is_within(self.followed_up_at, FOLLOW_UP_INTERVAL_IN_PERIODS * period_nanos);
-        let has_just_flushed = self.is_flush_throttled && is_within(self.flushed_at, period_nanos / 8);
+        let is_cooldown_over =
+            !is_recent(self.followed_up_at, now, FOLLOW_UP_INTERVAL_IN_PERIODS * period_nanos);
+        let has_just_flushed = self.is_flush_throttled && is_recent(self.flushed_at, now, period_nanos / 8);
         if has_just_flushed && is_cooldown_over {
             self.followed_up_at = now;
             ctx.set_timer(Timer::FollowUp, self.config.margin);
@@ -303,7 +306,10 @@ impl Relay {
         }
 
         let (reason, delay) = match self.schedule.send_time(ctx.now(), self.config.margin) {
-            SendTime::Now => return self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx),
+            SendTime::Now => {
+                self.send_message(self.hub, SendPlan::new(Include::Forwarded), ctx);
+                return;
+            }
             SendTime::InSlot(delay) => (HubSendWait::InSlot(ctx.now() + delay), delay),
             SendTime::Late(delay) => (HubSendWait::Late, delay),
         };
@@ -316,19 +322,23 @@ impl Relay {
     ///
     /// A message is never moved to a later time, because frequent flushes could then postpone it forever.
     pub(super) fn reschedule_message_to_hub(&mut self, ctx: &Context<'_, Relay>) {
+        let Some(HubSendWait::InSlot(planned)) = self.hub_send_wait else {
+            // A late message was waiting for this very flush.
+            self.hub_send_wait = None;
+            return;
+        };
+
         let now = ctx.now();
-        let has_earlier_slot = |planned: Time| match self.schedule.send_time(now, self.config.margin) {
+        let has_earlier_slot = match self.schedule.send_time(now, self.config.margin) {
             SendTime::Now => true,
             SendTime::InSlot(wait) => now + wait < planned,
             // `Late` means that a message would miss the hub's next flush.
             // That cannot happen right after a flush.
             SendTime::Late(_) => false,
         };
-
-        self.hub_send_wait = self.hub_send_wait.filter(|wait| match wait {
-            HubSendWait::InSlot(planned) => !has_earlier_slot(*planned),
-            HubSendWait::Late => false,
-        });
+        if has_earlier_slot {
+            self.hub_send_wait = None;
+        }
     }
 
     /// Handles [`Timer::Up`]: sends new values to the hub.
@@ -360,4 +370,27 @@ impl Relay {
             self.send_message(node, SendPlan::new(Include::Digest), ctx);
         }
     }
+}
+
+/// Returns the first values that fit into the `bytes_left` of a message, and subtracts their size.
+/// The first value of a message is always taken, even if it exceeds the limit.
+fn take_fitting<'a>(values: impl Iterator<Item = &'a Value>, bytes_left: &mut usize) -> Vec<Value> {
+    let mut taken = Vec::new();
+    for value in values {
+        let size = encoded_size(value);
+        let is_first = *bytes_left == MAX_RELAYED_BYTES;
+        if !is_first && size > *bytes_left {
+            *bytes_left = 0;
+            break;
+        }
+
+        *bytes_left = bytes_left.saturating_sub(size);
+        taken.push(value.clone());
+    }
+    taken
+}
+
+/// Returns whether `then` was less than `nanos` ago. It was not if the clock has been set back before it.
+fn is_recent(then: Time, now: Time, nanos: u64) -> bool {
+    then <= now && now.since(then).as_nanos() < nanos
 }

@@ -78,11 +78,12 @@ impl RelayPeer {
         answered_query: Option<u64>,
         next_query_id: u64,
     ) -> DiskChange {
-        let is_revived = |first_query_id: &u64| {
-            answered_query.is_some_and(|id| (*first_query_id..next_query_id).contains(&id))
-        };
-        if self.lost_disks.get(&disk).is_some_and(|first_query_id| !is_revived(first_query_id)) {
-            return DiskChange::Lost;
+        if let Some(&first_query_id) = self.lost_disks.get(&disk) {
+            // Only the answer to a query from after the loss proves that the disk still exists.
+            let is_revived = answered_query.is_some_and(|id| (first_query_id..next_query_id).contains(&id));
+            if !is_revived {
+                return DiskChange::Lost;
+            }
         }
 
         match self.disk.replace(disk) {

@@ -25,8 +25,10 @@ impl Relay {
     /// Whether this node's flushes go to `node`.
     /// A root flushes to all trusted peers, any other node only to its trusted followers.
     pub(super) fn flushes_to(&self, node: NodeId, ctx: &Context<'_, Relay>) -> bool {
-        let is_follower = || self.peers.get(&node).is_some_and(|peer| peer.is_follower);
-        node != self.hub && node != ctx.me() && !self.suspects(node) && (self.is_root(ctx) || is_follower())
+        if node == self.hub || node == ctx.me() || self.suspects(node) {
+            return false;
+        }
+        self.is_root(ctx) || self.peers.get(&node).is_some_and(|peer| peer.is_follower)
     }
 
     pub(super) fn flush_targets(&self, ctx: &Context<'_, Relay>) -> Vec<NodeId> {
@@ -157,22 +159,29 @@ impl Relay {
 
         // Values in `disseminated` have probably reached all nodes, so they are marked as sent.
         // The answers to the queries reveal any gaps.
-        let (receivers, include, flush_period) = if self.is_root(ctx) {
-            (self.flush_targets(ctx), Include::All, Some(self.config.period))
+        if self.is_root(ctx) {
+            let plan = SendPlan {
+                is_query: true,
+                flush_period: Some(self.config.period),
+                ..SendPlan::new(Include::All)
+            };
+            for node in self.flush_targets(ctx) {
+                self.peers.entry(node).or_default().sent.join(&self.disseminated);
+                self.send_message(node, plan, ctx);
+            }
         } else {
-            (vec![hub], Include::Forwarded, None)
-        };
-
-        for node in receivers {
-            self.peers.entry(node).or_default().sent.join(&self.disseminated);
-            self.send_message(node, SendPlan { is_query: true, flush_period, ..SendPlan::new(include) }, ctx);
+            self.peers.entry(hub).or_default().sent.join(&self.disseminated);
+            self.send_message(hub, SendPlan { is_query: true, ..SendPlan::new(Include::Forwarded) }, ctx);
         }
 
-        let is_unprobed =
-            |node| matches!(self.peers[&node].status, PeerStatus::Suspect { is_probed: false, .. });
-        for node in self.known_peers_where(is_unprobed) {
+        // With the new hub, further suspects could be this node's hub or follower.
+        for node in self.known_peers_where(|node| self.is_unprobed_suspect(node)) {
             self.probe(node, ctx);
         }
+    }
+
+    fn is_unprobed_suspect(&self, node: NodeId) -> bool {
+        matches!(self.peers[&node].status, PeerStatus::Suspect { is_probed: false, .. })
     }
 
     /// Whether the peer must acknowledge values within a timeout.

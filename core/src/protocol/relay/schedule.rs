@@ -46,15 +46,25 @@ impl FlushSchedule {
     /// `period` is the minimum time until the next one, and `rtt` an optional round-trip sample.
     pub(super) fn record_flush(&mut self, now: Time, period: Span, rtt: Option<Span>) {
         self.last_flush = Some((now, period.max(MIN_PERIOD)));
-        if let Some(rtt) = rtt.filter(|rtt| *rtt <= MAX_RTT) {
-            // Raise the estimate at once, but lower it slowly: if it is too low, a message misses the flush
-            // and waits a whole period. `smoothed` is a moving average in which the new sample has a weight
-            // of one fifth.
-            let smoothed = self.rtt.map_or(0, |estimate| estimate.as_nanos() / 5 * 4 + rtt.as_nanos() / 5);
-            let deviation = self.rtt.map_or(0, |estimate| estimate.as_nanos().abs_diff(rtt.as_nanos()));
-            self.rtt_variation = Span::from_nanos(deviation.max(self.rtt_variation.as_nanos() / 5 * 4));
-            self.rtt = Some(rtt.max(Span::from_nanos(smoothed)));
+        if let Some(sample) = rtt
+            && sample <= MAX_RTT
+        {
+            self.record_rtt(sample);
         }
+    }
+
+    /// Updates the estimate of the round-trip time. It rises at once, but falls slowly: if it is too low, a
+    /// message misses the flush and waits a whole period.
+    fn record_rtt(&mut self, sample: Span) {
+        let estimate = self.rtt.unwrap_or(sample).as_nanos();
+        let sample = sample.as_nanos();
+
+        // A moving average in which the new sample has a weight of one fifth.
+        let smoothed = estimate / 5 * 4 + sample / 5;
+        self.rtt = Some(Span::from_nanos(sample.max(smoothed)));
+
+        let decayed_variation = self.rtt_variation.as_nanos() / 5 * 4;
+        self.rtt_variation = Span::from_nanos(estimate.abs_diff(sample).max(decayed_variation));
     }
 
     /// Returns the estimated round-trip time. It tends to be too long rather than too short.

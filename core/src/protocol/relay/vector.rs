@@ -70,10 +70,13 @@ impl VersionVector {
 
     /// Whether this vector has at least as many values of each stream as `other`.
     pub(super) fn covers(&self, other: &VersionVector) -> bool {
+        if Arc::ptr_eq(&self.0, &other.0) {
+            return true;
+        }
+
         let beyond_ours = other.0.get(self.0.len()..).unwrap_or_default();
-        Arc::ptr_eq(&self.0, &other.0)
-            || self.0.iter().zip(&*other.0).all(|(ours, other)| ours >= other)
-                && beyond_ours.iter().all(|length| *length == 0)
+        self.0.iter().zip(&*other.0).all(|(ours, other)| ours >= other)
+            && beyond_ours.iter().all(|length| *length == 0)
     }
 
     /// Returns (stream, length) for each stream that is longer in this vector than in all `others`.
@@ -84,26 +87,34 @@ impl VersionVector {
         // A vector is never ahead of one that shares its storage.
         let shares_storage = others.iter().any(|other| Arc::ptr_eq(&self.0, &other.0));
         let lengths = if shares_storage { &[] } else { &*self.0 };
-        let is_ahead = move |index, length| others.iter().all(|other| length > other.len_at(index));
-        let longer = (0..).zip(lengths).filter(move |(index, length)| is_ahead(*index, **length));
-        longer.map(|(index, length)| (StreamId::from(index), u64::from(*length)))
+        lengths
+            .iter()
+            .enumerate()
+            .filter(move |&(index, &length)| others.iter().all(|other| length > other.len_at(index)))
+            .map(|(index, length)| (StreamId::from(index), u64::from(*length)))
     }
 
     /// Returns whether some stream is longer in both `self` and `other` than in `base`.
     pub(super) fn both_exceed(&self, other: &VersionVector, base: &VersionVector) -> bool {
-        let base_lengths = base.0.iter().copied().chain(std::iter::repeat(0));
+        if Arc::ptr_eq(&self.0, &base.0) {
+            return false;
+        }
+
         let common_lengths = self.0.iter().zip(&*other.0).map(|(ours, other)| *ours.min(other));
-        !Arc::ptr_eq(&self.0, &base.0) && common_lengths.zip(base_lengths).any(|(common, base)| common > base)
+        common_lengths.enumerate().any(|(index, common)| common > base.len_at(index))
     }
 
     /// Returns the total number of values of all streams, or `u64::MAX` if a peer reported an impossible
     /// number.
     pub(super) fn sum(&self) -> u64 {
-        let add = |sum: u64, length: &u32| match *length {
-            IMPOSSIBLE_LENGTH => u64::MAX,
-            length => sum.saturating_add(u64::from(length)),
-        };
-        self.0.iter().fold(0, add)
+        let mut sum = 0;
+        for length in self.0.iter() {
+            if *length == IMPOSSIBLE_LENGTH {
+                return u64::MAX;
+            }
+            sum += u64::from(*length);
+        }
+        sum
     }
 
     pub(super) fn clear(&mut self) {
