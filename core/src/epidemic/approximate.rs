@@ -27,6 +27,9 @@ const MIN_APPROXIMATE_NODES: u64 = 2_000;
 /// The error measured against exact answers is over ten times smaller.
 const RELATIVE_ERROR: f64 = 1e-3;
 
+/// Maximum number of rounds that [`mean_field`] computes one by one.
+const MAX_MEAN_FIELD_ROUNDS: u32 = 1_000_000;
+
 /// Computes an approximate answer for [`Mode::Push`], within [`Work::DEFAULT`].
 ///
 /// Takes some milliseconds per round, for any number of nodes.
@@ -60,6 +63,7 @@ pub(super) fn answer_with_budget(
     }
 
     let rounds = setting.rounds.ok_or(NoAnswer::Endless)?;
+
     let mut epidemic = EpidemicState::new(setting)?;
     let mut states = vec![epidemic.summarize()];
     while setting.can_spread() && states.len() <= rounds as usize && epidemic.summarize().p_not_all > 0.0 {
@@ -73,8 +77,10 @@ pub(super) fn answer_with_budget(
     let computed_rounds = states.len().min(rounds as usize);
 
     // Every informed node sends in every round. Rounds that were not computed repeat the final state.
-    let total_senders = states[..computed_rounds].iter().map(|state| state.informed).sum::<f64>()
-        + f64::from(rounds - computed_rounds as u32) * final_state.informed;
+    let computed_senders: f64 = states[..computed_rounds].iter().map(|state| state.informed).sum();
+    let steady_rounds = f64::from(rounds - computed_rounds as u32);
+    let total_senders = computed_senders + steady_rounds * final_state.informed;
+
     Ok(Answer {
         per_node_miss,
         p_not_all,
@@ -114,12 +120,14 @@ pub fn mean_field(setting: &Setting) -> Option<f64> {
     // from 2^60 - 1.
     let mut informed = 1.0;
     let mut uninformed = nodes - 1.0;
-    let computed_rounds = rounds.min(1_000_000);
+    let computed_rounds = rounds.min(MAX_MEAN_FIELD_ROUNDS);
     for _ in 0..computed_rounds {
         let moments = model.after_round(informed, uninformed);
-        (informed, uninformed) = (informed + moments.newly_informed, moments.uninformed);
+        informed += moments.newly_informed;
+        uninformed = moments.uninformed;
     }
 
+    // In the remaining rounds, assume that all nodes send. The result stays a lower bound.
     if rounds > computed_rounds {
         uninformed *= model.p_missed_by(nodes * f64::from(rounds - computed_rounds));
     }

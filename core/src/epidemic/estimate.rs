@@ -64,9 +64,13 @@ impl Moments {
 
     /// Returns the mean and its standard error, or `None` if no value was added.
     pub fn estimate(self) -> Option<Estimate> {
-        let count = u128::from(self.count);
-        let mean = (count > 0).then(|| self.sum as f64 / count as f64)?;
-        Some(Estimate { mean, standard_error: (count > 1).then(|| self.standard_error()) })
+        if self.count == 0 {
+            return None;
+        }
+
+        let mean = self.sum as f64 / self.count as f64;
+        let standard_error = if self.count > 1 { Some(self.standard_error()) } else { None };
+        Some(Estimate { mean, standard_error })
     }
 
     /// Computes the standard error of the mean.
@@ -74,10 +78,13 @@ impl Moments {
     /// First sums the squared deviations from `floor(mean)`, which is exact in integers and avoids
     /// cancellation. Then subtracts `remainder^2 / count` to get the squared deviations from the exact mean.
     fn standard_error(self) -> f64 {
+        // Sum the squared distances from the mean's floor in integers.
+        // In floats, the subtraction would cancel most digits.
         let count = u128::from(self.count);
         let floor = self.sum / count;
         let remainder = self.sum % count;
         let squares_about_floor = self.sum_of_squares - floor * self.sum - floor * remainder;
+
         let squares_about_mean =
             squares_about_floor as f64 - remainder as f64 * remainder as f64 / count as f64;
         (squares_about_mean / (count as f64 * (count - 1) as f64)).sqrt()

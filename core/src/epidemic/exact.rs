@@ -97,6 +97,7 @@ fn simplify(setting: &Setting) -> Setting {
     if copies <= contacts {
         return Setting { fanout: copies, mode: Mode::PushOnce(Sender::Drawn), ..*setting };
     }
+
     let never_stops =
         setting.rounds.is_some_and(|rounds| u64::from(rounds).saturating_mul(contacts) <= copies);
     if never_stops { Setting { mode: Mode::Push, ..*setting } } else { *setting }
@@ -110,17 +111,21 @@ fn run_to_quiescence(
     budget: &mut Work,
 ) -> Result<Trajectory, NoAnswer> {
     let (final_mass, relative_error) = quiescence::final_distribution(setting, budget)?;
-    // The per-round states are optional: on any error they are left out.
-    // `AnswerDetail::End` skips the work by returning an error.
-    let per_round = budget.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match (detail, setting.mode) {
-        (AnswerDetail::End, _) => Err(NoAnswer::TooLarge),
-        (AnswerDetail::All, Mode::Limited { .. }) => ages::run(setting, None, budget),
-        (AnswerDetail::All, Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull) => {
-            once::run(setting, None, budget)
-        }
-    });
 
-    let states = per_round.map_or(Vec::new(), |trajectory| trajectory.states);
+    // The per-round states are optional: on any error they are left out.
+    let states = match detail {
+        AnswerDetail::End => Vec::new(),
+        AnswerDetail::All => {
+            let per_round = budget.with_limit(MAX_WORK_FOR_ROUNDS, |budget| match setting.mode {
+                Mode::Limited { .. } => ages::run(setting, None, budget),
+                Mode::Push | Mode::PushOnce(_) | Mode::Pull | Mode::PushPull => {
+                    once::run(setting, None, budget)
+                }
+            });
+            per_round.map(|trajectory| trajectory.states).unwrap_or_default()
+        }
+    };
+
     // `final_mass` is the distribution of the number of uninformed nodes.
     // Every informed node except the source has forwarded the rumour.
     let mean_forwarders = (setting.nodes - 1) as f64 - final_mass.mean();
@@ -132,11 +137,13 @@ fn run_to_quiescence(
 /// Returns the mean total number of messages for push-once and limited, from the number of nodes informed in
 /// each round.
 fn expected_messages(setting: &Setting, rounds: Option<u32>, states: &[SpreadState]) -> f64 {
-    let rounds_left = |round: usize| rounds.map(|rounds| u64::from(rounds).saturating_sub(round as u64));
-    let newly_informed = states.windows(2).map(|pair| pair[0].uninformed - pair[1].uninformed).zip(1..);
-    let forwarded = newly_informed
-        .map(|(count, round)| count * messages_per_node(setting, rounds_left(round), SenderRole::Forwarder));
-    messages_per_node(setting, rounds_left(0), SenderRole::Source) + forwarded.sum::<f64>()
+    let mut forwarded = 0.0;
+    for round in 1..states.len() {
+        let newly_informed = states[round - 1].uninformed - states[round].uninformed;
+        let rounds_left = rounds.map(|rounds| u64::from(rounds).saturating_sub(round as u64));
+        forwarded += newly_informed * messages_per_node(setting, rounds_left, SenderRole::Forwarder);
+    }
+    messages_per_node(setting, rounds.map(u64::from), SenderRole::Source) + forwarded
 }
 
 #[derive(Clone, Copy)]

@@ -43,14 +43,19 @@ pub fn miss(nodes: u64, fanout: u64, rounds: u32) -> f64 {
 /// # Errors
 /// [`NoAnswer::NoRounds`] if there are 0 rounds, at least two nodes, and a target above 0.
 pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, NoAnswer> {
-    let peer_count = nodes.saturating_sub(1);
-    let with_fanout = |fanout: u64| MinFanout {
+    let fanout = search_fanout(nodes, rounds, target)?;
+    Ok(MinFanout {
         fanout,
         miss: miss(nodes, fanout, rounds),
         miss_below: fanout.checked_sub(1).map(|below| miss(nodes, below, rounds)),
-    };
+    })
+}
+
+/// Returns the fanout of [`min_fanout`], by binary search.
+fn search_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<u64, NoAnswer> {
+    let peer_count = nodes.saturating_sub(1);
     if peer_count == 0 || target == Chance::NEVER {
-        return Ok(with_fanout(0));
+        return Ok(0);
     }
     if rounds == 0 {
         return Err(NoAnswer::NoRounds);
@@ -59,18 +64,22 @@ pub fn min_fanout(nodes: u64, rounds: u32, target: Chance) -> Result<MinFanout, 
     // Only a fanout of `nodes - 1` is certain to reach all nodes.
     // The search below could stop earlier, where `miss` underflows to 0.
     if target == Chance::ALWAYS {
-        return Ok(with_fanout(peer_count));
+        return Ok(peer_count);
     }
 
     let max_miss = max_failure(target);
+    if miss(nodes, 0, rounds) <= max_miss {
+        return Ok(0);
+    }
+
+    // Invariant: `low` misses the target, and `high` reaches it.
     let mut low = 0;
     let mut high = peer_count;
     while high - low > 1 {
         let middle = low + (high - low) / 2;
         if miss(nodes, middle, rounds) <= max_miss { high = middle } else { low = middle }
     }
-
-    Ok(with_fanout(if miss(nodes, 0, rounds) <= max_miss { 0 } else { high }))
+    Ok(high)
 }
 
 /// Returns the highest probability of failure that a target allows.

@@ -89,7 +89,8 @@ pub fn min_fanout_within(
             return Err(NoAnswer::AllNotEnough);
         }
 
-        (low, step) = (next, 2 * step);
+        low = next;
+        step *= 2;
     };
 
     while high - low > 1 {
@@ -119,11 +120,14 @@ impl FanoutSearch {
 
     /// Returns why no fanout reaches the target, if that is known without computing an answer.
     fn why_unreachable(&self, max_fanout: u64) -> Option<NoAnswer> {
-        match self.target {
-            _ if self.setting.rounds == Some(0) => Some(NoAnswer::NoRounds),
-            _ if self.setting.loss == Chance::ALWAYS => Some(NoAnswer::AllLost),
-            Chance::ALWAYS if !self.is_certain_to_inform_all(max_fanout) => Some(NoAnswer::AllNotEnough),
-            _ => None,
+        if self.setting.rounds == Some(0) {
+            Some(NoAnswer::NoRounds)
+        } else if self.setting.loss == Chance::ALWAYS {
+            Some(NoAnswer::AllLost)
+        } else if self.target == Chance::ALWAYS && !self.is_certain_to_inform_all(max_fanout) {
+            Some(NoAnswer::AllNotEnough)
+        } else {
+            None
         }
     }
 
@@ -178,6 +182,7 @@ impl FanoutSearch {
         if let Some(index) = self.cache.iter().position(|&(cached_fanout, _)| cached_fanout == fanout) {
             return Ok(&self.cache[index].1);
         }
+
         let setting = Setting { fanout, ..self.setting };
         let mut answer = answer_with_budget(&setting, AnswerDetail::End, &mut self.budget)?;
         // The distributions are large, and the search does not need them.

@@ -118,7 +118,10 @@ pub fn trials_on_links(
     stop: &AtomicBool,
     progress: impl FnMut(u64),
 ) -> Result<Trials, TrialsError> {
-    let links = || (topology != Topology::Total).then(|| topology.all_neighbours(setting.nodes as u32));
+    let links = || match topology {
+        Topology::Total => None,
+        _ => Some(topology.all_neighbours(setting.nodes as u32)),
+    };
     run_trials(links, setting, count, seed, jobs, stop, progress)
 }
 
@@ -152,7 +155,8 @@ pub(crate) fn run_trials(
         }
     }
 
-    let batch_size = thread_count * (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
+    let trials_per_thread = (MESSAGES_PER_BATCH / messages_per_trial.max(1)).clamp(1, 1 << 16);
+    let batch_size = thread_count * trials_per_thread;
     let key = Key::new(seed, "epidemic");
     let mut total = TrialSums::default();
     let mut finished_count = 0;
@@ -182,11 +186,12 @@ fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &At
     const CHUNKS_PER_THREAD: u64 = 16;
     let chunk_size = ((batch.end - batch.start) / (CHUNKS_PER_THREAD * runners.len() as u64)).max(1);
     let chunk_starts = batch.clone().step_by(chunk_size as usize);
+
     let run_chunk = |runner: &mut TrialRunner, start: u64| {
         for trial in start..batch.end.min(start.saturating_add(chunk_size)) {
             runner.run_trial(key.with(trial).stream(), stop);
         }
-        (!runner.is_interrupted()).then_some(())
+        if runner.is_interrupted() { None } else { Some(()) }
     };
 
     run_in_order(chunk_starts, runners, run_chunk, ControlFlow::<()>::Continue);
@@ -210,6 +215,7 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
     };
 
     let messages = nodes.checked_mul(per_node).ok_or(TrialsError::TooMuch)?;
+
     // For variances, the squared counts of messages, informed nodes and rounds are summed over all trials.
     // The sums must fit into 128 bits.
     let largest = u128::from(messages.max(nodes).max(u64::from(u32::MAX)));

@@ -73,6 +73,9 @@ pub struct MongeringResults {
 #[doc(hidden)]
 pub use MongeringResults as Mongered;
 
+/// Number of tasks into which the trials are divided.
+const CHUNK_COUNT: usize = 256;
+
 impl Mongering {
     /// Runs `count` trials, each until no site is infective. Returns `None` if `count` is 0.
     ///
@@ -83,26 +86,33 @@ impl Mongering {
 
     fn trials_on_threads(&self, count: u64, seed: u64, thread_count: usize) -> Option<MongeringResults> {
         let key = Key::new(seed, "rumor");
-        const CHUNK_COUNT: usize = 256;
-        let run_chunk = |_: &mut (), first_trial: u64| {
-            let mut sites = Sites::default();
-            let mut sums = MongeringSums::default();
-            for trial in (first_trial..count).step_by(CHUNK_COUNT) {
-                sites.run_trial(self, &mut key.with(trial).stream(), &mut sums);
-            }
-            Some(sums)
-        };
-
+        let first_trials = (0..count).take(CHUNK_COUNT);
+        let mut workers = vec![(); thread_count.max(1)];
         let mut sums = MongeringSums::default();
-        run_in_order((0..count).take(CHUNK_COUNT), &mut vec![(); thread_count.max(1)], run_chunk, |chunk| {
-            sums = sums.merge(chunk);
-            ControlFlow::<()>::Continue(())
-        });
+        run_in_order(
+            first_trials,
+            &mut workers,
+            |(), first_trial| Some(self.run_chunk(first_trial, count, key)),
+            |chunk| {
+                sums = sums.merge(chunk);
+                ControlFlow::<()>::Continue(())
+            },
+        );
 
         let sites = f64::from(self.sites.max(1));
         let residue = sums.unreached_sites.estimate()?.shift_and_divide(0.0, sites);
         let traffic = sums.messages.estimate()?.shift_and_divide(0.0, sites);
         Some(MongeringResults { residue, traffic, last: sums.last_cycle.estimate()? })
+    }
+
+    /// Runs every [`CHUNK_COUNT`]th trial from `first_trial` up to `count`.
+    fn run_chunk(&self, first_trial: u64, count: u64, key: Key) -> MongeringSums {
+        let mut sites = Sites::default();
+        let mut sums = MongeringSums::default();
+        for trial in (first_trial..count).step_by(CHUNK_COUNT) {
+            sites.run_trial(self, &mut key.with(trial).stream(), &mut sums);
+        }
+        sums
     }
 }
 
@@ -218,7 +228,7 @@ impl Sites {
     /// Returns a random site other than `caller`, chosen uniformly.
     fn draw_partner(&self, caller: u32, stream: &mut Stream) -> u32 {
         let index = stream.below(self.sites.len() as u64 - 1) as u32;
-        index + u32::from(index >= caller)
+        if index < caller { index } else { index + 1 }
     }
 
     /// Delivers the rumour to a site.

@@ -41,6 +41,7 @@ impl EarlyPhase {
         let candidates = setting.nodes - 1;
         let min_uninformed = setting.nodes - row_count;
         let kernel = Kernel::new(candidates, setting.contacts(), setting.loss.as_f64(), min_uninformed)?;
+
         let max_informed = max_informed as usize;
         let row_count = row_count as usize;
         let empty = Mass::empty(row_count, kernel.padding());

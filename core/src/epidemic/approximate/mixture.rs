@@ -78,19 +78,22 @@ impl Mixture {
 
     /// Returns the quadrature points that represent the mixture, as
     /// `(number of informed nodes, probability)`.
-    pub(super) fn points(&self) -> impl Iterator<Item = (f64, f64)> {
-        let nodes = self.nodes;
-        self.normals().flat_map(move |normal| {
+    pub(super) fn points(&self) -> Vec<(f64, f64)> {
+        let mut points = Vec::new();
+        for normal in self.normals() {
             let std_dev = libm::sqrt(normal.variance);
-            let rescale = move |point: f64| (normal.mean + point * std_dev).clamp(1.0, nodes);
-
             // Without variance all points are equal, so one is enough.
             let half_points = if std_dev > 0.0 { &QUADRATURE_POINTS[..] } else { &[(0.0, 1.0)] };
-            half_points.iter().flat_map(move |&(point, weight)| {
-                let both_sides = std::iter::once(point).chain((point > 0.0).then_some(-point));
-                both_sides.map(move |point| (rescale(point), normal.mass * weight))
-            })
-        })
+            for &(point, weight) in half_points {
+                let offset = point * std_dev;
+                let probability = normal.mass * weight;
+                points.push(((normal.mean + offset).clamp(1.0, self.nodes), probability));
+                if point > 0.0 {
+                    points.push(((normal.mean - offset).clamp(1.0, self.nodes), probability));
+                }
+            }
+        }
+        points
     }
 
     /// Returns the total probability in this mixture. Adding 0.0 turns the -0.0 of an empty sum into 0.0.
@@ -110,11 +113,12 @@ impl Mixture {
 
     /// Returns this mixture's contribution to `E[(X - centre)^2]`, where X is the number of informed nodes.
     pub(super) fn second_moment(&self, centre: f64) -> f64 {
-        let contribution = |normal: &Normal| {
+        let mut sum = 0.0;
+        for normal in self.normals() {
             let delta = normal.mean - centre;
-            normal.mass * (normal.variance + delta * delta)
-        };
-        self.normals().map(contribution).sum::<f64>() + 0.0
+            sum += normal.mass * (normal.variance + delta * delta);
+        }
+        sum
     }
 
     fn normals(&self) -> impl Iterator<Item = &Normal> {
@@ -145,7 +149,7 @@ mod tests {
         mixture.add(500_000.0, 100.0, 1.0);
         let moment = |power: i32| -> f64 {
             let term = |(x, mass): (f64, f64)| mass * ((x - 500_000.0) / 10.0).powi(power);
-            mixture.points().map(term).sum()
+            mixture.points().into_iter().map(term).sum()
         };
         for (power, expected) in [(0, 1.0), (1, 0.0), (2, 1.0), (3, 0.0), (4, 3.0), (6, 15.0), (8, 105.0)] {
             assert!((moment(power) - expected).abs() < 1e-7, "{power}: {}", moment(power));
@@ -159,6 +163,6 @@ mod tests {
             mixture.add(mean, 0.0, 0.125);
         }
         assert_eq!(mixture.mass(), 0.625);
-        assert!(mixture.points().all(|(informed, _)| (1.0..=2_000.0).contains(&informed)));
+        assert!(mixture.points().into_iter().all(|(informed, _)| (1.0..=2_000.0).contains(&informed)));
     }
 }

@@ -57,6 +57,7 @@ impl PushModel {
         let ln_miss_one = informed * self.ln_p_miss;
         let ln_miss_two = informed * (2.0 * self.ln_p_miss + self.ln_pair_ratio);
         let mean = uninformed * libm::exp(ln_miss_one);
+
         // For u uninformed nodes, the variance is u (p1 - p2) + u^2 (p2 - p1^2).
         // p1 is the probability that all senders miss one given node, and p2 that they miss two given nodes.
         let single_term = uninformed * (libm::expm1(ln_miss_one) - libm::expm1(ln_miss_two));

@@ -121,8 +121,10 @@ impl EpidemicState {
     /// Returns `E[(X - centre)^2]`, where X is the number of informed nodes.
     /// This is the variance if `centre` is the mean.
     pub(super) fn second_moment(&self, centre: f64) -> f64 {
-        let early = self.early.iter().flat_map(EarlyPhase::distribution);
-        let early = early.map(|(count, p)| p * (count - centre) * (count - centre)).sum::<f64>() + 0.0;
+        let mut early = 0.0;
+        for (count, p) in self.early.iter().flat_map(EarlyPhase::distribution) {
+            early += p * (count - centre) * (count - centre);
+        }
         early + self.middle.second_moment(centre) + self.late.second_moment(self.nodes - centre)
     }
 
@@ -164,5 +166,7 @@ fn add_late_round(model: &PushModel, informed: f64, uninformed: f64, mass: f64, 
     let p = 1.0 - variance / mean;
     let max_n = libm::ceil(uninformed);
     let n = libm::round(mean / p.max(mean / max_n)).clamp(libm::ceil(mean), max_n);
-    POINT_COST + 4 * late.add_binomial(0, n as u64, mean / n, mass) as u64
+
+    let entries = late.add_binomial(0, n as u64, mean / n, mass);
+    POINT_COST + 4 * entries as u64
 }

@@ -45,6 +45,7 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
     let mut batches = Batches::new(setting)?;
     let encoding = StateEncoding::new(setting, &batches)?;
     let mut mass = Mass::empty(nodes, batches.padding());
+
     let mut current = encoding.initial_states(nodes);
     let mut states = vec![SpreadState::from_mass(&encoding.marginal(&current, nodes), nodes)];
     while rounds.is_none_or(|rounds| states.len() <= rounds as usize)
@@ -130,22 +131,28 @@ impl StateEncoding {
         mass: &mut Mass,
         budget: &mut Work,
     ) -> Result<Vec<(u128, f64)>, NoAnswer> {
+        // States with the same counts have the same outcomes, so these are computed once for each group.
         let mut sorted_states: Vec<(NodeCounts, u128, f64)> =
             current.iter().map(|&(state, p)| (self.node_counts(state), state, p)).collect();
         sorted_states.sort_unstable_by_key(|&(counts, state, _)| (counts, state));
 
         let mut next = Vec::new();
-        for group in sorted_states.chunk_by(|a, b| a.0 == b.0) {
+        for group in sorted_states.chunk_by(|(a, ..), (b, ..)| a == b) {
             let (NodeCounts { uninformed, partial_senders, full_senders }, ..) = group[0];
             mass.clear();
             mass.add(uninformed, 1.0);
-            (0..partial_senders).try_for_each(|_| batches.apply_partial(mass, budget))?;
-            (0..full_senders).try_for_each(|_| batches.apply_full(mass, budget))?;
+            for _ in 0..partial_senders {
+                batches.apply_partial(mass, budget)?;
+            }
+            for _ in 0..full_senders {
+                batches.apply_full(mass, budget)?;
+            }
             budget.spend((MERGE_COST * group.len() * mass.window().len()) as u64)?;
 
             for &(_, state, p) in group {
-                let successor = |count| (self.successor(state, count), p * mass.probability(count));
-                next.extend(mass.window().map(successor));
+                next.extend(
+                    mass.window().map(|count| (self.successor(state, count), p * mass.probability(count))),
+                );
             }
 
             if next.len() > 2 * MAX_AGE_STATES {

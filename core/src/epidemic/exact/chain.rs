@@ -72,12 +72,15 @@ pub(super) fn run(
     let computed_rounds = traffic_by_round.len().min(rounds as usize);
     let final_traffic = chain.traffic();
     let steady_rounds = f64::from(rounds - computed_rounds as u32);
-    let total = |count: fn(&RoundTraffic) -> f64| {
-        let computed: f64 = traffic_by_round[..computed_rounds].iter().map(count).sum();
-        computed + steady_rounds * count(&final_traffic)
-    };
-    let messages = total(|traffic| traffic.messages);
-    let responses = total(|traffic| traffic.responses);
+    let mut messages = 0.0;
+    let mut responses = 0.0;
+    for traffic in &traffic_by_round[..computed_rounds] {
+        messages += traffic.messages;
+        responses += traffic.responses;
+    }
+    messages += steady_rounds * final_traffic.messages;
+    responses += steady_rounds * final_traffic.responses;
+
     let rounds_to_all = match detail {
         AnswerDetail::All if setting.can_spread() => chain.run_to_completion(states.clone(), budget),
         AnswerDetail::All | AnswerDetail::End => None,
@@ -132,6 +135,7 @@ impl MarkovChain<'_> {
             None => Kernel::new(nodes - 1, self.setting.fanout, loss, 0)?,
         };
 
+        // The kernel and `next` are moved out of `self`, so that the closure can borrow it.
         let mut next = std::mem::replace(&mut self.next, Mass::empty(0, 0));
         let window = self.current.window();
         kernel.apply_round(window.start, &mut next, budget, |uninformed, next, budget| {
@@ -176,6 +180,8 @@ impl MarkovChain<'_> {
         let candidates = self.setting.nodes - 1;
         let informed = self.setting.nodes - uninformed as u64;
         let (min_hits, max_hits) = hypergeometric(candidates, informed, &mut self.hits_pmf);
+
+        // Sum over h: P(h targets are informed) * P(all h pulls fail).
         let mut p_all_lost = if min_hits == 0 { 1.0 } else { libm::pow(p_fail, min_hits as f64) };
         let mut sum = 0.0;
         for p in &self.hits_pmf[min_hits..=max_hits] {
@@ -201,8 +207,11 @@ impl MarkovChain<'_> {
             (true, true) => {
                 // With u uninformed nodes, there are u (N - u) pairs of an uninformed and an informed node.
                 // Only a request within such a pair gets a response.
-                let term = |u: usize| u as f64 * (nodes - u as f64) * self.current.probability(u);
-                let mixed_pairs: f64 = self.current.window().map(term).sum();
+                let mixed_pairs: f64 = self
+                    .current
+                    .window()
+                    .map(|u| u as f64 * (nodes - u as f64) * self.current.probability(u))
+                    .sum();
                 let responses = contacts * p_arrive * mixed_pairs / (nodes - 1.0);
                 RoundTraffic { messages: contacts * nodes, responses }
             }
@@ -235,7 +244,8 @@ impl MarkovChain<'_> {
         let p_arrive = 1.0 - self.setting.loss.as_f64();
         let p_hit = self.setting.contacts() as f64 * p_arrive / (nodes - 1.0);
         let p_no_push = if self.has_pushes { libm::exp(senders * libm::log1p(-p_hit)) } else { 1.0 };
-        p_no_push * if self.has_pulls { self.p_pulls_fail(uninformed) } else { 1.0 }
+        let p_no_pull = if self.has_pulls { self.p_pulls_fail(uninformed) } else { 1.0 };
+        p_no_push * p_no_pull
     }
 
     /// Returns a bound on the relative rounding error so far: the error of one sender's transition, times the

@@ -47,9 +47,8 @@ impl Kernel {
         loss: f64,
         min_uninformed: u64,
     ) -> Result<Kernel, NoAnswer> {
-        let too_large = |_| NoAnswer::TooLarge;
-        let fanout = usize::try_from(fanout.min(candidates)).map_err(too_large)?;
-        let row_count = usize::try_from(candidates + 1 - min_uninformed).map_err(too_large)?;
+        let fanout = usize::try_from(fanout.min(candidates)).map_err(|_| NoAnswer::TooLarge)?;
+        let row_count = usize::try_from(candidates + 1 - min_uninformed).map_err(|_| NoAnswer::TooLarge)?;
         let entries = (fanout + 1).checked_mul(row_count).ok_or(NoAnswer::TooLarge)?;
         let delivery_entries = if loss > 0.0 { (fanout + 1).saturating_mul(fanout + 2) / 2 } else { 0 };
         if entries.max(delivery_entries) > MAX_KERNEL_ENTRIES {
@@ -160,9 +159,11 @@ impl Kernel {
     /// Computes the rows from `low` on that are not built yet, and charges their cost to `budget`.
     fn build_rows_from(&mut self, low: usize, budget: &mut Work) -> Result<(), NoAnswer> {
         if low < self.first_built_row {
-            let row_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout } + 16;
+            let entries_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout };
+            let row_cost = entries_cost + 16;
             budget.spend(((self.first_built_row - low) * row_cost) as u64)?;
         }
+
         while self.first_built_row > low {
             self.first_built_row -= 1;
             self.build_row(self.first_built_row);
@@ -178,10 +179,10 @@ impl Kernel {
         for arrived in 0..=max_hits {
             // P(arrived) = sum over h of P(the sender contacts h uninformed nodes) * P(`arrived` of h pushes
             // are delivered).
-            let row_start = |hits: usize| hits * (hits + 1) / 2;
-            let p_joint = |hits: usize| self.hits_pmf[hits] * self.delivery_pmfs[row_start(hits) + arrived];
             let probability = if self.loss > 0.0 {
-                (min_hits.max(arrived)..=max_hits).map(p_joint).sum()
+                (min_hits.max(arrived)..=max_hits)
+                    .map(|hits| self.hits_pmf[hits] * self.p_delivered(arrived, hits))
+                    .sum()
             } else {
                 self.hits_pmf[arrived]
             };
@@ -190,6 +191,12 @@ impl Kernel {
                 self.diagonals[arrived * self.row_count + row - arrived] = probability;
             }
         }
+    }
+
+    /// Returns the probability that exactly `arrived` of `sent` pushes are delivered. There must be loss.
+    fn p_delivered(&self, arrived: usize, sent: usize) -> f64 {
+        let row_start = sent * (sent + 1) / 2;
+        self.delivery_pmfs[row_start + arrived]
     }
 }
 

@@ -45,8 +45,13 @@ impl Mass {
 
     /// Extends the window so that it includes `start..end`.
     pub(super) fn widen(&mut self, start: usize, end: usize) {
-        let (old_start, old_end) = if self.is_empty() { (start, end) } else { (self.start, self.end) };
-        (self.start, self.end) = (old_start.min(start), old_end.max(end));
+        if self.is_empty() {
+            self.start = start;
+            self.end = end;
+        } else {
+            self.start = self.start.min(start);
+            self.end = self.end.max(end);
+        }
     }
 
     /// Adds `mass` to the probability that `uninformed` nodes are uninformed.
@@ -69,25 +74,43 @@ impl Mass {
     /// them.
     pub(crate) fn add_binomial(&mut self, offset: usize, n: u64, p_success: f64, mass: f64) -> usize {
         if n == 0 || p_success <= 0.0 || p_success >= 1.0 {
-            self.add(offset + if p_success >= 1.0 { n as usize } else { 0 }, mass);
+            let successes = if p_success >= 1.0 { n as usize } else { 0 };
+            self.add(offset + successes, mass);
             return 1;
         }
 
+        let first_k = self.compute_binomial_terms(n, p_success);
+        let scale = mass / self.scratch.iter().sum::<f64>();
+        let start = offset + first_k as usize;
+        let end = start + self.scratch.len();
+
+        self.widen(start, end);
+        for (probability, term) in self.entries[start..end].iter_mut().zip(&self.scratch) {
+            *probability += term * scale;
+        }
+        end - start
+    }
+
+    /// Fills `scratch` with the terms of Binomial(`n`, `p_success`) that are not negligible, scaled so that
+    /// the largest is 1. Returns the k of the first term.
+    fn compute_binomial_terms(&mut self, n: u64, p_success: f64) -> u64 {
         let odds = p_success / (1.0 - p_success);
         let mode = (((n + 1) as f64 * p_success) as u64).min(n);
         let next_term_ratio = |k: u64| (n - k) as f64 * odds / (k + 1) as f64;
-        self.scratch.clear();
 
+        // From the mode downwards.
         let mut term = 1.0;
         let mut low = mode;
+        self.scratch.clear();
         self.scratch.push(term);
         while low > 0 && term > TAIL_CUTOFF {
             low -= 1;
             term /= next_term_ratio(low);
             self.scratch.push(term);
         }
-
         self.scratch.reverse();
+
+        // From the mode upwards.
         let mut term = 1.0;
         let mut high = mode;
         while high < n && term > TAIL_CUTOFF {
@@ -95,15 +118,7 @@ impl Mass {
             high += 1;
             self.scratch.push(term);
         }
-
-        let scale = mass / self.scratch.iter().sum::<f64>();
-        let start = offset + low as usize;
-        let end = offset + high as usize + 1;
-        self.widen(start, end);
-        for (probability, term) in self.entries[start..end].iter_mut().zip(&self.scratch) {
-            *probability += term * scale;
-        }
-        end - start
+        low
     }
 
     /// Narrows the window by dropping negligible entries at both edges.
@@ -122,7 +137,8 @@ impl Mass {
     /// Sets all entries to 0. Does not reset `dropped`.
     pub(crate) fn clear(&mut self) {
         self.entries[self.start..self.end].fill(0.0);
-        (self.start, self.end) = (0, 0);
+        self.start = 0;
+        self.end = 0;
     }
 
     /// Returns the expected number of uninformed nodes. Adding 0.0 turns the -0.0 of an empty sum into 0.0.
@@ -133,8 +149,12 @@ impl Mass {
     /// Returns `E[(X - centre)^2]`, where X is the number of uninformed nodes.
     /// This is the variance if `centre` is the mean.
     pub(crate) fn second_moment(&self, centre: f64) -> f64 {
-        let term = |count: usize| (count as f64 - centre) * (count as f64 - centre) * self.entries[count];
-        self.window().map(term).sum::<f64>() + 0.0
+        let mut sum = 0.0;
+        for count in self.window() {
+            let delta = count as f64 - centre;
+            sum += delta * delta * self.entries[count];
+        }
+        sum
     }
 
     /// Returns the total mass of the states with at least one uninformed node.

@@ -41,6 +41,7 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
     let mut final_mass = Mass::empty(nodes, 0);
     final_mass.add(nodes - 1, 1.0);
     let mut states = vec![SpreadState::from_mass(&final_mass, nodes)];
+
     let mut messages = 0.0;
     let mut relative_error = 0.0;
     if rounds != Some(0) {

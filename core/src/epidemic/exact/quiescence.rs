@@ -73,7 +73,7 @@ impl Batches {
         let peer_count = setting.nodes - 1;
         let contacts = setting.contacts();
         let loss = setting.loss.as_f64();
-        let kernel = |candidates, fanout| Kernel::new(candidates, fanout, loss, 0);
+
         let (candidates, full_count, partial_size) = match setting.mode {
             Mode::PushOnce(Sender::LeftOut) => (peer_count - 1, 1, 0),
             Mode::Limited { copies } if contacts > 0 && loss < 1.0 => {
@@ -84,9 +84,13 @@ impl Batches {
         };
 
         Ok(Batches {
-            full: if full_count > 0 { Some(kernel(candidates, contacts)?) } else { None },
+            full: if full_count > 0 { Some(Kernel::new(candidates, contacts, loss, 0)?) } else { None },
             full_count,
-            partial: if partial_size > 0 { Some(kernel(candidates, partial_size)?) } else { None },
+            partial: if partial_size > 0 {
+                Some(Kernel::new(candidates, partial_size, loss, 0)?)
+            } else {
+                None
+            },
         })
     }
 
@@ -104,12 +108,18 @@ impl Batches {
 
     /// Applies one batch with the full fanout.
     pub(super) fn apply_full(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
-        self.full.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, budget))
+        match &mut self.full {
+            Some(kernel) => kernel.apply(mass, budget),
+            None => Ok(()),
+        }
     }
 
     /// Applies the smaller last batch, if there is one.
     pub(super) fn apply_partial(&mut self, mass: &mut Mass, budget: &mut Work) -> Result<(), NoAnswer> {
-        self.partial.as_mut().map_or(Ok(()), |kernel| kernel.apply(mass, budget))
+        match &mut self.partial {
+            Some(kernel) => kernel.apply(mass, budget),
+            None => Ok(()),
+        }
     }
 
     pub(super) fn has_partial(&self) -> bool {
@@ -118,13 +128,15 @@ impl Batches {
 
     /// Returns the number of spare entries that a [`Mass`] needs so that these batches can be applied to it.
     pub(super) fn padding(&self) -> usize {
-        let padding = |kernel: &Option<Kernel>| kernel.as_ref().map_or(0, Kernel::padding);
-        padding(&self.full).max(padding(&self.partial))
+        let full = self.full.as_ref().map_or(0, Kernel::padding);
+        let partial = self.partial.as_ref().map_or(0, Kernel::padding);
+        full.max(partial)
     }
 
     /// Returns a bound on the relative rounding error that all messages of one node add.
     pub(super) fn relative_error(&self) -> f64 {
-        let error = |kernel: &Option<Kernel>| kernel.as_ref().map_or(0.0, Kernel::relative_error);
-        error(&self.full) * self.full_count as f64 + error(&self.partial)
+        let full = self.full.as_ref().map_or(0.0, Kernel::relative_error);
+        let partial = self.partial.as_ref().map_or(0.0, Kernel::relative_error);
+        full * self.full_count as f64 + partial
     }
 }

@@ -79,38 +79,46 @@ impl Trajectory {
 /// Returns statistics of the number of rounds until all nodes are informed, given that they are all informed
 /// in the last of `states`.
 pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
-    // The probability that the last node is informed between two states. It equals both the rise of `p_all`
-    // and the fall of `p_not_all`. Use whichever of the two is closer to 0, where floats are more precise.
-    let p_completes = |pair: &[SpreadState]| {
-        if pair[1].p_all < 0.5 {
-            pair[1].p_all - pair[0].p_all
-        } else {
-            pair[0].p_not_all - pair[1].p_not_all
-        }
-    };
-
-    let pmf: Vec<f64> = states.windows(2).map(|pair| p_completes(pair).max(0.0)).collect();
+    // Entry i is the probability that the last node is informed in round i + 1.
+    let pmf: Vec<f64> = states.windows(2).map(|pair| p_completes(pair[0], pair[1]).max(0.0)).collect();
     let total: f64 = pmf.iter().sum();
     if total < MIN_P_ALL {
         return None;
     }
 
     let mean = pmf.iter().zip(1..).map(|(p, round)| p * f64::from(round)).sum::<f64>() / total;
-    let squared_error = |round: i32| (f64::from(round) - mean) * (f64::from(round) - mean);
-    let variance = pmf.iter().zip(1..).map(|(p, round)| p * squared_error(round)).sum::<f64>() / total;
+    let mut squared_errors = 0.0;
+    for (p, round) in pmf.iter().zip(1..) {
+        let error = f64::from(round) - mean;
+        squared_errors += p * (error * error);
+    }
 
-    // Returns the smallest number of rounds with P(more rounds are needed) <= `max_tail`.
-    let quantile = |max_tail: f64| {
-        let mut tail = 0.0;
-        let mut round = pmf.len();
-        while round > 0 && (tail + pmf[round - 1]) / total <= max_tail * (1.0 + 1e-12) {
-            tail += pmf[round - 1];
-            round -= 1;
-        }
-        round as u32
-    };
+    Some(RoundsToAll {
+        mean,
+        variance: squared_errors / total,
+        p50: rounds_with_tail(&pmf, total, 0.5),
+        p90: rounds_with_tail(&pmf, total, 0.1),
+        p99: rounds_with_tail(&pmf, total, 0.01),
+    })
+}
 
-    Some(RoundsToAll { mean, variance, p50: quantile(0.5), p90: quantile(0.1), p99: quantile(0.01) })
+/// Returns the probability that the last node is informed between two states. It equals both the rise of
+/// `p_all` and the fall of `p_not_all`.
+/// Uses whichever of the two is closer to 0, where floats are more precise.
+fn p_completes(before: SpreadState, after: SpreadState) -> f64 {
+    if after.p_all < 0.5 { after.p_all - before.p_all } else { before.p_not_all - after.p_not_all }
+}
+
+/// Returns the smallest number of rounds with P(more rounds are needed) <= `max_tail`.
+/// `total` is the sum of `pmf`.
+fn rounds_with_tail(pmf: &[f64], total: f64, max_tail: f64) -> u32 {
+    let mut tail = 0.0;
+    let mut round = pmf.len();
+    while round > 0 && (tail + pmf[round - 1]) / total <= max_tail * (1.0 + 1e-12) {
+        tail += pmf[round - 1];
+        round -= 1;
+    }
+    round as u32
 }
 
 /// Returns the answer for a cluster of at most one node, in which there is no node to inform.

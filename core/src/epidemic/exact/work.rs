@@ -21,9 +21,13 @@ impl Work {
     /// # Errors
     /// [`NoAnswer::TooLarge`] if the cost exceeds the remaining budget, which is then set to 0.
     pub(crate) fn spend(&mut self, multiply_adds: u64) -> Result<(), NoAnswer> {
-        let remaining = self.0.checked_sub(multiply_adds);
-        self.0 = remaining.unwrap_or(0);
-        remaining.map(|_| ()).ok_or(NoAnswer::TooLarge)
+        if multiply_adds > self.0 {
+            self.0 = 0;
+            return Err(NoAnswer::TooLarge);
+        }
+
+        self.0 -= multiply_adds;
+        Ok(())
     }
 
     /// Runs `compute` with a sub-budget of at most `limit` multiply-adds.

@@ -90,7 +90,7 @@ impl Contacts {
     #[inline(always)]
     fn index_from_bits(&self, bits: u32) -> Option<u32> {
         let product = u64::from(bits) * u64::from(self.candidates);
-        (product as u32 >= self.threshold).then_some((product >> 32) as u32)
+        if product as u32 >= self.threshold { Some((product >> 32) as u32) } else { None }
     }
 
     /// Draws random bits until they map to the index of a candidate.
@@ -166,6 +166,7 @@ impl ContactSampler {
     /// With loss, it yields one index and whether that contact is lost.
     #[inline(always)]
     fn draw_by_rejection(&mut self, contacts: &Contacts, fanout: usize, stream: &mut Stream) {
+        // Without loss, one random word gives two targets. With loss, it gives a target and its fate.
         if contacts.loss.is_zero() {
             for pair in self.targets.chunks_mut(2) {
                 let word = stream.next_word();

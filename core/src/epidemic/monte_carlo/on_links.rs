@@ -21,6 +21,19 @@ struct Infection {
     sender: usize,
 }
 
+/// The messages of one round. Their deliveries take effect when the round ends.
+#[derive(Default)]
+struct LinkTraffic {
+    messages: u64,
+    deliveries: Vec<Delivery>,
+}
+
+/// An arrival of the rumour at a node that was uninformed when the round began.
+struct Delivery {
+    receiver: usize,
+    sender: usize,
+}
+
 impl TrialRunner {
     /// Simulates one trial in which nodes contact only their neighbours, and records it in `waves`.
     /// Returns the number of messages.
@@ -30,90 +43,104 @@ impl TrialRunner {
         stream: &mut Stream,
         stop: &AtomicBool,
     ) -> Result<u64, Interrupted> {
-        let node_count = links.len();
-        let fanout = self.fanout;
-        let mut infections: Vec<Option<Infection>> = vec![None; node_count];
+        let mut infections: Vec<Option<Infection>> = vec![None; links.len()];
         let mut informed_count = 0;
-        let mut messages = 0;
-        let mut round = 0;
         self.waves.clear();
-
-        if node_count > 0 {
-            infections[0] = Some(Infection { round: 0, sender: 0 });
+        if let Some(source) = infections.first_mut() {
+            *source = Some(Infection { round: 0, sender: 0 });
             informed_count = 1;
             self.waves.push(Wave { round: 0, count: 1, first_index: 0 });
         }
 
+        let mut messages = 0;
+        let mut round = 0;
         while self.rounds != Some(round) {
             round += 1;
             check_stop(stop)?;
-            let mut deliveries = Vec::new();
-            let mut round_messages = 0;
-            for node in 0..node_count {
-                let infection = infections[node];
-                let contact_count = match (self.mode, infection) {
-                    (Mode::Push | Mode::PushPull, Some(_)) | (Mode::Pull | Mode::PushPull, None) => fanout,
-                    // An informed node still pulls, since more rumours might exist.
-                    // That costs messages, but changes nothing.
-                    (Mode::Pull, Some(_)) => {
-                        round_messages += fanout.min(links[node].len()) as u64;
-                        continue;
-                    }
-                    (Mode::PushOnce(_), Some(infection)) if infection.round + 1 == round => fanout,
-                    (Mode::Limited { copies }, Some(infection)) => {
-                        let per_round = fanout.min(links[node].len()) as u64;
-                        let already_sent = u64::from(round - infection.round - 1) * per_round;
-                        u64::from(copies).saturating_sub(already_sent).min(per_round) as usize
-                    }
-                    (Mode::Push | Mode::PushOnce(_) | Mode::Limited { .. }, _) => 0,
-                };
 
-                let mut peers = links[node].clone();
-                if let (Mode::PushOnce(Sender::LeftOut), Some(infection)) = (self.mode, infection)
-                    && infection.round > 0
-                {
-                    peers.retain(|peer| peer.index() != infection.sender);
-                }
-
-                // A partial Fisher-Yates shuffle picks distinct peers.
-                for index in 0..contact_count.min(peers.len()) {
-                    let chosen = index + stream.below((peers.len() - index) as u64) as usize;
-                    peers.swap(index, chosen);
-                    let peer = peers[index].index();
-                    round_messages += 1;
-                    if stream.chance(self.loss) {
-                        continue;
-                    }
-
-                    match infection {
-                        Some(_) if infections[peer].is_none() => deliveries.push((peer, node)),
-                        // The response of a pull can be lost, too.
-                        None if infections[peer].is_some() && !stream.chance(self.loss) => {
-                            deliveries.push((node, peer))
-                        }
-                        _ => {}
-                    }
-                }
+            let mut traffic = LinkTraffic::default();
+            for (node, neighbours) in links.iter().enumerate() {
+                self.contact_neighbours(node, neighbours, round, &infections, &mut traffic, stream);
             }
+            messages += traffic.messages;
 
-            messages += round_messages;
             let first_index = informed_count;
-            for (node, sender) in deliveries {
-                if infections[node].is_none() {
-                    infections[node] = Some(Infection { round, sender });
+            for Delivery { receiver, sender } in traffic.deliveries {
+                if infections[receiver].is_none() {
+                    infections[receiver] = Some(Infection { round, sender });
                     informed_count += 1;
                 }
             }
-
             if informed_count > first_index {
                 self.waves.push(Wave { round, count: (informed_count - first_index) as u32, first_index });
             }
 
             // No node has anything left to send. Without a limit on rounds, only this ends the trial.
-            if round_messages == 0 {
+            if traffic.messages == 0 {
                 break;
             }
         }
         Ok(messages)
+    }
+
+    /// Simulates the pushes or pulls of one node in a round, and adds them to `traffic`.
+    fn contact_neighbours(
+        &self,
+        node: usize,
+        neighbours: &[NodeId],
+        round: u32,
+        infections: &[Option<Infection>],
+        traffic: &mut LinkTraffic,
+        stream: &mut Stream,
+    ) {
+        let infection = infections[node];
+        let fanout = self.fanout.min(neighbours.len());
+        if self.mode == Mode::Pull && infection.is_some() {
+            // An informed node still pulls, since more rumours might exist.
+            // That costs messages, but changes nothing.
+            traffic.messages += fanout as u64;
+            return;
+        }
+
+        let mut peers = neighbours.to_vec();
+        if let (Mode::PushOnce(Sender::LeftOut), Some(infection)) = (self.mode, infection)
+            && infection.round > 0
+        {
+            peers.retain(|peer| peer.index() != infection.sender);
+        }
+
+        // A partial Fisher-Yates shuffle picks distinct peers.
+        let contact_count = count_contacts(self.mode, fanout, infection, round).min(peers.len());
+        for index in 0..contact_count {
+            let chosen = index + stream.below((peers.len() - index) as u64) as usize;
+            peers.swap(index, chosen);
+            let peer = peers[index].index();
+            traffic.messages += 1;
+            if stream.chance(self.loss) {
+                continue;
+            }
+
+            match (infection, infections[peer]) {
+                (Some(_), None) => traffic.deliveries.push(Delivery { receiver: peer, sender: node }),
+                // The response of a pull can be lost, too.
+                (None, Some(_)) if !stream.chance(self.loss) => {
+                    traffic.deliveries.push(Delivery { receiver: node, sender: peer })
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Returns how many peers a node contacts in a round. `infection` is `None` while the node is uninformed.
+fn count_contacts(mode: Mode, fanout: usize, infection: Option<Infection>, round: u32) -> usize {
+    match (mode, infection) {
+        (Mode::Pull | Mode::PushPull, _) | (Mode::Push, Some(_)) => fanout,
+        (Mode::PushOnce(_), Some(infection)) if infection.round + 1 == round => fanout,
+        (Mode::Limited { copies }, Some(infection)) => {
+            let already_sent = u64::from(round - infection.round - 1) * fanout as u64;
+            u64::from(copies).saturating_sub(already_sent).min(fanout as u64) as usize
+        }
+        (Mode::Push | Mode::PushOnce(_) | Mode::Limited { .. }, _) => 0,
     }
 }

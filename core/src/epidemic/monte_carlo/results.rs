@@ -87,7 +87,8 @@ impl TrialSums {
 
         *self.informed.entry(informed).or_default() += 1;
         if informed == u64::from(nodes) {
-            *self.rounds_to_all.entry(waves.last().map_or(0, |wave| wave.round.into())).or_default() += 1;
+            let last_round = waves.last().map_or(0, |wave| wave.round);
+            *self.rounds_to_all.entry(last_round.into()).or_default() += 1;
         }
 
         self.messages.add(messages);
@@ -146,21 +147,28 @@ fn moments(counts: &BTreeMap<u64, u64>) -> Moments {
 
 /// Returns the mean and percentiles of a histogram that maps a number of rounds to a number of trials.
 fn rounds_to_all(counts: &BTreeMap<u64, u64>) -> Option<RoundsToAll> {
-    let trial_count: u64 = counts.values().sum();
-    let percentile = |percent: u128| {
-        let rank = (u128::from(trial_count) * percent).div_ceil(100);
-        let mut cumulative = 0;
-        counts.iter().find_map(|(rounds, trials)| {
-            cumulative += u128::from(*trials);
-            (cumulative >= rank).then_some(*rounds as u32)
-        })
-    };
+    Some(RoundsToAll {
+        mean: moments(counts).estimate()?,
+        p50: percentile(counts, 50)?,
+        p90: percentile(counts, 90)?,
+        p99: percentile(counts, 99)?,
+        max: *counts.keys().next_back()? as u32,
+    })
+}
 
-    let mean = moments(counts).estimate()?;
-    let p50 = percentile(50)?;
-    let p90 = percentile(90)?;
-    let p99 = percentile(99)?;
-    Some(RoundsToAll { mean, p50, p90, p99, max: *counts.last_key_value()?.0 as u32 })
+/// Returns the smallest number of rounds that was sufficient in this percentage of the trials.
+fn percentile(counts: &BTreeMap<u64, u64>, percent: u128) -> Option<u32> {
+    let trial_count: u64 = counts.values().sum();
+    let rank = (u128::from(trial_count) * percent).div_ceil(100);
+
+    let mut cumulative = 0;
+    for (rounds, trials) in counts {
+        cumulative += u128::from(*trials);
+        if cumulative >= rank {
+            return Some(*rounds as u32);
+        }
+    }
+    None
 }
 
 fn add_counts(totals: &mut BTreeMap<u64, u64>, counts: &BTreeMap<u64, u64>) {

@@ -89,6 +89,11 @@ impl ContactPlan {
         let pull = Contacts::new(fanout, peer_count, pull_loss);
         ContactPlan { source: full, relay, full_rounds, partial, pull }
     }
+
+    /// Returns the last round in which the nodes of a wave push with the full fanout.
+    fn last_full_round(&self, wave: &Wave) -> u64 {
+        u64::from(wave.round).saturating_add(self.full_rounds)
+    }
 }
 
 /// The trial was abandoned because `stop` was set.
@@ -197,12 +202,15 @@ impl TrialRunner {
     fn reset(&mut self) {
         self.sampler.reset();
         self.informed_bits.fill(0);
-        if let Some(word) = self.informed_bits.last_mut().filter(|_| !self.nodes.is_multiple_of(64)) {
+        if !self.nodes.is_multiple_of(64)
+            && let Some(word) = self.informed_bits.last_mut()
+        {
             *word = u64::MAX << (self.nodes % 64);
         }
 
         self.waves.clear();
-        (self.informed_count, self.finished_waves) = (0, 0);
+        self.informed_count = 0;
+        self.finished_waves = 0;
         if self.nodes > 0 {
             self.grow_informed_order(1);
             self.informed_order[0] = 0;
@@ -215,18 +223,19 @@ impl TrialRunner {
     /// Returns the nodes that push in this round, as two ranges in `informed_order`. The first range pushes
     /// with the full fanout. The second has fewer messages left than the fanout, and sends them now.
     fn senders(&mut self, round: u32) -> (Range<usize>, Range<usize>) {
-        let has_finished =
-            |wave: &Wave| u64::from(wave.round).saturating_add(self.plan.full_rounds) < u64::from(round);
-        while self.waves.get(self.finished_waves).is_some_and(has_finished) {
+        let round = u64::from(round);
+        while let Some(wave) = self.waves.get(self.finished_waves)
+            && self.plan.last_full_round(wave) < round
+        {
             self.finished_waves += 1;
         }
 
-        let full_start =
-            self.waves.get(self.finished_waves).map_or(self.informed_count, |wave| wave.first_index);
-        let has_just_finished =
-            |wave: &&Wave| u64::from(wave.round) + self.plan.full_rounds + 1 == u64::from(round);
-        let partial_start = match self.waves[..self.finished_waves].last().filter(has_just_finished) {
-            Some(wave) if self.plan.partial.fanout > 0 => wave.first_index,
+        let (finished, active) = self.waves.split_at(self.finished_waves);
+        let full_start = active.first().map_or(self.informed_count, |wave| wave.first_index);
+        let partial_start = match finished.last() {
+            Some(wave) if self.plan.partial.fanout > 0 && self.plan.last_full_round(wave) + 1 == round => {
+                wave.first_index
+            }
             Some(_) | None => full_start,
         };
         (full_start..self.informed_count, partial_start..full_start)
@@ -252,7 +261,7 @@ impl TrialRunner {
 
             // If `informed_by` is filled, no node pushes back to its informer.
             // The source, at index 0, has no informer.
-            let excluded = self.informed_by.get(block_start..block_end).filter(|_| block_start > 0);
+            let excluded = if block_start > 0 { self.informed_by.get(block_start..block_end) } else { None };
             let targets =
                 self.sampler.draw(&contacts, &self.informed_order[block_start..block_end], excluded, stream);
             if self.mode == Mode::PushOnce(Sender::LeftOut) {
@@ -309,9 +318,10 @@ impl TrialRunner {
         for (node, targets) in self.pending_pulls.iter().zip(targets.chunks_exact(self.plan.pull.fanout)) {
             // The lowest bit says whether any target is informed.
             // Writing the node either way avoids an unpredictable branch.
-            let target_bits = targets
-                .iter()
-                .fold(0, |bits, target| bits | self.informed_bits[*target as usize / 64] >> (target % 64));
+            let mut target_bits = 0;
+            for target in targets {
+                target_bits |= self.informed_bits[*target as usize / 64] >> (target % 64);
+            }
             self.informed_order[self.informed_count] = *node;
             self.informed_count += (target_bits & 1) as usize;
         }
@@ -336,22 +346,22 @@ impl TrialRunner {
     /// were informed.
     fn count_messages(&self) -> u64 {
         let fanout = self.plan.source.fanout as u64;
-        let count_wave_messages = |wave: &Wave| {
-            let rounds_left = self.rounds.map_or(u64::MAX, |rounds| u64::from(rounds - wave.round));
-            let messages_per_node = match self.mode {
-                Mode::Push => fanout * rounds_left,
-                Mode::PushOnce(_) if wave.round == 0 => fanout * rounds_left.min(1),
-                Mode::PushOnce(_) => self.plan.relay.fanout as u64 * rounds_left.min(1),
-                Mode::Limited { copies } => u64::from(copies).min(fanout.saturating_mul(rounds_left)),
-                Mode::Pull | Mode::PushPull => 0,
-            };
-
-            messages_per_node * u64::from(wave.count)
-        };
-
         match (self.mode, self.rounds) {
             (Mode::Pull | Mode::PushPull, Some(rounds)) => fanout * u64::from(rounds) * u64::from(self.nodes),
-            _ => self.waves.iter().map(count_wave_messages).sum(),
+            _ => self.waves.iter().map(|wave| self.count_pushes_per_node(wave) * u64::from(wave.count)).sum(),
+        }
+    }
+
+    /// Returns how many messages each node of a wave sends until the trial ends, in a mode without pulls.
+    fn count_pushes_per_node(&self, wave: &Wave) -> u64 {
+        let fanout = self.plan.source.fanout as u64;
+        let rounds_left = self.rounds.map_or(u64::MAX, |rounds| u64::from(rounds - wave.round));
+        match self.mode {
+            Mode::Push => fanout * rounds_left,
+            Mode::PushOnce(_) if wave.round == 0 => fanout * rounds_left.min(1),
+            Mode::PushOnce(_) => self.plan.relay.fanout as u64 * rounds_left.min(1),
+            Mode::Limited { copies } => u64::from(copies).min(fanout.saturating_mul(rounds_left)),
+            Mode::Pull | Mode::PushPull => 0,
         }
     }
 }
