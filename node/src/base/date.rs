@@ -44,17 +44,14 @@ struct Month {
 }
 
 /// Returns all months of [`YEARS`] in order.
-fn months() -> Vec<Month> {
-    let mut months = Vec::new();
-    let mut start = 0;
-    for year in YEARS {
-        for number in 1..=12 {
-            let end = start + days_in_month(year, number);
-            months.push(Month { year, number, days: start..end });
-            start = end;
-        }
-    }
-    months
+fn months() -> impl Iterator<Item = Month> {
+    let names = YEARS.flat_map(|year| (1..=12).map(move |number| (year, number)));
+    let mut end = 0;
+    names.map(move |(year, number)| {
+        let start = end;
+        end += days_in_month(year, number);
+        Month { year, number, days: start..end }
+    })
 }
 
 fn days_in_month(year: u64, month: u64) -> u64 {
@@ -81,7 +78,7 @@ fn parse(text: &str) -> Option<Date> {
         return None;
     }
 
-    let month = months().into_iter().find(|month| month.year == year && month.number == month_number)?;
+    let month = months().find(|month| month.year == year && month.number == month_number)?;
     let day = month.days.start.checked_add(day_of_month.checked_sub(1)?)?;
     if !month.days.contains(&day) {
         return None;
@@ -106,7 +103,7 @@ impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let day = self.0 / SECONDS_PER_DAY;
         let seconds = self.0 % SECONDS_PER_DAY;
-        let month = months().into_iter().rfind(|month| month.days.start <= day).ok_or(fmt::Error)?;
+        let month = months().take_while(|month| month.days.start <= day).last().ok_or(fmt::Error)?;
         let day_of_month = day - month.days.start + 1;
 
         write!(f, "{}-{:02}-{day_of_month:02}", month.year, month.number)?;
