@@ -140,11 +140,14 @@ impl<S: Store> Workload for Txn<S> {
     }
 
     fn describe_request(Request::Txn { txn }: &Request<S>) -> Option<String> {
-        let describe = |step: &Step<S>| match step {
-            Step::Read { key, .. } => format!("r {key}"),
-            Step::Write { .. } => step.to_string(),
-        };
-        Some(format!("txn {}", txn.iter().map(describe).collect::<Vec<_>>().join("; ")))
+        let mut steps = Vec::new();
+        for step in txn {
+            match step {
+                Step::Read { key, .. } => steps.push(format!("r {key}")),
+                Step::Write { .. } => steps.push(step.to_string()),
+            }
+        }
+        Some(format!("txn {}", steps.join("; ")))
     }
 
     fn describe_response(Response::TxnOk { txn }: &Response<S>) -> Option<String> {

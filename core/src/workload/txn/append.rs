@@ -37,7 +37,10 @@ impl Store for Lists {
     }
 
     fn evidence<'a>(history: &History<'a, Lists>, rigour: Rigour) -> Evidence<'a> {
-        let committed = (rigour == Rigour::Strict).then(|| committed_txns(history));
+        let committed = match rigour {
+            Rigour::Elle => None,
+            Rigour::Strict => Some(committed_txns(history)),
+        };
         let mut evidence = Evidence::default();
         evidence.check_response_steps(&history.txns);
         check_internal_consistency(history, &mut evidence);
@@ -46,12 +49,10 @@ impl Store for Lists {
             for read in &accesses.reads {
                 let list = observed_list(read);
                 for (index, value) in list.iter().enumerate() {
-                    // A value that nobody wrote crashes Elle if it is in the longest list.
-                    // Elle checks no other list for such values.
-                    let is_in_longest = || longest_list(accesses).contains(value);
-                    let elle_if_invented = || if is_in_longest() { InElle::Crash } else { InElle::Missed };
                     let is_newest = index + 1 == list.len();
-                    evidence.check_read(history, (key, accesses), read, (value, is_newest), elle_if_invented);
+                    evidence.check_read(history, (key, accesses), read, (value, is_newest), || {
+                        invention_in_elle(accesses, value)
+                    });
                 }
             }
 
@@ -70,13 +71,23 @@ impl Store for Lists {
     }
 }
 
+/// Returns what Elle does about a value that no client wrote. It crashes if the value is in the longest list,
+/// and checks no other list for such values.
+fn invention_in_elle(accesses: &KeyAccesses<'_, Lists>, value: &Value) -> InElle {
+    if longest_list(accesses).contains(value) { InElle::Crash } else { InElle::Missed }
+}
+
 /// Returns for each transaction whether it is known to have taken effect: it was acknowledged, or it is
 /// unanswered and a read shows it.
 fn committed_txns(history: &History<'_, Lists>) -> Vec<bool> {
     let mut committed: Vec<bool> = history.txns.iter().map(|txn| txn.status == TxnStatus::Ok).collect();
     for accesses in history.keys.values() {
-        for write in longest_list(accesses).iter().filter_map(|value| accesses.writes.get(value)) {
-            committed[write.txn] |= history.txns[write.txn].status == TxnStatus::Info;
+        for value in longest_list(accesses) {
+            if let Some(write) = accesses.writes.get(value)
+                && history.txns[write.txn].status == TxnStatus::Info
+            {
+                committed[write.txn] = true;
+            }
         }
     }
     committed
@@ -101,43 +112,47 @@ struct ExpectedList<'a> {
     was_null: bool,
 }
 
+impl ExpectedList<'_> {
+    /// Returns whether a read may show the list `seen`.
+    fn allows(&self, seen: &[Value]) -> bool {
+        let Some(prefix_len) = seen.len().checked_sub(self.appended.len()) else { return false };
+        let (seen_prefix, seen_suffix) = seen.split_at(prefix_len);
+        self.prefix.is_none_or(|prefix| prefix == seen_prefix)
+            && seen_suffix.iter().eq(self.appended.iter().copied())
+    }
+}
+
 /// Reports reads that contradict earlier steps of their own transaction.
 fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut Evidence<'a>) {
     for (txn, steps) in history.acknowledged_steps() {
-        let mut expected: Vec<ExpectedList<'_>> = Vec::new();
+        let mut lists: Vec<ExpectedList<'_>> = Vec::new();
         for step in steps {
             let key = step.key();
-            let index = expected.iter().position(|list| list.key == key).unwrap_or_else(|| {
-                expected.push(ExpectedList { key, prefix: None, appended: Vec::new(), was_null: false });
-                expected.len() - 1
-            });
-            let ExpectedList { key, prefix, appended, was_null } = &mut expected[index];
-            let in_elle = if *was_null { InElle::Missed } else { InElle::Reported };
-            *was_null = matches!(step, Step::Read { seen: None, .. });
+            let index = lists.iter().position(|list| list.key == key).unwrap_or(lists.len());
+            if index == lists.len() {
+                lists.push(ExpectedList { key, prefix: None, appended: Vec::new(), was_null: false });
+            }
+            let expected = &mut lists[index];
 
             match step {
-                Step::Write { value, .. } => appended.push(value),
+                Step::Write { value, .. } => expected.appended.push(value),
                 Step::Read { seen, .. } => {
                     let seen = seen.as_deref().unwrap_or_default();
-                    let is_consistent = match prefix {
-                        Some(prefix) => prefix.iter().chain(appended.iter().copied()).eq(seen),
-                        None => {
-                            let suffix = seen.len().checked_sub(appended.len()).map(|from| &seen[from..]);
-                            suffix.is_some_and(|suffix| suffix.iter().eq(appended.iter().copied()))
-                        }
-                    };
-
-                    if !is_consistent {
+                    if !expected.allows(seen) {
                         let reader = &history.txns[txn];
                         let text = format!(
-                            "{reader} read key {key} as {seen:?}, which contradicts its own earlier steps"
+                            "{reader} read key {} as {seen:?}, which contradicts its own earlier steps",
+                            expected.key
                         );
+                        let in_elle = if expected.was_null { InElle::Missed } else { InElle::Reported };
                         evidence.report_with(Kind::Internal, &[txn], text, in_elle);
                     }
 
-                    (*prefix, *appended) = (Some(seen), Vec::new());
+                    expected.prefix = Some(seen);
+                    expected.appended.clear();
                 }
             }
+            expected.was_null = matches!(step, Step::Read { seen: None, .. });
         }
     }
 }
@@ -167,8 +182,13 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         for (index, value) in order.iter().enumerate() {
             indexes.entry(value).or_insert(index);
         }
-        let unread = accesses.writes.iter().filter(|(value, _)| !indexes.contains_key(*value));
-        let unread = unread.map(|(value, write)| (*value, write.txn)).collect();
+
+        let mut unread = Vec::new();
+        for (value, write) in &accesses.writes {
+            if !indexes.contains_key(*value) {
+                unread.push((*value, write.txn));
+            }
+        }
         ListVersions { txns, key, accesses, order, indexes, unread }
     }
 
@@ -189,6 +209,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             }
         }
 
+        // Most lists are prefixes of the longest one, so one scan of it serves them all.
         let order_distinct_len = distinct_prefix_len(self.order);
         for read in reads {
             let list = observed_list(read);
@@ -254,71 +275,78 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                 versions.push(Version { value, writer, readers: Vec::new() });
             }
         }
-
         evidence.add_unordered(self.key, versions);
+
         for read in self.accesses.reads.iter().filter(|read| !read.is_first_access) {
-            let mut appends =
-                observed_list(read).iter().rev().filter_map(|value| writes.get_key_value(value));
-            if let Some((value, write)) = appends.find(|(_, write)| write.txn != read.txn) {
-                let txns = (write.txn, read.txn);
-                evidence.add_link(TxnLink::new(txns, Dependency::Wr, self.key, (Some(value), value)));
+            for element in observed_list(read).iter().rev() {
+                if let Some((value, write)) = writes.get_key_value(element)
+                    && write.txn != read.txn
+                {
+                    let txns = (write.txn, read.txn);
+                    evidence.add_link(TxnLink::new(txns, Dependency::Wr, self.key, (Some(value), value)));
+                    break;
+                }
             }
         }
     }
 
     /// Adds the write-write, read-write and write-read dependencies of this key to `evidence`.
     fn add_links(&self, evidence: &mut Evidence<'a>) {
-        let key = self.key;
-        let writer = |value: &Value| {
-            let txn = self.accesses.writes.get(value)?.txn;
-            (self.txns[txn].status != TxnStatus::Fail).then_some(txn)
-        };
-
-        // The transaction `from` wrote or read the first `length` elements.
-        // Adds an edge from it to the writer of the next element.
-        let mut link_to_next = |from: usize, dependency: Dependency, length: usize| {
-            let before = length.checked_sub(1).map(|last| &self.order[last]);
-            let link =
-                |(after, to): (&'a Value, usize)| TxnLink::new((from, to), dependency, key, (before, after));
-            match self.order.get(length) {
-                Some(next) => {
-                    if let Some(to) = writer(next) {
-                        evidence.add_link(link((next, to)));
-                    }
-                }
-                None => {
-                    let unread = self.unread.iter().filter(|(value, _)| writer(value).is_some());
-                    for next in unread {
-                        evidence.add_link(TxnLink { is_unread: true, ..link(*next) });
-                    }
-                }
-            }
-        };
-
         for (index, value) in self.order.iter().enumerate() {
-            if let Some(from) = writer(value) {
-                link_to_next(from, Dependency::Ww, index + 1);
+            if let Some(from) = self.writer(value) {
+                self.link_to_next_writer(from, Dependency::Ww, index + 1, evidence);
             }
         }
 
         for read in &self.accesses.reads {
-            match observed_list(read).last() {
-                None => link_to_next(read.txn, Dependency::Rw, 0),
-                Some(last) => {
-                    if let Some(index) = self.indexes.get(last) {
-                        link_to_next(read.txn, Dependency::Rw, index + 1);
-                    }
-                }
+            let length = match observed_list(read).last() {
+                None => Some(0),
+                Some(last) => self.indexes.get(last).map(|index| index + 1),
+            };
+            if let Some(length) = length {
+                self.link_to_next_writer(read.txn, Dependency::Rw, length, evidence);
             }
         }
 
         for read in &self.accesses.reads {
             if let Some(last) = observed_list(read).last()
-                && let Some(from) = writer(last)
+                && let Some(from) = self.writer(last)
             {
-                evidence.add_link(TxnLink::new((from, read.txn), Dependency::Wr, key, (Some(last), last)));
+                let txns = (from, read.txn);
+                evidence.add_link(TxnLink::new(txns, Dependency::Wr, self.key, (Some(last), last)));
             }
         }
+    }
+
+    /// Adds an edge from the transaction `from`, which wrote or read the first `length` elements, to the
+    /// writer of the next element. After the last element that was read, each unread one may be the next.
+    fn link_to_next_writer(
+        &self,
+        from: usize,
+        dependency: Dependency,
+        length: usize,
+        evidence: &mut Evidence<'a>,
+    ) {
+        let before = self.order[..length].last();
+        if let Some(after) = self.order.get(length) {
+            if let Some(to) = self.writer(after) {
+                evidence.add_link(TxnLink::new((from, to), dependency, self.key, (before, after)));
+            }
+            return;
+        }
+
+        for &(after, to) in &self.unread {
+            if self.writer(after).is_some() {
+                let link = TxnLink::new((from, to), dependency, self.key, (before, after));
+                evidence.add_link(TxnLink { is_unread: true, ..link });
+            }
+        }
+    }
+
+    /// Returns the transaction that appended `value`, unless it failed.
+    fn writer(&self, value: &Value) -> Option<usize> {
+        let txn = self.accesses.writes.get(value)?.txn;
+        if self.txns[txn].status == TxnStatus::Fail { None } else { Some(txn) }
     }
 }
 

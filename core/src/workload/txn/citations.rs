@@ -5,11 +5,11 @@ use super::history::{History, TxnStatus};
 use super::kind::Kind;
 use super::step::{Step, Store};
 use crate::base::value::{Value, mentions};
-use crate::workload::Citation;
 use crate::workload::evidence::Proof;
+use crate::workload::{Citation, HistoryIndex};
 
+/// Cites the transactions that have an anomaly, and those that show it.
 pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Citation {
-    let invoked = |txn: &usize| history.txns[*txn].invoked;
     let (members, offending) = match anomaly.kind {
         // Any two of the updates prove it.
         Kind::LostUpdate => (&anomaly.txns[..2], last_acknowledged(history, &anomaly.txns[..2])),
@@ -28,33 +28,51 @@ pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Cit
 
     let mut cited = members.to_vec();
     for witness in &anomaly.witnesses {
-        match witness {
-            Witness::Txn(txn) => cited.push(*txn),
-            Witness::Write(..) if S::READS_SHOW_ORDER => {}
-            Witness::Write(key, value) => {
-                cited.extend(history.keys[key].writes.get(value).map(|write| write.txn))
-            }
-            Witness::Read(..) if !S::READS_SHOW_ORDER => {}
-            Witness::Read(key, value) => cited.extend(first_reader(history, key, value, &cited)),
+        if let Some(txn) = find_witness(history, witness, &cited) {
+            cited.push(txn);
         }
     }
 
     // Only a read shows that a transaction without an answer took effect.
-    for txn in members.iter().filter(|txn| history.txns[**txn].status == TxnStatus::Info) {
-        let readers = history.steps[*txn].iter().filter_map(|step| match step {
-            Step::Write { key, value } => first_reader(history, key, value, &cited),
-            Step::Read { .. } => None,
-        });
-        cited.extend(readers.min_by_key(|reader| (!cited.contains(reader), history.txns[*reader].completed)));
+    for &txn in members {
+        if history.txns[txn].status == TxnStatus::Info
+            && let Some(reader) = find_reader_of_txn(history, txn, &cited)
+        {
+            cited.push(reader);
+        }
     }
 
-    let citation = Citation::of(invoked(&offending)).with_all(cited.iter().map(invoked));
+    let citation = Citation::of(history.txns[offending].invoked).with_all(invocations(history, &cited));
     match &anomaly.cycle {
-        Some(cycle) => {
-            citation.with_proof(Proof::Cycle(cycle.clone()), members.iter().map(invoked).collect())
-        }
+        Some(cycle) => citation.with_proof(Proof::Cycle(cycle.clone()), invocations(history, members)),
         None => citation,
     }
+}
+
+/// Returns the transaction behind a witness, unless this type of store does not need the witness.
+fn find_witness<S: Store>(history: &History<'_, S>, witness: &Witness, cited: &[usize]) -> Option<usize> {
+    match witness {
+        Witness::Txn(txn) => Some(*txn),
+        Witness::Write(key, value) if !S::READS_SHOW_ORDER => {
+            history.keys[key].writes.get(value).map(|write| write.txn)
+        }
+        Witness::Read(key, value) if S::READS_SHOW_ORDER => first_reader(history, key, value, cited),
+        Witness::Write(..) | Witness::Read(..) => None,
+    }
+}
+
+/// Returns a transaction that read a write of `writer`: one of `cited` if possible, otherwise the first to
+/// end.
+fn find_reader_of_txn<S: Store>(history: &History<'_, S>, writer: usize, cited: &[usize]) -> Option<usize> {
+    let readers = history.steps[writer].iter().filter_map(|step| match step {
+        Step::Write { key, value } => first_reader(history, key, value, cited),
+        Step::Read { .. } => None,
+    });
+    readers.min_by_key(|reader| (!cited.contains(reader), history.txns[*reader].completed))
+}
+
+fn invocations<S: Store>(history: &History<'_, S>, txns: &[usize]) -> Vec<HistoryIndex> {
+    txns.iter().map(|txn| history.txns[*txn].invoked).collect()
 }
 
 /// Cites the transactions that write `value` to `key`.

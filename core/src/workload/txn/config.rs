@@ -56,20 +56,26 @@ const MAX_WRITES_PER_KEY: u32 = 1_000;
 impl Config {
     /// Returns the first invalid setting, as its key and a description.
     pub fn validation_error(&self) -> Option<(&'static str, String)> {
+        if let Some(error) = self.load.validation_error() {
+            return Some(error);
+        }
+
         let bounds = [
             ("key_count", self.key_count, 32),
             ("max_txn_length", self.max_txn_length, 100),
             ("max_writes_per_key", self.max_writes_per_key, MAX_WRITES_PER_KEY),
         ];
-        self.load.validation_error().or_else(|| {
-            for (key, value, max) in bounds {
-                if !(1..=max).contains(&value) {
-                    return Some((key, format!("{value} is not possible; write a number from 1 to {max}")));
-                }
+        for (key, value, max) in bounds {
+            if !(1..=max).contains(&value) {
+                return Some((key, format!("{value} is not possible; write a number from 1 to {max}")));
             }
+        }
+
+        if self.consistency_models.is_empty() {
             let text = "without a model, nothing would be checked; name one, such as \"strict-serializable\"";
-            self.consistency_models.is_empty().then(|| ("consistency_models", text.to_owned()))
-        })
+            return Some(("consistency_models", text.to_owned()));
+        }
+        None
     }
 
     crate::former_name!(problem => validation_error(self: &Self) -> Option<(&'static str, String)>);

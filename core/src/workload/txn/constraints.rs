@@ -86,9 +86,17 @@ impl<'a> Constraints<'a> {
         }
     }
 
+    /// Returns the number of vertices that belong to transactions. The positions on timelines follow them.
+    fn txn_vertex_count(&self) -> usize {
+        match self.isolation {
+            Isolation::Serial => self.txn_count(),
+            Isolation::Snapshot | Isolation::Prefix => 2 * self.txn_count(),
+        }
+    }
+
     /// Returns the transaction of a vertex, or `None` for a position on a timeline.
     pub(super) fn txn_of(&self, vertex: usize) -> Option<usize> {
-        (vertex < self.begin(self.txn_count())).then(|| vertex % self.txn_count())
+        if vertex < self.txn_vertex_count() { Some(vertex % self.txn_count()) } else { None }
     }
 
     /// Returns the vertices that a dependency between two transactions connects.
@@ -106,31 +114,31 @@ impl<'a> Constraints<'a> {
         let timelines = &self.graph.timelines;
         // Each position on a timeline is a vertex, with edges to its transaction and to the next position.
         let mut line_starts = Vec::new();
-        let mut vertex_count = self.begin(self.txn_count());
+        let mut vertex_count = self.txn_vertex_count();
         for line in &timelines.lines {
             line_starts.push(vertex_count);
             vertex_count += line.len() + 1;
         }
 
         let mut incoming = vec![Vec::new(); vertex_count];
-        let mut add = |(from, to): (usize, usize), cause| incoming[to].push(Edge { from, to, cause });
         for (line, start) in timelines.lines.iter().zip(&line_starts) {
             for (position, txn) in (*start..).zip(line) {
-                add((position, self.begin(*txn)), EdgeCause::Timeline);
-                add((position, position + 1), EdgeCause::Timeline);
+                add_edge(&mut incoming, position, self.begin(*txn), EdgeCause::Timeline);
+                add_edge(&mut incoming, position, position + 1, EdgeCause::Timeline);
             }
         }
 
         for (txn, links) in self.graph.links.iter().enumerate() {
             if self.begin(txn) != txn {
-                add((self.begin(txn), txn), EdgeCause::SameTxn);
+                add_edge(&mut incoming, self.begin(txn), txn, EdgeCause::SameTxn);
             }
             if let Some(successor) = timelines.first_successor(txn) {
-                add((txn, line_starts[successor.line] + successor.index), EdgeCause::Timeline);
+                let position = line_starts[successor.line] + successor.index;
+                add_edge(&mut incoming, txn, position, EdgeCause::Timeline);
             }
-
             for (index, link) in links.iter().enumerate() {
-                add(self.endpoints(txn, link.dependency, link.to), EdgeCause::Link(index));
+                let (from, to) = self.endpoints(txn, link.dependency, link.to);
+                add_edge(&mut incoming, from, to, EdgeCause::Link(index));
             }
         }
 
@@ -149,12 +157,17 @@ impl<'a> Constraints<'a> {
     /// `id` becomes part of their cause.
     pub(super) fn edges(&self, pair: VersionPair, id: usize) -> [Vec<Edge<EdgeCause>>; 2] {
         let (older, newer) = self.versions(pair);
-        let edge = |txn: usize, dependency| {
-            let (from, to) = self.endpoints(txn, dependency, newer.writer);
-            Edge { from, to, cause: EdgeCause::Pair(id, dependency) }
-        };
-        let readers = older.readers.iter().filter(|reader| **reader != newer.writer);
-        [vec![edge(older.writer, Dependency::Ww)], readers.map(|txn| edge(*txn, Dependency::Rw)).collect()]
+        let (from, to) = self.endpoints(older.writer, Dependency::Ww, newer.writer);
+        let write_edge = Edge { from, to, cause: EdgeCause::Pair(id, Dependency::Ww) };
+
+        let mut read_edges = Vec::new();
+        for &reader in &older.readers {
+            if reader != newer.writer {
+                let (from, to) = self.endpoints(reader, Dependency::Rw, newer.writer);
+                read_edges.push(Edge { from, to, cause: EdgeCause::Pair(id, Dependency::Rw) });
+            }
+        }
+        [vec![write_edge], read_edges]
     }
 
     /// Returns whether the order of `graph` agrees with all edges of `pair`.
@@ -179,4 +192,9 @@ impl<'a> Constraints<'a> {
         let [write, reads] = self.edges(pair, id);
         Ok(graph.probe(&write)?.len() + graph.probe(&reads)?.len())
     }
+}
+
+/// Adds an edge to the lists of the incoming edges of each vertex.
+fn add_edge(incoming: &mut [Vec<Edge<EdgeCause>>], from: usize, to: usize, cause: EdgeCause) {
+    incoming[to].push(Edge { from, to, cause });
 }

@@ -158,14 +158,23 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
     /// Prefers data dependencies.
     fn closing_edge(&self, state: usize, goal_txn: usize) -> Option<CycleEdge<'a>> {
         let txn = self.filter.txn(state);
-        let is_closing = |link: &&TxnLink<'a>| {
-            // The closing edge is followed by the cycle's first link, which is an anti-dependency.
-            let is_adjacent_rw = self.filter.forbids_adjacent_rw && link.dependency == Dependency::Rw;
-            link.to == goal_txn && self.filter.allows(state, link.dependency) && !is_adjacent_rw
-        };
-        let link = self.graph.links[txn].iter().filter(is_closing).min_by_key(|link| link.dependency);
-        let is_before_goal = self.filter.uses_timelines && self.graph.timelines.is_before(txn, goal_txn);
-        link.map(|link| CycleEdge::Link(*link)).or(is_before_goal.then_some(CycleEdge::Order))
+        let closing_links = self.graph.links[txn]
+            .iter()
+            .filter(|link| link.to == goal_txn && self.may_close_with(state, link.dependency));
+        if let Some(link) = closing_links.min_by_key(|link| link.dependency) {
+            return Some(CycleEdge::Link(*link));
+        }
+        if self.filter.uses_timelines && self.graph.timelines.is_before(txn, goal_txn) {
+            return Some(CycleEdge::Order);
+        }
+        None
+    }
+
+    /// Returns whether the last edge of the cycle may leave `state` with this dependency.
+    fn may_close_with(&self, state: usize, dependency: Dependency) -> bool {
+        // The closing edge is followed by the cycle's first link, which is an anti-dependency.
+        let is_adjacent_rw = self.filter.forbids_adjacent_rw && dependency == Dependency::Rw;
+        self.filter.allows(state, dependency) && !is_adjacent_rw
     }
 
     /// Queues the successors of the state `from`: along its links, and along its timeline.
@@ -231,11 +240,15 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             steps.push((self.filter.txn(from), edge));
             state = from;
         }
-
         steps.reverse();
+
         // With `forbids_adjacent_rw` a transaction has two states, so a path can pass it twice.
         // It then contains a shorter cycle.
-        let is_repeated = |txn: usize| steps.iter().filter(|(step_txn, _)| *step_txn == txn).count() > 1;
-        (!steps.iter().any(|(txn, _)| is_repeated(*txn))).then_some(steps)
+        for (index, (txn, _)) in steps.iter().enumerate() {
+            if steps[..index].iter().any(|(earlier, _)| earlier == txn) {
+                return None;
+            }
+        }
+        Some(steps)
     }
 }

@@ -49,8 +49,9 @@ impl TxnKeyPool {
                 return Step::Read { key, seen: None };
             }
             if slot.next_value <= self.max_writes {
+                let value = Value::from(slot.next_value);
                 slot.next_value += 1;
-                return Step::Write { key, value: Value::from(slot.next_value - 1) };
+                return Step::Write { key, value };
             }
 
             *slot = ActiveKey { key: self.next_key, next_value: 1 };

@@ -208,7 +208,8 @@ impl<'a> Evidence<'a> {
         let describe_read = || format!("{} read {value} in key {key}", history.txns[read.txn]);
         let Some(write) = accesses.writes.get(value) else {
             let text = format!("{}, but no client wrote it{}", describe_read(), S::advice(value));
-            return self.report_with(Kind::Invented, &[read.txn], text, elle_if_invented());
+            self.report_with(Kind::Invented, &[read.txn], text, elle_if_invented());
+            return;
         };
 
         let txns = [read.txn, write.txn];
@@ -239,6 +240,7 @@ impl<'a> Evidence<'a> {
     ) {
         let mut writers: Vec<usize> = accesses.writes.values().map(|write| write.txn).collect();
         writers.sort_unstable();
+
         let mut updaters_by_version: IndexMap<Option<&S::Held>, Vec<usize>> = IndexMap::default();
         for read in &accesses.reads {
             if read.is_first_access && writers.binary_search(&read.txn).is_ok() {

@@ -30,17 +30,7 @@ impl TxnFindings {
         let mut anomalies = evidence.anomalies;
         for component in graph.cyclic_components(txns, ordering) {
             for cycle in find_cycles(&component, ordering) {
-                let members: Vec<usize> = cycle.steps.iter().map(|(txn, _)| *txn).collect();
-                let steps: Vec<_> = cycle.steps.iter().map(|(_, edge)| *edge).enumerate().collect();
-                let edges = to_edges(txns, &steps, ordering, write_verb);
-                anomalies.push(Anomaly {
-                    kind: cycle.kind,
-                    description: describe_cycle(txns, &members, &edges),
-                    txns: members,
-                    witnesses: witnesses(&steps),
-                    cycle: Some(CycleProof { operations: Vec::new(), edges, premises: Vec::new() }),
-                    in_elle: cycle_in_elle(&graph, &cycle),
-                });
+                anomalies.push(cycle_anomaly(txns, &graph, &cycle, ordering, write_verb));
             }
         }
 
@@ -57,8 +47,13 @@ impl TxnFindings {
 
     /// Returns the anomalies that at least one of these models forbids.
     pub(super) fn forbidden(&self, models: &[Model]) -> Vec<&Anomaly> {
-        let is_forbidden = |kind| models.iter().any(|model| model.forbids(kind));
-        self.anomalies.iter().filter(|anomaly| is_forbidden(anomaly.kind)).collect()
+        let mut forbidden = Vec::new();
+        for anomaly in &self.anomalies {
+            if models.iter().any(|model| model.forbids(anomaly.kind)) {
+                forbidden.push(anomaly);
+            }
+        }
+        forbidden
     }
 
     /// Returns the anomalies that fail the strict verdict: invented values, mismatched responses, and
@@ -71,29 +66,72 @@ impl TxnFindings {
     }
 }
 
+/// Returns the anomaly of a cycle in `graph`, with its description and its proof.
+fn cycle_anomaly(
+    txns: &[Transaction],
+    graph: &Graph<'_>,
+    cycle: &Cycle<'_>,
+    ordering: TxnOrdering,
+    write_verb: &str,
+) -> Anomaly {
+    let members: Vec<usize> = cycle.steps.iter().map(|(txn, _)| *txn).collect();
+    // A proof refers to each transaction by its position in the cycle.
+    let steps: Vec<_> = cycle.steps.iter().map(|(_, edge)| *edge).enumerate().collect();
+    let edges = to_edges(txns, &steps, ordering, write_verb);
+    Anomaly {
+        kind: cycle.kind,
+        description: describe_cycle(txns, &members, &edges),
+        txns: members,
+        witnesses: witnesses(&steps),
+        cycle: Some(CycleProof { operations: Vec::new(), edges, premises: Vec::new() }),
+        in_elle: cycle_in_elle(graph, cycle),
+    }
+}
+
 /// Returns how Elle would report the cycle: under its kind, or only as an unclassified cycle.
 ///
 /// Elle ignores a real-time edge if a data dependency connects the same two transactions.
 /// The cycle then has another kind than the one that Elle searched for, which remains unclassified.
 fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
-    let next_txns = cycle.steps.iter().cycle().skip(1).map(|(txn, _)| *txn);
-    let has_parallel_data_link = |((txn, edge), next): (&(usize, CycleEdge<'_>), usize)| {
-        matches!(edge, CycleEdge::Order) && graph.links[*txn].iter().any(|link| link.to == next)
-    };
-    let has_ignored_edge = cycle.steps.iter().zip(next_txns).any(has_parallel_data_link);
-
     match cycle.kind {
-        Kind::Cycle(TxnOrdering::Realtime, shape) if shape != Shape::G1c && has_ignored_edge => {
+        Kind::Cycle(TxnOrdering::Realtime, shape)
+            if shape != Shape::G1c && has_ignored_edge(graph, cycle) =>
+        {
             InElle::UnclassifiedCycle
         }
         _ => InElle::Reported,
     }
 }
 
+/// Returns whether the cycle has an edge of a timeline between two transactions that a data dependency
+/// connects, too.
+fn has_ignored_edge(graph: &Graph<'_>, cycle: &Cycle<'_>) -> bool {
+    for (index, (txn, edge)) in cycle.steps.iter().enumerate() {
+        let (next, _) = cycle.steps[(index + 1) % cycle.steps.len()];
+        if matches!(edge, CycleEdge::Order) && graph.links[*txn].iter().any(|link| link.to == next) {
+            return true;
+        }
+    }
+    false
+}
+
+/// Returns the name of the transaction at this position of a proof: "T1" for the first.
+pub(super) fn txn_name(position: usize) -> String {
+    format!("T{}", position + 1)
+}
+
+/// Returns the name of each of `members`, followed by its client, node and start.
+pub(super) fn label_txns(txns: &[Transaction], members: &[usize]) -> Vec<String> {
+    let mut labels = Vec::new();
+    for (position, txn) in members.iter().enumerate() {
+        labels.push(format!("{} ({})", txn_name(position), txns[*txn]));
+    }
+    labels
+}
+
 /// Returns one sentence that names the transactions, and one for each step of the cycle.
 fn describe_cycle(txns: &[Transaction], members: &[usize], edges: &[DependencyEdge]) -> Vec<String> {
-    let label = |(index, txn): (usize, &usize)| format!("T{} ({})", index + 1, txns[*txn]);
-    let labels: Vec<String> = members.iter().enumerate().map(label).collect();
+    let labels = label_txns(txns, members);
     let summary = match &labels[..] {
         [first, second] => format!("{first} and {second} must each come before the other"),
         labels => {
@@ -116,7 +154,8 @@ pub(super) fn to_edges(
     write_verb: &str,
 ) -> Vec<DependencyEdge> {
     let mut edges = Vec::new();
-    for (&(from, edge), &(to, _)) in steps.iter().zip(steps.iter().cycle().skip(1)) {
+    for (index, &(from, edge)) in steps.iter().enumerate() {
+        let (to, _) = steps[(index + 1) % steps.len()];
         let (kind, key) = match edge {
             CycleEdge::Link(TxnLink { dependency, key, .. }) => {
                 let kind = match dependency {
@@ -130,8 +169,7 @@ pub(super) fn to_edges(
             CycleEdge::Order => (DependencyKind::Realtime, None),
         };
 
-        let names = (&format!("T{}", from + 1)[..], &format!("T{}", to + 1)[..]);
-        let reason = describe_edge(txns, &edge, ordering, names, write_verb);
+        let reason = describe_edge(txns, &edge, ordering, (&txn_name(from), &txn_name(to)), write_verb);
         edges.push(DependencyEdge { from, to, kind, key, reason });
     }
     edges
@@ -143,16 +181,23 @@ pub(super) fn witnesses(steps: &[(usize, CycleEdge<'_>)]) -> Vec<Witness> {
     for (_, edge) in steps {
         let CycleEdge::Link(link) = edge else { continue };
         if let Some(OrderProof { earlier_txn, later_txn }) = link.proof {
-            witnesses.extend([earlier_txn, later_txn].map(Witness::Txn));
+            witnesses.push(Witness::Txn(earlier_txn));
+            witnesses.push(Witness::Txn(later_txn));
         }
 
         // Without a proof of its own, the order of two versions is that of their writers.
-        if let (Dependency::Rw, Some(before), None) = (link.dependency, link.before, link.proof) {
+        if link.dependency == Dependency::Rw
+            && link.proof.is_none()
+            && let Some(before) = link.before
+        {
             witnesses.push(Witness::Write(link.key.clone(), before.clone()));
         }
 
         if link.dependency == Dependency::Ww {
-            let shown = link.before.filter(|_| link.is_unread).unwrap_or(link.after);
+            let shown = match link.before {
+                Some(before) if link.is_unread => before,
+                Some(_) | None => link.after,
+            };
             witnesses.push(Witness::Read(link.key.clone(), shown.clone()));
         }
     }

@@ -9,6 +9,7 @@
 use super::evidence::{Dependency, TxnLink};
 use super::history::Transaction;
 use super::kind::TxnOrdering;
+use crate::base::id::ClientId;
 
 /// The dependency graph of a subset of the transactions, renumbered from 0.
 pub(super) struct Graph<'a> {
@@ -45,20 +46,21 @@ impl Timelines {
         }
 
         let txn = |id: usize| &txns[txn_ids[id]];
-        // In session order each client has its own timeline, so the transactions are grouped by client first.
-        let session = |id: usize| (ordering == TxnOrdering::Process).then(|| txn(id).client);
+        let session = |id: usize| session_of(txn(id), ordering);
         let mut sorted_ids: Vec<usize> = (0..txn_ids.len()).collect();
         sorted_ids.sort_by_key(|id| (session(*id), txn(*id).invoked));
-
         let lines: Vec<Vec<usize>> =
             sorted_ids.chunk_by(|a, b| session(*a) == session(*b)).map(<[usize]>::to_vec).collect();
+
         let mut positions = vec![TimelinePosition::default(); txn_ids.len()];
         let mut successors = vec![TimelinePosition::default(); txn_ids.len()];
         for (line, members) in lines.iter().enumerate() {
             for (index, id) in members.iter().enumerate() {
                 positions[*id] = TimelinePosition { line, index };
-                let first_invoked_after = |end| members.partition_point(|member| txn(*member).invoked <= end);
-                let successor = txn(*id).acknowledged_at().map_or(members.len(), first_invoked_after);
+                let successor = match txn(*id).acknowledged_at() {
+                    Some(end) => members.partition_point(|member| txn(*member).invoked <= end),
+                    None => members.len(),
+                };
                 successors[*id] = TimelinePosition { line, index: successor };
             }
         }
@@ -79,10 +81,17 @@ impl Timelines {
 
     /// Returns whether transaction `a` ended before `b` began, and both are on the same timeline.
     pub(super) fn is_before(&self, a: usize, b: usize) -> bool {
-        self.first_successor(a).is_some_and(|successor| {
-            let position = self.positions[b];
-            successor.line == position.line && successor.index <= position.index
-        })
+        let Some(successor) = self.first_successor(a) else { return false };
+        let position = self.positions[b];
+        successor.line == position.line && successor.index <= position.index
+    }
+}
+
+/// Returns the client on whose timeline the transaction is, or `None` if all clients share one timeline.
+fn session_of(txn: &Transaction, ordering: TxnOrdering) -> Option<ClientId> {
+    match ordering {
+        TxnOrdering::Process => Some(txn.client),
+        TxnOrdering::Data | TxnOrdering::Realtime => None,
     }
 }
 
@@ -103,7 +112,7 @@ impl EdgeFilter {
         EdgeFilter { max_dependency: Dependency::Rw, uses_timelines: true, forbids_adjacent_rw: false };
 
     fn states_per_txn(self) -> usize {
-        1 + usize::from(self.forbids_adjacent_rw)
+        if self.forbids_adjacent_rw { 2 } else { 1 }
     }
 
     /// Returns the search state for reaching `txn` by an edge of type `dependency`.
@@ -111,7 +120,8 @@ impl EdgeFilter {
     /// With `forbids_adjacent_rw` it is `2 * txn`, plus 1 after an anti-dependency.
     pub(super) fn state(self, txn: usize, dependency: Option<Dependency>) -> usize {
         let follows_rw = self.forbids_adjacent_rw && dependency == Some(Dependency::Rw);
-        txn * self.states_per_txn() + usize::from(follows_rw)
+        let first_state = txn * self.states_per_txn();
+        if follows_rw { first_state + 1 } else { first_state }
     }
 
     /// Returns the transaction that a search state belongs to.
@@ -234,6 +244,7 @@ pub(super) fn component_sizes(components: &[usize]) -> Vec<usize> {
 fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
     const UNVISITED: usize = usize::MAX;
     const UNASSIGNED: usize = usize::MAX;
+
     let mut preorder = vec![UNVISITED; edges.len()];
     let mut low_link = vec![0; edges.len()];
     let mut component = vec![UNASSIGNED; edges.len()];
@@ -241,6 +252,7 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
     let mut stack = Vec::new();
     let mut call_stack = Vec::new();
     let mut next_preorder = 0;
+
     for root in 0..edges.len() {
         if preorder[root] != UNVISITED {
             continue;
@@ -250,7 +262,8 @@ fn tarjan_components(edges: &[Vec<usize>]) -> Vec<usize> {
         call_stack.push((root, 0));
         while let Some((vertex, next_edge)) = call_stack.pop() {
             if next_edge == 0 {
-                (preorder[vertex], low_link[vertex]) = (next_preorder, next_preorder);
+                preorder[vertex] = next_preorder;
+                low_link[vertex] = next_preorder;
                 next_preorder += 1;
                 stack.push(vertex);
             }

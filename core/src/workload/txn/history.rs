@@ -63,6 +63,12 @@ pub(super) struct KeyAccesses<'a, S: Store> {
     pub(super) reads: Vec<KeyRead<'a, S>>,
 }
 
+impl<S: Store> KeyAccesses<'_, S> {
+    fn new() -> Self {
+        KeyAccesses { writes: IndexMap::default(), reads: Vec::new() }
+    }
+}
+
 /// A history of transactions.
 #[derive(Clone, Debug)]
 pub struct History<'a, S: Store> {
@@ -104,21 +110,19 @@ impl<'a, S: Store> History<'a, S> {
         let steps = self.steps[txn];
         let status = self.txns[txn].status;
         for (index, step) in steps.iter().enumerate() {
-            let uses_key = |sibling: &Step<S>| sibling.key() == step.key();
-            let writes_key = |sibling: &Step<S>| uses_key(sibling) && matches!(sibling, Step::Write { .. });
-            let no_accesses = || KeyAccesses { writes: IndexMap::default(), reads: Vec::new() };
-            let accesses = self.keys.entry(step.key()).or_insert_with(no_accesses);
-
+            let accesses = self.keys.entry(step.key()).or_insert_with(KeyAccesses::new);
             match step {
                 Step::Write { value, .. } => {
-                    let is_last_write = !steps[index + 1..].iter().any(writes_key);
+                    let is_last_write = !steps[index + 1..]
+                        .iter()
+                        .any(|later| later.key() == step.key() && matches!(later, Step::Write { .. }));
                     let write = KeyWrite { txn, step: index, is_last_write };
                     if accesses.writes.insert(value, write).is_some() {
                         self.duplicate_write.get_or_insert((step.key(), value));
                     }
                 }
                 Step::Read { seen, .. } if status == TxnStatus::Ok => {
-                    let is_first_access = !steps[..index].iter().any(uses_key);
+                    let is_first_access = steps[..index].iter().all(|earlier| earlier.key() != step.key());
                     accesses.reads.push(KeyRead { txn, step: index, seen: seen.as_ref(), is_first_access });
                 }
                 Step::Read { .. } => {}
@@ -135,7 +139,10 @@ impl<'a, S: Store> History<'a, S> {
 impl Transaction {
     /// Returns the completion time if the transaction was acknowledged.
     pub(super) fn acknowledged_at(&self) -> Option<HistoryIndex> {
-        (self.status == TxnStatus::Ok).then_some(self.completed)
+        match self.status {
+            TxnStatus::Ok => Some(self.completed),
+            TxnStatus::Info | TxnStatus::Fail => None,
+        }
     }
 }
 

@@ -65,8 +65,12 @@ pub(super) fn judge<S: Store>(
     entries: &[Entry<Request<S>, Response<S>>],
     run_context: &RunContext<'_>,
 ) -> Judged<Figures<S>> {
-    let accesses = entries.iter().map(|Entry { request: Request::Txn { txn }, .. }| txn.len() as u64);
-    judge_within(config, entries, SEARCH_STEPS + SEARCH_STEPS_PER_ACCESS * accesses.sum::<u64>(), run_context)
+    let mut search_steps = SEARCH_STEPS;
+    for entry in entries {
+        let Request::Txn { txn } = &entry.request;
+        search_steps += SEARCH_STEPS_PER_ACCESS * txn.len() as u64;
+    }
+    judge_within(config, entries, search_steps, run_context)
 }
 
 /// Like [`judge`], with at most `search_steps` steps for each model that needs a search.
@@ -79,54 +83,68 @@ pub(super) fn judge_within<S: Store>(
     let history = History::from_entries(entries);
     let models = &config.consistency_models[..];
     let ordering = model::required_ordering(models);
+
     let findings = find_anomalies::<S>(&history.txns, ordering, S::evidence(&history, Rigour::Elle));
     let elle = findings.seen_by_elle();
-    let find_by_order =
-        |order| find_anomalies::<S>(&history.txns, ordering, S::evidence_by_order(&history, order));
-    let strict =
-        if S::INFERS_BEYOND_ELLE { strict_findings(models, ordering, &find_by_order) } else { findings };
+    let strict = if S::INFERS_BEYOND_ELLE { strict_findings(&history, models, ordering) } else { findings };
     let mut violations = strict.violations(models);
+
+    // Only a history without another violation needs the search.
     let mut unchecked = Vec::new();
-    let is_passing = violations.is_empty() && history.duplicate_write.is_none();
-    let found_by_search =
-        if is_passing { search_orders(&history, models, search_steps, &mut unchecked) } else { None };
-    violations.extend(&found_by_search);
+    let mut found_by_search = None;
+    if violations.is_empty() && history.duplicate_write.is_none() {
+        found_by_search = search_orders(&history, models, search_steps, &mut unchecked);
+    }
+    if let Some(anomaly) = &found_by_search {
+        violations.push(anomaly);
+    }
+    let omission = if unchecked.is_empty() { None } else { Some(unchecked.join(". Also ")) };
 
     let latencies = latencies(&history.txns);
-    let acknowledged = latencies.count();
+    let verdict = if !violations.is_empty() {
+        Verdict::Fail
+    } else if latencies.count() == 0 || history.duplicate_write.is_some() {
+        Verdict::Unknown
+    } else {
+        Verdict::Pass
+    };
     let maelstrom = elle_verdict(&history, &elle, models);
-    let maelstrom_reason = match maelstrom {
+
+    Judged {
+        strict: verdict,
+        maelstrom,
+        problems: problems(&history, &violations, run_context),
+        metrics: metrics(&history.txns, &violations, &latencies),
+        rows: rows(&history.txns, &violations, &latencies),
+        times: vec![latencies],
+        figures: Figures::new(&history, maelstrom, models, &elle, &violations),
+    }
+    .with_omission(omission)
+    .with_maelstrom_reason(maelstrom_reason(maelstrom, &violations).map(str::to_owned))
+}
+
+/// Returns why Elle gives no pass, unless the strict verdict fails the history, too.
+fn maelstrom_reason(maelstrom: Verdict, violations: &[&Anomaly]) -> Option<&'static str> {
+    match maelstrom {
         Verdict::Unknown => Some("Elle finds no dependency between transactions, or crashes on this history"),
         // The strict verdict rejects every anomaly that Elle finds, so only this rule of Elle remains.
         Verdict::Fail if violations.is_empty() => {
             Some("Elle rejects a history without any dependency between transactions")
         }
         Verdict::Fail | Verdict::Pass => None,
-    };
-
-    let rows = rows(&history.txns, &violations, &latencies);
-    Judged {
-        strict: match violations.is_empty() {
-            false => Verdict::Fail,
-            true if acknowledged == 0 || history.duplicate_write.is_some() => Verdict::Unknown,
-            true => Verdict::Pass,
-        },
-        maelstrom,
-        problems: problems(&history, &violations, run_context),
-        metrics: vec![
-            ("attempts", Metric::Count(history.txns.len() as u64)),
-            ("acknowledged", Metric::Count(acknowledged as u64)),
-            ("anomalies", Metric::Count(violations.len() as u64)),
-            ("time_to_answer_p50", latencies.quantile(500)),
-            ("time_to_answer_p99", latencies.quantile(990)),
-            ("time_to_answer_max", latencies.quantile(1_000)),
-        ],
-        rows,
-        times: vec![latencies],
-        figures: Figures::new(&history, maelstrom, models, &elle, &violations),
     }
-    .with_omission((!unchecked.is_empty()).then(|| unchecked.join(". Also ")))
-    .with_maelstrom_reason(maelstrom_reason.map(str::to_owned))
+}
+
+/// Returns the values of [`METRICS`].
+fn metrics(txns: &[Transaction], violations: &[&Anomaly], latencies: &Times) -> Vec<(&'static str, Metric)> {
+    vec![
+        ("attempts", Metric::Count(txns.len() as u64)),
+        ("acknowledged", Metric::Count(latencies.count() as u64)),
+        ("anomalies", Metric::Count(violations.len() as u64)),
+        ("time_to_answer_p50", latencies.quantile(500)),
+        ("time_to_answer_p99", latencies.quantile(990)),
+        ("time_to_answer_max", latencies.quantile(1_000)),
+    ]
 }
 
 /// Searches an order of the versions for each model that needs one, and returns an anomaly if there is none.
@@ -193,13 +211,13 @@ fn latencies(txns: &[Transaction]) -> Times {
 }
 
 /// Returns the anomalies for the strict verdict. Unlike Elle, it infers the order of versions from real time
-/// or session order, if the models guarantee that order. `find` returns the anomalies under one rule for
-/// ordering versions.
-fn strict_findings(
+/// or session order, if the models guarantee that order.
+fn strict_findings<S: Store>(
+    history: &History<'_, S>,
     models: &[Model],
     ordering: TxnOrdering,
-    find: &dyn Fn(VersionOrder) -> TxnFindings,
 ) -> TxnFindings {
+    let find = |order| find_anomalies::<S>(&history.txns, ordering, S::evidence_by_order(history, order));
     let (writes_only, writes_and_reads) = match ordering {
         TxnOrdering::Data => return find(VersionOrder::Data),
         TxnOrdering::Process => (VersionOrder::ClientWrites, VersionOrder::ClientUses),
@@ -253,10 +271,15 @@ fn problems<S: Store>(
 
         let (summary, steps) =
             anomalies[0].description.split_first().expect("every anomaly has a description");
+        let mut texts = vec![format!("{kind}: {summary}{more_note}")];
         let is_worst_kind = problems.is_empty();
-        let steps = if is_worst_kind { steps } else { &[] };
+        if is_worst_kind {
+            texts.extend_from_slice(steps);
+        }
+
+        // All these problems share one citation, which is computed only if evidence is needed.
         let citation = LazyCell::new(|| cite(history, anomalies[0]));
-        for text in std::iter::once(format!("{kind}: {summary}{more_note}")).chain(steps.iter().cloned()) {
+        for text in texts {
             problems.push(run_context.cite(Problem::new(kind.clone(), text), || (*citation).clone()));
         }
     }
@@ -280,17 +303,25 @@ fn rows(txns: &[Transaction], violations: &[&Anomaly], latencies: &Times) -> Vec
     let total = txns.len();
     let outcomes =
         format!("{total} requested: {ok} acknowledged, {failed} failed, {unknown} with unknown outcome");
+
     let anomalies: Vec<String> =
         count_by_kind(violations).iter().map(|(kind, count)| format!("{count} x {kind}")).collect();
     let anomalies = if anomalies.is_empty() { "none".to_owned() } else { anomalies.join(", ") };
 
     let mut rows = vec![("transactions", outcomes), ("anomalies", anomalies)];
     if latencies.count() > 0 {
-        let [p50, p99, max] = [500, 990, 1_000].map(|permille| match latencies.quantile(permille) {
-            Metric::Span(span) => span.as_millis().to_string(),
-            metric => metric.to_string(),
-        });
+        let p50 = format_whole_millis(latencies.quantile(500));
+        let p99 = format_whole_millis(latencies.quantile(990));
+        let max = format_whole_millis(latencies.quantile(1_000));
         rows.push(("answers", format!("50 % within {p50} ms, 99 % within {p99} ms, all within {max} ms")));
     }
     rows
+}
+
+/// Formats a duration as whole milliseconds, without a unit.
+fn format_whole_millis(metric: Metric) -> String {
+    match metric {
+        Metric::Span(span) => span.as_millis().to_string(),
+        metric => metric.to_string(),
+    }
 }

@@ -80,8 +80,12 @@ impl Kind {
     /// Returns the cycle kinds to search for, worst first: pure data cycles, then cycles that also use
     /// `ordering`.
     pub(super) fn cycles(ordering: TxnOrdering) -> impl Iterator<Item = (TxnOrdering, Shape)> {
-        let orderings = [Some(TxnOrdering::Data), (ordering != TxnOrdering::Data).then_some(ordering)];
-        orderings.into_iter().flatten().flat_map(|ordering| Shape::ALL.map(|shape| (ordering, shape)))
+        let orderings: &[TxnOrdering] = match ordering {
+            TxnOrdering::Data => &[TxnOrdering::Data],
+            TxnOrdering::Process => &[TxnOrdering::Data, TxnOrdering::Process],
+            TxnOrdering::Realtime => &[TxnOrdering::Data, TxnOrdering::Realtime],
+        };
+        orderings.iter().flat_map(|ordering| Shape::ALL.map(|shape| (*ordering, shape)))
     }
 
     /// Returns the name for people of the kind that is displayed as `name`.

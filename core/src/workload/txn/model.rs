@@ -281,8 +281,14 @@ impl Model {
 
 /// Returns the models that no other one of them implies, each once.
 pub(super) fn strongest(models: &[Model]) -> Vec<Model> {
-    let is_implied = |model: Model| models.iter().any(|other| *other != model && other.is_at_least(model));
-    ALL.into_iter().filter(|model| models.contains(model) && !is_implied(*model)).collect()
+    let mut strongest = Vec::new();
+    for model in ALL.into_iter().filter(|model| models.contains(model)) {
+        let is_implied = models.iter().any(|other| *other != model && other.is_at_least(model));
+        if !is_implied {
+            strongest.push(model);
+        }
+    }
+    strongest
 }
 
 /// Returns the strongest ordering of transactions that any of these models requires: real time, session, or
@@ -290,15 +296,20 @@ pub(super) fn strongest(models: &[Model]) -> Vec<Model> {
 ///
 /// Real time includes session order, because a client runs one transaction at a time.
 pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
-    let requires = |ordering: &_| models.iter().any(|model| model.forbids(Kind::Cycle(*ordering, Shape::G0)));
-    [TxnOrdering::Realtime, TxnOrdering::Process].into_iter().find(requires).unwrap_or(TxnOrdering::Data)
+    for ordering in [TxnOrdering::Realtime, TxnOrdering::Process] {
+        if models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::G0))) {
+            return ordering;
+        }
+    }
+    TxnOrdering::Data
 }
 
 /// Returns the names of the models that forbid any of these anomalies, as
 /// `(weakest models, all other models)`.
 pub(super) fn violated_models(kinds: &[Kind]) -> (Vec<String>, Vec<String>) {
-    let is_violated = |model: &Model| kinds.iter().any(|kind| model.forbids(*kind));
-    let violated: Vec<Model> = ALL.into_iter().filter(is_violated).collect();
+    let mut violated = ALL.to_vec();
+    violated.retain(|model| kinds.iter().any(|kind| model.forbids(*kind)));
+
     let mut weakest = Vec::new();
     let mut stronger = Vec::new();
     for model in &violated {

@@ -53,23 +53,26 @@ impl<C: Copy> OrderedGraph<C> {
         // Each frame holds a vertex and the number of its edges that were followed.
         let mut stack: Vec<(usize, usize)> = Vec::new();
         for root in preferred.iter().copied().chain(0..head) {
-            if !std::mem::replace(&mut is_visited[root], true) {
-                stack.push((root, 0));
+            if is_visited[root] {
+                continue;
             }
+            is_visited[root] = true;
+            stack.push((root, 0));
+
             while let Some((vertex, followed)) = stack.pop() {
                 let Some(edge) = incoming[vertex].get(followed) else {
+                    // All ancestors are in the list, so the vertex goes to its end.
                     places[vertex].label = places[places[head].previous].label + LABEL_GAP;
                     link_before(&mut places, vertex, head);
                     continue;
                 };
 
                 stack.push((vertex, followed + 1));
-                if !std::mem::replace(&mut is_visited[edge.from], true) {
+                if !is_visited[edge.from] {
+                    is_visited[edge.from] = true;
                     stack.push((edge.from, 0));
                 } else if places[edge.from].label == 0 {
-                    let start = stack.iter().position(|(open, _)| *open == edge.from);
-                    let frames = &stack[start.expect("a visited vertex without a label is on the stack")..];
-                    return Err(frames.iter().rev().map(|(to, count)| incoming[*to][count - 1]).collect());
+                    return Err(cycle_on_stack(&incoming, &stack, edge.from));
                 }
             }
         }
@@ -156,6 +159,7 @@ impl<C: Copy> OrderedGraph<C> {
             end = self.places[end].next;
         }
 
+        // Widen the range until its labels are sparse: the gap must be at least the number of vertices.
         while end != head && self.label(end) - base < (count + 1).pow(2) {
             end = self.places[end].next;
             count += 1;
@@ -178,9 +182,23 @@ impl<C: Copy> OrderedGraph<C> {
     }
 }
 
+/// Returns the cycle that a backward depth-first search has closed by reaching `vertex` again.
+/// Each frame of `stack` holds a vertex and the number of its edges that were followed.
+fn cycle_on_stack<C: Copy>(
+    incoming: &[Vec<Edge<C>>],
+    stack: &[(usize, usize)],
+    vertex: usize,
+) -> EdgeCycle<C> {
+    let start = stack.iter().position(|(open, _)| *open == vertex);
+    let start = start.expect("a visited vertex without a label is on the stack");
+    stack[start..].iter().rev().map(|(to, followed)| incoming[*to][followed - 1]).collect()
+}
+
 /// Inserts `vertex` into the list, in front of `next`.
 fn link_before(places: &mut [Place], vertex: usize, next: usize) {
-    let previous = std::mem::replace(&mut places[next].previous, vertex);
+    let previous = places[next].previous;
+    places[next].previous = vertex;
     places[previous].next = vertex;
-    (places[vertex].previous, places[vertex].next) = (previous, next);
+    places[vertex].previous = previous;
+    places[vertex].next = next;
 }

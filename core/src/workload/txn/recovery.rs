@@ -18,22 +18,30 @@ pub(super) fn plan<S: Store>(
     config: &Config,
     history: &[TxnEntry<S>],
 ) -> RecoveryPlan<Request<S>, Response<S>> {
-    let writes = || history.iter().flat_map(writes_of);
-    let Some((last_key, _)) = writes().last() else { return RecoveryPlan::default() };
-    let keys: Vec<&Value> = writes().map(|(key, _)| key).collect::<IndexSet<_>>().into_iter().collect();
-    let read = |keys: &[&Value]| Request::Txn {
-        txn: keys.iter().map(|key| Step::Read { key: (*key).clone(), seen: None }).collect(),
-    };
+    let writes: Vec<(&Value, &Value)> = history.iter().flat_map(writes_of).collect();
+    let Some(&(last_key, _)) = writes.last() else { return RecoveryPlan::default() };
 
     let key = last_key.clone();
-    let write = move |value| Request::Txn { txn: vec![Step::Write { key: key.clone(), value }] };
+    let last_key_values = writes.iter().filter(|(key, _)| *key == last_key).map(|(_, value)| *value);
+    let mut plan = RecoveryPlan::writing(last_key_values, move |value| Request::Txn {
+        txn: vec![Step::Write { key: key.clone(), value }],
+    });
+    plan.read_back = Some(read_keys(&[last_key]));
+
+    let distinct_keys: IndexSet<&Value> = writes.iter().map(|(key, _)| *key).collect();
+    let keys: Vec<&Value> = distinct_keys.into_iter().collect();
+    plan.reads = keys.chunks(config.max_txn_length as usize).map(read_keys).collect();
+
     let accepts_stale_reads = model::required_ordering(&config.consistency_models) != TxnOrdering::Realtime;
-    RecoveryPlan {
-        reads: keys.chunks(config.max_txn_length as usize).map(read).collect(),
-        read_back: Some(read(&[last_key])),
-        find_lost_write: accepts_stale_reads.then_some(find_lost_write::<S>),
-        ..RecoveryPlan::writing(writes().filter(|(key, _)| *key == last_key).map(|(_, value)| value), write)
+    if accepts_stale_reads {
+        plan.find_lost_write = Some(find_lost_write::<S>);
     }
+    plan
+}
+
+/// Returns a transaction that reads these keys.
+fn read_keys<S: Store>(keys: &[&Value]) -> Request<S> {
+    Request::Txn { txn: keys.iter().map(|key| Step::Read { key: (*key).clone(), seen: None }).collect() }
 }
 
 /// Returns the keys and values that a transaction writes.
@@ -57,13 +65,16 @@ fn find_lost_write<S: Store>(history: &[TxnEntry<S>]) -> Option<(Problem, Citati
         }
     }
 
-    let is_acknowledged = |entry: &&TxnEntry<S>| matches!(entry.outcome, Outcome::Ok(_));
-    for entry in history.iter().filter(|entry| entry.phase == Phase::Storm).filter(is_acknowledged) {
+    for entry in history {
+        if entry.phase != Phase::Storm || !matches!(entry.outcome, Outcome::Ok(_)) {
+            continue;
+        }
+
         for (key, value) in writes_of(entry) {
-            let Some(reads @ [.., (last_read, _)]) = final_reads.get(key).map(Vec::as_slice) else {
-                continue;
-            };
-            if !reads.iter().any(|(_, seen)| seen.is_some_and(|held| S::may_follow(held, value))) {
+            let Some(reads) = final_reads.get(key) else { continue };
+            let Some((last_read, _)) = reads.last() else { continue };
+            let is_shown = reads.iter().any(|(_, seen)| seen.is_some_and(|held| S::may_follow(held, value)));
+            if !is_shown {
                 let text = format!(
                     "{} acknowledged a transaction that {} {value} to key {key}, but after the faults no node shows that write",
                     entry.node,

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use super::constraints::{Constraints, EdgeCause, VersionPair};
 use super::cycle::CycleEdge;
 use super::evidence::{Anomaly, Dependency, InElle, TxnLink};
-use super::findings::{describe_edge, describe_step, to_edges, witnesses};
+use super::findings::{describe_edge, describe_step, label_txns, to_edges, txn_name, witnesses};
 use super::kind::{Kind, Shape, TxnOrdering};
 use super::model::Isolation;
 use super::ordered_graph::{Edge, EdgeCycle};
@@ -44,37 +44,49 @@ type CycleStep<'a> = (usize, CycleEdge<'a>);
 /// `write_verb` names a write: "wrote" or "appended".
 pub(super) fn explain(constraints: Constraints<'_>, write_verb: &str) -> Anomaly {
     let constraints = reduce(constraints);
+    let Some(refutation) = refute(&constraints) else { return anomaly_without_cycle(&constraints) };
+
+    let ((ordering, shape), premises) = refutation.describe_lemmas(&constraints, write_verb);
+    let steps = steps_of(&constraints, &refutation.lemmas, None, &refutation.cycle);
+    let edges = to_edges(constraints.txns, &steps, constraints.ordering, write_verb);
+
     let txns = constraints.graph.txn_ids.clone();
-    let label = |(index, txn): (usize, &usize)| format!("T{} ({})", index + 1, constraints.txns[*txn]);
-    let mut labels: Vec<String> = txns.iter().enumerate().map(label).collect();
-    let ((ordering, shape), cycle, witnesses) = match refute(&constraints) {
-        Some(refutation) => {
-            let (kind, premises) = refutation.describe_lemmas(&constraints, write_verb);
-            let steps = steps_of(&constraints, &refutation.lemmas, None, &refutation.cycle);
-            let edges = to_edges(constraints.txns, &steps, constraints.ordering, write_verb);
-            (kind, Some(CycleProof { operations: Vec::new(), edges, premises }), witnesses(&steps))
-        }
-        None => (mildest_kind(&constraints), None, Vec::new()),
-    };
-
-    if cycle.is_none() && labels.len() > MAX_NAMED_TXNS {
-        labels.truncate(MAX_NAMED_TXNS);
-        labels.push(format!("and {} more", txns.len() - MAX_NAMED_TXNS));
-    }
-
-    let mut description = vec![format!("these transactions fit into no order: {}", labels.join(", "))];
-    if let Some(CycleProof { edges, premises, .. }) = &cycle {
-        description.extend(premises.iter().cloned().chain(edges.iter().map(describe_step)));
-    }
+    let mut description = vec![describe_no_order(&label_txns(constraints.txns, &txns))];
+    description.extend_from_slice(&premises);
+    description.extend(edges.iter().map(describe_step));
 
     Anomaly {
         kind: Kind::Cycle(ordering, shape),
         txns,
         description,
         in_elle: InElle::Missed,
-        witnesses,
-        cycle,
+        witnesses: witnesses(&steps),
+        cycle: Some(CycleProof { operations: Vec::new(), edges, premises }),
     }
+}
+
+/// Returns an anomaly that only names the transactions, because deriving a cycle took too many steps.
+fn anomaly_without_cycle(constraints: &Constraints<'_>) -> Anomaly {
+    let txns = constraints.graph.txn_ids.clone();
+    let mut labels = label_txns(constraints.txns, &txns);
+    if labels.len() > MAX_NAMED_TXNS {
+        labels.truncate(MAX_NAMED_TXNS);
+        labels.push(format!("and {} more", txns.len() - MAX_NAMED_TXNS));
+    }
+
+    let (ordering, shape) = mildest_kind(constraints);
+    Anomaly {
+        kind: Kind::Cycle(ordering, shape),
+        txns,
+        description: vec![describe_no_order(&labels)],
+        in_elle: InElle::Missed,
+        witnesses: Vec::new(),
+        cycle: None,
+    }
+}
+
+fn describe_no_order(labels: &[String]) -> String {
+    format!("these transactions fit into no order: {}", labels.join(", "))
 }
 
 /// Removes transactions as long as the rest fit into no order: first halves, at last single ones.
@@ -100,21 +112,13 @@ fn reduce(mut constraints: Constraints<'_>) -> Constraints<'_> {
 /// Returns `None` if that takes too many steps.
 fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
     let mut lemmas = Vec::new();
-    let mut open = Vec::new();
     let mut graph = match constraints.known_graph() {
         Ok(graph) => graph,
         Err(cycle) => return Some(Refutation { lemmas, cycle }),
     };
 
-    for (key, known) in constraints.keys.iter().enumerate() {
-        for newer in 0..known.versions.len() {
-            open.extend((0..newer).map(|older| VersionPair { key, older, newer }));
-            if open.len() as u64 > EXPLANATION_STEPS {
-                return None;
-            }
-        }
-    }
-
+    let mut open = list_version_pairs(constraints)?;
+    // After a round in which no order could be derived, the next round assumes one.
     let mut may_assume = false;
     while !open.is_empty() {
         let lemma_count = lemmas.len();
@@ -124,9 +128,13 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
             }
 
             let id = lemmas.len();
-            let mut cycle_of = |pair| constraints.probe((pair, id), &mut graph).err();
-            let lemma = match (cycle_of(pair), cycle_of(pair.reversed())) {
-                (None, None) if std::mem::take(&mut may_assume) => Lemma { pair, otherwise: None },
+            let forward_cycle = constraints.probe((pair, id), &mut graph).err();
+            let backward_cycle = constraints.probe((pair.reversed(), id), &mut graph).err();
+            let lemma = match (forward_cycle, backward_cycle) {
+                (None, None) if may_assume => {
+                    may_assume = false;
+                    Lemma { pair, otherwise: None }
+                }
                 (None, None) => {
                     open.push(pair);
                     continue;
@@ -134,28 +142,13 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
                 (None, otherwise) => Lemma { pair, otherwise },
                 (otherwise, None) => Lemma { pair: pair.reversed(), otherwise },
                 (Some(forward), Some(backward)) => {
-                    // The more blatant cycle rules its order out.
-                    // The other one is what the store probably did.
-                    let kind = |cycle, pair| {
-                        kind_of(constraints, &steps_of(constraints, &lemmas, Some(pair), cycle))
-                    };
-
-                    let (pair, cycle, otherwise) = if kind(&backward, pair.reversed()) <= kind(&forward, pair)
-                    {
-                        (pair, forward, backward)
-                    } else {
-                        (pair.reversed(), backward, forward)
-                    };
-
-                    lemmas.push(Lemma { pair, otherwise: Some(otherwise) });
-                    return Some(Refutation { lemmas, cycle });
+                    return Some(conclude(constraints, lemmas, pair, forward, backward));
                 }
             };
 
             for edges in constraints.edges(lemma.pair, id) {
                 graph.add(&edges).expect("the edges were probed");
             }
-
             lemmas.push(lemma);
         }
 
@@ -164,22 +157,45 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
     None
 }
 
+/// Returns all pairs of versions of the same key, or `None` if there are too many.
+fn list_version_pairs(constraints: &Constraints<'_>) -> Option<Vec<VersionPair>> {
+    let mut pairs = Vec::new();
+    for (key, known) in constraints.keys.iter().enumerate() {
+        for newer in 0..known.versions.len() {
+            pairs.extend((0..newer).map(|older| VersionPair { key, older, newer }));
+            if pairs.len() as u64 > EXPLANATION_STEPS {
+                return None;
+            }
+        }
+    }
+    Some(pairs)
+}
+
+/// Completes a refutation with a pair that closes the cycle `forward`, and whose reverse closes `backward`.
+/// The worse cycle rules its order out. The other one is what the store probably did.
+fn conclude(
+    constraints: &Constraints<'_>,
+    mut lemmas: Vec<Lemma>,
+    pair: VersionPair,
+    forward: EdgeCycle<EdgeCause>,
+    backward: EdgeCycle<EdgeCause>,
+) -> Refutation {
+    let forward_steps = steps_of(constraints, &lemmas, Some(pair), &forward);
+    let backward_steps = steps_of(constraints, &lemmas, Some(pair.reversed()), &backward);
+
+    // Worse kinds sort first.
+    if kind_of(constraints, &backward_steps) <= kind_of(constraints, &forward_steps) {
+        lemmas.push(Lemma { pair, otherwise: Some(backward) });
+        Refutation { lemmas, cycle: forward }
+    } else {
+        lemmas.push(Lemma { pair: pair.reversed(), otherwise: Some(forward) });
+        Refutation { lemmas, cycle: backward }
+    }
+}
+
 impl Refutation {
     /// Returns the mildest kind among the cycles that are used, and a sentence for each lemma that is used.
     fn describe_lemmas(&self, constraints: &Constraints<'_>, write_verb: &str) -> (CycleKind, Vec<String>) {
-        let name = |txn: usize| format!("T{}", txn + 1);
-        let reason = |steps: &[CycleStep<'_>], index: usize| {
-            let (from, edge) = &steps[index];
-            let (to, _) = &steps[(index + 1) % steps.len()];
-            describe_edge(
-                constraints.txns,
-                edge,
-                constraints.ordering,
-                (&name(*from), &name(*to)),
-                write_verb,
-            )
-        };
-
         let last_steps = steps_of(constraints, &self.lemmas, None, &self.cycle);
         let mut kind = kind_of(constraints, &last_steps);
         let mut lines = Vec::new();
@@ -187,12 +203,13 @@ impl Refutation {
             let Lemma { pair, otherwise } = &self.lemmas[id];
             let (older, newer) = constraints.versions(*pair);
             let key = constraints.keys[pair.key].key;
-            let first = name(older.writer);
-            let second = name(newer.writer);
+            let first = txn_name(older.writer);
+            let second = txn_name(newer.writer);
             let claim = format!(
                 "{first} {write_verb} {} to key {key} before {second} {write_verb} {}",
                 older.value, newer.value
             );
+
             let Some(cycle) = otherwise else {
                 kind = mildest_kind(constraints);
                 lines.push(format!("suppose that {claim}; the other order ends in a cycle, too"));
@@ -201,11 +218,12 @@ impl Refutation {
 
             let steps = steps_of(constraints, &self.lemmas[..id], Some(pair.reversed()), cycle);
             kind = milder(kind, kind_of(constraints, &steps));
-            let source = name(steps[0].0);
+
+            let (source_txn, _) = steps[0];
+            let source = txn_name(source_txn);
             let role =
                 if source == second { String::new() } else { format!(", which read {},", newer.value) };
-            let reasons: Vec<String> = (1..steps.len()).map(|index| reason(&steps, index)).collect();
-            let reasons = reasons.join("; ");
+            let reasons = describe_way_back(constraints, &steps, write_verb);
             lines.push(format!("{claim}: otherwise {source}{role} would come before {first}, but {reasons}"));
         }
         (kind, lines)
@@ -226,6 +244,18 @@ impl Refutation {
         }
         used
     }
+}
+
+/// Explains all edges of a cycle but the first.
+fn describe_way_back(constraints: &Constraints<'_>, steps: &[CycleStep<'_>], write_verb: &str) -> String {
+    let mut reasons = Vec::new();
+    for (index, (from, edge)) in steps.iter().enumerate().skip(1) {
+        let (to, _) = steps[(index + 1) % steps.len()];
+        let from = txn_name(*from);
+        let to = txn_name(to);
+        reasons.push(describe_edge(constraints.txns, edge, constraints.ordering, (&from, &to), write_verb));
+    }
+    reasons.join("; ")
 }
 
 /// Translates a cycle of vertices into one of transactions.
@@ -258,26 +288,33 @@ fn steps_of<'a>(
 
 /// Classifies a cycle.
 fn kind_of(constraints: &Constraints<'_>, steps: &[CycleStep<'_>]) -> CycleKind {
-    let dependency = |index: usize| match steps[index % steps.len()] {
-        (_, CycleEdge::Link(link)) => Some(link.dependency),
-        (_, CycleEdge::Order) => None,
-    };
-    let count = |wanted| (0..steps.len()).filter(|index| dependency(*index) == wanted).count();
-    let is_rw = |index| dependency(index) == Some(Dependency::Rw);
-    let shape = match count(Some(Dependency::Rw)) {
-        0 if count(Some(Dependency::Wr)) == 0 => Shape::G0,
-        0 => Shape::G1c,
+    // `None` stands for an edge of a timeline.
+    let mut dependencies = Vec::new();
+    for (_, edge) in steps {
+        match edge {
+            CycleEdge::Link(link) => dependencies.push(Some(link.dependency)),
+            CycleEdge::Order => dependencies.push(None),
+        }
+    }
+
+    let is_rw = |index: usize| dependencies[index % steps.len()] == Some(Dependency::Rw);
+    let rw_count = (0..steps.len()).filter(|index| is_rw(*index)).count();
+    let has_adjacent_rw = (0..steps.len()).any(|index| is_rw(index) && is_rw(index + 1));
+    let shape = match rw_count {
+        0 if dependencies.contains(&Some(Dependency::Wr)) => Shape::G1c,
+        0 => Shape::G0,
         1 => Shape::Single,
-        _ if (0..steps.len()).any(|index| is_rw(index) && is_rw(index + 1)) => Shape::G2,
+        _ if has_adjacent_rw => Shape::G2,
         _ => Shape::Nonadjacent,
     };
 
-    (if count(None) == 0 { TxnOrdering::Data } else { constraints.ordering }, shape)
+    let ordering = if dependencies.contains(&None) { constraints.ordering } else { TxnOrdering::Data };
+    (ordering, shape)
 }
 
 /// Returns the worst kind that is at most as bad as both.
-fn milder(a: CycleKind, b: CycleKind) -> CycleKind {
-    (a.0.max(b.0), a.1.max(b.1))
+fn milder((ordering, shape): CycleKind, (other_ordering, other_shape): CycleKind) -> CycleKind {
+    (ordering.max(other_ordering), shape.max(other_shape))
 }
 
 /// Returns the mildest kind of cycle that the constraints forbid.

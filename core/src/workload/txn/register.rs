@@ -87,9 +87,8 @@ fn check_internal_consistency<'a>(history: &History<'a, Registers>, evidence: &m
             if expected != seen.as_ref() {
                 // Elle does not check a read that follows a read of null.
                 let in_elle = if expected.is_none() { InElle::Missed } else { InElle::Reported };
-                let display = |value: Option<&Value>| value.map_or("null".to_owned(), Value::to_string);
-                let actual = display(seen.as_ref());
-                let expected = display(expected);
+                let actual = format_or_null(seen.as_ref());
+                let expected = format_or_null(expected);
                 let reader = &history.txns[txn];
                 let text = format!(
                     "{reader} read key {key} as {actual}, but its own earlier step left {expected} there"
@@ -100,18 +99,46 @@ fn check_internal_consistency<'a>(history: &History<'a, Registers>, evidence: &m
     }
 }
 
+fn format_or_null(value: Option<&Value>) -> String {
+    value.map_or("null".to_owned(), Value::to_string)
+}
+
 /// Returns for each transaction whether it is known to have taken effect.
 /// With [`Rigour::Strict`], an unanswered transaction counts as committed if one of its writes was read.
 fn committed_txns(history: &History<'_, Registers>, rigour: Rigour) -> Vec<bool> {
     let mut committed: Vec<bool> = history.txns.iter().map(|txn| txn.status == TxnStatus::Ok).collect();
     if rigour == Rigour::Strict {
         for accesses in history.keys.values() {
-            for write in accesses.reads.iter().filter_map(|read| accesses.writes.get(read.seen?)) {
-                committed[write.txn] |= history.txns[write.txn].status == TxnStatus::Info;
+            for value in accesses.reads.iter().filter_map(|read| read.seen) {
+                if let Some(write) = accesses.writes.get(value)
+                    && history.txns[write.txn].status == TxnStatus::Info
+                {
+                    committed[write.txn] = true;
+                }
             }
         }
     }
     committed
+}
+
+/// The transactions that read each version of a key. `None` stands for the initial state.
+#[derive(Default)]
+struct ReadersByVersion<'a>(IndexMap<Option<&'a Value>, Vec<usize>>);
+
+impl<'a> ReadersByVersion<'a> {
+    /// Records a reader, and returns whether it is new. Readers must be added in ascending order.
+    fn add(&mut self, version: Option<&'a Value>, txn: usize) -> bool {
+        let readers = self.0.entry(version).or_default();
+        let is_new = readers.last() != Some(&txn);
+        if is_new {
+            readers.push(txn);
+        }
+        is_new
+    }
+
+    fn of(&self, version: Option<&'a Value>) -> &[usize] {
+        self.0.get(&version).map_or(&[], Vec::as_slice)
+    }
 }
 
 /// Everything that is known about the versions of a key.
@@ -128,108 +155,160 @@ impl<'a> RegisterVersions<'a, '_> {
     /// Adds the write-read, write-write and read-write dependencies of this key to `evidence`, and reports
     /// cyclic version orders.
     fn add_links(&self, order: VersionOrder, evidence: &mut Evidence<'a>) {
-        let link = |from, dependency, before, after, to| {
-            TxnLink::new((from, to), dependency, self.key, (before, after))
-        };
-
-        let mut readers_by_version: IndexMap<Option<&'a Value>, Vec<usize>> = IndexMap::default();
-        for read in self.accesses.reads.iter().filter(|read| self.is_external(read)) {
-            let readers = readers_by_version.entry(read.seen).or_default();
-            if readers.last() == Some(&read.txn) {
-                continue;
-            }
-
-            readers.push(read.txn);
-            if let Some(value) = read.seen
-                && let Some(writer) = self.writer(value)
-            {
-                evidence.add_link(link(writer, Dependency::Wr, Some(value), value, read.txn));
-            }
-        }
-
-        let readers =
-            |version: Option<&'a Value>| readers_by_version.get(&version).map_or(&[][..], Vec::as_slice);
+        let readers = self.link_writers_to_readers(evidence);
 
         // The initial state, in which the key holds nothing, comes before all versions.
         for (after, to) in self.versions() {
-            for reader in readers(None) {
-                evidence.add_link(link(*reader, Dependency::Rw, None, after, to));
+            for &reader in readers.of(None) {
+                evidence.add_link(TxnLink::new((reader, to), Dependency::Rw, self.key, (None, after)));
             }
         }
 
         match self.rigour {
-            // If a transaction read the version that it wrote later, Elle takes that version for its own
-            // successor.
-            Rigour::Elle => {
-                for (value, to) in self.versions().filter(|(value, to)| readers(Some(value)).contains(to)) {
-                    for reader in readers(Some(value)) {
-                        evidence.add_link(link(*reader, Dependency::Rw, Some(value), value, to));
-                    }
-                }
-            }
-            Rigour::Strict => {
-                let version =
-                    |(value, writer)| Version { value, writer, readers: readers(Some(value)).to_vec() };
-                evidence.add_unordered(self.key, self.versions().map(version).collect());
-            }
+            Rigour::Elle => self.link_future_reads(&readers, evidence),
+            Rigour::Strict => self.add_unordered_versions(&readers, evidence),
         }
-
-        // A transaction that read one version and then wrote another shows their order.
-        for (after, (before, to)) in &self.acyclic_predecessors(evidence).unwrap_or_default() {
-            let edge = |from, dependency| link(from, dependency, Some(*before), *after, *to);
-            if let Some(writer) = self.writer(before) {
-                evidence.add_link(edge(writer, Dependency::Ww));
-            }
-            for reader in readers(Some(before)) {
-                evidence.add_link(edge(*reader, Dependency::Rw));
-            }
-        }
+        self.link_predecessors(&readers, evidence);
 
         let pairs = match order {
             VersionOrder::Data => return,
             VersionOrder::WriteTimes | VersionOrder::AllTimes => {
-                let mut versions = Vec::new();
-                for (value, writer) in self.versions() {
-                    let readers = if order == VersionOrder::AllTimes { readers(Some(value)) } else { &[] };
-                    versions.push(VersionTimes::new(self.txns, value, writer, readers));
-                }
-
-                if let Some(cycle) = find_contradiction(&mut versions) {
-                    return self.report_cycle(&cycle, evidence);
-                }
-                ordered_pairs(&mut versions)
+                self.order_by_time(order, &readers, evidence)
             }
-            VersionOrder::ClientWrites | VersionOrder::ClientUses => {
-                let pairs = session_pairs(self.txns, self.version_uses(order));
-                if let Some(cycle) = find_cycle(&pairs) {
-                    return self.report_cycle(&cycle, evidence);
-                }
-                pairs
-            }
+            VersionOrder::ClientWrites | VersionOrder::ClientUses => self.order_by_session(order, evidence),
         };
+        for pair in pairs {
+            self.link_ordered_pair(pair, &readers, evidence);
+        }
+    }
 
-        for OrderedPair { older, newer, newer_writer: to, proof } in pairs {
-            let writer = self.writer(older);
-            // If the two writers prove the order of the versions, the timeline already links them, so no
-            // write-write edge is needed.
-            let is_proved_by_writers = writer == Some(proof.earlier_txn) && proof.later_txn == to;
-            let proof = (!is_proved_by_writers).then_some(proof);
-            let edge = |from, dependency| TxnLink { proof, ..link(from, dependency, Some(older), newer, to) };
-            if let Some(writer) = writer.filter(|_| !is_proved_by_writers) {
-                evidence.add_link(edge(writer, Dependency::Ww));
+    /// Adds the write-read dependencies, and returns the readers of each version.
+    fn link_writers_to_readers(&self, evidence: &mut Evidence<'a>) -> ReadersByVersion<'a> {
+        let mut readers = ReadersByVersion::default();
+        for read in self.accesses.reads.iter().filter(|read| self.is_external(read)) {
+            let is_new = readers.add(read.seen, read.txn);
+            if is_new
+                && let Some(value) = read.seen
+                && let Some(writer) = self.writer(value)
+            {
+                let txns = (writer, read.txn);
+                evidence.add_link(TxnLink::new(txns, Dependency::Wr, self.key, (Some(value), value)));
             }
+        }
+        readers
+    }
 
-            for reader in readers(Some(older)) {
-                evidence.add_link(edge(*reader, Dependency::Rw));
+    /// Imitates Elle: if a transaction read the version that it wrote later, that version counts as its own
+    /// successor.
+    fn link_future_reads(&self, readers: &ReadersByVersion<'a>, evidence: &mut Evidence<'a>) {
+        for (value, writer) in self.versions() {
+            let readers = readers.of(Some(value));
+            if !readers.contains(&writer) {
+                continue;
             }
+            for &reader in readers {
+                let txns = (reader, writer);
+                evidence.add_link(TxnLink::new(txns, Dependency::Rw, self.key, (Some(value), value)));
+            }
+        }
+    }
+
+    /// Adds all versions with their readers, for the search for an order.
+    fn add_unordered_versions(&self, readers: &ReadersByVersion<'a>, evidence: &mut Evidence<'a>) {
+        let mut versions = Vec::new();
+        for (value, writer) in self.versions() {
+            versions.push(Version { value, writer, readers: readers.of(Some(value)).to_vec() });
+        }
+        evidence.add_unordered(self.key, versions);
+    }
+
+    /// Adds the dependencies that follow from transactions which read one version and then wrote another.
+    /// If these versions form a cycle, reports it instead.
+    fn link_predecessors(&self, readers: &ReadersByVersion<'a>, evidence: &mut Evidence<'a>) {
+        let predecessors = self.predecessors();
+        if let Some(cycle) = find_predecessor_cycle(&predecessors) {
+            self.report_predecessor_cycle(&cycle, &predecessors, evidence);
+            return;
+        }
+
+        for (&after, &(before, to)) in &predecessors {
+            let versions = (Some(before), after);
+            if let Some(writer) = self.writer(before) {
+                evidence.add_link(TxnLink::new((writer, to), Dependency::Ww, self.key, versions));
+            }
+            for &reader in readers.of(Some(before)) {
+                evidence.add_link(TxnLink::new((reader, to), Dependency::Rw, self.key, versions));
+            }
+        }
+    }
+
+    /// Returns the pairs of versions that real time orders. If they form a cycle, reports it instead.
+    fn order_by_time(
+        &self,
+        order: VersionOrder,
+        readers: &ReadersByVersion<'a>,
+        evidence: &mut Evidence<'a>,
+    ) -> Vec<OrderedPair<'a>> {
+        let mut versions = Vec::new();
+        for (value, writer) in self.versions() {
+            let readers = if order == VersionOrder::AllTimes { readers.of(Some(value)) } else { &[] };
+            versions.push(VersionTimes::new(self.txns, value, writer, readers));
+        }
+
+        if let Some(cycle) = find_contradiction(&mut versions) {
+            self.report_cycle(&cycle, evidence);
+            return Vec::new();
+        }
+        ordered_pairs(&mut versions)
+    }
+
+    /// Returns the pairs of versions that sessions order. If they form a cycle, reports it instead.
+    fn order_by_session(&self, order: VersionOrder, evidence: &mut Evidence<'a>) -> Vec<OrderedPair<'a>> {
+        let pairs = session_pairs(self.txns, self.version_uses(order));
+        if let Some(cycle) = find_cycle(&pairs) {
+            self.report_cycle(&cycle, evidence);
+            return Vec::new();
+        }
+        pairs
+    }
+
+    /// Adds edges from the writer and the readers of the older version to the writer of the newer one.
+    fn link_ordered_pair(
+        &self,
+        pair: OrderedPair<'a>,
+        readers: &ReadersByVersion<'a>,
+        evidence: &mut Evidence<'a>,
+    ) {
+        let OrderedPair { older, newer, newer_writer: to, proof } = pair;
+        let versions = (Some(older), newer);
+        let older_writer = self.writer(older);
+
+        // If the two writers prove the order of the versions, the timeline already links them, so no
+        // write-write edge is needed.
+        let is_proved_by_writers = older_writer == Some(proof.earlier_txn) && proof.later_txn == to;
+        let proof = if is_proved_by_writers { None } else { Some(proof) };
+        if !is_proved_by_writers && let Some(writer) = older_writer {
+            let link = TxnLink::new((writer, to), Dependency::Ww, self.key, versions);
+            evidence.add_link(TxnLink { proof, ..link });
+        }
+
+        for &reader in readers.of(Some(older)) {
+            let link = TxnLink::new((reader, to), Dependency::Rw, self.key, versions);
+            evidence.add_link(TxnLink { proof, ..link });
         }
     }
 
     /// Returns whether `read` counts as a read of the store's state, as opposed to the transaction's own
     /// write.
     fn is_external(&self, read: &KeyRead<'a, Registers>) -> bool {
-        let writer = || Some(self.accesses.writes.get(read.seen?)?.txn);
-        read.is_first_access || (self.rigour == Rigour::Strict && writer() != Some(read.txn))
+        if read.is_first_access {
+            return true;
+        }
+        if self.rigour == Rigour::Elle {
+            return false;
+        }
+        let write = read.seen.and_then(|value| self.accesses.writes.get(value));
+        write.is_none_or(|write| write.txn != read.txn)
     }
 
     /// Returns the reads that are the first access of their transaction to the key.
@@ -241,9 +320,13 @@ impl<'a> RegisterVersions<'a, '_> {
     fn version_uses(&self, order: VersionOrder) -> Vec<VersionUse<'a>> {
         let mut uses = Vec::new();
         // Reads come first, as they show the state before the writes of their transaction.
-        for read in self.first_reads().filter(|_| order == VersionOrder::ClientUses) {
-            if let Some(value) = read.seen {
-                uses.extend(self.writer(value).map(|writer| VersionUse { txn: read.txn, value, writer }));
+        if order == VersionOrder::ClientUses {
+            for read in self.first_reads() {
+                if let Some(value) = read.seen
+                    && let Some(writer) = self.writer(value)
+                {
+                    uses.push(VersionUse { txn: read.txn, value, writer });
+                }
             }
         }
 
@@ -255,11 +338,6 @@ impl<'a> RegisterVersions<'a, '_> {
 
     /// Reports a cycle in the version order. The newer version of each pair is the older version of the next.
     fn report_cycle(&self, pairs: &[OrderedPair<'a>], evidence: &mut Evidence<'a>) {
-        let describe_use = |txn: usize, version: &Value| {
-            let verb = if self.writer(version) == Some(txn) { "wrote" } else { "read" };
-            format!("{}, {verb} {version}", self.txns[txn])
-        };
-
         let mut versions = Vec::new();
         let mut proofs = Vec::new();
         let mut txns = IndexSet::default();
@@ -267,7 +345,9 @@ impl<'a> RegisterVersions<'a, '_> {
             let earlier = proof.earlier_txn;
             let later = proof.later_txn;
             versions.push(older.to_string());
-            proofs.push(format!("{}, before {}", describe_use(earlier, older), describe_use(later, newer)));
+            let older_use = self.describe_use(earlier, older);
+            let newer_use = self.describe_use(later, newer);
+            proofs.push(format!("{older_use}, before {newer_use}"));
             txns.insert(earlier);
             txns.insert(later);
         }
@@ -278,6 +358,12 @@ impl<'a> RegisterVersions<'a, '_> {
         let text =
             format!("key {key} went from {path} and back, but each value was written only once: {proofs}");
         evidence.report(Kind::CyclicVersions, &txns.iter().copied().collect::<Vec<usize>>(), text);
+    }
+
+    /// Says that a transaction wrote or read a version.
+    fn describe_use(&self, txn: usize, version: &Value) -> String {
+        let verb = if self.writer(version) == Some(txn) { "wrote" } else { "read" };
+        format!("{}, {verb} {version}", self.txns[txn])
     }
 
     /// Returns the committed transaction whose last write of the key is `value`.
@@ -298,8 +384,7 @@ impl<'a> RegisterVersions<'a, '_> {
     }
 
     /// Maps each version to the version that its writer had read.
-    /// Reports a cycle among them to `evidence`, and then returns `None`.
-    fn acyclic_predecessors(&self, evidence: &mut Evidence<'a>) -> Option<Predecessors<'a>> {
+    fn predecessors(&self) -> Predecessors<'a> {
         let mut first_read_by_txn: IndexMap<usize, &Value> = IndexMap::default();
         for read in self.first_reads() {
             if let Some(value) = read.seen {
@@ -316,43 +401,51 @@ impl<'a> RegisterVersions<'a, '_> {
                 predecessors.insert(after, (before, txn));
             }
         }
-
-        // Follow the chain of predecessors from each version.
-        // A chain that returns to one of its own versions is a cycle.
-        let mut acyclic: IndexSet<&Value> = IndexSet::default();
-        for start in predecessors.keys() {
-            let mut path = IndexSet::<&Value>::default();
-            let mut current = *start;
-            while !acyclic.contains(current) && path.insert(current) {
-                let Some((before, _)) = predecessors.get(current) else { break };
-                current = before;
-            }
-
-            let has_predecessor = predecessors.contains_key(current);
-            if has_predecessor && let Some(cycle_start) = path.get_index_of(current) {
-                let mut txns = Vec::new();
-                let mut versions = Vec::new();
-                for version in &path[cycle_start..] {
-                    txns.push(predecessors[*version].1);
-                    versions.push(version.to_string());
-                }
-
-                versions.reverse();
-                let text = format!(
-                    "the versions of key {} form a cycle: each of {} was written after the previous one, and the first after the last",
-                    self.key,
-                    versions.join(", ")
-                );
-                evidence.report(Kind::CyclicVersions, &txns, text);
-                return None;
-            }
-
-            for version in &path {
-                _ = acyclic.insert(*version);
-            }
-        }
-        Some(predecessors)
+        predecessors
     }
+
+    /// Reports a cycle of versions, each of which is followed by its predecessor.
+    fn report_predecessor_cycle(
+        &self,
+        cycle: &[&'a Value],
+        predecessors: &Predecessors<'a>,
+        evidence: &mut Evidence<'a>,
+    ) {
+        let mut writers = Vec::new();
+        for version in cycle {
+            let (_, writer) = predecessors[*version];
+            writers.push(writer);
+        }
+
+        let oldest_first: Vec<String> = cycle.iter().rev().map(|version| version.to_string()).collect();
+        let text = format!(
+            "the versions of key {} form a cycle: each of {} was written after the previous one, and the first after the last",
+            self.key,
+            oldest_first.join(", ")
+        );
+        evidence.report(Kind::CyclicVersions, &writers, text);
+    }
+}
+
+/// Follows the chain of predecessors from each version. If a chain returns to one of its own versions,
+/// returns the versions of that cycle.
+fn find_predecessor_cycle<'a>(predecessors: &Predecessors<'a>) -> Option<Vec<&'a Value>> {
+    let mut acyclic: IndexSet<&Value> = IndexSet::default();
+    for start in predecessors.keys() {
+        let mut path = IndexSet::<&Value>::default();
+        let mut current = *start;
+        while !acyclic.contains(current)
+            && let Some((before, _)) = predecessors.get(current)
+        {
+            let (position, is_new) = path.insert_full(current);
+            if !is_new {
+                return Some(path.into_iter().skip(position).collect());
+            }
+            current = before;
+        }
+        acyclic.extend(path);
+    }
+    None
 }
 
 /// Maps a version to `(previous version, transaction that overwrote it)`.

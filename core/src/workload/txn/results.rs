@@ -79,21 +79,44 @@ impl<S: Store> Figures<S> {
         elle: &TxnFindings,
         violations: &[&Anomaly],
     ) -> Figures<S> {
-        let forbidden = elle.forbidden(models);
-        let anomalies = examples(history, &forbidden, &|anomaly| name_in_elle(anomaly, &elle.anomalies));
-        let elle_figures = (maelstrom != Verdict::Pass).then(|| {
-            let mut kinds: Vec<Kind> = elle.anomalies.iter().map(|anomaly| anomaly.kind).collect();
-            kinds.dedup();
-            let (not, also_not) = model::violated_models(&kinds);
-            let mut anomaly_types: Vec<String> = anomalies.keys().cloned().collect();
-            anomaly_types.extend(elle.is_graph_empty.then(|| EMPTY_GRAPH.to_owned()));
-            anomaly_types.sort_unstable();
-            ElleFigures { anomaly_types, anomalies, not, also_not }
-        });
-
+        let elle_figures = match maelstrom {
+            Verdict::Pass => None,
+            Verdict::Unknown | Verdict::Fail => Some(ElleFigures::new(history, models, elle)),
+        };
         let anomalies = examples(history, violations, &|anomaly| Some(anomaly.kind.to_string()));
         let strict = StrictTxnFigures { counts: count_by_kind(violations), anomalies };
         Figures { valid: maelstrom.into(), elle: elle_figures, strict }
+    }
+}
+
+impl<S: Store> ElleFigures<S> {
+    fn new(history: &History<'_, S>, models: &[Model], elle: &TxnFindings) -> ElleFigures<S> {
+        let forbidden = elle.forbidden(models);
+        let anomalies = examples(history, &forbidden, &|anomaly| name_in_elle(anomaly, &elle.anomalies));
+
+        let mut anomaly_types: Vec<String> = anomalies.keys().cloned().collect();
+        if elle.is_graph_empty {
+            anomaly_types.push(EMPTY_GRAPH.to_owned());
+        }
+        anomaly_types.sort_unstable();
+
+        let mut kinds: Vec<Kind> = elle.anomalies.iter().map(|anomaly| anomaly.kind).collect();
+        kinds.dedup();
+        let (not, also_not) = model::violated_models(&kinds);
+        ElleFigures { anomaly_types, anomalies, not, also_not }
+    }
+}
+
+impl<S: Store> AnomalyExample<S> {
+    fn new(history: &History<'_, S>, anomaly: &Anomaly) -> AnomalyExample<S> {
+        let mut txns = Vec::new();
+        for txn in &anomaly.txns {
+            let Transaction { client, node, invoked, .. } = history.txns[*txn];
+            let at_ns = invoked.at.as_nanos();
+            let value = history.steps[*txn].to_vec();
+            txns.push(TxnExample { index: invoked.index, client, node, at_ns, value });
+        }
+        AnomalyExample { txns, description: anomaly.description.clone() }
     }
 }
 
@@ -113,8 +136,9 @@ fn name_in_elle(anomaly: &Anomaly, all_anomalies: &[Anomaly]) -> Option<String> 
         (InElle::Reported | InElle::Missed | InElle::Crash, _) => return Some(anomaly.kind.to_string()),
     };
 
-    let violates_model = |found: &Anomaly| found.in_elle == InElle::Reported && model.forbids(found.kind);
-    (!all_anomalies.iter().any(violates_model)).then(|| format!("{name}-cycle-exists"))
+    let is_already_violated =
+        all_anomalies.iter().any(|found| found.in_elle == InElle::Reported && model.forbids(found.kind));
+    if is_already_violated { None } else { Some(format!("{name}-cycle-exists")) }
 }
 
 /// Returns the number of anomalies of each kind. Those of one kind must be adjacent.
@@ -136,19 +160,8 @@ fn examples<S: Store>(
     let mut examples_by_kind = ByKind::default();
     for same_kind in anomalies.chunk_by(|a, b| a.kind == b.kind) {
         let Some(name) = name_of(same_kind[0]) else { continue };
-        let mut examples = Vec::new();
-        for anomaly in same_kind.iter().take(MAX_LISTED_ANOMALIES) {
-            let mut txns = Vec::new();
-            for txn in &anomaly.txns {
-                let Transaction { client, node, invoked, .. } = history.txns[*txn];
-                let at_ns = invoked.at.as_nanos();
-                let value = history.steps[*txn].to_vec();
-                txns.push(TxnExample { index: invoked.index, client, node, at_ns, value });
-            }
-
-            examples.push(AnomalyExample { txns, description: anomaly.description.clone() });
-        }
-
+        let listed = same_kind.iter().take(MAX_LISTED_ANOMALIES);
+        let examples = listed.map(|anomaly| AnomalyExample::new(history, anomaly)).collect();
         examples_by_kind.insert(name, examples);
     }
     examples_by_kind

@@ -94,7 +94,8 @@ impl<'c, 'a> Search<'c, 'a> {
     }
 
     fn enqueue(&mut self, key: usize) {
-        if !std::mem::replace(&mut self.is_queued[key], true) {
+        if !self.is_queued[key] {
+            self.is_queued[key] = true;
             self.queue.push_back(key);
         }
     }
@@ -117,8 +118,9 @@ impl<'c, 'a> Search<'c, 'a> {
                 let pair = VersionPair { key, older: neighbours[0], newer: neighbours[1] };
                 self.spend(1 + versions[pair.older].readers.len())?;
                 // An earlier pair of this loop may have reversed this one.
-                let is_satisfied = |pair| constraints.is_satisfied(pair, &self.graph);
-                if !is_satisfied(pair) && !is_satisfied(pair.reversed()) {
+                if !constraints.is_satisfied(pair, &self.graph)
+                    && !constraints.is_satisfied(pair.reversed(), &self.graph)
+                {
                     self.choose(pair, mode)?;
                 }
             }
@@ -147,7 +149,13 @@ impl<'c, 'a> Search<'c, 'a> {
             },
         };
 
-        let mut pending = vec![self.record(pair, basis)];
+        let id = self.record(pair, basis);
+        self.apply_choice(id)
+    }
+
+    /// Adds the edges of a recorded choice, and reverses guesses for as long as the edges close a cycle.
+    fn apply_choice(&mut self, id: usize) -> Result<(), NoOrder> {
+        let mut pending = vec![id];
         while let Some(id) = pending.pop() {
             self.spend(1)?;
             if self.choices[id].is_undone {
@@ -169,7 +177,9 @@ impl<'c, 'a> Search<'c, 'a> {
                 self.remove_edges(dependent);
             }
 
-            pending.extend([id, self.record(self.choices[guess].pair.reversed(), basis)]);
+            let reversal = self.record(self.choices[guess].pair.reversed(), basis);
+            pending.push(id);
+            pending.push(reversal);
         }
         Ok(())
     }
@@ -178,7 +188,9 @@ impl<'c, 'a> Search<'c, 'a> {
     fn basis_of(&mut self, cycle: &[Edge<EdgeCause>]) -> Basis {
         let mut basis = Basis::default();
         for edge in cycle {
-            basis.txns.extend(self.constraints.txn_of(edge.from));
+            if let Some(txn) = self.constraints.txn_of(edge.from) {
+                basis.txns.push(txn);
+            }
             if let EdgeCause::Pair(id, _) = edge.cause
                 && let Some(choice) = self.choices.get(id)
             {
@@ -206,6 +218,8 @@ impl<'c, 'a> Search<'c, 'a> {
         id
     }
 
+    /// Adds the edges of a choice, and queues the keys of the transactions that move.
+    /// Fails with the cycle that the edges would close.
     fn add_edges(&mut self, id: usize) -> Result<(), Vec<Edge<EdgeCause>>> {
         for edges in self.constraints.edges(self.choices[id].pair, id) {
             for vertex in self.graph.add(&edges)? {

@@ -62,7 +62,7 @@ pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPai
         on_path.insert(start, 0);
         while let Some((version, next_edge)) = on_path.last_mut() {
             let next = successors.get(*version).and_then(|pairs| pairs.get(*next_edge));
-            let next = next.filter(|_| !explored.contains(*version));
+            let next = if explored.contains(*version) { None } else { next };
             let Some(pair) = next else {
                 explored.insert(*version);
                 on_path.pop();
@@ -72,10 +72,10 @@ pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPai
 
             *next_edge += 1;
             path.push(pair);
-            match on_path.get_index_of(pair.newer) {
-                Some(first) => return Some(path[first..].iter().map(|pair| **pair).collect()),
-                None => _ = on_path.insert(pair.newer, 0),
+            if let Some(first) = on_path.get_index_of(pair.newer) {
+                return Some(path[first..].iter().map(|pair| **pair).collect());
             }
+            on_path.insert(pair.newer, 0);
         }
     }
     None

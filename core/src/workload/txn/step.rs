@@ -147,7 +147,8 @@ impl<'de, S: Store> Deserialize<'de> for Step<S> {
         let (function, key, raw) = <(String, Value, Box<RawValue>)>::deserialize(deserializer)?;
         match function.as_str() {
             READ => {
-                Ok(Step::Read { key, seen: parse_raw(&raw).map_err(|error| add_null_hint(error, &raw))? })
+                let seen = parse_raw(&raw).map_err(|error| add_null_hint(error, &raw))?;
+                Ok(Step::Read { key, seen })
             }
             function if function == S::WRITE => Ok(Step::Write { key, value: parse_raw(&raw)? }),
             function => Err(de::Error::custom(format!(

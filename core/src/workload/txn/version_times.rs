@@ -26,6 +26,16 @@ struct TxnTime {
     txn: usize,
 }
 
+impl TxnTime {
+    fn invocation(txns: &[Transaction], txn: usize) -> TxnTime {
+        TxnTime { time: txns[txn].invoked, txn }
+    }
+
+    fn acknowledgement(txns: &[Transaction], txn: usize) -> Option<TxnTime> {
+        Some(TxnTime { time: txns[txn].acknowledged_at()?, txn })
+    }
+}
+
 /// An older and a newer version of a register.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct OrderedPair<'a> {
@@ -43,14 +53,13 @@ impl<'a> VersionTimes<'a> {
         writer: usize,
         readers: &[usize],
     ) -> VersionTimes<'a> {
-        let began = |txn: usize| TxnTime { time: txns[txn].invoked, txn };
-        let ended = |txn: usize| Some(TxnTime { time: txns[txn].acknowledged_at()?, txn });
-        let mut times = VersionTimes { value, writer, first_ended: ended(writer), last_began: began(writer) };
-        for reader in readers.iter().copied() {
-            times.first_ended = earliest(times.first_ended, ended(reader));
-            times.last_began = times.last_began.max(began(reader));
+        let mut first_ended = TxnTime::acknowledgement(txns, writer);
+        let mut last_began = TxnTime::invocation(txns, writer);
+        for &reader in readers {
+            first_ended = earliest(first_ended, TxnTime::acknowledgement(txns, reader));
+            last_began = last_began.max(TxnTime::invocation(txns, reader));
         }
-        times
+        VersionTimes { value, writer, first_ended, last_began }
     }
 
     /// Returns whether some access to this version ended before some access to `other` began.
@@ -77,14 +86,17 @@ pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Optio
     for index in 0..ended_count {
         let version = &versions[index];
         let older_count = versions[..index].partition_point(|candidate| candidate.is_before(version));
-        if let Some(older) = older_count.checked_sub(1).map(|last| &versions[latest[last]])
-            && version.is_before(older)
-        {
-            return Some([older.pair_with_newer(version)?, version.pair_with_newer(older)?]);
+        if older_count > 0 {
+            let older = &versions[latest[older_count - 1]];
+            if version.is_before(older) {
+                return Some([older.pair_with_newer(version)?, version.pair_with_newer(older)?]);
+            }
         }
 
-        let began_later = |previous: &usize| versions[*previous].last_began > version.last_began;
-        latest.push(latest.last().copied().filter(began_later).unwrap_or(index));
+        match latest.last() {
+            Some(&previous) if versions[previous].last_began > version.last_began => latest.push(previous),
+            Some(_) | None => latest.push(index),
+        }
     }
     None
 }
@@ -104,7 +116,9 @@ pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<Ordere
             if first_newer_end.is_some_and(|end| newer.last_began.time > end.time) {
                 break;
             }
-            pairs.extend(older.pair_with_newer(newer));
+            if let Some(pair) = older.pair_with_newer(newer) {
+                pairs.push(pair);
+            }
             first_newer_end = earliest(first_newer_end, newer.first_ended);
         }
     }
@@ -113,5 +127,8 @@ pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<Ordere
 
 /// Returns the earlier of two times. `None` counts as never.
 fn earliest(a: Option<TxnTime>, b: Option<TxnTime>) -> Option<TxnTime> {
-    a.zip(b).map(|(a, b)| a.min(b)).or(a).or(b)
+    match (a, b) {
+        (Some(a), Some(b)) => Some(a.min(b)),
+        (time, None) | (None, time) => time,
+    }
 }
