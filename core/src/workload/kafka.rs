@@ -55,18 +55,17 @@ impl Workload for Kafka {
     }
 
     fn recovery_plan(_: &KafkaConfig, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
-        let sends = history.iter().filter_map(|entry| match &entry.request {
-            Request::Send { key, msg } => Some((key, msg)),
-            Request::Poll { .. } | Request::CommitOffsets { .. } | Request::ListCommittedOffsets { .. } => {
-                None
+        let mut last_key = None;
+        let mut messages = Vec::new();
+        for entry in history {
+            if let Request::Send { key, msg } = &entry.request {
+                last_key = Some(key);
+                messages.push(msg);
             }
-        });
+        }
 
-        let key = sends.clone().next_back()?.0.clone();
-        Some(RecoveryPlan::writing(sends.map(|(_, msg)| msg), move |msg| Request::Send {
-            key: key.clone(),
-            msg,
-        }))
+        let key = last_key?.clone();
+        Some(RecoveryPlan::writing(messages.into_iter(), move |msg| Request::Send { key: key.clone(), msg }))
     }
 
     fn final_request() -> Option<Request> {
@@ -144,6 +143,15 @@ fn polled_messages(op: &Entry) -> Option<&BTreeMap<String, Entries>> {
         Outcome::Ok(Response::PollOk { msgs }) => Some(msgs),
         Outcome::Ok(_) | Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => None,
     }
+}
+
+/// Returns each key of a poll that was answered, with its messages. Yields nothing for other operations.
+fn polled_keys(op: &Entry) -> impl Iterator<Item = (&String, &Entries)> {
+    polled_messages(op).into_iter().flatten()
+}
+
+fn is_send_or_poll(op: &Entry) -> bool {
+    matches!(op.request, Request::Send { .. } | Request::Poll { .. })
 }
 
 #[cfg(test)]

@@ -14,11 +14,16 @@ pub(super) struct KeyOperations<'a> {
 }
 
 impl<'a> KeyOperations<'a> {
+    /// Cites the operations that show a finding, and the sends of its first two messages.
     pub(super) fn cite(&self, finding: &Finding<'a>) -> Citation {
         let Finding { kind, indexes, operation, offset, .. } = finding;
         let index = indexes[0];
-        let message = self.log.message(indexes[0]);
-        let shown = operation.map_or_else(Citation::default, |operation| Citation::of(operation.invoked));
+        let message = self.log.message(index);
+        let shown = match operation {
+            Some(operation) => Citation::of(operation.invoked),
+            None => Citation::default(),
+        };
+
         let citation = match kind {
             LogAnomaly::Invented | LogAnomaly::G1a | LogAnomaly::G1cRealtime => {
                 shown.noting(self.note("has", index)).with_all(message.send.map(|send| send.invoked))
@@ -27,12 +32,15 @@ impl<'a> KeyOperations<'a> {
                 self.cite_placements([(index, *offset), (indexes[1], *offset)])
             }
             LogAnomaly::Duplicate => {
-                self.cite_placements([0, 1].map(|position| (index, message.offsets.get(position).copied())))
+                let first = message.offsets.first().copied();
+                let second = message.offsets.get(1).copied();
+                self.cite_placements([(index, first), (index, second)])
             }
             LogAnomaly::LostWrite | LogAnomaly::Unseen => self.cite_loss(index),
             LogAnomaly::NonmonotonicSend => {
                 let sightings = indexes.iter().filter_map(|index| self.first_sighting(*index));
-                shown.with_all(message.send.into_iter().chain(sightings).map(|operation| operation.invoked))
+                let citation = shown.with_all(message.send.map(|send| send.invoked));
+                citation.with_all(sightings.map(|operation| operation.invoked))
             }
             LogAnomaly::IntPollSkip | LogAnomaly::IntNonmonotonicPoll => self.cite_step(shown, indexes),
             LogAnomaly::PollSkip | LogAnomaly::NonmonotonicPoll => {
@@ -54,20 +62,31 @@ impl<'a> KeyOperations<'a> {
         self.with_sends(citation, &[index])
     }
 
-    fn with_sends(&self, citation: Citation, indexes: &[usize]) -> Citation {
-        let sends = indexes.iter().filter_map(|index| self.log.message(*index).send);
-        sends
-            .fold(citation, |citation, send| citation.compared_with(send.invoked))
-            .about_key(key_to_value(self.key))
+    /// Adds the sends of the messages at `indexes` for comparison, and names the key.
+    fn with_sends(&self, mut citation: Citation, indexes: &[usize]) -> Citation {
+        for index in indexes {
+            if let Some(send) = self.log.message(*index).send {
+                citation = citation.compared_with(send.invoked);
+            }
+        }
+        citation.about_key(key_to_value(self.key))
     }
 
     /// Cites an operation for each of two `(message index, offset)`.
     /// The one that ended later is the offending one.
     fn cite_placements(&self, placements: [(usize, Option<i64>); 2]) -> Citation {
-        let mut sightings: Vec<&Entry> =
-            placements.into_iter().filter_map(|(index, offset)| self.sighting(index, offset?)).collect();
+        let mut sightings: Vec<&Entry> = Vec::new();
+        for (index, offset) in placements {
+            if let Some(offset) = offset
+                && let Some(sighting) = self.sighting(index, offset)
+            {
+                sightings.push(sighting);
+            }
+        }
         sightings.sort_by_key(|operation| operation.completed);
-        let citation = sightings.pop().map_or_else(Citation::default, |last| Citation::of(last.invoked));
+
+        let Some(last) = sightings.pop() else { return Citation::default() };
+        let citation = Citation::of(last.invoked);
         citation.with_all(sightings.iter().map(|operation| operation.invoked))
     }
 
@@ -79,18 +98,35 @@ impl<'a> KeyOperations<'a> {
             return Citation::default();
         };
 
-        let polls = || self.history.iter().rev().filter(|operation| polled_messages(operation).is_some());
-        let covers = |poll: &&Entry| {
-            let Request::Poll { offsets } = &poll.request else { return false };
-            poll.invoked > send.completed && offsets.get(self.key).is_some_and(|start| *start <= offset)
-        };
-
-        let passes = |poll: &&Entry| self.polled(poll).and_then(max_offset) >= Some(offset);
-        let citation = match polls().filter(covers).find(passes).or_else(|| polls().find(covers)) {
+        let citation = match self.find_missing_poll(send, offset) {
             Some(poll) => Citation::of(poll.invoked).noting(self.note("lacks", index)).with(send.invoked),
             None => Citation::of(send.invoked),
         };
-        citation.not_before(polls().map(|poll| poll.completed.at).max().unwrap_or(Time::ZERO))
+        let last_poll_end = self.answered_polls().map(|poll| poll.completed.at).max();
+        citation.not_before(last_poll_end.unwrap_or(Time::ZERO))
+    }
+
+    /// Returns the last poll that began after `send`, and asked for its `offset`.
+    /// Prefers a poll whose messages reach that offset.
+    fn find_missing_poll(&self, send: &Entry, offset: i64) -> Option<&'a Entry> {
+        let mut last_asking = None;
+        for poll in self.answered_polls().rev() {
+            let Request::Poll { offsets } = &poll.request else { continue };
+            let is_asking =
+                poll.invoked > send.completed && offsets.get(self.key).is_some_and(|start| *start <= offset);
+            if !is_asking {
+                continue;
+            }
+            if self.polled(poll).and_then(max_offset).is_some_and(|reached| reached >= offset) {
+                return Some(poll);
+            }
+            last_asking.get_or_insert(poll);
+        }
+        last_asking
+    }
+
+    fn answered_polls(&self) -> impl DoubleEndedIterator<Item = &'a Entry> {
+        self.history.iter().filter(|operation| polled_messages(operation).is_some())
     }
 
     /// Adds an operation that shows the first message between the two at `indexes`, which a poll has skipped.
@@ -99,10 +135,8 @@ impl<'a> KeyOperations<'a> {
             return citation;
         };
         let citation = citation.noting(self.note("skips", skipped));
-        self.with_sends(
-            citation.with_all(self.first_sighting(skipped).map(|shown| shown.invoked)),
-            &[skipped],
-        )
+        let sighting = self.first_sighting(skipped).map(|shown| shown.invoked);
+        self.with_sends(citation.with_all(sighting), &[skipped])
     }
 
     /// Returns the last earlier poll of the same client that returned messages of the key.
@@ -121,19 +155,21 @@ impl<'a> KeyOperations<'a> {
     /// Returns an operation whose response shows the message at `index` at this offset, if possible its send.
     fn sighting(&self, index: usize, offset: i64) -> Option<&'a Entry> {
         let message = self.log.message(index);
-        let payload = self.log.payload(index);
-        let shows = |operation: &&Entry| match (&operation.request, &operation.outcome) {
-            (Request::Send { key, msg }, Outcome::Ok(Response::SendOk { offset: given })) => {
-                *given == offset && key == self.key && msg == payload
-            }
-            _ => self
-                .polled(operation)
-                .into_iter()
-                .flatten()
-                .any(|(at, shown)| *at == offset && shown == payload),
-        };
+        let mut candidates = message.send.into_iter().chain(message.poll).chain(self.history);
+        candidates.find(|operation| self.shows(operation, index, offset))
+    }
 
-        message.send.into_iter().chain(message.poll).chain(self.history).find(shows)
+    /// Returns whether the response to `operation` shows the message at `index` at this offset.
+    fn shows(&self, operation: &Entry, index: usize, offset: i64) -> bool {
+        let payload = self.log.payload(index);
+        if let Request::Send { key, msg } = &operation.request
+            && let Outcome::Ok(Response::SendOk { offset: given }) = &operation.outcome
+        {
+            return *given == offset && key == self.key && msg == payload;
+        }
+
+        let Some(messages) = self.polled(operation) else { return false };
+        messages.iter().any(|(at, shown)| *at == offset && shown == payload)
     }
 
     fn polled<'e>(&self, operation: &'e Entry) -> Option<&'e Entries> {

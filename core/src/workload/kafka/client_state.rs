@@ -4,7 +4,9 @@
 //! committed offset. And a client whose commit was rejected still continues after the messages that it
 //! polled.
 
-use super::{Offsets, Request, Response, max_offset};
+use std::collections::BTreeMap;
+
+use super::{Entries, Offsets, Request, Response, max_offset};
 use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
@@ -45,6 +47,38 @@ fn raise_offset(offsets: &mut Offsets, key: &str, min: i64) {
     }
 }
 
+impl Consumers {
+    /// Moves a client past the messages that it has polled. Returns the last polled offset of each key.
+    fn advance(&mut self, client: ClientId, msgs: &BTreeMap<String, Entries>) -> Offsets {
+        let consumer = self.clients.entry(client).or_default();
+        let mut offsets = Offsets::new();
+        for (key, messages) in msgs {
+            let Some(offset) = max_offset(messages) else { continue };
+            offsets.insert(key.clone(), offset);
+            raise_offset(&mut self.max_offsets, key, offset);
+            raise_offset(&mut consumer.next_offsets, key, offset.saturating_add(1));
+        }
+
+        consumer.empty_polls = if offsets.is_empty() { consumer.empty_polls + 1 } else { 0 };
+        offsets
+    }
+}
+
+impl Consumer {
+    /// Replaces the keys that the client polls. A key that stays keeps its offset, and a new one starts at 0.
+    fn subscribe(&mut self, keys: &[String]) {
+        let previous = std::mem::take(&mut self.next_offsets);
+        for key in keys {
+            self.next_offsets.insert(key.clone(), previous.get(key).copied().unwrap_or(0));
+        }
+    }
+
+    /// Returns whether the client has yet to read this offset of a key.
+    fn is_behind(&self, key: &str, offset: i64) -> bool {
+        self.next_offsets.get(key).is_none_or(|next| *next <= offset)
+    }
+}
+
 impl ClientSession<Request, Response> for Consumers {
     /// Replaces the offsets of a poll with those that the client should read next.
     /// Other requests stay unchanged.
@@ -79,25 +113,12 @@ impl ClientSession<Request, Response> for Consumers {
                 raise_offset(&mut self.max_offsets, key, *offset)
             }
             (Request::ListCommittedOffsets { keys }, Response::ListCommittedOffsetsOk { .. }) => {
-                let next_offsets = &mut self.clients.entry(client).or_default().next_offsets;
-                let previous = std::mem::take(next_offsets);
-                for key in keys {
-                    next_offsets.insert(key.clone(), previous.get(key).copied().unwrap_or(0));
-                }
+                self.clients.entry(client).or_default().subscribe(keys);
             }
             (Request::Poll { .. }, Response::PollOk { msgs }) => {
-                let consumer = self.clients.entry(client).or_default();
-                let mut offsets = Offsets::new();
-                for (key, messages) in msgs {
-                    let Some(offset) = max_offset(messages) else { continue };
-                    offsets.insert(key.clone(), offset);
-                    raise_offset(&mut self.max_offsets, key, offset);
-                    raise_offset(&mut consumer.next_offsets, key, offset.saturating_add(1));
-                }
-
-                consumer.empty_polls = if offsets.is_empty() { consumer.empty_polls + 1 } else { 0 };
+                let offsets = self.advance(client, msgs);
                 if !offsets.is_empty() {
-                    consumer.pending_poll = Some(response);
+                    self.clients[&client].pending_poll = Some(response);
                     return ResponseAction::AsksOn(Request::CommitOffsets { offsets });
                 }
             }
@@ -125,12 +146,8 @@ impl ClientSession<Request, Response> for Consumers {
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span> {
         let start = *self.final_phase_start.get_or_insert(now);
         let consumer = self.clients.get(&client)?;
-        let is_behind = |(key, max_offset): (&String, &i64)| {
-            consumer.next_offsets.get(key).is_none_or(|next| next <= max_offset)
-        };
-        let should_retry = self.max_offsets.iter().any(is_behind)
-            && consumer.empty_polls < MAX_EMPTY_POLLS
-            && now.since(start) < FINAL_POLL_TIMEOUT;
-        should_retry.then_some(FINAL_POLL_INTERVAL)
+        let is_behind = self.max_offsets.iter().any(|(key, offset)| consumer.is_behind(key, *offset));
+        let gives_up = consumer.empty_polls >= MAX_EMPTY_POLLS || now.since(start) >= FINAL_POLL_TIMEOUT;
+        if is_behind && !gives_up { Some(FINAL_POLL_INTERVAL) } else { None }
     }
 }

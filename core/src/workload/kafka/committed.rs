@@ -29,9 +29,14 @@ impl Commits {
     /// `is_in_log` says whether some message has this offset.
     /// If none has, no unanswered poll can have committed it.
     fn may_have_committed(&self, offset: i64, before_index: u64, is_in_log: bool) -> bool {
-        let may_cover = |(invoked, start): &(u64, i64)| *invoked < before_index && *start <= offset;
-        self.offsets.get(&offset).is_some_and(|invoked| *invoked < before_index)
-            || (is_in_log && self.unanswered_polls.iter().any(may_cover))
+        if self.offsets.get(&offset).is_some_and(|invoked| *invoked < before_index) {
+            return true;
+        }
+        is_in_log
+            && self
+                .unanswered_polls
+                .iter()
+                .any(|(invoked, start)| *invoked < before_index && *start <= offset)
     }
 }
 
@@ -50,23 +55,27 @@ pub(super) fn problems(history: &[Entry], logs: &KeyLogs<'_>, run_context: &RunC
             let is_in_log = logs.has_offset(key, *offset);
 
             if !key_commits.may_have_committed(*offset, before_index, is_in_log) {
-                let node = op.node;
-                let client = op.client;
-                let time = format_time(op.completed.at);
                 let hint = bug_hint(key_commits, *offset, before_index);
-                let text = format!(
-                    "{node} answered {client} at {time} that offset {offset} of key {key:?} is committed, but no client had \
-                     committed it{hint}"
-                );
-
-                problems.push(run_context.cite(Problem::new(ProblemKind::InventedCommit, text), || {
-                    let citation = Citation::of(op.invoked).noting(format!("offset {offset} of key {key:?}"));
-                    citation.about_key(key_to_value(key))
-                }));
+                problems.push(invented_commit(op, key, *offset, hint, run_context));
             }
         }
     }
     problems
+}
+
+/// Returns the problem that the response to `op` has an offset that no client had committed.
+fn invented_commit(op: &Entry, key: &str, offset: i64, hint: &str, run_context: &RunContext<'_>) -> Problem {
+    let Entry { node, client, .. } = op;
+    let time = format_time(op.completed.at);
+    let text = format!(
+        "{node} answered {client} at {time} that offset {offset} of key {key:?} is committed, but no client had \
+         committed it{hint}"
+    );
+
+    run_context.cite(Problem::new(ProblemKind::InventedCommit, text), || {
+        let citation = Citation::of(op.invoked).noting(format!("offset {offset} of key {key:?}"));
+        citation.about_key(key_to_value(key))
+    })
 }
 
 /// Collects the commit attempts for each key, including the implicit commit after each poll.
@@ -103,10 +112,12 @@ fn commits_by_key(history: &[Entry]) -> IndexMap<&str, Commits> {
 /// committed offset plus 1.
 fn bug_hint(commits: &Commits, offset: i64, before_index: u64) -> &'static str {
     let has_commit = commits.offsets.values().any(|invoked| *invoked < before_index);
-    let is_committed = |offset| commits.may_have_committed(offset, before_index, true);
+    let follows_commit = offset
+        .checked_sub(1)
+        .is_some_and(|previous| commits.may_have_committed(previous, before_index, true));
     if !has_commit && (-1..=0).contains(&offset) {
         "; leave a key out that has no committed offset"
-    } else if offset.checked_sub(1).is_some_and(is_committed) {
+    } else if follows_commit {
         "; return the offset that was committed, not the next one"
     } else {
         ""

@@ -11,91 +11,107 @@ const MAX_LISTED_SKIPS: usize = 3;
 
 /// Describes an anomaly in one sentence for the report.
 pub(super) fn describe(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
-    let Finding { kind, key, indexes, operation, offset, .. } = finding;
+    let Finding { kind, key, indexes, operation, .. } = finding;
     let index = indexes[0];
     let message = log.payload(index);
-    let with_offsets = |position: usize| format_with_offsets(log, indexes[position]);
-    let offsets = || format_offsets(log, index);
+    let offsets = format_offsets(log, index);
     let send = describe_send(log, index);
-    let poll = operation.map_or(String::new(), |poll| {
-        format!("{}'s poll of {} at {}", poll.client, poll.node, format_time(poll.invoked.at))
-    });
+    let poll = operation.map_or(String::new(), describe_poll);
 
     match kind {
         LogAnomaly::Invented => {
-            format!("{poll} shows message {message} of key {key:?} at {}, which no client sent", offsets())
+            format!("{poll} shows message {message} of key {key:?} at {offsets}, which no client sent")
         }
         LogAnomaly::G1a => {
             format!("{poll} shows message {message} of key {key:?}, although it was rejected: {send}")
         }
         LogAnomaly::G1cRealtime => format!("{poll} shows message {message} of key {key:?} before {send}"),
-        LogAnomaly::InconsistentOffsets => {
-            let offset = offset.expect("a collision is found at an offset");
-            let describe =
-                |index: &usize| format!("{} ({})", log.payload(*index), describe_send(log, *index));
-            let sends = indexes.iter().map(describe).collect::<Vec<_>>().join(" and ");
-            format!("offset {offset} of key {key:?} was given to {} messages: {sends}", indexes.len())
-        }
+        LogAnomaly::InconsistentOffsets => describe_collision(finding, log),
         LogAnomaly::Duplicate => {
-            format!("message {message} of key {key:?} was sent once, but has {}: {send}", offsets())
+            format!("message {message} of key {key:?} was sent once, but has {offsets}: {send}")
         }
-        LogAnomaly::LostWrite | LogAnomaly::Unseen => {
-            let is_first_at_its_offset = log.message(index).owned_ranks.is_some();
-            let evidence = match kind {
-                LogAnomaly::Unseen => "",
-                _ if is_first_at_its_offset => ", although later messages were polled",
-                _ => ", although another message with the same offset was polled",
-            };
-
-            let ack = match log.message(index).send.map(|send| &send.outcome) {
-                Some(Outcome::Ok(Response::SendOk { offset })) => {
-                    format!(", which acknowledged offset {offset}")
-                }
-                _ => String::new(),
-            };
-
-            format!(
-                "message {message} of key {key:?} is lost: {send}{ack}, and no client ever polled it{evidence}"
-            )
-        }
+        LogAnomaly::LostWrite | LogAnomaly::Unseen => describe_loss(finding, log),
         LogAnomaly::NonmonotonicSend => {
             let client = operation.map_or(String::new(), |send| send.client.to_string());
             let second = log.payload(indexes[1]);
-            let offsets = format!("{} and {}", offsets(), format_offsets(log, indexes[1]));
+            let offsets = format!("{offsets} and {}", format_offsets(log, indexes[1]));
             format!(
                 "{client} sent message {message} of key {key:?} first and then {second}, but they have {offsets}"
             )
         }
         LogAnomaly::IntPollSkip => {
-            let from = with_offsets(0);
-            let to = with_offsets(1);
+            let (from, to) = format_step(log, indexes);
             let skipped = describe_skipped(log, indexes);
             format!("{poll} shows message {from} of key {key:?} and then {to}; {skipped}")
         }
         LogAnomaly::PollSkip => {
-            let from = with_offsets(0);
-            let to = with_offsets(1);
+            let (from, to) = format_step(log, indexes);
             let skipped = describe_skipped(log, indexes);
             format!(
                 "{poll} continues with message {to} of key {key:?}, although the last one that the client saw was {from}; {skipped}"
             )
         }
         LogAnomaly::IntNonmonotonicPoll => {
-            let from = with_offsets(0);
-            let to = with_offsets(1);
+            let (from, to) = format_step(log, indexes);
             format!(
                 "{poll} shows message {from} of key {key:?} and then {to}, which comes before it in the log"
             )
         }
         LogAnomaly::NonmonotonicPoll if index == indexes[1] => {
-            format!("{poll} shows message {} of key {key:?} to the same client again", with_offsets(0))
+            let repeated = format_with_offsets(log, index);
+            format!("{poll} shows message {repeated} of key {key:?} to the same client again")
         }
-        LogAnomaly::NonmonotonicPoll => format!(
-            "{poll} goes back to message {} of key {key:?}, although the last one that the client saw was {}",
-            with_offsets(1),
-            with_offsets(0)
-        ),
+        LogAnomaly::NonmonotonicPoll => {
+            let (from, to) = format_step(log, indexes);
+            format!(
+                "{poll} goes back to message {to} of key {key:?}, although the last one that the client saw was {from}"
+            )
+        }
     }
+}
+
+/// Describes an offset that several messages have.
+fn describe_collision(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
+    let key = finding.key;
+    let offset = finding.offset.expect("a collision is found at an offset");
+    let mut sends = Vec::new();
+    for &index in &finding.indexes {
+        sends.push(format!("{} ({})", log.payload(index), describe_send(log, index)));
+    }
+    format!("offset {offset} of key {key:?} was given to {} messages: {}", sends.len(), sends.join(" and "))
+}
+
+/// Describes an acknowledged message that no client polled.
+fn describe_loss(finding: &Finding<'_>, log: &KeyLog<'_>) -> String {
+    let key = finding.key;
+    let index = finding.indexes[0];
+    let is_first_at_its_offset = log.message(index).owned_ranks.is_some();
+    let evidence = if finding.kind == LogAnomaly::Unseen {
+        ""
+    } else if is_first_at_its_offset {
+        ", although later messages were polled"
+    } else {
+        ", although another message with the same offset was polled"
+    };
+
+    let ack = match log.message(index).send.map(|send| &send.outcome) {
+        Some(Outcome::Ok(Response::SendOk { offset })) => format!(", which acknowledged offset {offset}"),
+        _ => String::new(),
+    };
+
+    let message = log.payload(index);
+    let send = describe_send(log, index);
+    format!("message {message} of key {key:?} is lost: {send}{ack}, and no client ever polled it{evidence}")
+}
+
+/// Names a poll, like "c1's poll of n0 at 1.23 s".
+fn describe_poll(poll: &Entry) -> String {
+    format!("{}'s poll of {} at {}", poll.client, poll.node, format_time(poll.invoked.at))
+}
+
+/// Formats the two messages at `indexes`, which a client saw one after the other.
+fn format_step(log: &KeyLog<'_>, indexes: &[usize]) -> (String, String) {
+    (format_with_offsets(log, indexes[0]), format_with_offsets(log, indexes[1]))
 }
 
 /// Formats the message at `index` like "3 (offset 2)".
@@ -126,9 +142,11 @@ fn describe_send(log: &KeyLog<'_>, index: usize) -> String {
 /// Describes the messages that a poll skipped between the two messages at `indexes`.
 fn describe_skipped(log: &KeyLog<'_>, indexes: &[usize]) -> String {
     let skipped = log.messages_between(indexes[0], indexes[1]);
-    let describe =
-        |index: &usize| format!("{}: {}", format_with_offsets(log, *index), describe_send(log, *index));
-    let examples: Vec<String> = skipped.iter().take(MAX_LISTED_SKIPS).map(describe).collect();
+    let mut examples = Vec::new();
+    for &index in skipped.iter().take(MAX_LISTED_SKIPS) {
+        examples.push(format!("{}: {}", format_with_offsets(log, index), describe_send(log, index)));
+    }
+
     let unlisted = skipped.len() - examples.len();
     let more_note = if unlisted == 0 { String::new() } else { format!(" and {unlisted} more") };
     format!("it skips {}{more_note}", examples.join(", "))

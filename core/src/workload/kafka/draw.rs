@@ -135,6 +135,8 @@ fn crash_clients(operations: &mut [Operation<Request>], client_count: u32, strea
             incarnations[stream.below(u64::from(client_count)) as usize] += 1;
             next_crash = next_crash + Span::from_nanos(stream.below(max_interval).max(1));
         }
+
+        // Each incarnation of a client has its own range of ids.
         let ClientId(worker) = operation.client;
         operation.client = ClientId(worker + incarnations[worker as usize] * client_count);
     }

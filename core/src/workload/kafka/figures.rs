@@ -128,8 +128,8 @@ struct FinalPolls<'a> {
 
 impl<'a> FinalPolls<'a> {
     fn new(history: &'a [Entry], logs: &KeyLogs<'a>, run_context: &RunContext<'_>) -> FinalPolls<'a> {
-        let is_final_poll = |op: &&Entry| op.phase == Phase::Final && polled_messages(op).is_some();
-        let mut polls: Vec<&Entry> = history.iter().filter(is_final_poll).collect();
+        let mut polls: Vec<&Entry> =
+            history.iter().filter(|op| op.phase == Phase::Final && polled_messages(op).is_some()).collect();
         polls.sort_by_key(|poll| poll.node);
 
         let mut behind = Vec::new();
@@ -140,8 +140,13 @@ impl<'a> FinalPolls<'a> {
             }
         }
 
-        let is_silent = |node: &NodeId| polls.binary_search_by_key(node, |poll| poll.node).is_err();
-        FinalPolls { behind, silent: run_context.survivors().iter().filter(is_silent).collect() }
+        let mut silent = Vec::new();
+        for node in run_context.survivors().iter() {
+            if polls.binary_search_by_key(&node, |poll| poll.node).is_err() {
+                silent.push(node);
+            }
+        }
+        FinalPolls { behind, silent }
     }
 
     /// Adds a problem for each node that is behind or silent.
@@ -179,6 +184,7 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
     let findings = StrictFindings::new(&all_findings, &logs, run_context);
     let final_polls = FinalPolls::new(history, &logs, run_context);
     let lag_times = Times::new("lag", lags.iter().map(|lag| Some(lag.lag)));
+
     let mut problems = findings.problems(history, &logs, run_context);
     problems.append(&mut committed::problems(history, &logs, run_context));
     final_polls.add_problems(history, &logs, run_context, &mut problems);
@@ -195,7 +201,9 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
 
     let strict = strict_verdict(problems.len(), counts.acknowledged_count);
     let maelstrom = maelstrom_verdict(&all_findings, &logs, history);
-    let both_fail = (strict, maelstrom) == (Verdict::Fail, Verdict::Fail);
+    let both_fail = strict == Verdict::Fail && maelstrom == Verdict::Fail;
+    let reason = if both_fail { None } else { maelstrom_reason(&all_findings, &logs, history) };
+
     Judged {
         strict,
         maelstrom,
@@ -205,11 +213,7 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
         times: vec![lag_times],
         figures: Figures::new(&all_findings, &logs, &lags, history, counts),
     }
-    .with_maelstrom_reason(if both_fail {
-        None
-    } else {
-        maelstrom_reason(&all_findings, &logs, history)
-    })
+    .with_maelstrom_reason(reason)
 }
 
 fn metrics(
@@ -252,7 +256,9 @@ fn rows(
         summary += &format!(", {forgiven_count} forgiven ({})", run_context.forgiveness_reason("had them"));
     }
 
-    let [p50, p99, max] = [500, 990, 1_000].map(|permille| lag_times.quantile(permille));
+    let p50 = lag_times.quantile(500);
+    let p99 = lag_times.quantile(990);
+    let max = lag_times.quantile(1_000);
     let lag = match lag_times.count() {
         0 => "no client polled a key".to_owned(),
         _ => format!("50 % of polls within {p50}, 99 % within {p99}, all within {max}"),

@@ -3,7 +3,7 @@
 //! This is Jepsen's realtime lag (jepsen/src/jepsen/tests/kafka.clj). The age of a message starts when any
 //! client first receives the message's offset, or a later offset of the same log.
 
-use super::{Entry, Request, Response, max_offset, polled_messages};
+use super::{Entry, Request, Response, max_offset, polled_keys, polled_messages};
 use crate::base::hash::IndexMap;
 use crate::base::id::ClientId;
 use crate::base::time::{Span, Time};
@@ -25,12 +25,12 @@ impl<'a> HighWatermarks<'a> {
     fn from_history(history: &'a [Entry]) -> HighWatermarks<'a> {
         let mut watermarks: IndexMap<&str, Vec<(Time, i64)>> = IndexMap::default();
         for op in history {
-            if let (Request::Send { key, .. }, Outcome::Ok(Response::SendOk { offset })) =
-                (&op.request, &op.outcome)
+            if let Request::Send { key, .. } = &op.request
+                && let Outcome::Ok(Response::SendOk { offset }) = &op.outcome
             {
                 watermarks.entry(key).or_default().push((op.completed.at, *offset));
             }
-            for (key, messages) in polled_messages(op).into_iter().flatten() {
+            for (key, messages) in polled_keys(op) {
                 if let Some(offset) = max_offset(messages) {
                     watermarks.entry(key).or_default().push((op.completed.at, offset));
                 }

@@ -4,7 +4,7 @@
 //! Offsets may have gaps, so messages are compared by *rank*: their position among the used offsets.
 //! This module applies no rule.
 
-use super::{Entry, Request, Response, polled_messages};
+use super::{Entries, Entry, Request, Response, polled_keys};
 use crate::base::hash::IndexMap;
 use crate::base::value::Value;
 use crate::workload::Outcome;
@@ -52,24 +52,10 @@ impl<'a> KeyLogs<'a> {
         let mut logs = KeyLogs::default();
         for op in history {
             if let Request::Send { key, msg } = &op.request {
-                let log = logs.0.entry(key).or_default();
-                let index = log.intern(msg);
-                log.messages[index].send.get_or_insert(op);
-                if let Outcome::Ok(Response::SendOk { offset }) = op.outcome {
-                    log.add_offset(index, offset);
-                }
+                logs.0.entry(key).or_default().add_send(op, msg);
             }
-            for (key, messages) in polled_messages(op).into_iter().flatten() {
-                let log = logs.0.entry(key).or_default();
-                log.is_polled = true;
-                for (offset, message) in messages {
-                    let index = log.intern(message);
-                    log.add_offset(index, *offset);
-                    let earliest_poll = log.messages[index].poll.get_or_insert(op);
-                    if op.completed < earliest_poll.completed {
-                        *earliest_poll = op;
-                    }
-                }
+            for (key, messages) in polled_keys(op) {
+                logs.0.entry(key).or_default().add_poll(op, messages);
             }
         }
 
@@ -96,6 +82,28 @@ impl<'a> KeyLogs<'a> {
 }
 
 impl<'a> KeyLog<'a> {
+    /// Records the operation that sent `message`, and the offset in its response.
+    fn add_send(&mut self, send: &'a Entry, message: &'a Value) {
+        let index = self.intern(message);
+        self.messages[index].send.get_or_insert(send);
+        if let Outcome::Ok(Response::SendOk { offset }) = send.outcome {
+            self.add_offset(index, offset);
+        }
+    }
+
+    /// Records the messages of this log that a poll returned.
+    fn add_poll(&mut self, poll: &'a Entry, messages: &'a Entries) {
+        self.is_polled = true;
+        for (offset, message) in messages {
+            let index = self.intern(message);
+            self.add_offset(index, *offset);
+            let earliest_poll = self.messages[index].poll.get_or_insert(poll);
+            if poll.completed < earliest_poll.completed {
+                *earliest_poll = poll;
+            }
+        }
+    }
+
     /// Returns the index of `message`, inserting it if it is new.
     fn intern(&mut self, message: &'a Value) -> usize {
         let map_entry = self.messages.entry(message);
@@ -116,12 +124,8 @@ impl<'a> KeyLog<'a> {
     /// Numbers the used offsets 0, 1, 2, ... (their ranks), and records the lowest and highest rank of each
     /// message.
     fn assign_ranks(&mut self) {
-        let widen_range = |range: &mut Option<(usize, usize)>, rank| {
-            *range = Some((range.map_or(rank, |(first, _)| first), rank));
-        };
-
         self.placements.sort_by_key(|(offset, _)| *offset);
-        for (rank, same_offset) in self.placements.chunk_by(|a, b| a.0 == b.0).enumerate() {
+        for (rank, same_offset) in self.placements.chunk_by(has_same_offset).enumerate() {
             let (_, owner) = same_offset[0];
             self.ranked.push(owner);
             widen_range(&mut self.messages[owner].owned_ranks, rank);
@@ -138,10 +142,12 @@ impl<'a> KeyLog<'a> {
     /// For each offset at which clients saw several messages, returns the offset and the indexes of these
     /// messages.
     pub(super) fn offset_collisions(&self) -> impl Iterator<Item = (i64, Vec<usize>)> {
-        let collisions =
-            self.placements.chunk_by(|a, b| a.0 == b.0).filter(|same_offset| same_offset.len() > 1);
-        collisions
-            .map(|same_offset| (same_offset[0].0, same_offset.iter().map(|(_, index)| *index).collect()))
+        let collisions = self.placements.chunk_by(has_same_offset).filter(|placements| placements.len() > 1);
+        collisions.map(|placements| {
+            let (offset, _) = placements[0];
+            let indexes = placements.iter().map(|(_, index)| *index).collect();
+            (offset, indexes)
+        })
     }
 
     /// Returns the index of a message. Panics if the history does not mention it.
@@ -182,4 +188,14 @@ impl<'a> KeyLog<'a> {
         let polled = self.messages.values().filter(|message| message.poll.is_some());
         polled.filter_map(|message| message.all_ranks.map(|(first, _)| first)).max()
     }
+}
+
+fn has_same_offset((offset, _): &(i64, usize), (other_offset, _): &(i64, usize)) -> bool {
+    offset == other_offset
+}
+
+/// Extends a range of ranks up to `rank`. An empty range starts there.
+fn widen_range(range: &mut Option<(usize, usize)>, rank: usize) {
+    let (first, _) = range.unwrap_or((rank, rank));
+    *range = Some((first, rank));
 }

@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::Entry;
 use super::descriptions::describe;
 use super::lag::Lag;
-use super::log::{KeyLog, KeyLogs};
+use super::log::KeyLogs;
 use super::rules::{CountsIn, Finding, LogAnomaly, is_graph_empty};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -123,10 +123,12 @@ fn checker_crash_reason(findings: &[Finding<'_>], logs: &KeyLogs<'_>) -> Option<
     if let Some(invented) = findings.iter().find(|finding| finding.kind == LogAnomaly::Invented) {
         return Some(describe(invented, logs.log(invented.key)));
     }
-    let has_only_empty_polls =
-        |log: &KeyLog<'_>| log.is_polled && log.messages().all(|(_, message)| message.poll.is_none());
-    let (key, _) = logs.iter().find(|(_, log)| has_only_empty_polls(log))?;
-    Some(format!("polls show only empty lists of key {key:?}"))
+    for (key, log) in logs.iter() {
+        if log.is_polled && log.messages().all(|(_, message)| message.poll.is_none()) {
+            return Some(format!("polls show only empty lists of key {key:?}"));
+        }
+    }
+    None
 }
 
 impl Figures {
@@ -140,10 +142,10 @@ impl Figures {
     ) -> Figures {
         let valid = maelstrom_verdict(findings, logs, history).into();
         let error = checker_crash_reason(findings, logs);
-        let is_reported = |finding: &&Finding<'_>| {
-            finding.counts_in.includes_maelstrom() && finding.kind != LogAnomaly::Invented
-        };
-        let mut findings: Vec<&Finding<'_>> = findings.iter().filter(is_reported).collect();
+
+        let mut findings: Vec<&Finding<'_>> = findings.iter().collect();
+        findings
+            .retain(|finding| finding.counts_in.includes_maelstrom() && finding.kind != LogAnomaly::Invented);
         findings.sort_by_key(|finding| finding.kind.name());
 
         let mut error_types = Vec::new();
@@ -168,8 +170,8 @@ impl Figures {
         if is_graph_empty(history) {
             error_types.push("empty-transaction-graph");
         }
-
         error_types.sort_unstable();
+
         Figures {
             valid,
             error,
@@ -229,9 +231,12 @@ impl Unseen {
         let mut messages = IndexMap::default();
         for same_key in findings.chunk_by(|a, b| a.key == b.key) {
             let key = same_key[0].key;
-            let payload = |finding: &&Finding<'_>| logs.log(key).payload(finding.indexes[0]).clone();
+            let mut examples = Vec::new();
+            for finding in same_key.iter().take(MAX_LISTED_UNSEEN) {
+                examples.push(logs.log(key).payload(finding.indexes[0]).clone());
+            }
             counts.insert(key.to_owned(), same_key.len());
-            messages.insert(key.to_owned(), same_key.iter().take(MAX_LISTED_UNSEEN).map(payload).collect());
+            messages.insert(key.to_owned(), examples);
         }
 
         Unseen { at_ns: end.as_nanos(), unseen: counts, messages }

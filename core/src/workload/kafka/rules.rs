@@ -6,8 +6,8 @@
 //! that show its message, and real-time order. So every cycle contains a message that was polled before it
 //! was sent, and it suffices to look for such a message.
 
-use super::log::{KeyLog, KeyLogs, LogMessage};
-use super::{Entry, Request, polled_messages};
+use super::log::{KeyLog, KeyLogs};
+use super::{Entry, Request, is_send_or_poll, polled_keys};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::ClientId;
 use crate::workload::Outcome;
@@ -98,6 +98,13 @@ pub(super) struct Finding<'a> {
     pub(super) counts_in: CountsIn,
 }
 
+impl<'a> Finding<'a> {
+    /// Creates a finding that both verdicts count.
+    fn new(kind: LogAnomaly, key: &'a str, indexes: Vec<usize>, operation: Option<&'a Entry>) -> Finding<'a> {
+        Finding { kind, key, indexes, operation, offset: None, counts_in: CountsIn::Both }
+    }
+}
+
 /// Which verdict counts a violation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum CountsIn {
@@ -134,82 +141,76 @@ pub(super) fn find_violations<'a>(history: &'a [Entry], logs: &KeyLogs<'a>) -> V
 /// If a key first appears in the last successful operation, and that operation is a poll, Maelstrom reports
 /// its messages as unseen.
 fn mimic_false_positive<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
-    let is_acknowledged = |op: &&Entry| {
-        matches!(op.request, Request::Send { .. } | Request::Poll { .. })
-            && matches!(op.outcome, Outcome::Ok(_))
-    };
-    let acknowledged_ops = || history.iter().filter(is_acknowledged);
-    let Some(last) = acknowledged_ops().max_by_key(|op| op.completed) else { return };
+    let Some(last) = successful_ops(history).max_by_key(|op| op.completed) else { return };
 
     let mut earlier_keys: IndexSet<&String> = IndexSet::default();
-    for op in acknowledged_ops().filter(|op| op.completed != last.completed) {
+    for op in successful_ops(history).filter(|op| op.completed != last.completed) {
         if let Request::Send { key, .. } = &op.request {
             earlier_keys.insert(key);
         }
-        earlier_keys.extend(polled_messages(op).into_iter().flatten().map(|(key, _)| key));
+        earlier_keys.extend(polled_keys(op).map(|(key, _)| key));
     }
 
-    for (key, messages) in polled_messages(last).into_iter().flatten() {
-        if !earlier_keys.contains(key) {
-            for (_, message) in messages {
-                let kind = LogAnomaly::Unseen;
-                let indexes = vec![logs.log(key).index_of(message)];
-                let counts_in = CountsIn::Maelstrom;
-                findings.push(Finding { kind, key, indexes, operation: None, offset: None, counts_in });
-            }
+    for (key, messages) in polled_keys(last) {
+        if earlier_keys.contains(key) {
+            continue;
+        }
+        for (_, message) in messages {
+            let finding = Finding::new(LogAnomaly::Unseen, key, vec![logs.log(key).index_of(message)], None);
+            findings.push(Finding { counts_in: CountsIn::Maelstrom, ..finding });
         }
     }
+}
+
+/// Returns the sends and polls that succeeded.
+fn successful_ops(history: &[Entry]) -> impl Iterator<Item = &Entry> {
+    history.iter().filter(|op| is_send_or_poll(op) && matches!(op.outcome, Outcome::Ok(_)))
 }
 
 /// Returns whether Maelstrom's dependency graph has no edge, which makes a history invalid there: no poll
 /// shows a message, and no send or poll began after another one had succeeded.
 pub(super) fn is_graph_empty(history: &[Entry]) -> bool {
-    let ops =
-        || history.iter().filter(|op| matches!(op.request, Request::Send { .. } | Request::Poll { .. }));
-    let first_success = ops().filter(|op| matches!(op.outcome, Outcome::Ok(_))).map(|op| op.completed).min();
-    let has_edge = |op: &Entry| {
-        first_success.is_some_and(|success| success < op.invoked)
-            || polled_messages(op).is_some_and(|msgs| msgs.values().any(|messages| !messages.is_empty()))
-    };
-    !ops().any(has_edge)
+    let first_success = successful_ops(history).map(|op| op.completed).min();
+    for op in history.iter().filter(|op| is_send_or_poll(op)) {
+        let follows_success = first_success.is_some_and(|success| success < op.invoked);
+        if follows_success || polled_keys(op).any(|(_, messages)| !messages.is_empty()) {
+            return false;
+        }
+    }
+    true
 }
 
 /// Checks the rules that do not depend on which client polled.
 fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>) {
-    let counts_in = CountsIn::Both;
     for (offset, indexes) in log.offset_collisions() {
-        let kind = LogAnomaly::InconsistentOffsets;
-        findings.push(Finding { kind, key, indexes, operation: None, offset: Some(offset), counts_in });
+        let finding = Finding::new(LogAnomaly::InconsistentOffsets, key, indexes, None);
+        findings.push(Finding { offset: Some(offset), ..finding });
     }
-
-    let mut report = |kind, indexes, operation| {
-        findings.push(Finding { kind, key, indexes, operation, offset: None, counts_in });
-    };
 
     let max_polled_rank = log.max_polled_rank();
     for (index, message) in log.messages() {
         if message.offsets.len() > 1 {
-            report(LogAnomaly::Duplicate, vec![index], None);
+            findings.push(Finding::new(LogAnomaly::Duplicate, key, vec![index], None));
         }
-        match message {
-            LogMessage { send: None, poll, .. } => report(LogAnomaly::Invented, vec![index], *poll),
-            LogMessage { send: Some(send), poll: Some(poll), .. } => {
-                if matches!(send.outcome, Outcome::Fail(_)) {
-                    report(LogAnomaly::G1a, vec![index], Some(poll));
-                }
-                if poll.completed < send.invoked {
-                    report(LogAnomaly::G1cRealtime, vec![index], Some(poll));
-                }
+
+        let Some(send) = message.send else {
+            findings.push(Finding::new(LogAnomaly::Invented, key, vec![index], message.poll));
+            continue;
+        };
+
+        if let Some(poll) = message.poll {
+            if matches!(send.outcome, Outcome::Fail(_)) {
+                findings.push(Finding::new(LogAnomaly::G1a, key, vec![index], Some(poll)));
             }
-            LogMessage { send: Some(send), poll: None, all_ranks, .. } => {
-                if matches!(send.outcome, Outcome::Ok(_)) {
-                    let is_passed_by_polls = all_ranks.is_some_and(|(_, last)| Some(last) <= max_polled_rank);
-                    if is_passed_by_polls {
-                        report(LogAnomaly::LostWrite, vec![index], None);
-                    }
-                    report(LogAnomaly::Unseen, vec![index], None);
-                }
+            if poll.completed < send.invoked {
+                findings.push(Finding::new(LogAnomaly::G1cRealtime, key, vec![index], Some(poll)));
             }
+        } else if matches!(send.outcome, Outcome::Ok(_)) {
+            let is_passed_by_polls = message.all_ranks.is_some_and(|(_, last)| Some(last) <= max_polled_rank);
+            if is_passed_by_polls {
+                findings.push(Finding::new(LogAnomaly::LostWrite, key, vec![index], None));
+            }
+            findings.push(Finding::new(LogAnomaly::Unseen, key, vec![index], None));
         }
     }
 }
@@ -239,17 +240,8 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
                 if let Some(previous) = client.last_sent.insert(key, index)
                     && log.distance(previous, index) < 1
                 {
-                    let kind = LogAnomaly::NonmonotonicSend;
                     let indexes = vec![previous, index];
-                    let counts_in = CountsIn::Both;
-                    findings.push(Finding {
-                        kind,
-                        key,
-                        indexes,
-                        operation: Some(op),
-                        offset: None,
-                        counts_in,
-                    });
+                    findings.push(Finding::new(LogAnomaly::NonmonotonicSend, key, indexes, Some(op)));
                 }
             }
             (Request::ListCommittedOffsets { keys }, Outcome::Ok(_)) => {
@@ -272,7 +264,7 @@ impl<'a> ClientCursors<'a> {
     /// Each message is compared with its predecessor.
     /// The predecessor of the first message is the last message of the client's previous poll.
     fn check_poll(&mut self, op: &'a Entry, logs: &KeyLogs<'a>, findings: &mut Vec<Finding<'a>>) {
-        for (key, messages) in polled_messages(op).into_iter().flatten() {
+        for (key, messages) in polled_keys(op) {
             let log = logs.log(key);
             let mut previous = self.last_polled.get(key.as_str()).copied();
             let is_uncertain = self.uncertain_keys.contains(&key.as_str());
@@ -285,13 +277,7 @@ impl<'a> ClientCursors<'a> {
                 let index = log.index_of(message);
                 let Some(from) = previous.replace(index) else { continue };
                 let is_first_in_poll = position == 0;
-                let kind = match log.distance(from, index) {
-                    1 => continue,
-                    2.. if is_first_in_poll => LogAnomaly::PollSkip,
-                    2.. => LogAnomaly::IntPollSkip,
-                    _ if is_first_in_poll => LogAnomaly::NonmonotonicPoll,
-                    _ => LogAnomaly::IntNonmonotonicPoll,
-                };
+                let Some(kind) = classify_step(log.distance(from, index), position) else { continue };
 
                 let is_allowed_by_strict = is_uncertain && kind == LogAnomaly::PollSkip;
                 let is_missed_by_maelstrom = was_empty && is_first_in_poll;
@@ -314,12 +300,24 @@ impl<'a> ClientCursors<'a> {
     }
 }
 
+/// Returns what is wrong if the message at this `position` of a poll is `distance` log positions after the
+/// previous one that the client saw.
+fn classify_step(distance: i64, position: usize) -> Option<LogAnomaly> {
+    match (distance, position) {
+        (1, _) => None,
+        (2.., 0) => Some(LogAnomaly::PollSkip),
+        (2.., _) => Some(LogAnomaly::IntPollSkip),
+        (..=0, 0) => Some(LogAnomaly::NonmonotonicPoll),
+        (..=0, _) => Some(LogAnomaly::IntNonmonotonicPoll),
+    }
+}
+
 /// Returns the messages that some poll returned but `final_polls` lack, as `(key, message index)`.
 /// Ignores rejected and invented messages.
 pub(super) fn missing_messages<'a>(final_polls: &[&'a Entry], logs: &KeyLogs<'a>) -> Vec<(&'a str, usize)> {
     let mut seen_by_key: IndexMap<&str, Vec<bool>> = IndexMap::default();
     for poll in final_polls {
-        for (key, messages) in polled_messages(poll).into_iter().flatten() {
+        for (key, messages) in polled_keys(poll) {
             let log = logs.log(key);
             let seen = seen_by_key.entry(key).or_insert_with(|| vec![false; log.messages().count()]);
             for (_, message) in messages {
