@@ -56,7 +56,6 @@ impl Workload for LinKv {
     }
 
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
-        let read = |key: &Value| Request::Read { key: key.clone() };
         let keys: IndexSet<&Value> = history.iter().map(|entry| entry.request.key()).collect();
         let written = history.iter().filter_map(|entry| match &entry.request {
             Request::Write { value, .. } | Request::Cas { to: value, .. } => Some(value),
@@ -65,8 +64,8 @@ impl Workload for LinKv {
 
         let key = history.last()?.request.key().clone();
         Some(RecoveryPlan {
-            reads: keys.into_iter().map(read).collect(),
-            read_back: Some(read(&key)),
+            reads: keys.into_iter().map(|key| Request::Read { key: key.clone() }).collect(),
+            read_back: Some(Request::Read { key: key.clone() }),
             ..RecoveryPlan::writing(written, move |value| Request::Write { key: key.clone(), value })
         })
     }

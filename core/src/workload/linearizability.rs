@@ -119,6 +119,7 @@ pub(super) fn search<O: Object>(object: &O, ops: &[Op<O::Action>], max_steps: u6
     search_with_log(object, ops, max_steps, None)
 }
 
+/// Like [`search`], but also records the orders that it tries in `log`, if there is one.
 fn search_with_log<O: Object>(
     object: &O,
     ops: &[Op<O::Action>],
@@ -141,6 +142,8 @@ fn search_with_log<O: Object>(
     let mut is_exhaustive = true;
     while let Some(mut node) = agenda.take_next() {
         let Some(end) = ends.get(node.next_end) else { return Linearization::Valid(node.state.value) };
+
+        // Progress refills the budget, and from time to time lets the search forget old states.
         if node.next_end > furthest_end {
             furthest_end = node.next_end;
             budget = max_steps.min(budget.saturating_add(max_steps / REMEMBERED_ENDS as u64));
@@ -151,20 +154,12 @@ fn search_with_log<O: Object>(
             }
         }
 
-        // Linearize matching reads at once: they change nothing, so this never rules out a solution.
-        for (slot, action) in &end.pending_reads {
-            if !node.path.placed_reads.contains(*slot) && object.apply(*action, node.state.value).is_some() {
-                node.path.placed_reads.insert(*slot);
-                if let Some(log) = &mut log {
-                    log.add_read(&mut node, *slot);
-                }
-            }
-        }
-
+        end.place_matching_reads(object, &mut node, log.as_deref_mut());
         if let Some(log) = &mut log {
             log.keep_if_best(&node);
         }
 
+        // A deferred node has been visited before, and still has its detours to try.
         let mut steps = 1 + object.take_steps() + agenda.take_steps();
         let mut is_new = true;
         if !node.is_deferred {
@@ -176,20 +171,21 @@ fn search_with_log<O: Object>(
         let Some(rest) = budget.checked_sub(steps) else {
             return Linearization::GaveUp(ends[furthest_end].op);
         };
-
         budget = rest;
         if !is_new {
             continue;
         }
 
         let previous = node.state.value;
-        let logged = log.as_mut().map(|log| (log, node.clone()));
+        let logged_node = if log.is_some() { Some(node.clone()) } else { None };
         end.push_successors(object, &unended, node, &mut successors);
         successors.retain(|next| !object.is_dead_end(previous, next, end));
 
-        if let Some((log, node)) = logged {
+        if let Some(log) = &mut log
+            && let Some(node) = &logged_node
+        {
             for next in &mut successors {
-                log.add_update(&node, next, end, &unended);
+                log.add_update(node, next, end, &unended);
             }
         }
 
@@ -269,6 +265,13 @@ pub(super) struct PendingUpdate<A> {
     previous: Option<u32>,
 }
 
+impl<A: Eq> PendingUpdate<A> {
+    /// Returns whether both updates have the same action and certainty.
+    fn is_equal_to(&self, other: &PendingUpdate<A>) -> bool {
+        self.action == other.action && self.certainty == other.certainty
+    }
+}
+
 /// The completion of an operation: the last point at which it can be linearized.
 pub(super) struct OpEnd<A> {
     /// Index of the operation that ends.
@@ -292,20 +295,30 @@ struct TooConcurrent {
     op: usize,
 }
 
+/// The invocation or the end of an operation. Sorts by time.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct OpEvent {
+    time: u64,
+    op: usize,
+    is_end: bool,
+}
+
 /// Lists the ends. Each operation takes a free slot when it is invoked, and releases the slot when it ends.
 fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<O::Action>, TooConcurrent> {
     let mut events = Vec::with_capacity(2 * ops.len());
     for (index, op) in ops.iter().enumerate() {
         if let Some(ended) = op.ended {
-            events.extend([(op.invoked, index, false), (ended, index, true)]);
+            events.push(OpEvent { time: op.invoked, op: index, is_end: false });
+            events.push(OpEvent { time: ended, op: index, is_end: true });
         }
     }
-
     events.sort_unstable();
+
     let mut pending: Vec<Option<usize>> = Vec::new();
     let mut ends: Vec<_> = Vec::new();
     let mut room = MAX_PENDING + MAX_PENDING_PER_OP * ops.len();
-    for (time, op, is_end) in events {
+    for OpEvent { time, op, is_end } in events {
+        // Each end stores the pending operations, and every second event is an end.
         room = room.checked_sub(pending.len() / 2).ok_or(TooConcurrent { op })?;
         if !is_end {
             match pending.iter_mut().find(|slot| slot.is_none()) {
@@ -325,14 +338,26 @@ fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<
 
 /// Returns for each slot that of the previous pending operation on its route. Empty if there are no routes.
 fn link_routes<O: Object>(object: &O, ops: &[Op<O::Action>], pending: &[Option<usize>]) -> Vec<Option<u32>> {
-    let to_place =
-        |(slot, op): (usize, &Option<usize>)| Some((object.route_of((*op)?)?, ops[(*op)?].invoked, slot));
-    let mut places: Vec<_> = pending.iter().enumerate().filter_map(to_place).collect();
+    let mut places = Vec::new();
+    for (slot, op) in pending.iter().enumerate() {
+        if let Some(op) = *op
+            && let Some(route) = object.route_of(op)
+        {
+            places.push((route, ops[op].invoked, slot));
+        }
+    }
+    if places.is_empty() {
+        return Vec::new();
+    }
     places.sort_unstable();
 
-    let mut previous = if places.is_empty() { Vec::new() } else { vec![None; pending.len()] };
-    for ((route, _, slot), (next_route, _, next_slot)) in places.iter().zip(places.iter().skip(1)) {
-        previous[*next_slot] = (route == next_route).then_some(*slot as u32);
+    let mut previous = vec![None; pending.len()];
+    for neighbours in places.windows(2) {
+        let (route, _, slot) = neighbours[0];
+        let (next_route, _, next_slot) = neighbours[1];
+        if route == next_route {
+            previous[next_slot] = Some(slot as u32);
+        }
     }
     previous
 }
@@ -351,25 +376,38 @@ impl<A: Copy + Ord> OpEnd<A> {
         let mut pending_reads = Vec::new();
         let mut updates = Vec::new();
         for (slot, index) in pending.iter().enumerate() {
-            let op = index.map(|index| ops[index]);
-            let Some(Op { action, certainty, ended: Some(ended), .. }) = op else { continue };
+            let Some(index) = *index else { continue };
+            let Op { action, certainty, ended: Some(ended), .. } = ops[index] else { continue };
             if O::is_read_only(action) {
                 pending_reads.push((slot, action));
             } else {
-                updates.push(PendingUpdate {
-                    certainty,
-                    ended,
-                    action,
-                    slot,
-                    previous: previous.get(slot).copied().flatten(),
-                });
+                let previous = previous.get(slot).copied().flatten();
+                updates.push(PendingUpdate { certainty, ended, action, slot, previous });
             }
         }
-
         updates.sort_unstable();
+
         let op = pending[slot].expect("the slot contains the operation that ends");
         let Op { action, certainty, .. } = ops[op];
         OpEnd { op, time, slot, certainty, required_value: O::required_value(action), pending_reads, updates }
+    }
+
+    /// Linearizes the pending reads that match the value of `node`. They change nothing, so this never rules
+    /// out a solution.
+    fn place_matching_reads<O: Object<Action = A>>(
+        &self,
+        object: &O,
+        node: &mut SearchNode,
+        mut log: Option<&mut OrderLog>,
+    ) {
+        for (slot, action) in &self.pending_reads {
+            if !node.path.placed_reads.contains(*slot) && object.apply(*action, node.state.value).is_some() {
+                node.path.placed_reads.insert(*slot);
+                if let Some(log) = &mut log {
+                    log.add_read(node, *slot);
+                }
+            }
+        }
     }
 
     /// Pushes the successors of `node` onto the empty `stack`, the most promising on top.
@@ -420,8 +458,8 @@ impl<A: Copy + Ord> OpEnd<A> {
 
         let mut has_detours = !available.is_empty();
         for (index, update) in unplaced.iter().enumerate() {
-            let is_detour = update.slot != self.slot
-                && update.previous.is_some_and(|slot| !node.has_placed(slot as usize));
+            // An agenda that defers detours tries only them at the second visit, and all others at the first.
+            let is_detour = self.is_detour(update, node);
             has_detours |= is_detour;
             if O::Agenda::DEFERS_DETOURS && is_detour != node.is_deferred {
                 continue;
@@ -431,9 +469,8 @@ impl<A: Copy + Ord> OpEnd<A> {
             let Some(value) = object.apply(action, current) else { continue };
 
             // Of equal updates, try only the one that ends first: the others can still be placed later.
-            let is_equal =
-                |earlier: &&PendingUpdate<A>| (earlier.action, earlier.certainty) == (action, certainty);
-            if (!O::Agenda::DEFERS_DETOURS || is_detour) && unplaced[..index].iter().any(is_equal) {
+            let skips_equals = !O::Agenda::DEFERS_DETOURS || is_detour;
+            if skips_equals && unplaced[..index].iter().any(|earlier| earlier.is_equal_to(update)) {
                 continue;
             }
 
@@ -461,6 +498,12 @@ impl<A: Copy + Ord> OpEnd<A> {
                 stack.push(next);
             }
         }
+    }
+
+    /// Returns whether placing `update` would overtake an operation on its route, although it does not end
+    /// here.
+    fn is_detour(&self, update: &PendingUpdate<A>, node: &SearchNode) -> bool {
+        update.slot != self.slot && update.previous.is_some_and(|slot| !node.has_placed(slot as usize))
     }
 
     /// Returns whether `update` is definite or ends here. Such an update is tried whether or not an operation

@@ -39,7 +39,10 @@ impl<M: Model> Workload for Linearizable<M> {
     fn problem(load: &Load) -> Option<(&'static str, String)> {
         // A request that has no JSON body could not be written to a scenario, and so not be shrunk.
         let unwritable = draw_sample::<M>(0).find_map(|request| check_round_trip(&request).err());
-        load.validation_error().or_else(|| Some(("requests", unwritable?.to_string())))
+        if let Some(error) = load.validation_error() {
+            return Some(error);
+        }
+        unwritable.map(|error| ("requests", error.to_string()))
     }
 
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<M::Request>> {
@@ -51,20 +54,18 @@ impl<M: Model> Workload for Linearizable<M> {
     }
 
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<M::Request, M::Response>> {
-        let requests = history.iter().rev().map(|entry| entry.request.clone()).chain(draw_sample::<M>(0));
-        let mut seen = IndexSet::default();
-        let reads = requests.filter(|request| M::is_read(request) && seen.insert(hash_of(request)));
         let mut plan = RecoveryPlan {
-            reads: reads.take(MAX_RECOVERY_READS).collect(),
+            reads: recovery_reads::<M>(history),
             needs_verdict: true,
             ..RecoveryPlan::default()
         };
 
-        let is_update = |request: &M::Request| !M::is_read(request);
-        if let Some(entry) = history.iter().find(|entry| is_update(&entry.request)) {
+        // Each attempt draws a new update. If its sample has none, it repeats one of the history.
+        if let Some(entry) = history.iter().find(|entry| !M::is_read(&entry.request)) {
             let known = entry.request.clone();
             plan.write = Some(Box::new(move |attempt| {
-                draw_sample::<M>(attempt as u64).find(is_update).unwrap_or_else(|| known.clone())
+                let drawn = draw_sample::<M>(attempt as u64).find(|request| !M::is_read(request));
+                drawn.unwrap_or_else(|| known.clone())
             }));
             plan.read_back = plan.reads.first().cloned();
         }
@@ -98,6 +99,22 @@ impl<M: Model> Workload for Linearizable<M> {
         let entries: Vec<_> = history.iter().map(machine::ModelEntry::new::<M>).collect();
         judge::judge(&entries, machine::start::<M>, context)
     }
+}
+
+/// Returns different reads: the latest ones of the history, and then drawn ones.
+fn recovery_reads<M: Model>(history: &[EntryOf<Linearizable<M>>]) -> Vec<M::Request> {
+    let latest_first = history.iter().rev().map(|entry| entry.request.clone());
+    let mut seen = IndexSet::default();
+    let mut reads = Vec::new();
+    for request in latest_first.chain(draw_sample::<M>(0)) {
+        if M::is_read(&request) && seen.insert(hash_of(&request)) {
+            reads.push(request);
+        }
+        if reads.len() == MAX_RECOVERY_READS {
+            break;
+        }
+    }
+    reads
 }
 
 /// Draws requests that depend only on `number`.

@@ -14,31 +14,31 @@ const MAX_MINIMIZE_STEPS: u64 = 50_000;
 /// `failing_op` is the index of the operation that could not be linearized.
 pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     let Some(end) = ops[failing_op].ended else { return vec![failing_op] };
-    let is_candidate =
-        |op: &Op| op.certainty == Certainty::Definite && op.ended.is_some_and(|ended| ended < end);
-    let mut candidates: Vec<usize> = (0..ops.len()).filter(|index| is_candidate(&ops[*index])).collect();
 
     // Start with the operations that ended last, because they are closest to the contradiction.
+    let mut candidates = Vec::new();
+    for (index, op) in ops.iter().enumerate() {
+        if op.certainty == Certainty::Definite && op.ended.is_some_and(|ended| ended < end) {
+            candidates.push(index);
+        }
+    }
     candidates.sort_by_key(|index| std::cmp::Reverse(ops[*index].ended));
-    let contradicts = |kept: &[usize], extra: &[usize]| is_contradictory(ops, &[kept, extra].concat(), end);
-
-    // Exponential search for a prefix of `candidates` that already contradicts the failing operation.
-    let powers_of_two = std::iter::successors(Some(1), |len| Some(len * 2));
-    let prefix_len = powers_of_two
-        .take_while(|len| *len < 2 * candidates.len())
-        .map(|len| len.min(candidates.len()))
-        .find(|len| contradicts(&[failing_op], &candidates[..*len]));
-    candidates.truncate(prefix_len.unwrap_or(0));
+    candidates.truncate(contradicting_prefix_len(ops, failing_op, &candidates, end));
 
     let mut conflict = vec![failing_op];
-    while !candidates.is_empty() && !contradicts(&conflict, &[]) {
+    while !candidates.is_empty() && !is_contradictory(ops, &conflict, end) {
         // Binary search for the shortest prefix of `candidates` that breaks linearizability.
         // Its last operation is part of the conflict.
         let mut low = 0;
         let mut high = candidates.len();
         while high - low > 1 {
             let middle = usize::midpoint(low, high);
-            if contradicts(&conflict, &candidates[..middle]) { high = middle } else { low = middle }
+            let required = [&conflict, &candidates[..middle]].concat();
+            if is_contradictory(ops, &required, end) {
+                high = middle;
+            } else {
+                low = middle;
+            }
         }
 
         conflict.push(candidates[high - 1]);
@@ -47,19 +47,32 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     with_writers(ops, conflict)
 }
 
+/// Finds by exponential search the length of a prefix of `candidates` that contradicts the failing operation.
+/// Returns 0 if there is none.
+fn contradicting_prefix_len(ops: &[Op], failing_op: usize, candidates: &[usize], end: u64) -> usize {
+    let mut len = 0;
+    while len < candidates.len() {
+        len = (2 * len).clamp(1, candidates.len());
+        let required = [&[failing_op], &candidates[..len]].concat();
+        if is_contradictory(ops, &required, end) {
+            return len;
+        }
+    }
+    0
+}
+
 /// Returns whether the history up to position `end` has no linearization, even if only the operations in
 /// `required` must take effect.
 fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
-    let make_optional = |(index, op): (usize, &Op)| match required.contains(&index) {
-        true => Some(*op),
-        false if op.invoked > end || op.action.is_read_only() => None,
-        false => {
+    let mut relaxed = Vec::new();
+    for (index, op) in ops.iter().enumerate() {
+        if required.contains(&index) {
+            relaxed.push(*op);
+        } else if op.invoked <= end && !op.action.is_read_only() {
             let ended = op.ended.filter(|ended| *ended <= end);
-            Some(Op { ended, certainty: Certainty::Indeterminate, ..*op })
+            relaxed.push(Op { ended, certainty: Certainty::Indeterminate, ..*op });
         }
-    };
-
-    let relaxed: Vec<Op> = ops.iter().enumerate().filter_map(make_optional).collect();
+    }
     matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
 
@@ -67,19 +80,18 @@ fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
 /// already has a writer. `conflict` holds indexes into `ops`. The result is sorted by invocation.
 fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
     for reader in conflict.clone() {
-        let Some(observed) = ops[reader].action.required_value().filter(|value| *value != NULL) else {
+        if ops[reader].action.required_value().is_none_or(|value| value == NULL) {
             continue;
-        };
+        }
 
-        let writes_value = |candidate: &usize| {
-            let op = &ops[*candidate];
-            let is_writer = op.action.written_value() == Some(observed) && !op.action.is_read_only();
-            *candidate != reader && is_writer && Some(op.invoked) < ops[reader].ended
-        };
+        let is_writer = |op: &usize| may_have_written(ops, *op, reader) && !ops[*op].action.is_read_only();
+        if conflict.iter().any(is_writer) {
+            continue;
+        }
 
-        if !conflict.iter().any(writes_value) {
-            let writers = (0..ops.len()).filter(writes_value);
-            conflict.extend(writers.max_by_key(|writer| ops[*writer].ended.unwrap_or(u64::MAX)));
+        let writers = (0..ops.len()).filter(is_writer);
+        if let Some(latest) = writers.max_by_key(|writer| ops[*writer].ended.unwrap_or(u64::MAX)) {
+            conflict.push(latest);
         }
     }
 
@@ -91,9 +103,13 @@ fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
 /// before the read ended. Also true if the operation read nothing.
 pub(super) fn was_ever_written(ops: &[Op], index: usize) -> bool {
     let Some(observed) = ops[index].action.required_value() else { return true };
-    let is_writer = |(candidate, op): (usize, &Op)| {
-        let began_in_time = Some(op.invoked) < ops[index].ended;
-        candidate != index && began_in_time && op.action.written_value() == Some(observed)
-    };
-    observed == NULL || ops.iter().enumerate().any(is_writer)
+    observed == NULL || (0..ops.len()).any(|writer| may_have_written(ops, writer, index))
+}
+
+/// Returns whether `writer` is another operation that writes the value which `reader` read, and began before
+/// the read ended.
+fn may_have_written(ops: &[Op], writer: usize, reader: usize) -> bool {
+    let Some(observed) = ops[reader].action.required_value() else { return false };
+    let began_in_time = ops[reader].ended.is_some_and(|ended| ops[writer].invoked < ended);
+    writer != reader && began_in_time && ops[writer].action.written_value() == Some(observed)
 }

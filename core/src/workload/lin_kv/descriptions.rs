@@ -8,6 +8,7 @@ use super::keys::{KeyHistory, is_missing_key_error, is_refused_cas};
 use super::register::{Certainty, NULL, RegisterAction};
 use super::{Request, Response, proof};
 use crate::base::rounded::{TimeFormat, format_time};
+use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::workload::default_value::is_default;
 use crate::workload::problem_kind::ProblemKind;
@@ -47,10 +48,11 @@ fn describe_invention<'a>(
     let entry = history.entries[failing_op];
     let action = history.ops[failing_op].action;
     let observed = history.value(action.required_value().unwrap_or(NULL));
-    let is_write_of_observed = |write: &&Entry<_, _>| {
-        write.invoked < entry.completed && written_value(&write.request) == Some(observed)
-    };
-    let rejected_write = rejected.iter().copied().rfind(is_write_of_observed);
+    let rejected_write = rejected
+        .iter()
+        .copied()
+        .rfind(|write| write.invoked < entry.completed && written_value(&write.request) == Some(observed));
+
     let response = describe_response(history, failing_op, &format_time(entry.completed.at));
     let value = observed.to_short_text();
     let text = match rejected_write {
@@ -76,45 +78,71 @@ fn written_value(request: &Request) -> Option<&Value> {
 /// Describes the impossible response, and the operation that directly contradicts it.
 /// If there is none, lists the whole conflict.
 fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[usize]) -> String {
-    let ops = &history.ops;
-    let failing = history.ops[failing_op];
     let others: Vec<usize> = conflict.iter().copied().filter(|op| *op != failing_op).collect();
-    let end_of = |op: usize| history.entries[op].completed.at;
-    let is_definite = |op: &usize| ops[*op].certainty == Certainty::Definite;
-    let last = others.iter().copied().filter(is_definite).max_by_key(|op| ops[*op].ended);
-    if let Some(last) = last.filter(|last| ops[*last].ended < Some(failing.invoked))
-        && let Some(value) = ops[last].action.written_value().or(ops[last].action.required_value())
-        && failing.action.apply(value).is_none()
-    {
-        let times = TimeFormat::telling_apart([end_of(last), end_of(failing_op)]);
-        let response = describe_response(history, failing_op, &times.format(end_of(failing_op)));
-        let node = history.entries[last].node;
-        let time = times.format(end_of(last));
-        let value = history.value(value).to_short_text();
-        return if ops[last].action.written_value().is_some() {
-            format!("{response}, but {value} had been written at {time}")
-        } else if is_missing_key_error(&history.entries[last].outcome) {
-            format!("{response}, but a request via {node} had found no such key at {time}")
-        } else {
-            format!("{response}, but a read via {node} had already returned {value} at {time}")
-        };
+    match describe_direct_conflict(history, failing_op, &others) {
+        Some(text) => text,
+        None => list_conflict(history, failing_op, &others),
+    }
+}
+
+/// Describes the last definite operation among `others`, if it ended before the failing one began and left a
+/// value that makes the response impossible.
+fn describe_direct_conflict(history: &KeyHistory<'_>, failing_op: usize, others: &[usize]) -> Option<String> {
+    let ops = &history.ops;
+    let definite = others.iter().copied().filter(|op| ops[*op].certainty == Certainty::Definite);
+    let last_op = definite.max_by_key(|op| ops[*op].ended)?;
+    let last = ops[last_op];
+    let failing = ops[failing_op];
+    let value = last.action.written_value().or(last.action.required_value())?;
+    let ended_before = last.ended < Some(failing.invoked);
+    if !ended_before || failing.action.apply(value).is_some() {
+        return None;
     }
 
+    let last_entry = history.entries[last_op];
+    let failing_end = history.entries[failing_op].completed.at;
+    let times = TimeFormat::telling_apart([last_entry.completed.at, failing_end]);
+    let response = describe_response(history, failing_op, &times.format(failing_end));
+    let node = last_entry.node;
+    let time = times.format(last_entry.completed.at);
+    let value = history.value(value).to_short_text();
+
+    Some(if last.action.written_value().is_some() {
+        format!("{response}, but {value} had been written at {time}")
+    } else if is_missing_key_error(&last_entry.outcome) {
+        format!("{response}, but a request via {node} had found no such key at {time}")
+    } else {
+        format!("{response}, but a read via {node} had already returned {value} at {time}")
+    })
+}
+
+/// Describes the impossible response, and lists the last few of the `others` that it conflicts with.
+fn list_conflict(history: &KeyHistory<'_>, failing_op: usize, others: &[usize]) -> String {
     let listed = &others[others.len().saturating_sub(MAX_LISTED_OPS)..];
-    let time_of = |op: &usize| if is_definite(op) { end_of(*op) } else { history.entries[*op].invoked.at };
-    let times = TimeFormat::telling_apart(listed.iter().chain([&failing_op]).map(time_of));
-    let response = describe_response(history, failing_op, &times.format(end_of(failing_op)));
-
-    let mut lines: Vec<String> =
-        listed.iter().map(|op| describe_op(history.entries[*op], &times.format(time_of(op)))).collect();
-    if others.len() > listed.len() {
-        lines.push(format!("and {} more", others.len() - listed.len()));
-    }
-    if lines.is_empty() {
+    let times =
+        TimeFormat::telling_apart(listed.iter().chain([&failing_op]).map(|op| shown_time(history, *op)));
+    let failing_end = history.entries[failing_op].completed.at;
+    let response = describe_response(history, failing_op, &times.format(failing_end));
+    if listed.is_empty() {
         return format!("{response}, but that fits no order of the operations");
     }
 
+    let mut lines = Vec::new();
+    for &op in listed {
+        lines.push(describe_op(history.entries[op], &times.format(shown_time(history, op))));
+    }
+    if others.len() > listed.len() {
+        lines.push(format!("and {} more", others.len() - listed.len()));
+    }
     format!("{response}, but that fits no order with these operations: {}", lines.join("; "))
+}
+
+/// Returns the time that a text gives for an operation: its end, or its start if its outcome is unknown.
+fn shown_time(history: &KeyHistory<'_>, op: usize) -> Time {
+    match history.ops[op].certainty {
+        Certainty::Definite => history.entries[op].completed.at,
+        Certainty::Indeterminate => history.entries[op].invoked.at,
+    }
 }
 
 /// Describes what the response to an operation says about the key.

@@ -19,28 +19,45 @@ pub(super) fn find_contradiction(ops: &[Op], last_op: usize, max_steps: u64) -> 
     let until = ops[last_op].ended?;
     let mut ends: Vec<u64> = ops.iter().filter_map(|op| op.ended).filter(|ended| *ended <= until).collect();
     ends.sort_unstable();
-    let refute = |relax: &dyn Fn(Excerpt) -> Excerpt| {
-        for count in EXCERPT_ENDS {
-            let excerpt = relax(excerpt(ops, ends[ends.len().checked_sub(count + 1)?], until));
-            let part: Vec<Op> = excerpt.iter().map(|(_, op)| *op).collect();
-            match search(&part, max_steps) {
-                Linearization::Valid(_) => {}
-                Linearization::Invalid(op) => return Some((excerpt, op)),
-                Linearization::GaveUp(_) => return None,
-            }
-        }
-        None
-    };
 
-    refute(&|excerpt| excerpt).or_else(|| refute(&|excerpt| with_one_reader(excerpt, last_op)))
+    if let Some(contradiction) = refute(ops, &ends, until, max_steps, &|excerpt| excerpt) {
+        return Some(contradiction);
+    }
+    refute(ops, &ends, until, max_steps, &|excerpt| with_one_reader(excerpt, last_op))
+}
+
+/// Searches ever longer excerpts up to `until`, each changed by `relax`, until one has no order.
+/// `ends` are the sorted ends of the operations up to `until`.
+fn refute(
+    ops: &[Op],
+    ends: &[u64],
+    until: u64,
+    max_steps: u64,
+    relax: &dyn Fn(Excerpt) -> Excerpt,
+) -> Option<(Excerpt, usize)> {
+    for count in EXCERPT_ENDS {
+        let start = ends.len().checked_sub(count + 1)?;
+        let excerpt = relax(excerpt(ops, ends[start], until));
+        let part: Vec<Op> = excerpt.iter().map(|(_, op)| *op).collect();
+        match search(&part, max_steps) {
+            Linearization::Valid(_) => {}
+            Linearization::Invalid(op) => return Some((excerpt, op)),
+            Linearization::GaveUp(_) => return None,
+        }
+    }
+    None
 }
 
 /// Drops what all operations but one have read.
 /// Many updates without a response can explain reads in too many ways to try them all.
 pub(super) fn with_one_reader(mut excerpt: Excerpt, reader: usize) -> Excerpt {
     excerpt.retain(|(index, op)| *index == reader || !op.action.is_read_only());
-    for (_, op) in excerpt.iter_mut().filter(|(index, _)| *index != reader) {
-        op.action = op.action.written_value().map_or(op.action, RegisterAction::Write);
+    for (index, op) in &mut excerpt {
+        if *index != reader
+            && let Some(value) = op.action.written_value()
+        {
+            op.action = RegisterAction::Write(value);
+        }
     }
     excerpt
 }
@@ -48,23 +65,51 @@ pub(super) fn with_one_reader(mut excerpt: Excerpt, reader: usize) -> Excerpt {
 /// Returns the excerpt between two positions of the history.
 /// Updates that cross one of them become optional, and such reads are left out.
 pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
-    let optional = |op: &Op, ended| Op { ended, certainty: Certainty::Indeterminate, ..*op };
     let mut excerpt = Excerpt::new();
-    let mut past = Vec::new();
+    let mut past_updates = Vec::new();
     for (index, op) in ops.iter().enumerate().filter(|(_, op)| op.invoked < until) {
         let ended = op.ended.filter(|ended| *ended <= until);
         if op.invoked > after && ended.is_some() {
             excerpt.push((index, *op));
         } else if !op.action.is_read_only() {
-            past.extend((op.invoked < after).then_some((index, op)));
+            if op.invoked < after {
+                past_updates.push((index, op));
+            }
             if ended.is_none_or(|ended| ended > after) {
-                excerpt.push((index, optional(op, ended)));
+                excerpt.push((index, Op { ended, certainty: Certainty::Indeterminate, ..*op }));
             }
         }
     }
 
+    add_initial_writes(&mut excerpt, &past_updates, after);
+    excerpt.sort_by_key(|(_, op)| op.invoked);
+    excerpt
+}
+
+/// Adds an optional write for each value that the excerpt may start with, at the position `start`.
+/// One write stands for all values that no operation of the excerpt compares with.
+fn add_initial_writes(excerpt: &mut Excerpt, past_updates: &[(usize, &Op)], start: u64) {
+    let compared = compared_values(excerpt);
+    let mut added = IndexSet::default();
+    for &(index, op) in past_updates.iter().rev() {
+        let Some(value) = op.action.written_value() else { continue };
+        let class = if compared.contains(&value) { Some(value) } else { None };
+        if added.insert(class) {
+            let write = Op {
+                action: RegisterAction::Write(value),
+                invoked: op.invoked,
+                ended: Some(op.ended.unwrap_or(start).min(start)),
+                certainty: Certainty::Indeterminate,
+            };
+            excerpt.push((index, write));
+        }
+    }
+}
+
+/// Returns the values that operations compare with the value of the register.
+fn compared_values(excerpt: &Excerpt) -> IndexSet<u32> {
     let mut compared = IndexSet::default();
-    for (_, op) in &excerpt {
+    for (_, op) in excerpt {
         match op.action {
             RegisterAction::Read(value) | RegisterAction::Cas(value, _) | RegisterAction::Differs(value) => {
                 compared.insert(value);
@@ -72,18 +117,5 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
             RegisterAction::Write(_) => {}
         }
     }
-
-    // An optional write for each value that the excerpt may start with.
-    // One of them stands for all values that no operation compares with.
-    let mut initial = IndexSet::default();
-    for (index, op) in past.into_iter().rev() {
-        let Some(value) = op.action.written_value() else { continue };
-        if initial.insert(compared.contains(&value).then_some(value)) {
-            let ended = op.ended.map_or(after, |ended| ended.min(after));
-            excerpt.push((index, Op { action: RegisterAction::Write(value), ..optional(op, Some(ended)) }));
-        }
-    }
-
-    excerpt.sort_by_key(|(_, op)| op.invoked);
-    excerpt
+    compared
 }

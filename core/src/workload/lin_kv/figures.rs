@@ -111,7 +111,10 @@ struct StrictLinKvFigures {
 
 impl KeyResult {
     fn new(verdict: Verdict, final_value: Option<&Value>) -> KeyResult {
-        let configs = final_value.map_or(Vec::new(), |value| vec![KnossosConfig { value: value.clone() }]);
+        let configs = match final_value {
+            Some(value) => vec![KnossosConfig { value: value.clone() }],
+            None => Vec::new(),
+        };
         let linearizable = Linearizable { valid: verdict.into(), configs };
         KeyResult { linearizable, timeline: Timeline { valid: Verdict::Pass.into() }, valid: verdict.into() }
     }
@@ -143,10 +146,8 @@ fn check_key(
     let plain = history.without_refusals();
     let has_refusals = history.entries.iter().any(|entry| is_refused_cas(entry));
     let without_refusals = if has_refusals { search_twice(&plain.ops, max_steps) } else { with_refusals };
-    let impossible = |searched: &KeyHistory<'_>, op| {
-        KeyCheck::Impossible(describe_violation(searched, op, &history.rejected, run_context))
-    };
 
+    // A short excerpt may decide a history that is too hard to search, or too long to explain.
     let contradiction = match without_refusals {
         Linearization::Valid(_) => None,
         Linearization::Invalid(_) if plain.ops.len() <= MAX_EXPLAINED_OPS => None,
@@ -154,14 +155,14 @@ fn check_key(
             find_contradiction(&plain.ops, op, max_steps)
         }
     };
-
     if let Some((ops, op)) = contradiction {
         let excerpt = plain.with_ops(&ops);
         let maelstrom = match maelstrom_verdict(&excerpt, max_steps) {
             Verdict::Fail => Verdict::Fail,
             Verdict::Pass | Verdict::Unknown => maelstrom_verdict(&plain, max_steps),
         };
-        return (impossible(&excerpt, op), maelstrom, None);
+        let problem = describe_violation(&excerpt, op, &history.rejected, run_context);
+        return (KeyCheck::Impossible(problem), maelstrom, None);
     }
 
     let (maelstrom, final_value) = match without_refusals {
@@ -171,13 +172,18 @@ fn check_key(
     };
 
     let check = match (without_refusals, with_refusals) {
-        (Linearization::Invalid(op), _) => impossible(&plain, op),
-        (_, Linearization::Invalid(op)) => impossible(history, op),
+        (Linearization::Invalid(op), _) => {
+            KeyCheck::Impossible(describe_violation(&plain, op, &history.rejected, run_context))
+        }
+        (_, Linearization::Invalid(op)) => {
+            KeyCheck::Impossible(describe_violation(history, op, &history.rejected, run_context))
+        }
         (Linearization::Valid(_), _) => KeyCheck::RefusalsUndecided,
-        (Linearization::GaveUp(op), _) => KeyCheck::Undecided(
-            run_context
-                .cite(undecided_problem(plain.key), || Citation::default().with(plain.entries[op].invoked)),
-        ),
+        (Linearization::GaveUp(op), _) => {
+            let problem = undecided_problem(plain.key);
+            let invoked = plain.entries[op].invoked;
+            KeyCheck::Undecided(run_context.cite(problem, || Citation::default().with(invoked)))
+        }
     };
     (check, maelstrom, final_value)
 }
@@ -201,7 +207,10 @@ fn maelstrom_verdict(history: &KeyHistory<'_>, max_steps: u64) -> Verdict {
 fn result_name(key: &Value, all_texts: &IndexSet<String>) -> String {
     let text = key.text();
     let unquoted = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
-    unquoted.filter(|name| !all_texts.contains(*name)).unwrap_or(&text).to_owned()
+    match unquoted {
+        Some(name) if !all_texts.contains(name) => name.to_owned(),
+        Some(_) | None => text.into_owned(),
+    }
 }
 
 fn describe_unchecked_refusals(keys: &[&Value]) -> Option<String> {
@@ -232,9 +241,7 @@ fn judge_within(
     run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
     let keys = KeyHistory::split_by_key(history);
-    let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
-    let latencies = acknowledged.map(|entry| Some(entry.completed.at.since(entry.invoked.at)));
-    let latencies = Times::new("time_to_answer", latencies);
+    let latencies = latencies(history);
     let mut strict = StrictLinKvFigures {
         attempt_count: history.len() as u64,
         acknowledged_count: latencies.count() as u64,
@@ -277,10 +284,13 @@ fn judge_within(
 
     // Added only now, so that the report lists all violations before the undecided keys.
     problems.append(&mut undecided);
-    let best_possible = if strict.undecided.is_empty() { Verdict::Pass } else { Verdict::Unknown };
+    let reason = match maelstrom {
+        Verdict::Unknown => Some("the search for an order gave up on a key".to_owned()),
+        Verdict::Pass | Verdict::Fail => None,
+    };
+
     Judged {
-        // The greater verdict is the worse one. `strict_verdict` is unknown if no operation was acknowledged.
-        strict: strict_verdict(strict.failures.len(), strict.acknowledged_count).max(best_possible),
+        strict: strict.verdict(),
         maelstrom,
         problems,
         metrics: strict.metrics(keys.len(), &latencies),
@@ -289,12 +299,23 @@ fn judge_within(
         times: vec![latencies],
     }
     .with_omission(describe_unchecked_refusals(&with_unchecked_refusals))
-    .with_maelstrom_reason(
-        (maelstrom == Verdict::Unknown).then(|| "the search for an order gave up on a key".to_owned()),
-    )
+    .with_maelstrom_reason(reason)
+}
+
+/// Returns the time from request to response of each acknowledged operation.
+fn latencies(history: &[Entry<Request, Response>]) -> Times {
+    let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_)));
+    Times::new("time_to_answer", acknowledged.map(|entry| Some(entry.completed.at.since(entry.invoked.at))))
 }
 
 impl StrictLinKvFigures {
+    fn verdict(&self) -> Verdict {
+        if self.failures.is_empty() && !self.undecided.is_empty() {
+            return Verdict::Unknown;
+        }
+        strict_verdict(self.failures.len(), self.acknowledged_count)
+    }
+
     fn metrics(&self, key_count: usize, latencies: &Times) -> Vec<(&'static str, Metric)> {
         vec![
             ("attempts", Metric::Count(self.attempt_count)),
@@ -324,7 +345,9 @@ impl StrictLinKvFigures {
 
         let mut rows = vec![("keys", summary), ("requests", requests)];
         if *acknowledged_count > 0 {
-            let [p50, p99, max] = [500, 990, 1_000].map(|permille| latencies.quantile(permille));
+            let p50 = latencies.quantile(500);
+            let p99 = latencies.quantile(990);
+            let max = latencies.quantile(1_000);
             rows.push(("answers", format!("50 % within {p50}, 99 % within {p99}, all within {max}")));
         }
         rows

@@ -37,6 +37,7 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
     // First draw only random numbers, equally many for each operation, so that later draws do not depend on a
     // client's role.
     let drafts = load.draw(members, clients, key, |stream| (RequestDraws::new(stream), ReadOrWrite::Reads));
+
     let mut key_request_counts = vec![0; group_count as usize];
     let mut keys: Vec<i64> = (0..i64::from(group_count)).collect();
     let mut next_key = i64::from(group_count);
@@ -54,11 +55,12 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
 
         let group = group as usize;
         if key_request_counts[group] == REQUESTS_PER_KEY {
-            (key_request_counts[group], keys[group]) = (0, next_key);
+            key_request_counts[group] = 0;
+            keys[group] = next_key;
             next_key += 1;
         }
-
         key_request_counts[group] += 1;
+
         let request = draws.to_request(role, Value::from(keys[group]));
         let effect = if LinKv::is_read(&request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes };
         operations.push(Operation { at, client, node, effect, request, phase });
@@ -76,7 +78,9 @@ struct RequestDraws {
 impl RequestDraws {
     fn new(stream: &mut Stream) -> RequestDraws {
         let request_type = stream.below(6);
-        RequestDraws { request_type, values: [(); 2].map(|()| stream.below(VALUE_COUNT) as i64) }
+        let first_value = stream.below(VALUE_COUNT) as i64;
+        let second_value = stream.below(VALUE_COUNT) as i64;
+        RequestDraws { request_type, values: [first_value, second_value] }
     }
 
     fn to_request(&self, role: Role, key: Value) -> Request {

@@ -21,17 +21,19 @@ pub struct RegisterWrite {
 ///
 /// A search that exceeds its budget refutes nothing, so the answer is then `true`.
 pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
-    let intern = |value: Option<u32>| value.map_or(NULL, |value| NULL + 1 + value);
     // One request may make several writes, but the search needs distinct times.
     let count = writes.len() as u64;
-    let to_op = |(number, write): (u64, &RegisterWrite)| Op {
-        action: RegisterAction::Write(intern(write.value)),
-        invoked: write.invoked.index * count + number,
-        ended: write.acknowledged.map(|end| end.index * count + number),
-        certainty: if write.acknowledged.is_some() { Certainty::Definite } else { Certainty::Indeterminate },
-    };
-
-    let mut ops: Vec<_> = (0..).zip(writes).map(to_op).collect();
+    let mut ops = Vec::new();
+    for (number, write) in (0..).zip(writes) {
+        let certainty =
+            if write.acknowledged.is_some() { Certainty::Definite } else { Certainty::Indeterminate };
+        ops.push(Op {
+            action: RegisterAction::Write(intern(write.value)),
+            invoked: write.invoked.index * count + number,
+            ended: write.acknowledged.map(|end| end.index * count + number),
+            certainty,
+        });
+    }
     ops.sort_by_key(|op| op.invoked);
 
     let end = ops.iter().map(|op| op.ended.unwrap_or(op.invoked)).max().unwrap_or_default();
@@ -43,4 +45,12 @@ pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
     });
 
     !matches!(search(&ops, MAX_STEPS), Linearization::Invalid(_))
+}
+
+/// Returns the id that the search uses for a value, or for the empty register.
+fn intern(value: Option<u32>) -> u32 {
+    match value {
+        None => NULL,
+        Some(value) => NULL + 1 + value,
+    }
 }

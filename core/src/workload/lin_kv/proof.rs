@@ -51,26 +51,34 @@ fn decisive_rejections(
     late.retain(|entry| entry.invoked < end && end < entry.completed);
     late.sort_by_key(|entry| entry.completed);
 
-    let is_legal_if_open = |open: &[&Entry<Request, Response>]| {
-        let is_known = |entry: &&&Entry<Request, Response>| {
-            entry.invoked < end && (entry.completed <= end || !matches!(entry.outcome, Outcome::Fail(_)))
-        };
-
-        let mut entries: Vec<_> =
-            history.entries.iter().filter(is_known).chain(open).map(|entry| (*entry).clone()).collect();
-        for entry in entries.iter_mut().filter(|entry| entry.completed > end) {
-            entry.outcome = Outcome::Open;
-        }
-
-        let keys = KeyHistory::split_by_key(&entries);
-        keys.iter().all(|key| !matches!(search(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
-    };
-
     // The number of rejections that must be known is the first index from which on the remaining ones explain
     // nothing.
     let starts: Vec<usize> = (0..late.len()).collect();
-    late.truncate(starts.partition_point(|start| is_legal_if_open(&late[*start..])));
-    late.iter().rev().take(MAX_CITED_REJECTIONS).map(|entry| entry.invoked).collect()
+    let needed_count = starts.partition_point(|start| is_legal_if_open(history, &late[*start..], end));
+    late[..needed_count].iter().rev().take(MAX_CITED_REJECTIONS).map(|entry| entry.invoked).collect()
+}
+
+/// Returns whether the history up to `end` may be linearizable if the `rejected` updates are still open then.
+fn is_legal_if_open(
+    history: &KeyHistory<'_>,
+    rejected: &[&Entry<Request, Response>],
+    end: HistoryIndex,
+) -> bool {
+    let mut entries = Vec::new();
+    for &entry in &history.entries {
+        let is_rejected_later = entry.completed > end && matches!(entry.outcome, Outcome::Fail(_));
+        if entry.invoked < end && !is_rejected_later {
+            entries.push(entry.clone());
+        }
+    }
+    entries.extend(rejected.iter().copied().cloned());
+
+    for entry in entries.iter_mut().filter(|entry| entry.completed > end) {
+        entry.outcome = Outcome::Open;
+    }
+
+    let keys = KeyHistory::split_by_key(&entries);
+    keys.iter().all(|key| !matches!(search(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
 }
 
 /// Returns the proof without its operations, and their invocations.
@@ -82,6 +90,7 @@ fn prove(
     let ops = &history.ops;
     let order = longest_order(&history.ops);
     let shown = select_shown(ops, &order, failing_op, conflict);
+
     let mut steps = Vec::new();
     let mut value = NULL;
     let mut skipped = 0;
@@ -93,8 +102,10 @@ fn prove(
             continue;
         };
 
-        let [before, after] = [before, value].map(|id| history.value(id).to_short_text());
-        steps.push(OrderStep { operation, skipped: std::mem::take(&mut skipped), before, after });
+        let before = history.value(before).to_short_text();
+        let after = history.value(value).to_short_text();
+        steps.push(OrderStep { operation, skipped, before, after });
+        skipped = 0;
     }
 
     let proof = LinearizabilityProof {

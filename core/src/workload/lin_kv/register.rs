@@ -61,9 +61,13 @@ impl RegisterAction {
 
     /// Returns the value after the operation, or `None` if it is impossible while the register holds `value`.
     pub(super) fn apply(self, value: u32) -> Option<u32> {
-        let is_enabled = self != RegisterAction::Differs(value)
-            && self.required_value().is_none_or(|required| required == value);
-        is_enabled.then(|| self.written_value().unwrap_or(value))
+        match self {
+            RegisterAction::Read(seen) if seen == value => Some(value),
+            RegisterAction::Write(written) => Some(written),
+            RegisterAction::Cas(from, to) if from == value => Some(to),
+            RegisterAction::Differs(from) if from != value => Some(value),
+            RegisterAction::Read(_) | RegisterAction::Cas(..) | RegisterAction::Differs(_) => None,
+        }
     }
 }
 
@@ -76,8 +80,13 @@ pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
 pub(super) fn search_twice(ops: &[Op], max_steps: u64) -> Linearization {
     let plain = search(ops, max_steps);
     let Linearization::GaveUp(_) = plain else { return plain };
-    let pruned = UniqueValues::find(ops).map(|unique| search_pruned(ops, max_steps, Some(&unique)));
-    pruned.filter(|pruned| matches!(pruned, Linearization::Valid(_))).unwrap_or(plain)
+    let Some(unique) = UniqueValues::find(ops) else { return plain };
+
+    // The shortcut can find a valid order, but not the operation that fits nowhere.
+    match search_pruned(ops, max_steps, Some(&unique)) {
+        Linearization::Valid(value) => Linearization::Valid(value),
+        Linearization::Invalid(_) | Linearization::GaveUp(_) => plain,
+    }
 }
 
 fn search_pruned(ops: &[Op], max_steps: u64, unique: Option<&UniqueValues>) -> Linearization {
@@ -110,10 +119,8 @@ impl Object for Register<'_> {
     }
 
     fn prune_unended(ops: &[Op], groups: &mut Vec<UnendedOps<RegisterAction>>) {
-        if let Some(needs) = last_needs(ops) {
-            groups
-                .retain(|group| group.action.written_value().is_some_and(|value| needs.contains_key(&value)));
-        }
+        let Some(needs) = last_needs(ops) else { return };
+        groups.retain(|group| group.action.written_value().is_some_and(|value| needs.contains_key(&value)));
     }
 
     /// Returns the values that pending operations must still read, and those that lead to them through

@@ -90,7 +90,8 @@ impl Agenda for FairAgenda {
                 self.waiting.insert(position, (node.next_end, NodesByCost::new()));
             }
             self.added_count += 1;
-            self.waiting[position].1.insert((node.detour_count, Reverse(self.added_count)), node);
+            let (_, nodes) = &mut self.waiting[position];
+            nodes.insert((node.detour_count, Reverse(self.added_count)), node);
         }
     }
 
@@ -101,8 +102,10 @@ impl Agenda for FairAgenda {
 
         // The last end, the last 2, the last 4 and so on each get the same share of the attempts.
         let count = self.waiting.len() as u64;
-        let range = count.min(1 << self.stream.below(u64::from(count.ilog2()) + 2));
+        let exponent = self.stream.below(u64::from(count.ilog2()) + 2);
+        let range = count.min(1 << exponent);
         let position = (count - 1 - self.stream.below(range)) as usize;
+
         let (_, nodes) = &mut self.waiting[position];
         let (_, node) = nodes.pop_first().expect("an end is listed only while it has nodes");
         if nodes.is_empty() {

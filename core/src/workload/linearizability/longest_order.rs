@@ -81,14 +81,22 @@ pub(in crate::workload) fn longest_order<O: Object>(object: &O, ops: &[Op<O::Act
 
     let Ok((ends, _)) = op_ends(object, ops) else { return Vec::new() };
     let by_invocation: IndexMap<u64, usize> = ops.iter().map(|op| op.invoked).zip(0..).collect();
+
     let mut order = Vec::new();
-    for link in std::iter::successors(best.last, |link| links[*link].1) {
-        order.extend(match links[link].0 {
+    let mut next_link = best.last;
+    while let Some(link) = next_link {
+        let (placed, previous_link) = links[link];
+        let op = match placed {
+            // An operation keeps its slot until its own end.
             Placed::Pending { end, slot } => {
                 ends[end..].iter().find(|end| end.slot == slot).map(|end| end.op)
             }
             Placed::Unended { invoked } => by_invocation.get(&invoked).copied(),
-        });
+        };
+        if let Some(op) = op {
+            order.push(op);
+        }
+        next_link = previous_link;
     }
 
     order.reverse();
@@ -106,6 +114,7 @@ fn placed_between<A>(
     if let Some(slot) = slots.find(|slot| next.has_placed_update(*slot) && !node.has_placed_update(*slot)) {
         return Some(Placed::Pending { end: node.next_end, slot });
     }
+
     let used = &node.path.used_unended;
     let group = (0..unended.len()).find(|group| next.path.used_unended[*group] > used[*group])?;
     Some(Placed::Unended { invoked: unended[group].invoked[used[group] as usize] })
@@ -121,8 +130,10 @@ pub(in crate::workload) fn select_shown<A>(
 ) -> Vec<usize> {
     let mut shown: BTreeSet<usize> = conflict.iter().copied().chain([failing_op]).collect();
     shown.extend(order.iter().rev().take(MAX_SHOWN_STEPS));
+
     let placed: BTreeSet<usize> = order.iter().copied().collect();
-    let is_unplaced = |op: &usize| Some(ops[*op].invoked) < ops[failing_op].ended && !placed.contains(op);
-    shown.extend((0..ops.len()).rev().filter(is_unplaced).take(MAX_SHOWN_UNPLACED));
+    let begun = (0..ops.len()).filter(|op| Some(ops[*op].invoked) < ops[failing_op].ended);
+    let unplaced = begun.filter(|op| !placed.contains(op));
+    shown.extend(unplaced.rev().take(MAX_SHOWN_UNPLACED));
     shown.into_iter().collect()
 }

@@ -1,6 +1,7 @@
 //! The judge of a model: checks each key, or else the whole history, for linearizability. It knows no type of
 //! the model.
 
+use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::machine::{ModelEntry, ModelHistory, Start};
@@ -9,7 +10,7 @@ use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
 use crate::base::text::{format_count, printable};
 use crate::node::ErrorCode;
-use crate::workload::linearizability::{Linearization, Op, search};
+use crate::workload::linearizability::{Linearization, search};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::validity::strict_verdict;
 use crate::workload::{Citation, Figure, Judged, Metric, Problem, Reason, RunContext, Times, Verdict};
@@ -26,18 +27,13 @@ pub(super) const METRICS: &[Figure] = &[
     Figure::span("time_to_answer_max", "the time that the slowest answer took"),
 ];
 
+/// Judges a history. A panic of the model becomes a problem.
 pub(super) fn judge(history: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>) -> Judged<()> {
-    let check_all = || split_by_key(history).filter_map(|part| check(&part, start, context)).collect();
-    let mut problems: Vec<Problem> = catch_unwind(AssertUnwindSafe(check_all)).unwrap_or_else(|panic| {
-        let message = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
-        let text = format!(
-            "the model panicked: {}. The judge tries many orders, so a model must accept any request in any state",
-            printable(message.unwrap_or("no message"))
-        );
-        vec![Problem::new(ProblemKind::BrokenModel, text)]
-    });
-
-    let is_undecided = |problem: &Problem| ProblemKind::of(problem) == Some(ProblemKind::Undecided);
+    let mut problems = match catch_unwind(AssertUnwindSafe(|| check_keys(history, start, context))) {
+        Ok(problems) => problems,
+        Err(panic) => vec![describe_panic(&*panic)],
+    };
+    // Violations come first, so the first problem decides the verdict.
     problems.sort_by_key(is_undecided);
 
     let answered = history.iter().filter(|entry| entry.response.is_some());
@@ -74,18 +70,40 @@ pub(super) fn judge(history: &[ModelEntry<'_>], start: Start, context: &RunConte
     .with_omission(describe_omission(history))
 }
 
+fn is_undecided(problem: &Problem) -> bool {
+    ProblemKind::of(problem) == Some(ProblemKind::Undecided)
+}
+
+fn describe_panic(payload: &(dyn Any + Send)) -> Problem {
+    let message = match payload.downcast_ref::<String>() {
+        Some(message) => message.as_str(),
+        None => payload.downcast_ref::<&str>().copied().unwrap_or("no message"),
+    };
+    let text = format!(
+        "the model panicked: {}. The judge tries many orders, so a model must accept any request in any state",
+        printable(message)
+    );
+    Problem::new(ProblemKind::BrokenModel, text)
+}
+
+/// Returns a problem for each key that is not linearizable or is undecided.
+fn check_keys(history: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>) -> Vec<Problem> {
+    split_by_key(history).filter_map(|part| check(&part, start, context)).collect()
+}
+
 /// Returns the history of each key. A request without a key may concern all of them, so it makes the history
 /// one part without keys.
 fn split_by_key<'a>(history: &[ModelEntry<'a>]) -> impl Iterator<Item = Vec<ModelEntry<'a>>> {
     let has_keys = history.iter().all(|entry| entry.key.is_some());
     let mut parts: IndexMap<_, Vec<_>> = IndexMap::default();
     for entry in history {
-        let key = entry.key.clone().filter(|_| has_keys);
+        let key = if has_keys { entry.key.clone() } else { None };
         parts.entry(key.clone()).or_default().push(ModelEntry { key, ..*entry });
     }
     parts.into_values()
 }
 
+/// Returns a problem unless the operations on one copy of the model are linearizable.
 fn check(entries: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>) -> Option<Problem> {
     let history = ModelHistory::new(entries, start);
     match search(&history, &history.ops, MAX_SEARCH_STEPS) {
@@ -103,11 +121,8 @@ fn check(entries: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>) -> 
                 format_count(count_indeterminate(entries), "update")
             );
 
-            Some(
-                context.cite(Problem::new(ProblemKind::Undecided, text), || {
-                    Citation::default().with(entry.invoked)
-                }),
-            )
+            let problem = Problem::new(ProblemKind::Undecided, text);
+            Some(context.cite(problem, || Citation::default().with(entry.invoked)))
         }
     }
 }
@@ -115,8 +130,10 @@ fn check(entries: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>) -> 
 /// Returns whether there is a valid order in which each update without a response takes effect at once or
 /// never. That is usual in a replicated log, and leaves far fewer orders to try.
 fn has_order_without_late_effects(history: &ModelHistory<'_>) -> bool {
-    let ops: Vec<_> =
-        history.ops.iter().map(|op| Op { ended: op.ended.or(Some(op.invoked)), ..*op }).collect();
+    let mut ops = history.ops.clone();
+    for op in &mut ops {
+        op.ended.get_or_insert(op.invoked);
+    }
     ops != history.ops && matches!(search(history, &ops, MAX_SEARCH_STEPS), Linearization::Valid(_))
 }
 
@@ -128,11 +145,15 @@ fn count_indeterminate(entries: &[ModelEntry<'_>]) -> u64 {
 fn describe_omission(history: &[ModelEntry<'_>]) -> Option<String> {
     let about_state =
         [ErrorCode::KeyDoesNotExist, ErrorCode::KeyAlreadyExists, ErrorCode::PreconditionFailed];
-    history.iter().find_map(|entry| match entry.failure? {
-        Reason::Rejected(error) if about_state.contains(&error.code) => Some(format!(
-            "whether error {} was right, because the model judges only responses. Make it a variant of the model's `Response`",
-            error.code.number()
-        )),
-        Reason::Rejected(_) | Reason::TimedOut | Reason::NoAnswer => None,
-    })
+    for entry in history {
+        if let Some(Reason::Rejected(error)) = entry.failure
+            && about_state.contains(&error.code)
+        {
+            return Some(format!(
+                "whether error {} was right, because the model judges only responses. Make it a variant of the model's `Response`",
+                error.code.number()
+            ));
+        }
+    }
+    None
 }

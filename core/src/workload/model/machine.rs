@@ -86,7 +86,11 @@ impl<M: Model> Machine for IndexSet<M> {
         );
 
         let is_legal = entry.response.is_none_or(|given| *downcast::<M::Response>(given) == response);
-        is_legal.then(|| self.insert_full(after).0 as u32)
+        if !is_legal {
+            return None;
+        }
+        let (id, _) = self.insert_full(after);
+        Some(id as u32)
     }
 
     fn respond(&self, state: u32, request: &dyn Payload) -> Box<dyn Payload> {
@@ -152,19 +156,13 @@ impl<'a> ModelHistory<'a> {
         let mut ops = Vec::new();
         for (index, entry) in entries.iter().enumerate() {
             let identity = (entry.hash, entry.request.body(), entry.response.map(Payload::body));
-            ops.push(Op {
-                action: Action {
-                    entry: *first_equals.entry(identity).or_insert(index),
-                    is_read: entry.is_read,
-                },
-                invoked: entry.invoked.index,
-                ended: entry.response.map(|_| entry.completed.index),
-                certainty: if entry.response.is_some() {
-                    Certainty::Definite
-                } else {
-                    Certainty::Indeterminate
-                },
-            });
+            let first_equal = *first_equals.entry(identity).or_insert(index);
+            let action = Action { entry: first_equal, is_read: entry.is_read };
+            let (certainty, ended) = match entry.response {
+                Some(_) => (Certainty::Definite, Some(entry.completed.index)),
+                None => (Certainty::Indeterminate, None),
+            };
+            ops.push(Op { action, invoked: entry.invoked.index, ended, certainty });
         }
 
         ModelHistory {

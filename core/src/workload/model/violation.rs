@@ -15,11 +15,13 @@ use crate::workload::{Citation, HistoryIndex, Problem, RunContext};
 
 /// Maximum length of a request, a response or a state in a text, in characters.
 const MAX_TEXT_CHARS: usize = 100;
+/// Maximum number of steps of the search that checks whether a violation depends on later outcomes.
+const MAX_RECHECK_STEPS: u64 = MAX_SEARCH_STEPS / 10;
 /// Maximum number of updates that the evidence cites.
 const MAX_CITED_UPDATES: usize = 3;
 
 /// An operation in an order, with the states around it.
-struct Step {
+struct Transition {
     op: usize,
     before: u32,
     after: u32,
@@ -37,7 +39,7 @@ pub(super) fn describe_violation(
     let mut state = INITIAL;
     for op in longest_order(history, &history.ops) {
         let after = history.apply(history.ops[op].action, state).expect("the order is legal");
-        steps.push(Step { op, before: state, after });
+        steps.push(Transition { op, before: state, after });
         state = after;
     }
 
@@ -53,18 +55,9 @@ pub(super) fn describe_violation(
         shorten(&format!("{expected:?}")),
     );
 
-    context.cite(Problem::new(ProblemKind::NoOrder, text), || {
-        let premises = select_premises(history, failing, &steps);
-        let (proof, shown) = prove(history, failing_op, &steps, &premises);
-        let mut citation = Citation::of(failing.invoked).with_proof(Proof::Linearizability(proof), shown);
-        for entry in premises.iter().map(|op| history.entries[*op]) {
-            citation = if entry.completed < failing.completed {
-                citation.with(entry.invoked)
-            } else {
-                citation.compared_with(entry.invoked)
-            };
-        }
-
+    let problem = Problem::new(ProblemKind::NoOrder, text);
+    context.cite(problem, || {
+        let citation = cite_order(history, failing_op, &steps);
         match find_late_outcome(all, failing.completed, start) {
             Some(late) => citation.with(late.invoked).not_before(late.completed.at),
             None => citation,
@@ -72,24 +65,50 @@ pub(super) fn describe_violation(
     })
 }
 
+/// Cites the failing operation and the updates that contradict it, with the longest legal order as proof.
+fn cite_order(history: &ModelHistory<'_>, failing_op: usize, steps: &[Transition]) -> Citation {
+    let failing = history.entries[failing_op];
+    let premises = select_premises(history, failing, steps);
+    let (proof, shown) = prove(history, failing_op, steps, &premises);
+
+    let mut citation = Citation::of(failing.invoked).with_proof(Proof::Linearizability(proof), shown);
+    for entry in premises.iter().map(|op| history.entries[*op]) {
+        citation = if entry.completed < failing.completed {
+            citation.with(entry.invoked)
+        } else {
+            citation.compared_with(entry.invoked)
+        };
+    }
+    citation
+}
+
 /// Returns the last updates that changed the model's response to the failing request, or else its state. If
 /// the last of them had not been acknowledged, adds the next operation that was, which may show its effect.
-fn select_premises(history: &ModelHistory<'_>, failing: &ModelEntry<'_>, steps: &[Step]) -> Vec<usize> {
-    let respond = |state| history.machine.borrow().respond(state, failing.request).hashed();
-    let updates = || steps.iter().rev().filter(|step| step.before != step.after);
-    let relevant = updates().filter(|step| respond(step.before) != respond(step.after));
-
+fn select_premises(history: &ModelHistory<'_>, failing: &ModelEntry<'_>, steps: &[Transition]) -> Vec<usize> {
+    let latest_updates = steps.iter().rev().filter(|step| step.before != step.after);
+    let relevant = latest_updates.clone().filter(|step| changes_response(history, step, failing));
     let mut premises: Vec<usize> = relevant.take(MAX_CITED_UPDATES).map(|step| step.op).collect();
     if premises.is_empty() {
-        premises.extend(updates().take(MAX_CITED_UPDATES).map(|step| step.op));
+        premises = latest_updates.take(MAX_CITED_UPDATES).map(|step| step.op).collect();
     }
 
-    let is_acknowledged =
-        |op: &usize| history.ops[*op].ended.is_some_and(|ended| ended < failing.invoked.index);
-    if let Some(&last) = premises.first().filter(|last| !is_acknowledged(last)) {
-        premises.extend(steps.iter().map(|step| step.op).skip_while(|op| *op != last).find(is_acknowledged));
+    let Some(&last_update) = premises.first() else { return premises };
+    let mut from_last_update = steps.iter().map(|step| step.op).skip_while(|op| *op != last_update);
+    let acknowledged =
+        from_last_update.find(|op| history.ops[*op].ended.is_some_and(|ended| ended < failing.invoked.index));
+    if let Some(op) = acknowledged
+        && op != last_update
+    {
+        premises.push(op);
     }
     premises
+}
+
+/// Returns whether the model answers the request of `entry` differently after this step than before it.
+fn changes_response(history: &ModelHistory<'_>, step: &Transition, entry: &ModelEntry<'_>) -> bool {
+    let machine = history.machine.borrow();
+    machine.respond(step.before, entry.request).hashed()
+        != machine.respond(step.after, entry.request).hashed()
 }
 
 /// Returns the update that was open at `end` and got its outcome last, unless the violation was certain
@@ -106,20 +125,22 @@ fn find_late_outcome<'a>(all: &[ModelEntry<'a>], end: HistoryIndex, start: Start
     }
 
     let history = ModelHistory::new(&known, start);
-    let was_certain =
-        matches!(search(&history, &history.ops, MAX_SEARCH_STEPS / 10), Linearization::Invalid(_));
-    (!was_certain).then_some(last)
+    match search(&history, &history.ops, MAX_RECHECK_STEPS) {
+        Linearization::Invalid(_) => None,
+        Linearization::Valid(_) | Linearization::GaveUp(_) => Some(last),
+    }
 }
 
 /// Returns the proof without its operations, and their invocations.
 fn prove(
     history: &ModelHistory<'_>,
     failing_op: usize,
-    steps: &[Step],
+    steps: &[Transition],
     premises: &[usize],
 ) -> (LinearizabilityProof, Vec<HistoryIndex>) {
     let placed: Vec<usize> = steps.iter().map(|step| step.op).collect();
     let shown = select_shown(&history.ops, &placed, failing_op, premises);
+
     let mut order = Vec::new();
     let mut skipped = 0;
     for step in steps {
@@ -127,9 +148,11 @@ fn prove(
             skipped += 1;
             continue;
         };
-        let [before, after] =
-            [step.before, step.after].map(|state| shorten(&history.machine.borrow().describe(state)));
-        order.push(OrderStep { operation, skipped: std::mem::take(&mut skipped), before, after });
+
+        let before = shorten(&history.machine.borrow().describe(step.before));
+        let after = shorten(&history.machine.borrow().describe(step.after));
+        order.push(OrderStep { operation, skipped, before, after });
+        skipped = 0;
     }
 
     let key = history.entries[failing_op].key.clone();

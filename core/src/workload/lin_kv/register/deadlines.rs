@@ -33,9 +33,12 @@ pub(super) fn last_needs(ops: &[Op]) -> Option<IndexMap<u32, u64>> {
 
     // Backwards, because a value is nearly always written before it is replaced. One round is then enough.
     let mut has_changed = true;
-    while std::mem::take(&mut has_changed) {
+    while has_changed {
+        has_changed = false;
         for (from, to) in links.iter().rev() {
-            if let Some(&need) = needs.get(to).filter(|need| Some(*need) > needs.get(from)) {
+            if let Some(&need) = needs.get(to)
+                && needs.get(from).is_none_or(|known| *known < need)
+            {
                 needs.insert(*from, need);
                 has_changed = true;
             }
@@ -57,8 +60,13 @@ pub(super) fn with_deadlines(ops: &[Op]) -> Vec<Op> {
     let Some(needs) = last_needs(&ops) else { return ops };
     let writer_counts = count_writers(&ops);
     for op in ops.iter_mut().filter(|op| op.ended.is_none() && !op.action.is_read_only()) {
-        let value = op.action.written_value().filter(|value| writer_counts[value] == 1);
-        op.ended = value.and_then(|value| needs.get(&value).copied()).filter(|need| *need > op.invoked);
+        if let Some(value) = op.action.written_value()
+            && writer_counts[&value] == 1
+            && let Some(&need) = needs.get(&value)
+            && need > op.invoked
+        {
+            op.ended = Some(need);
+        }
     }
     ops
 }

@@ -27,27 +27,35 @@ impl UniqueValues {
         let writer_counts = count_writers(ops);
         let mut last_readers = IndexMap::<u32, u64>::default();
         for op in ops.iter().filter(|op| op.certainty == Certainty::Definite) {
-            if let Some(value) =
-                op.action.required_value().filter(|value| writer_counts.get(value) == Some(&1))
+            if let Some(value) = op.action.required_value()
+                && writer_counts.get(&value) == Some(&1)
             {
                 let last = last_readers.entry(value).or_default();
                 *last = op.invoked.max(*last);
             }
         }
 
-        last_readers.keys().any(|value| *value != NULL).then_some(UniqueValues(last_readers))
+        if last_readers.keys().all(|value| *value == NULL) {
+            return None;
+        }
+        Some(UniqueValues(last_readers))
     }
 
     /// Returns whether `next` has replaced the value `previous` although an operation that is not placed must
     /// still read it.
     pub(super) fn is_replaced_early(&self, previous: u32, next: &SearchNode, end: &OpEnd) -> bool {
-        let Some(last_reader) = self.0.get(&previous).filter(|_| next.state.value != previous) else {
+        if next.state.value == previous {
             return false;
-        };
-        let mut updates = end.updates.iter().filter(|update| update.certainty == Certainty::Definite);
-        *last_reader > end.time
-            || updates.any(|update| {
-                update.action.required_value() == Some(previous) && !next.has_placed_update(update.slot)
-            })
+        }
+        let Some(last_reader) = self.0.get(&previous) else { return false };
+        if *last_reader > end.time {
+            return true;
+        }
+
+        end.updates.iter().any(|update| {
+            update.certainty == Certainty::Definite
+                && update.action.required_value() == Some(previous)
+                && !next.has_placed_update(update.slot)
+        })
     }
 }
