@@ -122,10 +122,11 @@ impl EventCollector<Event> for PropagationLog {
 
     fn observe(&mut self, time: Time, node: NodeId, value: &Value) {
         self.basis = Basis::Observed;
-        let is_dead = self.dead_nodes.as_ref().is_some_and(|dead_nodes| dead_nodes.contains(node));
-        if self.record_arrival(time, node, value) && !is_dead {
-            let index = self.cached_index(value).or_else(|| self.values.get_index_of(value));
-            self.sightings.extend(index.map(|index| (time, node, index)));
+        if !self.record_arrival(time, node, value) || self.is_dead(node) {
+            return;
+        }
+        if let Some(index) = self.cached_index(value).or_else(|| self.values.get_index_of(value)) {
+            self.sightings.push((time, node, index));
         }
     }
 }
@@ -152,6 +153,11 @@ impl PropagationLog {
         }
     }
 
+    /// Returns whether the node goes down and never returns.
+    fn is_dead(&self, node: NodeId) -> bool {
+        self.dead_nodes.as_ref().is_some_and(|dead_nodes| dead_nodes.contains(node))
+    }
+
     /// Records a delivery, unless `node` already had the value. `hops` is `None` for a delivery by repair.
     pub fn deliver(&mut self, time: Time, node: NodeId, value: &Value, hops: Option<u32>) {
         if !self.record_arrival(time, node, value) {
@@ -171,22 +177,20 @@ impl PropagationLog {
     /// Caches the index if the value is a small integer.
     #[inline(never)]
     fn find_or_insert(&mut self, time: Time, node: NodeId, value: &Value) -> usize {
-        let index = self.values.get_index_of(value).unwrap_or_else(|| {
-            let track = Track {
-                origin: node,
-                first_arrival: time,
-                second_arrival: None,
-                holders: 0,
-                more_holders: vec![0; (self.members.id_count().div_ceil(64) as usize).saturating_sub(1)],
-                arrivals: Arrivals::new(time),
-                reached_at: [None; SHARES.len()],
-                shares_reached: 0,
-            };
-            self.values.insert_full(value.clone(), track).0
-        });
+        let index = match self.values.get_index_of(value) {
+            Some(index) => index,
+            None => {
+                let track = Track::new(time, node, self.members.id_count());
+                let (index, _) = self.values.insert_full(value.clone(), track);
+                index
+            }
+        };
 
         // The limit keeps the cache proportional to the number of values.
-        if let Some(integer) = value.as_index().filter(|integer| *integer < 4 * self.values.len() + 64) {
+        let max_cache_len = 4 * self.values.len() + 64;
+        if let Some(integer) = value.as_index()
+            && integer < max_cache_len
+        {
             self.small_int_index.resize(self.small_int_index.len().max(integer + 1), 0);
             self.small_int_index[integer] = u32::try_from(index + 1).unwrap_or(0);
         }
@@ -199,17 +203,17 @@ impl PropagationLog {
     fn record_arrival(&mut self, time: Time, node: NodeId, value: &Value) -> bool {
         let index = self.cached_index(value).unwrap_or_else(|| self.find_or_insert(time, node, value));
         let track = &mut self.values[index];
-        let holders = match (node.index() / 64).checked_sub(1) {
-            None => &mut track.holders,
-            Some(word) => &mut track.more_holders[word],
+        let holders = match node.index() / 64 {
+            0 => &mut track.holders,
+            word => &mut track.more_holders[word - 1],
         };
 
         let bit = 1 << (node.0 % 64);
         if *holders & bit != 0 {
             return false;
         }
-
         *holders |= bit;
+
         if self.dead_nodes.as_ref().is_some_and(|dead_nodes| dead_nodes.contains(node)) {
             return true;
         }
@@ -300,7 +304,10 @@ impl PropagationLog {
     /// Returns which node had the value first, and when a second node got it. Returns `None` if nodes emit no
     /// events, because sightings in messages are too weak as evidence for a verdict.
     pub fn first_two(&self, value: &Value) -> Option<FirstTwo> {
-        (self.basis == Basis::Announced).then(|| self.track(value))?.map(Track::first_two)
+        match self.basis {
+            Basis::Announced => self.track(value).map(Track::first_two),
+            Basis::Observed => None,
+        }
     }
 
     /// Returns whether this log comes from events of nodes, or from messages and reads.
@@ -354,17 +361,23 @@ impl PropagationLog {
         if value_count == 0 {
             return ShareLatency { median: Metric::None, max: None };
         }
-        ShareLatency {
-            median: times.get(value_count / 2).copied().map_or(Metric::Never, time_to_all::span_metric),
-            max: times.get(value_count - 1).copied().filter(|max| *max != UNKNOWN),
-        }
+
+        // Values that never reached the share are not in `times`, and count as the slowest.
+        let median = match times.get(value_count / 2) {
+            Some(median) => time_to_all::span_metric(*median),
+            None => Metric::Never,
+        };
+        let max = times.get(value_count - 1).copied().filter(|max| *max != UNKNOWN);
+        ShareLatency { median, max }
     }
 
     /// Describes how values spread in each region.
     /// Empty if there are no regions, or if some arrival times are unknown.
     pub fn by_region(&self) -> Vec<String> {
-        let regions = self.regions.as_ref().filter(|_| self.revealed_by_read.is_empty());
-        regions.map_or_else(Vec::new, |regions| regions.rows())
+        match &self.regions {
+            Some(regions) if self.revealed_by_read.is_empty() => regions.rows(),
+            Some(_) | None => Vec::new(),
+        }
     }
 
     /// Returns the number of first deliveries from node to node: over at least one hop, or by repair.
@@ -395,6 +408,21 @@ pub struct ShareLatency {
 const MAX_COUNTED_HOPS: u32 = 1_000_000;
 
 impl Track {
+    /// Creates the track of a value that first appears at `origin`, in a cluster with `id_count` node ids.
+    fn new(time: Time, origin: NodeId, id_count: u32) -> Track {
+        let word_count = id_count.div_ceil(64) as usize;
+        Track {
+            origin,
+            first_arrival: time,
+            second_arrival: None,
+            holders: 0,
+            more_holders: vec![0; word_count.saturating_sub(1)],
+            arrivals: Arrivals::new(time),
+            reached_at: [None; SHARES.len()],
+            shares_reached: 0,
+        }
+    }
+
     /// Returns which node had the value first, and when a second node got it.
     pub fn first_two(&self) -> FirstTwo {
         FirstTwo { first: (self.origin, self.first_arrival), second: self.second_arrival }
@@ -402,8 +430,10 @@ impl Track {
 
     /// Returns whether the node has ever had the value.
     pub fn has_reached(&self, node: NodeId) -> bool {
-        let word = node.index() / 64;
-        let holders = word.checked_sub(1).map_or(self.holders, |word| self.more_holders[word]);
+        let holders = match node.index() / 64 {
+            0 => self.holders,
+            word => self.more_holders[word - 1],
+        };
         holders & (1 << (node.0 % 64)) != 0
     }
 

@@ -131,21 +131,26 @@ pub(super) fn judge(
         Some(_) => Holdings::ExternalReads(reads),
     };
     let problems = problems::describe(&set, (adds, reads), &strict, &holdings, run_context);
-    let log = &*log.mark_revealed_by_reads(reads);
-    let mut latencies = Vec::new();
-    let mut elapsed = Vec::new();
-    if !log.is_unknown() {
-        for (value, invoked_at, acknowledged_at) in set.acknowledged(&strict) {
-            latencies.push((log.time_to_all(value, acknowledged_at), log.time_to_all(value, invoked_at)));
-            elapsed.push(log.elapsed_to_all(value, acknowledged_at));
-        }
-    }
 
-    let to_all = PropagationTimes::new(latencies).with_elapsed(elapsed).known_from(log.basis());
+    let log = &*log.mark_revealed_by_reads(reads);
+    let to_all = propagation_times(&set, &strict, log);
     let set_full = set.set_full();
     let reason = if skips_set_full { None } else { maelstrom_reason(&set_full, &strict) };
     build_report(&set_full, &strict, log, problems, to_all, run_context)
         .with_maelstrom_reason(reason.map(str::to_owned))
+}
+
+/// Returns how long the acknowledged values took to reach all nodes.
+fn propagation_times(set: &SetHistory<'_>, strict: &Strict, log: &PropagationLog) -> PropagationTimes {
+    let mut latencies = Vec::new();
+    let mut elapsed = Vec::new();
+    if !log.is_unknown() {
+        for (value, invoked_at, acknowledged_at) in set.acknowledged(strict) {
+            latencies.push((log.time_to_all(value, acknowledged_at), log.time_to_all(value, invoked_at)));
+            elapsed.push(log.elapsed_to_all(value, acknowledged_at));
+        }
+    }
+    PropagationTimes::new(latencies).with_elapsed(elapsed).known_from(log.basis())
 }
 
 /// Returns the same strict verdict as [`judge`], without computing figures or describing problems.
@@ -175,7 +180,7 @@ pub(in crate::workload) fn build_report(
 ) -> Judged<Figures> {
     let stable_latencies = set_full.stable_latencies();
     let share_latencies = std::array::from_fn(|share| log.share_latency(share));
-    let findings = Findings { set_full, strict, log, run_context, stable_latencies, share_latencies };
+    let findings = SetFindings { set_full, strict, log, run_context, stable_latencies, share_latencies };
     let mut metrics = to_all.metrics();
     metrics.append(&mut findings.metrics());
     Judged {
@@ -199,7 +204,7 @@ fn maelstrom_reason(set_full: &SetFull, strict: &Strict) -> Option<&'static str>
 }
 
 /// The results of both checkers, from which figures and report lines are derived.
-struct Findings<'a> {
+struct SetFindings<'a> {
     set_full: &'a SetFull,
     strict: &'a Strict,
     log: &'a PropagationLog,
@@ -210,16 +215,17 @@ struct Findings<'a> {
     share_latencies: [ShareLatency; SHARES.len()],
 }
 
-impl Findings<'_> {
+impl SetFindings<'_> {
     /// Returns the values of [`SET_METRICS`].
     fn metrics(&self) -> Vec<(&'static str, Metric)> {
-        let Findings { set_full, strict, log, run_context, .. } = *self;
-        // External programs (`grace` is set) emit no events, so figures that need events have no value.
-        let unless_external = |metric| if run_context.grace.is_some() { Metric::None } else { metric };
-        let reached_all = Metric::Count(log.reached_all());
+        let SetFindings { set_full, strict, log, .. } = *self;
+        let mut reached_all = Metric::Count(log.reached_all());
+        if log.is_unknown() {
+            reached_all = self.unless_external(reached_all);
+        }
+
         let count = |len: usize| Metric::Count(len as u64);
-        let [p0, p50, p95, p99, max] =
-            self.stable_latencies.map(|ms| ms.map_or(Metric::None, |ms| Metric::Span(Span::from_millis(ms))));
+        let [p0, p50, p95, p99, max] = self.stable_latencies.map(millis_metric);
         let [to_50, to_95, to_99, to_100] = self.share_latencies.map(|latency| latency.median);
         vec![
             ("attempts", Metric::Count(set_full.attempts)),
@@ -240,31 +246,39 @@ impl Findings<'_> {
             ("spread_to_95", to_95),
             ("spread_to_99", to_99),
             ("spread_to_100", to_100),
-            ("reached_all", if log.is_unknown() { unless_external(reached_all) } else { reached_all }),
+            ("reached_all", reached_all),
             ("reach", self.reach()),
             ("last_hop", log.last_hop().map_or(Metric::None, Metric::Count)),
-            ("rmr", unless_external(Metric::Number(redundancy(log).as_f64()))),
-            ("repaired", unless_external(Metric::Count(log.repaired))),
-            ("redundant", unless_external(Metric::Count(log.redundant))),
+            ("rmr", self.unless_external(Metric::Number(redundancy(log).as_f64()))),
+            ("repaired", self.unless_external(Metric::Count(log.repaired))),
+            ("redundant", self.unless_external(Metric::Count(log.redundant))),
         ]
+    }
+
+    /// Returns a metric that needs events, or no value if the nodes are external programs, which emit none.
+    fn unless_external(&self, metric: Metric) -> Metric {
+        if self.run_context.grace.is_some() { Metric::None } else { metric }
     }
 
     /// Returns the mean share of the live nodes that have an acknowledged value in the end.
     fn reach(&self) -> Metric {
-        let Findings { set_full, strict, run_context, .. } = *self;
+        let SetFindings { set_full, strict, run_context, .. } = *self;
         let survivor_count = run_context.survivors().present_count();
         let answering_count = survivor_count.saturating_sub(strict.silent.len() as u32);
         let expected_copies = set_full.acknowledged as f64 * f64::from(answering_count);
+        if expected_copies == 0.0 {
+            return Metric::None;
+        }
+
         let missing_copies: usize =
             strict.lost.iter().chain(&strict.forgiven).map(|(_, lacking)| lacking.len()).sum();
-        let share = (expected_copies > 0.0).then(|| 1.0 - missing_copies as f64 / expected_copies);
-        share.map_or(Metric::None, Metric::Number)
+        Metric::Number(1.0 - missing_copies as f64 / expected_copies)
     }
 
     /// Returns the report lines as `(label, text)`: latencies, regions, counts of values, spread and
     /// deliveries.
     fn rows(&self, to_all: &PropagationTimes) -> Vec<(&'static str, String)> {
-        let Findings { set_full, strict, log, run_context, .. } = *self;
+        let SetFindings { set_full, log, .. } = *self;
         let mut rows: Vec<(&str, String)> = to_all.rows("value");
         if !set_full.stable.is_empty() {
             let [_, p50, p95, p99, max] =
@@ -281,24 +295,7 @@ impl Findings<'_> {
             rows.push((if index == 0 { "regions" } else { "" }, region));
         }
 
-        let sent = set_full.attempts;
-        let acknowledged = set_full.acknowledged;
-        let mut values = format!("{sent} sent, {acknowledged} acknowledged, {} lost", strict.lost.len());
-        let stale_count = set_full.stale().count();
-        if stale_count > 0 {
-            values += &format!(", {stale_count} stale in some read");
-        }
-
-        if !strict.forgiven.is_empty() {
-            let reason = run_context.forgiveness_reason("had them");
-            values += &format!(", {} forgiven ({reason})", strict.forgiven.len());
-        }
-
-        if !strict.kept.is_empty() {
-            values += &format!(", {} survived a crash only on a disk", strict.kept.len());
-        }
-
-        rows.push(("values", values));
+        rows.push(("values", self.describe_values()));
         if self.share_latencies.iter().any(|latency| latency.median != Metric::None) {
             rows.push(("spread", describe_shares(&self.share_latencies)));
         }
@@ -306,6 +303,34 @@ impl Findings<'_> {
             rows.push(("deliveries", describe_deliveries(log)));
         }
         rows
+    }
+
+    /// Says how many values were sent, acknowledged, lost, and so on.
+    fn describe_values(&self) -> String {
+        let SetFindings { set_full, strict, run_context, .. } = *self;
+        let sent = set_full.attempts;
+        let acknowledged = set_full.acknowledged;
+        let mut text = format!("{sent} sent, {acknowledged} acknowledged, {} lost", strict.lost.len());
+
+        let stale_count = set_full.stale().count();
+        if stale_count > 0 {
+            text += &format!(", {stale_count} stale in some read");
+        }
+        if !strict.forgiven.is_empty() {
+            let reason = run_context.forgiveness_reason("had them");
+            text += &format!(", {} forgiven ({reason})", strict.forgiven.len());
+        }
+        if !strict.kept.is_empty() {
+            text += &format!(", {} survived a crash only on a disk", strict.kept.len());
+        }
+        text
+    }
+}
+
+fn millis_metric(millis: Option<u64>) -> Metric {
+    match millis {
+        Some(millis) => Metric::Span(Span::from_millis(millis)),
+        None => Metric::None,
     }
 }
 

@@ -93,7 +93,23 @@ impl Acknowledgements {
     }
 }
 
-impl Element<'_> {
+impl<'a> Element<'a> {
+    /// Creates the element for the first add of a value.
+    fn new(add: &Add<'a>) -> Element<'a> {
+        Element {
+            value: add.value,
+            invoked: add.invoked,
+            acknowledgements: Acknowledgements::default(),
+            known: None,
+            last_present: None,
+            last_absent: None,
+        }
+    }
+
+    fn is_acknowledged(&self) -> bool {
+        !self.acknowledgements.is_empty()
+    }
+
     /// Returns how long reads still missed the value after it was first acknowledged or read.
     /// Returns `None` if the value is not stable: the last read to begin does not show it.
     fn stable_latency(&self) -> Option<Span> {
@@ -108,17 +124,25 @@ impl Element<'_> {
 
     /// Returns the report entry for a stale value, or `None` if its stable latency is 0.
     fn to_stale(&self, latency_ms: u64) -> Option<Stale> {
+        if latency_ms == 0 {
+            return None;
+        }
         let known = self.known?;
-        let last_absent = self.last_absent.filter(|_| latency_ms > 0)?;
+        let last_absent = self.last_absent?;
         Some(Stale { value: self.value.clone(), latency: latency_ms, known, last_absent })
     }
 
     /// Returns how long reads still showed a lost value after it was first acknowledged or read.
     /// `None` if the value is not lost.
     fn lost_latency(&self) -> Option<Span> {
-        let known = self.known.filter(|_| self.is_lost())?;
-        let shown_for = |present: HistoryIndex| (present.at + Span::from_nanos(1)).since(known.at);
-        Some(self.last_present.map_or(Span::ZERO, shown_for))
+        if !self.is_lost() {
+            return None;
+        }
+        let known = self.known?;
+        match self.last_present {
+            Some(present) => Some((present.at + Span::from_nanos(1)).since(known.at)),
+            None => Some(Span::ZERO),
+        }
     }
 
     /// Returns whether the last read to begin lacks the value, although that read began after the value
@@ -197,10 +221,12 @@ impl SetFull {
 
     /// Returns Maelstrom's verdict: fail if a value is lost, unknown if no value is stable.
     pub fn verdict(&self) -> Verdict {
-        match (self.lost.is_empty(), self.stable.is_empty()) {
-            (false, _) => Verdict::Fail,
-            (true, true) => Verdict::Unknown,
-            (true, false) => Verdict::Pass,
+        if !self.lost.is_empty() {
+            Verdict::Fail
+        } else if self.stable.is_empty() {
+            Verdict::Unknown
+        } else {
+            Verdict::Pass
         }
     }
 }
@@ -225,7 +251,8 @@ fn sorted_latencies(latencies: &[(Value, u64)]) -> Vec<u64> {
 /// Returns a percentile by Maelstrom's formula, `sorted[min(n - 1, n * percentile / 100)]`, or `None` if
 /// `sorted` is empty.
 fn quantile(sorted: &[u64], percentile: usize) -> Option<u64> {
-    sorted.get((sorted.len() * percentile / 100).min(sorted.len().saturating_sub(1))).copied()
+    let last = sorted.len().checked_sub(1)?;
+    Some(sorted[last.min(sorted.len() * percentile / 100)])
 }
 
 /// When a value reached its first and its second node.
@@ -307,30 +334,23 @@ impl<'a> SetHistory<'a> {
         adds: &'a [Add<'a>],
         reads: &'a [Read<'a>],
     ) -> SetHistory<'a> {
-        let elements = IndexMap::with_capacity_and_hasher(adds.len(), Default::default());
-        let small_ints = SmallIntIndex::default();
-        let duplicated = IndexMap::default();
-        let invented = IndexMap::default();
-
-        let mut history = SetHistory { scope, reads, elements, small_ints, duplicated, invented };
+        let mut elements = Elements::with_capacity_and_hasher(adds.len(), Default::default());
         for add in adds {
-            let new_element = || Element {
-                value: add.value,
-                invoked: add.invoked,
-                acknowledgements: Acknowledgements::default(),
-                known: None,
-                last_present: None,
-                last_absent: None,
-            };
-
-            let element = history.elements.entry(add.value).or_insert_with(new_element);
+            let element = elements.entry(add.value).or_insert_with(|| Element::new(add));
             if let Some(ack) = add.acknowledged {
                 element.acknowledgements.push((add.node, ack));
             }
-
             element.known = earliest(element.known, add.acknowledged);
         }
 
+        let mut history = SetHistory {
+            scope,
+            reads,
+            small_ints: SmallIntIndex::new(&elements),
+            elements,
+            duplicated: IndexMap::default(),
+            invented: IndexMap::default(),
+        };
         history.process_reads(scan);
         history
     }
@@ -341,7 +361,6 @@ impl<'a> SetHistory<'a> {
         let reads = self.reads;
         let add_invoked = self.elements.values().map(|element| element.invoked.index);
         let mut matrix = VisibilityMatrix::new(add_invoked.collect(), reads, self.scope);
-        self.small_ints = SmallIntIndex::new(&self.elements);
 
         let unscanned_reads = match scan {
             ReadScan::Incremental => visibility::scan_incrementally(reads, &mut matrix, |value| {
@@ -373,8 +392,9 @@ impl<'a> SetHistory<'a> {
     fn process_read(&mut self, read_id: usize, cache: &mut ElementCache<'a>, matrix: &mut VisibilityMatrix) {
         let read = &self.reads[read_id];
         for (block_index, block) in read.values.blocks().enumerate() {
-            let look_up = |value: &Value| self.small_ints.find(&self.elements, value);
-            let elements = cache.look_up_block(read.node, block_index, block, look_up);
+            let elements = cache.look_up_block(read.node, block_index, block, |value| {
+                self.small_ints.find(&self.elements, value)
+            });
             for (value, element) in block.iter().zip(elements) {
                 // A value counts as invented unless a client began to add it before this read completed.
                 let added_element = element.filter(|index| matrix.add_invoked[*index] < read.completed.index);
@@ -393,7 +413,9 @@ impl<'a> SetHistory<'a> {
     /// Records that a read shows an invented value. Returns whether the same read has shown it before.
     fn record_invented(&mut self, read_id: usize, node: NodeId, value: &Value) -> bool {
         let (_, last_read_id) = self.invented.entry((value.clone(), node)).or_insert((read_id, usize::MAX));
-        std::mem::replace(last_read_id, read_id) == read_id
+        let is_repeated = *last_read_id == read_id;
+        *last_read_id = read_id;
+        is_repeated
     }
 
     /// Returns each value that a node showed twice in a read, with the node and the first such read.
@@ -418,8 +440,7 @@ impl<'a> SetHistory<'a> {
 
     /// Returns the figures of Jepsen's set-full checker.
     pub fn set_full(&self) -> SetFull {
-        let is_acknowledged = |element: &&Element<'_>| !element.acknowledgements.is_empty();
-        let acknowledged = self.elements.values().filter(is_acknowledged).count() as u64;
+        let acknowledged = self.elements.values().filter(|element| element.is_acknowledged()).count() as u64;
         let mut figures =
             SetFull { attempts: self.elements.len() as u64, acknowledged, ..SetFull::default() };
         if self.scope == IndexScope::StrictRules {
@@ -429,7 +450,9 @@ impl<'a> SetHistory<'a> {
         for element in self.elements.values() {
             let value = element.value.clone();
             if let Some(latency) = element.stable_latency() {
-                figures.worst_stale.extend(element.to_stale(latency.as_millis()));
+                if let Some(stale) = element.to_stale(latency.as_millis()) {
+                    figures.worst_stale.push(stale);
+                }
                 figures.stable.push((value, latency.as_millis()));
             } else if let Some(latency) = element.lost_latency() {
                 figures.lost.push((value, latency.as_millis()));
@@ -442,14 +465,18 @@ impl<'a> SetHistory<'a> {
         figures.worst_stale.reverse();
         figures.worst_stale.truncate(MAX_WORST_STALE);
 
+        figures.duplicated = self.max_occurrences();
+        figures
+    }
+
+    /// Returns each duplicated value with its highest count in any read.
+    fn max_occurrences(&self) -> Vec<(Value, u64)> {
         let mut max_occurrences: IndexMap<&Value, u64> = IndexMap::default();
         for ((value, _), counts) in &self.duplicated {
             let max = max_occurrences.entry(value).or_default();
             *max = counts.max.max(*max);
         }
-
-        figures.duplicated = max_occurrences.into_iter().map(|(value, max)| (value.clone(), max)).collect();
-        figures
+        max_occurrences.into_iter().map(|(value, max)| (value.clone(), max)).collect()
     }
 
     /// Returns `(value, first invocation, first acknowledgement)` for each acknowledged value, except those
@@ -458,19 +485,23 @@ impl<'a> SetHistory<'a> {
         &'b self,
         strict: &'b Strict,
     ) -> impl Iterator<Item = (&'a Value, Time, Time)> + 'b {
-        let mut forgiven = IndexSet::default();
-        for (value, _) in &strict.forgiven {
-            _ = forgiven.insert(value);
-        }
+        let forgiven: IndexSet<&Value> = strict.forgiven.iter().map(|(value, _)| value).collect();
         self.elements.values().filter_map(move |element| {
             let first_ack = element.acknowledgements.iter().map(|(_, ack)| ack.at).min()?;
-            (!forgiven.contains(element.value)).then_some((element.value, element.invoked.at, first_ack))
+            if forgiven.contains(element.value) {
+                return None;
+            }
+            Some((element.value, element.invoked.at, first_ack))
         })
     }
 }
 
+/// Returns the earlier of two positions. `None` counts as never.
 fn earliest(a: Option<HistoryIndex>, b: Option<HistoryIndex>) -> Option<HistoryIndex> {
-    a.zip(b).map(|(a, b)| a.min(b)).or(a).or(b)
+    match (a, b) {
+        (Some(a), Some(b)) => Some(a.min(b)),
+        (position, None) | (None, position) => position,
+    }
 }
 
 #[cfg(test)]

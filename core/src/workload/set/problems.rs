@@ -26,41 +26,10 @@ impl Holdings<'_> {
     /// `lost` pairs each lost value with the nodes that lack it.
     /// Returns for each pair how many of these nodes never had the value.
     fn count_never_held(&self, lost: &[(Value, Vec<NodeId>)]) -> Vec<usize> {
-        let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
-        let reads = match self {
-            Holdings::Events(log) => {
-                for (index, (value, lacking)) in lost.iter().enumerate() {
-                    let Some(track) = log.track(value) else { continue };
-                    counts[index] -= lacking.iter().filter(|node| track.has_reached(**node)).count();
-                }
-                return counts;
-            }
-            Holdings::NativeReads(reads) | Holdings::ExternalReads(reads) => *reads,
-        };
-
-        // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in
-        // `lost`.
-        let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
-        for (index, (value, lacking)) in lost.iter().enumerate() {
-            for node in lacking {
-                _ = never_shown.insert((value, *node), index);
-            }
+        match self {
+            Holdings::Events(log) => count_never_reached(lost, log),
+            Holdings::NativeReads(reads) | Holdings::ExternalReads(reads) => count_never_shown(lost, reads),
         }
-
-        let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
-        for read in reads {
-            // Most reads extend the node's previous read, so look up only the values that differ.
-            let mut previous =
-                node_slot(&mut last_reads, read.node).replace(read.values).map(ValueList::iter);
-            for value in read.values.iter() {
-                if previous.as_mut().and_then(Iterator::next) != Some(value)
-                    && let Some(index) = never_shown.swap_remove(&(value, read.node))
-                {
-                    counts[index] -= 1;
-                }
-            }
-        }
-        counts
     }
 
     /// Returns the problem kind for a lost value, and a clause about the nodes that lack it.
@@ -84,6 +53,46 @@ impl Holdings<'_> {
     }
 }
 
+/// Returns for each lost value how many of the nodes that lack it never emitted an event for it.
+fn count_never_reached(lost: &[(Value, Vec<NodeId>)], log: &PropagationLog) -> Vec<usize> {
+    let mut counts = Vec::new();
+    for (value, lacking) in lost {
+        counts.push(match log.track(value) {
+            Some(track) => lacking.iter().filter(|node| !track.has_reached(**node)).count(),
+            None => lacking.len(),
+        });
+    }
+    counts
+}
+
+/// Returns for each lost value how many of the nodes that lack it never showed it in a read.
+fn count_never_shown(lost: &[(Value, Vec<NodeId>)], reads: &[Read<'_>]) -> Vec<usize> {
+    // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in `lost`.
+    let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
+    for (index, (value, lacking)) in lost.iter().enumerate() {
+        for node in lacking {
+            never_shown.insert((value, *node), index);
+        }
+    }
+
+    let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
+    let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
+    for read in reads {
+        // Most reads extend the node's previous read, so look up only the values that differ.
+        let previous_read = node_slot(&mut last_reads, read.node).replace(read.values);
+        let mut previous_values = previous_read.map(ValueList::iter);
+        for value in read.values.iter() {
+            let previous_value = previous_values.as_mut().and_then(Iterator::next);
+            if previous_value != Some(value)
+                && let Some(index) = never_shown.swap_remove(&(value, read.node))
+            {
+                counts[index] -= 1;
+            }
+        }
+    }
+    counts
+}
+
 /// Describes each violation of the strict rules.
 pub(super) fn describe(
     set: &SetHistory<'_>,
@@ -94,14 +103,17 @@ pub(super) fn describe(
 ) -> Vec<Problem> {
     let mut problems = describe_losses((adds, reads), strict, holdings, run_context);
     problems.extend(strict.silent.iter().map(|node| run_context.silence(*node, "read")));
+
     for ((value, node), read) in set.duplicating_reads() {
         let text = value.to_short_text();
         let problem =
             Problem::new(ProblemKind::ShownTwice, format!("a read of {node} shows value {text} twice"));
         problems.push(run_context.cite(problem, || {
             let citation = Citation::of(read.invoked).noting(format!("has {text} twice"));
-            let add = adds.iter().find(|add| add.value == value);
-            add.into_iter().fold(citation, |citation, add| citation.compared_with(add.invoked))
+            match adds.iter().find(|add| add.value == value) {
+                Some(add) => citation.compared_with(add.invoked),
+                None => citation,
+            }
         }));
     }
 
@@ -109,8 +121,8 @@ pub(super) fn describe(
         let value = value.to_short_text();
         let text = format!("a read of {node} shows value {value}, which no client sent");
         let problem = Problem::new(ProblemKind::Invented, text);
-        problems
-            .push(run_context.cite(problem, || Citation::of(read.invoked).noting(format!("has {value}"))));
+        let problem = run_context.cite(problem, || Citation::of(read.invoked).noting(format!("has {value}")));
+        problems.push(problem);
     }
     problems
 }
@@ -138,18 +150,14 @@ fn describe_losses(
     let acknowledged: IndexMap<&Value, &Add<'_>> =
         adds.iter().rev().filter(|add| add.acknowledged.is_some()).map(|add| (add.value, add)).collect();
     let final_reads = last_final_reads(reads);
-    for ((value, lacking), never_held_count) in
-        strict.lost.iter().zip(holdings.count_never_held(&strict.lost))
-    {
-        let (kind, loss) = holdings.explain_loss(never_held_count, lacking);
-        let same_number = value.number().and_then(|number| invented_by_number.get(&number));
-        let lookalike = same_number.and_then(|invented| {
-            invented.iter().find(|(shown, node)| lacking.contains(node) && shown.is_confusable_with(value))
-        });
+    let never_held_counts = holdings.count_never_held(&strict.lost);
 
-        let hint = lookalike.map_or(String::new(), |(shown, node)| {
-            format!("; a read of {node} shows {shown}, which is another value: in JSON, 1, 1.0 and \"1\" are different")
-        });
+    for ((value, lacking), never_held_count) in strict.lost.iter().zip(never_held_counts) {
+        let (kind, loss) = holdings.explain_loss(never_held_count, lacking);
+        let hint = match value.number().and_then(|number| invented_by_number.get(&number)) {
+            Some(invented) => lookalike_hint(value, lacking, invented),
+            None => String::new(),
+        };
 
         let add = acknowledged[value];
         let text = format!("{} acknowledged value {}, but {loss}{hint}", add.node, value.to_short_text());
@@ -157,6 +165,18 @@ fn describe_losses(
         problems.push(run_context.cite(problem, || cite_loss(add, kind, lacking, &final_reads, reads)));
     }
     problems
+}
+
+/// Returns a hint if a node that lacks `value` has invented one that can be confused with it. May be empty.
+fn lookalike_hint(value: &Value, lacking: &[NodeId], invented: &[&(Value, NodeId)]) -> String {
+    for (shown, node) in invented {
+        if lacking.contains(node) && shown.is_confusable_with(value) {
+            return format!(
+                "; a read of {node} shows {shown}, which is another value: in JSON, 1, 1.0 and \"1\" are different"
+            );
+        }
+    }
+    String::new()
 }
 
 /// Cites the add of a lost value, the first final read that lacks it, and a read that has it, if there is
@@ -174,17 +194,25 @@ fn cite_loss(
     let citation = citation.with_nodes(lacking.iter().copied());
 
     let mut candidates: Vec<&Read<'_>> = Vec::new();
+    // A value that vanished was in an earlier read of the same node.
     if kind == ProblemKind::Vanished {
         let is_candidate = |read: &&Read<'_>| read.node == offending.node && read.completed > add.invoked;
         candidates.extend(reads.iter().rev().filter(is_candidate).take(MAX_SEARCHED_READS));
         candidates.extend(reads.iter().filter(is_candidate).take(MAX_SEARCHED_READS));
     }
 
-    let is_comparable = |read: &&Read<'_>| {
+    // Otherwise, the final read of another node may have it, preferably that of the node that accepted it.
+    let is_comparable = |read: &Read<'_>| {
         read.invoked.at <= offending.completed.at && lacking.binary_search(&read.node).is_err()
     };
-    candidates.extend(final_reads.get(add.node.index()).copied().flatten().filter(is_comparable));
-    candidates.extend(final_reads.iter().copied().flatten().find(is_comparable));
+    if let Some(Some(read)) = final_reads.get(add.node.index())
+        && is_comparable(read)
+    {
+        candidates.push(read);
+    }
+    if let Some(read) = final_reads.iter().flatten().find(|read| is_comparable(read)) {
+        candidates.push(read);
+    }
 
     match candidates.into_iter().find(|read| read.values.contains(add.value)) {
         Some(read) => citation.compared_with(read.invoked).noting(format!("has {value}")),

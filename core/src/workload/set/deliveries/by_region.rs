@@ -34,15 +34,8 @@ impl RegionLog {
             }
         }
 
-        let new_region = |(name, nodes): &(String, NodeSet)| Region {
-            name: name.clone(),
-            node_count: nodes.iter().count() as u32,
-            holder_counts: Vec::new(),
-            times_to_majority: Vec::new(),
-            times_to_all: Vec::new(),
-        };
-
-        RegionLog { regions: regions.iter().map(new_region).collect(), region_of }
+        let regions = regions.iter().map(|(name, nodes)| Region::new(name, nodes)).collect();
+        RegionLog { regions, region_of }
     }
 
     /// Records that a value reached `node`. `elapsed` is the time since the value reached its first node.
@@ -66,34 +59,48 @@ impl RegionLog {
     /// Returns one report line per region, with the median times to reach a majority and all of its nodes.
     pub(super) fn rows(&self) -> Vec<String> {
         let value_count = self.regions.iter().map(|region| region.holder_counts.len()).max().unwrap_or(0);
-        // The median is over all values.
-        // A value that reached too few nodes is not in `times`, and counts as the slowest.
-        let format_median = |times: &[Span]| {
-            let mut times = times.to_vec();
-            times.sort_unstable();
-            let median = times.get(value_count / 2);
-            median.map_or("never".to_owned(), |time| format!("after {:.0} ms", time.as_nanos() as f64 / 1e6))
+        self.regions.iter().map(|region| region.describe(value_count)).collect()
+    }
+}
+
+impl Region {
+    fn new(name: &str, nodes: &NodeSet) -> Region {
+        Region {
+            name: name.to_owned(),
+            node_count: nodes.iter().count() as u32,
+            holder_counts: Vec::new(),
+            times_to_majority: Vec::new(),
+            times_to_all: Vec::new(),
+        }
+    }
+
+    /// Returns the report line of this region, for a run with `value_count` values.
+    fn describe(&self, value_count: usize) -> String {
+        let name = &self.name;
+        if self.node_count == 0 {
+            return format!("{name}: none of its nodes is left");
+        }
+
+        let incomplete_note = match value_count - self.times_to_all.len() {
+            0 => String::new(),
+            count => format!("; {count} of {value_count} values never reached all"),
         };
+        let majority = format_median(&self.times_to_majority, value_count);
+        let all = format_median(&self.times_to_all, value_count);
+        format!(
+            "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){incomplete_note}"
+        )
+    }
+}
 
-        let format_row = |region: &Region| {
-            let Region { name, times_to_majority, times_to_all, node_count, .. } = region;
-            if *node_count == 0 {
-                return format!("{name}: none of its nodes is left");
-            }
-
-            let incomplete_note = match value_count - times_to_all.len() {
-                0 => String::new(),
-                count => format!("; {count} of {value_count} values never reached all"),
-            };
-
-            let majority = format_median(times_to_majority);
-            let all = format_median(times_to_all);
-            format!(
-                "{name}: {MAJORITY_PERCENT} % of its nodes {majority}, all {all} (median of the values){incomplete_note}"
-            )
-        };
-
-        self.regions.iter().map(format_row).collect()
+/// Formats the median over all `value_count` values.
+/// A value that reached too few nodes is not in `times`, and counts as the slowest.
+fn format_median(times: &[Span], value_count: usize) -> String {
+    let mut times = times.to_vec();
+    times.sort_unstable();
+    match times.get(value_count / 2) {
+        Some(median) => format!("after {:.0} ms", median.as_nanos() as f64 / 1e6),
+        None => "never".to_owned(),
     }
 }
 

@@ -2,13 +2,13 @@
 
 use serde::Serialize;
 
-use super::{Findings, redundancy};
+use super::{SetFindings, redundancy};
 use crate::base::id::NodeId;
 use crate::base::ratio::Quotient;
 use crate::base::time::Span;
 use crate::base::value::Value;
-use crate::workload::deliveries::{SHARES, ShareLatency};
-use crate::workload::set_full::{Quantiles, Stale};
+use crate::workload::deliveries::{PropagationLog, SHARES, ShareLatency};
+use crate::workload::set_full::{Quantiles, Stale, Strict};
 use crate::workload::validity::Validity;
 use crate::workload::{HistoryIndex, Metric};
 
@@ -54,8 +54,15 @@ struct Latencies {
 
 impl Latencies {
     fn from_millis(millis: Quantiles) -> Option<Latencies> {
-        let [p0, p50, p95, p99, max] = millis.map(|millis| Some(Span::from_millis(millis?).as_nanos()));
-        Some(Latencies { p0: p0?, p50: p50?, p95: p95?, p99: p99?, max: max? })
+        let [p0, p50, p95, p99, max] = millis;
+        let to_nanos = |millis| Span::from_millis(millis).as_nanos();
+        Some(Latencies {
+            p0: to_nanos(p0?),
+            p50: to_nanos(p50?),
+            p95: to_nanos(p95?),
+            p99: to_nanos(p99?),
+            max: to_nanos(max?),
+        })
     }
 }
 
@@ -130,57 +137,74 @@ struct ShareFigures {
 }
 
 impl Figures {
-    pub(super) fn new(findings: &Findings<'_>) -> Figures {
-        let Findings { set_full, strict, log, stable_latencies, share_latencies, .. } = *findings;
-        let sorted = |values: &mut dyn Iterator<Item = &Value>| {
-            let mut values: Vec<Value> = values.cloned().collect();
-            values.sort_unstable();
-            values
-        };
-
-        let at_nodes =
-            |value: &Value, nodes: &[NodeId]| ValueAtNodes { value: value.clone(), nodes: nodes.to_vec() };
-        let with_lacking_nodes = |values: &[(Value, Vec<NodeId>)]| {
-            values.iter().map(|(value, nodes)| at_nodes(value, nodes)).collect()
-        };
-
-        let share_figures = |index: usize| {
-            let ShareLatency { median, max } = share_latencies[index];
-            let median_ns = if let Metric::Span(median) = median { Some(median.as_nanos()) } else { None };
-            ShareFigures { percent: SHARES[index], median_ns, max_ns: max.map(Span::as_nanos) }
-        };
-
+    pub(super) fn new(findings: &SetFindings<'_>) -> Figures {
+        let SetFindings { set_full, strict, log, stable_latencies, share_latencies, .. } = *findings;
         Figures {
             worst_stale: set_full.worst_stale.iter().map(WorstStale::from).collect(),
             duplicated_count: set_full.duplicated.len() as u64,
             valid: set_full.verdict().into(),
             lost_count: set_full.lost.len() as u64,
-            lost: sorted(&mut set_full.lost.iter().map(|(value, _)| value)),
+            lost: sorted(set_full.lost.iter().map(|(value, _)| value)),
             stable_count: set_full.stable.len() as u64,
             stale_count: set_full.stale().count() as u64,
-            stale: sorted(&mut set_full.stale().map(|(value, _)| value)),
+            stale: sorted(set_full.stale().map(|(value, _)| value)),
             never_read_count: set_full.never_read.len() as u64,
             stable_latencies_ns: Latencies::from_millis(stable_latencies),
             attempt_count: set_full.attempts,
             lost_latencies_ns: Latencies::from_millis(set_full.lost_latencies()),
-            never_read: sorted(&mut set_full.never_read.iter()),
+            never_read: sorted(set_full.never_read.iter()),
             duplicated: set_full.duplicated.clone(),
-            strict: StrictSetFigures {
-                acknowledged_count: set_full.acknowledged,
-                lost: with_lacking_nodes(&strict.lost),
-                forgiven: with_lacking_nodes(&strict.forgiven),
-                silent: strict.silent.clone(),
-                invented: strict.invented.iter().map(|(value, node)| at_nodes(value, &[*node])).collect(),
-            },
-            spread: SpreadFigures {
-                to: (0..SHARES.len()).map(share_figures).collect(),
-                reached_all_count: log.reached_all(),
-                hops: log.hops.clone(),
-                deliveries: log.deliveries(),
-                redundant: log.redundant,
-                repaired: log.repaired,
-                rmr: redundancy(log),
-            },
+            strict: StrictSetFigures::new(strict, set_full.acknowledged),
+            spread: SpreadFigures::new(log, &share_latencies),
         }
     }
+}
+
+impl StrictSetFigures {
+    fn new(strict: &Strict, acknowledged_count: u64) -> StrictSetFigures {
+        StrictSetFigures {
+            acknowledged_count,
+            lost: strict.lost.iter().map(|(value, nodes)| ValueAtNodes::new(value, nodes)).collect(),
+            forgiven: strict.forgiven.iter().map(|(value, nodes)| ValueAtNodes::new(value, nodes)).collect(),
+            silent: strict.silent.clone(),
+            invented: strict
+                .invented
+                .iter()
+                .map(|(value, node)| ValueAtNodes::new(value, &[*node]))
+                .collect(),
+        }
+    }
+}
+
+impl ValueAtNodes {
+    fn new(value: &Value, nodes: &[NodeId]) -> ValueAtNodes {
+        ValueAtNodes { value: value.clone(), nodes: nodes.to_vec() }
+    }
+}
+
+impl SpreadFigures {
+    fn new(log: &PropagationLog, share_latencies: &[ShareLatency]) -> SpreadFigures {
+        let mut shares = Vec::new();
+        for (percent, latency) in SHARES.into_iter().zip(share_latencies) {
+            let median_ns =
+                if let Metric::Span(median) = latency.median { Some(median.as_nanos()) } else { None };
+            shares.push(ShareFigures { percent, median_ns, max_ns: latency.max.map(Span::as_nanos) });
+        }
+
+        SpreadFigures {
+            to: shares,
+            reached_all_count: log.reached_all(),
+            hops: log.hops.clone(),
+            deliveries: log.deliveries(),
+            redundant: log.redundant,
+            repaired: log.repaired,
+            rmr: redundancy(log),
+        }
+    }
+}
+
+fn sorted<'a>(values: impl Iterator<Item = &'a Value>) -> Vec<Value> {
+    let mut values: Vec<Value> = values.cloned().collect();
+    values.sort_unstable();
+    values
 }

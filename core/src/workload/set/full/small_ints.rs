@@ -33,6 +33,7 @@ impl SmallIntIndex {
         fn find_by_hash(elements: &Elements<'_>, value: &Value) -> Option<usize> {
             elements.get_index_of(value)
         }
+
         match value.as_index().and_then(|integer| self.0.get(integer)) {
             Some(entry) => entry.checked_sub(1).map(|index| index as usize),
             None => find_by_hash(elements, value),

@@ -51,41 +51,13 @@ impl SetHistory<'_> {
         let duplicated = self.duplicated.keys().cloned().collect();
         let invented = self.invented.keys().cloned().collect();
         let mut strict = Strict { duplicated, invented, ..Strict::default() };
-
-        // For each element, the nodes whose final read lacks it.
-        let mut lacking: Vec<Vec<NodeId>> = vec![Vec::new(); self.elements.len()];
-        // Only acknowledged values must be in the final reads.
-        let is_optional: Vec<bool> =
-            self.elements.values().map(|element| element.acknowledgements.is_empty()).collect();
-        let required_count = is_optional.iter().filter(|is_optional| !**is_optional).count();
-        let final_reads = last_final_reads(self.reads);
-
-        for node in run_context.survivors().iter() {
-            let Some(Some(final_read)) = final_reads.get(node.index()) else {
-                strict.silent.push(node);
-                continue;
-            };
-
-            let mut is_satisfied = is_optional.clone();
-            let mut missing_count = required_count;
-            for value in final_read.values.iter() {
-                let Some(index) = self.small_ints.find(&self.elements, value) else { continue };
-                let is_new = !std::mem::replace(&mut is_satisfied[index], true);
-                missing_count -= usize::from(is_new);
-            }
-
-            if missing_count == 0 {
-                continue;
-            }
-
-            let missing = lacking.iter_mut().zip(&is_satisfied).filter(|(_, is_satisfied)| !**is_satisfied);
-            for (nodes, _) in missing {
-                nodes.push(node);
-            }
-        }
+        let lacking = self.check_final_reads(run_context, &mut strict.silent);
 
         let wipes = run_context.disk_losses();
-        for (element, lacking) in self.elements.values().zip(lacking).filter(|(_, nodes)| !nodes.is_empty()) {
+        for (element, lacking) in self.elements.values().zip(lacking) {
+            if lacking.is_empty() {
+                continue;
+            }
             let is_forgiven =
                 is_lost_before_replication(ack_times(element), &wipes, first_two(element.value))
                     || ack_times(element).all(|(node, time)| run_context.is_in_grace(&wipes, node, time));
@@ -93,6 +65,43 @@ impl SetHistory<'_> {
             losses.push((element.value.clone(), lacking));
         }
         strict
+    }
+
+    /// Returns for each acknowledged element the survivors whose final read lacks it, indexed like
+    /// `elements`. Adds the survivors without a final read to `silent`.
+    fn check_final_reads(&self, run_context: &RunContext<'_>, silent: &mut Vec<NodeId>) -> Vec<Vec<NodeId>> {
+        let is_required: Vec<bool> = self.elements.values().map(Element::is_acknowledged).collect();
+        let required_count = is_required.iter().filter(|is_required| **is_required).count();
+        let final_reads = last_final_reads(self.reads);
+
+        let mut lacking: Vec<Vec<NodeId>> = vec![Vec::new(); self.elements.len()];
+        for node in run_context.survivors().iter() {
+            let Some(Some(final_read)) = final_reads.get(node.index()) else {
+                silent.push(node);
+                continue;
+            };
+
+            let mut is_missing = is_required.clone();
+            let mut missing_count = required_count;
+            for value in final_read.values.iter() {
+                if let Some(index) = self.small_ints.find(&self.elements, value)
+                    && is_missing[index]
+                {
+                    is_missing[index] = false;
+                    missing_count -= 1;
+                }
+            }
+            if missing_count == 0 {
+                continue;
+            }
+
+            for (nodes, is_missing) in lacking.iter_mut().zip(is_missing) {
+                if is_missing {
+                    nodes.push(node);
+                }
+            }
+        }
+        lacking
     }
 
     /// Returns the acknowledged values that survived a crash only on a disk.
@@ -108,12 +117,17 @@ impl SetHistory<'_> {
         let crashes = DowntimeIndex::new(crashes);
         let missing: IndexSet<_> =
             strict.lost.iter().chain(&strict.forgiven).map(|(value, _)| value).collect();
-        let is_only_on_disk = |element: &&Element<'_>| {
-            !element.acknowledgements.is_empty()
+
+        let mut kept = Vec::new();
+        for element in self.elements.values() {
+            if element.is_acknowledged()
                 && is_lost_before_replication(ack_times(element), &crashes, first_two(element.value))
                 && !missing.contains(element.value)
-        };
-        self.elements.values().filter(is_only_on_disk).map(|element| element.value.clone()).collect()
+            {
+                kept.push(element.value.clone());
+            }
+        }
+        kept
     }
 
     crate::former_name!(kept => survived_only_on_disk(self: &Self, strict: &Strict, crashes: &[(NodeId, Time)], first_two: impl Fn(&Value) -> Option<FirstTwo>) -> Vec<Value>);

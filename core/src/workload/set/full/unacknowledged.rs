@@ -2,18 +2,21 @@
 //! accepted such a value. But if a read shows the value, it must not vanish, and all nodes must get it. If
 //! the node rejected the request with a definite error, no read may ever show the value.
 
-use super::Read;
 use super::strict::{is_lost_before_replication, last_final_reads};
+use super::{FirstTwo, Read};
 use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
+use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::Rejection;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::set::SetWorkload;
 use crate::workload::set::problems::first_final_read;
-use crate::workload::{Citation, EntryOf, HistoryIndex, Outcome, Problem, Reason, RunContext, node_slot};
+use crate::workload::{
+    Citation, DowntimeIndex, EntryOf, HistoryIndex, Outcome, Problem, Reason, RunContext, node_slot,
+};
 
 /// A value that was never acknowledged, and what reads show about it.
 #[derive(Debug, Default)]
@@ -42,7 +45,8 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
             Outcome::Ok(_) => {}
             Outcome::Fail(Reason::Rejected(error)) => {
                 let state = values.entry(value).or_default();
-                (state.rejection, state.add) = (Some((operation.node, error)), Some(operation.invoked));
+                state.rejection = Some((operation.node, error));
+                state.add = Some(operation.invoked);
             }
             Outcome::Fail(_) | Outcome::Info(_) | Outcome::Open => {
                 values.entry(value).or_default();
@@ -58,11 +62,14 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
     // A rejection proves nothing if another add of the same value may have succeeded.
     for (value, invoked) in indeterminate.into_iter().rev() {
         let state = &mut values[value];
-        (state.rejection, state.add) = (None, Some(invoked));
+        state.rejection = None;
+        state.add = Some(invoked);
     }
 
     for operation in history {
-        if let (Outcome::Ok(_), Some(value)) = (&operation.outcome, W::added_value(&operation.request)) {
+        if matches!(operation.outcome, Outcome::Ok(_))
+            && let Some(value) = W::added_value(&operation.request)
+        {
             values.swap_remove(value);
         }
     }
@@ -83,57 +90,80 @@ pub(crate) fn problems<'a>(
     }
 
     let final_reads = last_final_reads(reads);
+    record_lacking_nodes(&final_reads, run_context, &mut values);
+    values.retain(|_, state| state.rejection.is_some() || !state.lacking.is_empty());
+    record_first_reads(reads, &mut values);
+
+    let wipes = run_context.disk_losses();
+    for (&value, state) in &values {
+        let Some(first_read) = state.first_reads.values().min_by_key(|read| read.completed) else { continue };
+        let (kind, text) = match state.rejection {
+            Some((node, error)) => {
+                (ProblemKind::RejectedButAdded, describe_rejected(value, first_read, node, error))
+            }
+            None if state.is_loss_forgiven(log.first_two(value), &wipes, run_context) => continue,
+            None => (ProblemKind::Vanished, describe_vanished(value, first_read, &state.lacking)),
+        };
+
+        let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
+        problems.push(run_context.cite(problem, || state.cite(value, first_read, &final_reads)));
+    }
+    problems
+}
+
+impl Unacknowledged<'_> {
+    /// Returns each node that showed the value, with the invocation of its read. The node may have answered
+    /// long before the response arrived.
+    fn holders(&self) -> impl Iterator<Item = (NodeId, Time)> {
+        self.first_reads.values().map(|read| (read.node, read.invoked.at))
+    }
+
+    /// Returns whether all nodes that showed the value lost their disks before they could pass it on.
+    fn is_loss_forgiven(
+        &self,
+        first_two: Option<FirstTwo>,
+        wipes: &DowntimeIndex,
+        run_context: &RunContext<'_>,
+    ) -> bool {
+        is_lost_before_replication(self.holders(), wipes, first_two)
+            || self.holders().all(|(node, time)| run_context.is_in_grace(wipes, node, time))
+    }
+
+    /// Cites the add and the first read that shows the value. For a value that vanished, also cites a final
+    /// read that lacks it.
+    fn cite(&self, value: &Value, first_read: &Read<'_>, final_reads: &[Option<&Read<'_>>]) -> Citation {
+        let value = value.to_short_text();
+        let citation = if self.rejection.is_some() {
+            Citation::of(first_read.invoked)
+        } else {
+            Citation::of(first_final_read(&self.lacking, final_reads).invoked)
+                .noting(format!("lacks {value}"))
+                .with_nodes(self.lacking.iter().copied())
+                .with(first_read.invoked)
+        };
+        citation.noting(format!("has {value}")).with_all(self.add)
+    }
+}
+
+/// Records for each value the survivors whose final reads lack it.
+fn record_lacking_nodes(
+    final_reads: &[Option<&Read<'_>>],
+    run_context: &RunContext<'_>,
+    values: &mut UnacknowledgedValues<'_>,
+) {
     for node in run_context.survivors().iter() {
         let Some(Some(final_read)) = final_reads.get(node.index()) else { continue };
+
         // Mark every value as lacking at this node, then unmark the values that the read shows.
         for state in values.values_mut() {
             state.lacking.push(node);
         }
-
         for value in final_read.values.iter() {
             if let Some(state) = values.get_mut(value) {
                 state.lacking.pop_if(|last| *last == node);
             }
         }
     }
-
-    values.retain(|_, state| state.rejection.is_some() || !state.lacking.is_empty());
-    record_first_reads(reads, &mut values);
-    let wipes = run_context.disk_losses();
-    for (&value, state) in &values {
-        let Some(first_read) = state.first_reads.values().min_by_key(|read| read.completed) else { continue };
-        // A node counts as a holder from the invocation of its read, because it may have answered long before
-        // the response arrived.
-        let holders = || state.first_reads.values().map(|read| (read.node, read.invoked.at));
-        let is_forgiven = || {
-            is_lost_before_replication(holders(), &wipes, log.first_two(value))
-                || holders().all(|(node, time)| run_context.is_in_grace(&wipes, node, time))
-        };
-
-        let (kind, text) = match state.rejection {
-            Some((node, error)) => {
-                (ProblemKind::RejectedButAdded, describe_rejected(value, first_read, node, error))
-            }
-            None if is_forgiven() => continue,
-            None => (ProblemKind::Vanished, describe_vanished(value, first_read, &state.lacking)),
-        };
-
-        let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
-        problems.push(run_context.cite(problem, || {
-            let value = value.to_short_text();
-            let citation = if state.rejection.is_some() {
-                Citation::of(first_read.invoked)
-            } else {
-                let lacking = Citation::of(first_final_read(&state.lacking, &final_reads).invoked);
-                let lacking =
-                    lacking.noting(format!("lacks {value}")).with_nodes(state.lacking.iter().copied());
-                lacking.with(first_read.invoked)
-            };
-
-            citation.noting(format!("has {value}")).with_all(state.add)
-        }));
-    }
-    problems
 }
 
 /// Records for each value and each node the first-completed read of the node that shows the value.
@@ -152,8 +182,12 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
             }
 
             // The last block is a copy. Comparing its start is cheaper than looking up each value again.
-            let earlier = previous.get(index).filter(|(_, completed)| *completed <= read.completed);
-            let new_values = earlier.and_then(|(scanned, _)| block.strip_prefix(*scanned)).unwrap_or(block);
+            let new_values = match previous.get(index) {
+                Some((scanned, completed)) if *completed <= read.completed => {
+                    block.strip_prefix(*scanned).unwrap_or(block)
+                }
+                Some(_) | None => block,
+            };
             previous.truncate(index);
             previous.push((block, read.completed));
 

@@ -70,7 +70,10 @@ impl VisibilityMatrix {
         let PresentRanks { first, last } = &mut self.present[element];
         *first = (*first).min(self.by_completion.ranks[read]);
         *last = (*last).max(self.by_invocation.ranks[read] + 1);
-        std::mem::replace(&mut self.last_read[element], read as u32) == read as u32
+
+        let is_duplicate = self.last_read[element] == read as u32;
+        self.last_read[element] = read as u32;
+        is_duplicate
     }
 
     /// Records which elements the read lacks. Call it after `record_present` for all values of the read.

@@ -23,9 +23,14 @@ pub(in super::super) fn scan_incrementally(
     let mut growing_reads = GrowingReads::default();
     for node_reads in by_node.chunk_by(|a, b| reads[*a].node == reads[*b].node) {
         growing_reads.clear();
-        let try_extend =
-            |read_id: &&usize| growing_reads.try_extend(**read_id, &reads[**read_id], matrix, &look_up);
-        let scanned_count = node_reads.iter().take_while(try_extend).count();
+        let mut scanned_count = 0;
+        for &read_id in node_reads {
+            if !growing_reads.try_extend(read_id, &reads[read_id], matrix, &look_up) {
+                break;
+            }
+            scanned_count += 1;
+        }
+
         if matrix.scope == IndexScope::Everything {
             growing_reads.record_present(matrix);
         }
@@ -67,7 +72,7 @@ impl<'a> GrowingReads<'a> {
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> bool {
         let old_len = self.first_reads.len();
-        if self.record_new_values(read, matrix, look_up).is_none() {
+        if !self.record_new_values(read, matrix, look_up) {
             self.first_reads.truncate(old_len);
             return false;
         }
@@ -80,16 +85,17 @@ impl<'a> GrowingReads<'a> {
     }
 
     /// Records the values that the read shows beyond the previous one.
-    /// Returns `None` if the read does not extend the previous one.
+    /// Returns `false` if the read does not extend the previous one.
     fn record_new_values(
         &mut self,
         read: &Read<'a>,
         matrix: &VisibilityMatrix,
         look_up: impl Fn(&Value) -> Option<usize>,
-    ) -> Option<()> {
+    ) -> bool {
         let completed = read.completed.index;
         let position = self.reads.len() as u32;
-        let is_in_order = completed >= std::mem::replace(&mut self.completed, completed);
+        let is_in_order = completed >= self.completed;
+        self.completed = completed;
         self.present.resize(matrix.add_invoked.len(), false);
 
         let mut block_count = 0;
@@ -102,11 +108,14 @@ impl<'a> GrowingReads<'a> {
                 continue;
             }
 
-            for value in block.strip_prefix(previous)? {
-                let element = look_up(value).filter(|element| matrix.add_invoked[*element] < completed)?;
-                if std::mem::replace(&mut self.present[element], true) {
-                    return None;
+            let Some(new_values) = block.strip_prefix(previous) else { return false };
+            for value in new_values {
+                let Some(element) = look_up(value) else { return false };
+                let is_invented = matrix.add_invoked[element] >= completed;
+                if is_invented || self.present[element] {
+                    return false;
                 }
+                self.present[element] = true;
                 self.first_reads.push((element as u32, position));
             }
 
@@ -116,7 +125,7 @@ impl<'a> GrowingReads<'a> {
             }
         }
 
-        (is_in_order && block_count >= self.blocks.len()).then_some(())
+        is_in_order && block_count >= self.blocks.len()
     }
 
     /// Updates `matrix.last_absent` for the elements that the last read lacks.
@@ -143,7 +152,8 @@ impl<'a> GrowingReads<'a> {
         present.clear();
         first_reads.clear();
         missing.clear();
-        (*completed, *add_count) = (0, 0);
+        *completed = 0;
+        *add_count = 0;
     }
 
     /// Writes to `matrix` the first-completed and the latest-invoked read that show each element. Once an
