@@ -188,9 +188,9 @@ pub trait Workload: Interface {
     /// Returns whether a response has the right type for a request; only then does it count as an answer.
     /// By default `read` needs `read_ok` and so on, as in Maelstrom's protocols.
     fn answers(request: &Self::Request, response: &Self::Response) -> bool {
-        type_of(request)
-            .zip(type_of(response))
-            .is_some_and(|(request, response)| response.strip_suffix("_ok") == Some(request))
+        let Some(request_type) = type_of(request) else { return false };
+        let Some(response_type) = type_of(response) else { return false };
+        response_type.strip_suffix("_ok") == Some(request_type)
     }
 
     /// Returns the name of the request in a history (Jepsen's `:f`). By default its type.

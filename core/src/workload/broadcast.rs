@@ -36,8 +36,9 @@ impl Workload for Broadcast {
         let mut next_value = 0;
         load.draw(members, clients, key, |stream| match stream.below(2) {
             0 => {
+                let message = Value::from(next_value);
                 next_value += 1;
-                (Request::Broadcast { message: Value::from(next_value - 1) }, ReadOrWrite::Changes)
+                (Request::Broadcast { message }, ReadOrWrite::Changes)
             }
             _ => (Request::Read, ReadOrWrite::Reads),
         })

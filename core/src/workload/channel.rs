@@ -86,8 +86,9 @@ impl Workload for Channel {
         config.load.draw(members, clients, key, |rng| {
             id += 1;
             // Short messages share a packet, and long ones need several.
-            let size = (1 + rng.below(u64::from(config.max_size))) >> (2 * rng.below(4));
-            let message = Message::new(id, Message::MIN_SIZE.max(size as u32));
+            let uniform_size = 1 + rng.below(u64::from(config.max_size));
+            let divisor = 4_u64.pow(rng.below(4) as u32);
+            let message = Message::new(id, Message::MIN_SIZE.max((uniform_size / divisor) as u32));
             (Request::Send { message }, ReadOrWrite::Changes)
         })
     }
@@ -117,7 +118,7 @@ impl Workload for Channel {
     ) -> Judged<()> {
         let flows = list_flows(config, history, events, context);
         let received: usize = flows.iter().map(|flow| flow.received_count()).sum();
-        let acknowledged = history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_))).count();
+        let acknowledged = history.iter().filter(|entry| is_accepted(entry)).count();
 
         let mut problems: Vec<_> = flows.iter().filter_map(|flow| flow.violation.clone()).collect();
         if problems.is_empty() {
@@ -125,12 +126,12 @@ impl Workload for Channel {
         }
 
         let mut judged = Judged::new(problems);
-        if context.grace.is_some() {
+        let is_external = context.grace.is_some();
+        if is_external {
             let reason = "programs emit no events, so nothing shows what they have received";
             judged.problems = vec![Problem::new(ProblemKind::Undecided, reason)];
         }
-
-        if context.grace.is_some() || (received == 0 && judged.problems.is_empty()) {
+        if is_external || (received == 0 && judged.problems.is_empty()) {
             judged.strict = Verdict::Unknown;
             judged.maelstrom = Verdict::Unknown;
         }
@@ -145,19 +146,22 @@ impl Workload for Channel {
 /// Returns what a pass leaves out, in words that continue "not checked:".
 fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<'_>) -> Option<String> {
     let disconnection = events.iter().find(|(.., event)| *event == Event::Disconnected);
-    if let Some((_, node, _)) = disconnection.filter(|_| context.faults().is_empty()) {
+    if let Some((_, node, _)) = disconnection
+        && context.faults().is_empty()
+    {
         return Some(format!("the messages of a connection that {node} gave up without a fault"));
     }
     if list_connections(events, context).iter().all(|connection| connection.end.is_some()) {
         return Some("what followed the end of the connection, since no node reported a new one".to_owned());
     }
 
-    let has_only_refused = |node: &NodeId| {
-        let mut requests = history.iter().filter(|entry| entry.node == *node).peekable();
-        requests.peek().is_some() && requests.all(|entry| !matches!(entry.outcome, Outcome::Ok(_)))
-    };
-    let node = context.members.iter().find(has_only_refused)?;
-    Some(format!("messages from {node}, which accepted none"))
+    for node in context.members.iter() {
+        let mut requests = history.iter().filter(|entry| entry.node == node).peekable();
+        if requests.peek().is_some() && !requests.any(is_accepted) {
+            return Some(format!("messages from {node}, which accepted none"));
+        }
+    }
+    None
 }
 
 /// Keeps sending while an old message is stuck, since a quiet end would let a timer fire that traffic resets.
@@ -193,4 +197,8 @@ fn extend_load(
 fn message_of(entry: &Sending) -> Message {
     let Request::Send { message } = entry.request;
     message
+}
+
+fn is_accepted(entry: &Sending) -> bool {
+    matches!(entry.outcome, Outcome::Ok(_))
 }

@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::evidence::Proof;
 use super::{FaultLog, FaultPeriod, HistoryIndex, Problem};
@@ -133,14 +133,20 @@ struct Citations {
 impl CitationLog {
     /// Records the citation of a problem. `cite` is not called if enough problems of this kind have one.
     pub(crate) fn record(&self, problem: &Problem, cite: impl FnOnce() -> Citation) {
-        let lock = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if lock().count_by_kind.get(&problem.kind).is_some_and(|count| *count >= MAX_CITATIONS_PER_KIND) {
+        let count = self.lock().count_by_kind.get(&problem.kind).copied().unwrap_or(0);
+        if count >= MAX_CITATIONS_PER_KIND {
             return;
         }
+
+        // `cite` is code of the judge, so it runs without the lock.
         let citation = cite();
-        let mut citations = lock();
+        let mut citations = self.lock();
         *citations.count_by_kind.entry(problem.kind.clone()).or_default() += 1;
         citations.by_problem.entry(problem.clone()).or_insert(citation);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Citations> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn into_citations(self) -> IndexMap<Problem, Citation> {

@@ -51,7 +51,9 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
         // anything.
         let mut is_first = true;
         load.draw(members, clients, key, |rng| {
-            if std::mem::take(&mut is_first) || rng.below(requests_per_read) == 0 {
+            let is_read = is_first || rng.below(requests_per_read) == 0;
+            is_first = false;
+            if is_read {
                 (Request::Read, ReadOrWrite::Reads)
             } else {
                 (Request::Update { update: U::draw(rng) }, ReadOrWrite::Changes)
@@ -74,17 +76,22 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<Self>], (): &(), context: &RunContext<'_>) -> Judged<()> {
-        let mut findings = Findings::new(history);
+        let mut findings = ReplicaFindings::new(history);
         findings.silent_nodes.retain(|node| !context.fault_log.excuses_silence(*node));
-        let mut problems: Vec<_> = findings.divergence(context).into_iter().collect();
+
+        let mut problems = Vec::new();
+        if let Some(divergence) = findings.divergence(context) {
+            problems.push(divergence);
+        }
         problems.extend(findings.silent_nodes.iter().map(|node| context.silence(*node, "read")));
 
-        let mut judged = match findings.why_nothing_is_proved().filter(|_| problems.is_empty()) {
-            Some(reason) => {
-                let judged = Judged::new(vec![Problem::new(ProblemKind::Undecided, reason)]);
-                Judged { strict: Verdict::Unknown, maelstrom: Verdict::Unknown, ..judged }
-            }
-            None => Judged::new(problems).with_omission(findings.omission()),
+        let mut judged = if problems.is_empty()
+            && let Some(reason) = findings.why_nothing_is_proved()
+        {
+            let judged = Judged::new(vec![Problem::new(ProblemKind::Undecided, reason)]);
+            Judged { strict: Verdict::Unknown, maelstrom: Verdict::Unknown, ..judged }
+        } else {
+            Judged::new(problems).with_omission(findings.omission())
         };
 
         judged.rows.push(("checked", "that the final states are equal, not that they are right".to_owned()));
@@ -95,7 +102,7 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
 }
 
 /// What a history shows.
-struct Findings<'a, S> {
+struct ReplicaFindings<'a, S> {
     /// The acknowledged updates with their nodes.
     acknowledged: Vec<(NodeId, HistoryIndex)>,
     /// For each node, the number of its updates that were not acknowledged.
@@ -110,9 +117,9 @@ struct Findings<'a, S> {
     has_changed: bool,
 }
 
-impl<'a, S: Data + Eq> Findings<'a, S> {
+impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
     fn new<U>(history: &'a [Entry<Request<U>, Response<S>>]) -> Self {
-        let mut findings = Findings {
+        let mut findings = ReplicaFindings {
             acknowledged: Vec::new(),
             unacknowledged_counts: IndexMap::default(),
             final_states: IndexMap::default(),
@@ -158,33 +165,34 @@ impl<'a, S: Data + Eq> Findings<'a, S> {
             return None;
         }
 
-        let to_json = |(state, reads)| (serde_json::to_value(state).unwrap_or_default(), reads);
-        let mut groups: Vec<(serde_json::Value, &Vec<_>)> = self.final_states.iter().map(to_json).collect();
+        let mut groups = Vec::new();
+        for (state, reads) in &self.final_states {
+            groups.push((serde_json::to_value(state).unwrap_or_default(), reads));
+        }
 
         // Of equally common states, the shorter one more likely lacks an update.
         groups.sort_by_cached_key(|(state, reads)| (reads.len(), state.to_string().len()));
         let (odd_state, odd_reads) = groups.first()?;
         let (usual_state, usual_reads) = groups.last()?;
         let Difference { odd, usual } = Difference::between(odd_state, usual_state);
-        let describe = |reads: &[(NodeId, HistoryIndex)], state: &str| {
-            let nodes: Vec<NodeId> = reads.iter().map(|(node, _)| *node).collect();
-            format!("{} {} {state}", abbreviate_nodes(&nodes), if nodes.len() == 1 { "has" } else { "have" })
-        };
 
         let mut text = format!(
             "the replicas do not converge: in the end {}, but {}",
-            describe(odd_reads, &odd),
-            describe(usual_reads, &usual)
+            describe_holders(odd_reads, &odd),
+            describe_holders(usual_reads, &usual)
         );
-
         if groups.len() > 2 {
             text += &format!("; there are {} different states", groups.len());
         }
 
-        let is_small = self.acknowledged.len() <= MAX_CITED_UPDATES;
-        let updates = self.acknowledged.iter().filter(|_| is_small).map(|(_, update)| *update);
+        let (_, odd_read) = odd_reads[0];
+        let (_, usual_read) = usual_reads[0];
         Some(context.cite(Problem::new(ProblemKind::Disagree, text), || {
-            Citation::of(odd_reads[0].1).noting(odd).with(usual_reads[0].1).noting(usual).with_all(updates)
+            let citation = Citation::of(odd_read).noting(odd).with(usual_read).noting(usual);
+            if self.acknowledged.len() > MAX_CITED_UPDATES {
+                return citation;
+            }
+            citation.with_all(self.acknowledged.iter().map(|(_, update)| *update))
         }))
     }
 
@@ -196,21 +204,37 @@ impl<'a, S: Data + Eq> Findings<'a, S> {
         if self.final_states.values().map(Vec::len).sum::<usize>() < 2 {
             return Some("fewer than two replicas were read in the end, so there is nothing to compare");
         }
+
         let knows_initial_state = self.first_read.is_some_and(|(read, _)| read < first_update);
-        (knows_initial_state && !self.has_changed)
-            .then_some("every read returned the same state, before and after the updates")
+        if knows_initial_state && !self.has_changed {
+            return Some("every read returned the same state, before and after the updates");
+        }
+        None
     }
 
     /// Returns what a pass leaves out, in words that continue "not checked:".
     fn omission(&self) -> Option<String> {
         let updated: IndexSet<NodeId> = self.acknowledged.iter().map(|(node, _)| *node).collect();
-        let is_ignoring =
-            |(node, count): &(&NodeId, &usize)| **count >= MIN_IGNORED_UPDATES && !updated.contains(*node);
-        if let Some((node, count)) = self.unacknowledged_counts.iter().find(is_ignoring) {
-            let updates = format_count(*count as u64, "update");
-            return Some(format!("updates at {node}, which acknowledged none of its {updates}"));
+        for (node, count) in &self.unacknowledged_counts {
+            if *count >= MIN_IGNORED_UPDATES && !updated.contains(node) {
+                let updates = format_count(*count as u64, "update");
+                return Some(format!("updates at {node}, which acknowledged none of its {updates}"));
+            }
         }
-        let only = updated.first().filter(|_| updated.len() == 1)?;
-        Some(format!("conflicts between replicas, because only {only} acknowledged updates"))
+
+        if updated.len() == 1 {
+            return Some(format!(
+                "conflicts between replicas, because only {} acknowledged updates",
+                updated[0]
+            ));
+        }
+        None
     }
+}
+
+/// Says that the nodes of these reads have a state, such as "n0 has [1]".
+fn describe_holders(reads: &[(NodeId, HistoryIndex)], state: &str) -> String {
+    let nodes: Vec<NodeId> = reads.iter().map(|(node, _)| *node).collect();
+    let verb = if nodes.len() == 1 { "has" } else { "have" };
+    format!("{} {verb} {state}", abbreviate_nodes(&nodes))
 }

@@ -94,12 +94,15 @@ impl Workload for Echo {
         let mut problems = Vec::new();
         for Entry { node, request, invoked, completed, outcome, .. } in history {
             let Request::Echo { echo: sent } = request;
-            let mismatch = |received| Mismatch { expected: sent.clone(), received, node: *node };
             match outcome {
                 Outcome::Ok(Response::EchoOk { echo: received }) => {
                     acknowledged += 1;
                     if sent != received {
-                        wrong.push(mismatch(Some(received.clone())));
+                        wrong.push(Mismatch {
+                            expected: sent.clone(),
+                            received: Some(received.clone()),
+                            node: *node,
+                        });
                         let end = format_time(completed.at);
                         let text =
                             format!("{node} was asked to echo {sent}, and answered {received} at {end}");
@@ -107,19 +110,23 @@ impl Workload for Echo {
                         problems.push(run_context.cite(problem, || Citation::of(*invoked)));
                     }
                 }
-                Outcome::Fail(_) => rejected.push(mismatch(None)),
+                Outcome::Fail(_) => {
+                    rejected.push(Mismatch { expected: sent.clone(), received: None, node: *node })
+                }
                 Outcome::Open | Outcome::Info(_) => {}
             }
         }
 
         let maelstrom = if wrong.is_empty() && rejected.is_empty() { Verdict::Pass } else { Verdict::Fail };
         let mut summary = format!("{attempts} sent, {acknowledged} answered, {} wrong", wrong.len());
+        let mut maelstrom_reason = None;
         if !rejected.is_empty() {
             summary += &format!(", {} rejected (which Maelstrom counts as wrong)", rejected.len());
+            if wrong.is_empty() {
+                maelstrom_reason = Some("it counts a rejected request as a wrong echo".to_owned());
+            }
         }
 
-        let maelstrom_reason = (maelstrom == Verdict::Fail && wrong.is_empty())
-            .then(|| "it counts a rejected request as a wrong echo".to_owned());
         Judged {
             strict: strict_verdict(wrong.len(), acknowledged),
             maelstrom,

@@ -9,6 +9,7 @@ impl<E: Clone> EventCollector<E> for Vec<(Time, NodeId, E)> {
     fn see(&mut self, time: Time, node: NodeId, event: &E) {
         self.push((time, node, event.clone()));
     }
+
     fn snapshot(&self) -> Option<Self> {
         Some(self.clone())
     }
@@ -17,6 +18,7 @@ impl<E: Clone> EventCollector<E> for Vec<(Time, NodeId, E)> {
 /// Ignores all events.
 impl<E> EventCollector<E> for () {
     fn see(&mut self, _: Time, _: NodeId, _: &E) {}
+
     fn snapshot(&self) -> Option<()> {
         Some(())
     }

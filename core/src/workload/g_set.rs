@@ -35,8 +35,9 @@ impl Workload for GSet {
         let mut next_element = 0;
         load.draw(members, clients, key, |stream| match stream.below(2) {
             0 => {
+                let element = Value::from(next_element);
                 next_element += 1;
-                (Request::Add { element: Value::from(next_element - 1) }, ReadOrWrite::Changes)
+                (Request::Add { element }, ReadOrWrite::Changes)
             }
             _ => (Request::Read, ReadOrWrite::Reads),
         })

@@ -95,7 +95,9 @@ impl Load {
             let error = format!("{rate} is not a valid rate; write operations per second, from 0 to 1000000");
             return Some(("rate", error));
         }
-        Some(("size", self.size?.validation_error()?))
+
+        let error = self.size?.validation_error()?;
+        Some(("size", error))
     }
 
     crate::former_name!(problem => validation_error(self: &Self) -> Option<(&'static str, String)>);
@@ -110,17 +112,18 @@ impl Load {
         key: Key,
         mut draw_request: impl FnMut(&mut Stream) -> (Q, ReadOrWrite),
     ) -> Vec<Operation<Q>> {
+        if self.rate == 0.0 {
+            return Vec::new();
+        }
+
         let mut stream = key.stream();
         let mut client_stream = key.with(CLIENT_STREAM).stream();
         let max_interval_ns = ((2e9 / self.rate) as u64).max(1);
         let end = Time::ZERO + self.time_limit;
+
         let mut operations = Vec::new();
         let mut time = Time::ZERO;
         let mut turn = 0;
-        if self.rate == 0.0 {
-            return operations;
-        }
-
         loop {
             time = time + Span::from_nanos(stream.below(max_interval_ns));
             if time >= end {

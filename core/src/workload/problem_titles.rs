@@ -9,12 +9,19 @@ use super::txn::kind::Kind;
 /// An unknown kind is its own name.
 pub fn problem_title(kind: &str) -> &str {
     let (id, detail) = kind.split_once(": ").unwrap_or((kind, ""));
-    let built_in = ProblemKind::from_id(id).filter(|built_in| {
-        detail.is_empty() || matches!(built_in, ProblemKind::Panic | ProblemKind::Invariant)
-    });
-    let of_anomaly = || Kind::title_of(kind).or_else(|| LogAnomaly::title_of(kind));
-    let of_program = || PROGRAM_TITLES.iter().find(|(id, _)| *id == kind).map(|(_, title)| *title);
-    built_in.map(title).or_else(of_anomaly).or_else(of_program).unwrap_or(kind)
+    if let Some(built_in) = ProblemKind::from_id(id)
+        && (detail.is_empty() || matches!(built_in, ProblemKind::Panic | ProblemKind::Invariant))
+    {
+        return title(built_in);
+    }
+    if let Some(title) = Kind::title_of(kind).or_else(|| LogAnomaly::title_of(kind)) {
+        return title;
+    }
+
+    match PROGRAM_TITLES.iter().find(|(id, _)| *id == kind) {
+        Some((_, title)) => title,
+        None => kind,
+    }
 }
 
 /// Returns the identifiers of all kinds of problems that the built-in judges and the simulator report.

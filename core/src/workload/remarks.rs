@@ -25,14 +25,18 @@ impl<F> Judged<F> {
     /// Records what the judge did not check in this run, if anything. The text continues "not checked:".
     #[must_use]
     pub(crate) fn with_omission(mut self, omission: Option<String>) -> Judged<F> {
-        self.rows.extend(omission.map(|text| (Remark::NotChecked.id(), text)));
+        if let Some(text) = omission {
+            self.rows.push((Remark::NotChecked.id(), text));
+        }
         self
     }
 
     /// Records why Maelstrom's verdict is unknown, or is fail although the strict verdict is not.
     #[must_use]
     pub(crate) fn with_maelstrom_reason(mut self, reason: Option<String>) -> Judged<F> {
-        self.rows.extend(reason.map(|text| (Remark::MaelstromReason.id(), text)));
+        if let Some(text) = reason {
+            self.rows.push((Remark::MaelstromReason.id(), text));
+        }
         self
     }
 }

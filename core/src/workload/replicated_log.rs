@@ -74,15 +74,14 @@ impl Workload for ReplicatedLog {
 
     fn judge(history: &[Proposal], events: &Self::Witness, context: &RunContext<'_>) -> Judged<()> {
         let mut log = Log::new(history, context);
-        let commits = list_commits(history, events);
+        let has_events = context.grace.is_none();
 
         // Later violations are usually consequences of the first one.
-        let mut problems: Vec<_> =
-            commits.into_iter().find_map(|commit| log.add(commit).err()).into_iter().collect();
-        let has_events = context.grace.is_none();
-        if problems.is_empty() && has_events {
-            problems = log.list_missing_commits(history, events);
-        }
+        let problems = match log.add_all(list_commits(history, events)) {
+            Err(problem) => vec![problem],
+            Ok(()) if has_events => log.list_missing_commits(history, events),
+            Ok(()) => Vec::new(),
+        };
 
         let acknowledged = history.iter().filter_map(to_commit).count();
         let mut judged = Judged::new(problems);
@@ -91,10 +90,12 @@ impl Workload for ReplicatedLog {
             judged.maelstrom = Verdict::Unknown;
         }
 
+        let omission =
+            if has_events { None } else { Some("the logs, because programs emit no events".to_owned()) };
         judged
             .with("acknowledged", Metric::Count(acknowledged as u64))
             .with("committed", Metric::Count(log.entries.len() as u64))
-            .with_omission((!has_events).then(|| "the logs, because programs emit no events".to_owned()))
+            .with_omission(omission)
     }
 }
 
@@ -109,7 +110,10 @@ struct Commit {
 
 impl Commit {
     fn describe_entry(self) -> String {
-        self.value.map_or_else(|| "an entry without a value".to_owned(), |value| format!("value {value}"))
+        match self.value {
+            Some(value) => format!("value {value}"),
+            None => "an entry without a value".to_owned(),
+        }
     }
 }
 
@@ -157,6 +161,15 @@ impl<'a> Log<'a> {
         Log { context, entries: BTreeMap::new(), proposals }
     }
 
+    /// Adds commits in order, up to the first one that breaks a rule.
+    fn add_all(&mut self, commits: Vec<Commit>) -> Result<(), Problem> {
+        for commit in commits {
+            self.add(commit)?;
+        }
+        Ok(())
+    }
+
+    /// Adds a commit. Fails if its index has another entry, or if its value has no valid proposal.
     fn add(&mut self, commit: Commit) -> Result<(), Problem> {
         let first = *self.entries.entry(commit.index).or_insert(commit);
         let proposal = self.find_proposal(commit).filter(|proposal| proposal.invoked.at <= commit.at);
@@ -186,43 +199,61 @@ impl<'a> Log<'a> {
     /// Returns a problem for each node that lacks a value, up to the first one that was committed after the
     /// run. Nothing is demanded before that, because a follower may notice a gap only at the next entry.
     fn list_missing_commits(&self, history: &[Proposal], events: &[(Time, NodeId, Event)]) -> Vec<Problem> {
-        let Some(last) = history.iter().filter(|entry| entry.phase == Phase::Final).find_map(to_commit)
-        else {
-            return Vec::new();
-        };
+        let mut final_proposals = history.iter().filter(|entry| entry.phase == Phase::Final);
+        let Some(last) = final_proposals.find_map(to_commit) else { return Vec::new() };
 
-        let mut reported = BTreeSet::new();
-        let mut snapshots = BTreeMap::new();
+        let progress = NodeProgress::from_events(events);
+        let mut problems = Vec::new();
+        for node in self.context.survivors().iter() {
+            let mut commits = self.entries.range(..=last.index).map(|(_, commit)| *commit);
+            let missing =
+                commits.find(|commit| commit.value.is_some() && !progress.has_entry(node, commit.index));
+            if let Some(missing) = missing {
+                problems.push(self.describe_missing(node, missing));
+            }
+        }
+        problems
+    }
+
+    fn describe_missing(&self, node: NodeId, missing: Commit) -> Problem {
+        let text = format!(
+            "after the faults, {node} has not committed index {}, which has had {} since {}",
+            missing.index,
+            missing.describe_entry(),
+            format_time(missing.at)
+        );
+
+        let proposal = self.find_proposal(missing).map(|entry| entry.invoked);
+        let problem = Problem::new(ProblemKind::MissingCommit, text);
+        self.context.cite(problem, || Citation::at(self.context.ended, node).with_all(proposal))
+    }
+}
+
+/// The entries that each node has reported.
+#[derive(Default)]
+struct NodeProgress {
+    committed: BTreeSet<(NodeId, u64)>,
+    /// For each node, the highest index of a snapshot that it has restored.
+    snapshots: BTreeMap<NodeId, u64>,
+}
+
+impl NodeProgress {
+    fn from_events(events: &[(Time, NodeId, Event)]) -> NodeProgress {
+        let mut progress = NodeProgress::default();
         for &(_, node, event) in events {
             if let Event::Committed { index, .. } = event {
-                reported.insert((node, index));
+                progress.committed.insert((node, index));
             } else if let Event::Restored { index } = event {
-                let highest = snapshots.entry(node).or_insert(index);
+                let highest = progress.snapshots.entry(node).or_insert(index);
                 *highest = index.max(*highest);
             }
         }
+        progress
+    }
 
-        let mut problems = Vec::new();
-        for node in self.context.survivors().iter() {
-            let is_missing = |commit: &Commit| {
-                commit.value.is_some()
-                    && !reported.contains(&(node, commit.index))
-                    && snapshots.get(&node).is_none_or(|snapshot| *snapshot < commit.index)
-            };
-
-            let mut commits = self.entries.range(..=last.index).map(|(_, commit)| *commit);
-            let Some(missing) = commits.find(is_missing) else { continue };
-            let text = format!(
-                "after the faults, {node} has not committed index {}, which has had {} since {}",
-                missing.index,
-                missing.describe_entry(),
-                format_time(missing.at)
-            );
-
-            let proposal = self.find_proposal(missing).map(|entry| entry.invoked);
-            let citation = || Citation::at(self.context.ended, node).with_all(proposal);
-            problems.push(self.context.cite(Problem::new(ProblemKind::MissingCommit, text), citation));
-        }
-        problems
+    /// Returns whether the node has committed this index, or restored a snapshot that includes it.
+    fn has_entry(&self, node: NodeId, index: u64) -> bool {
+        self.committed.contains(&(node, index))
+            || self.snapshots.get(&node).is_some_and(|snapshot| index <= *snapshot)
     }
 }

@@ -17,15 +17,13 @@ pub(crate) type DescribeRequest = fn(&str) -> Option<String>;
 pub(crate) fn find_wording(cited: &[CitedOperation]) -> Option<DescribeRequest> {
     let wordings: [DescribeRequest; 4] =
         [describe::<LinKv>, describe::<Kafka>, describe::<ListAppend>, describe::<RwRegister>];
-    let reproduces = |wording: &DescribeRequest, cited: &CitedOperation| {
-        cited
-            .request
-            .as_ref()
-            .and_then(|body| wording(&body.text()))
-            .is_some_and(|text| text == cited.request_text)
-    };
+    wordings.into_iter().find(|wording| cited.iter().any(|operation| reproduces(*wording, operation)))
+}
 
-    wordings.into_iter().find(|wording| cited.iter().any(|cited| reproduces(wording, cited)))
+/// Returns whether `wording` gives the text that the evidence has for a request.
+fn reproduces(wording: DescribeRequest, operation: &CitedOperation) -> bool {
+    let Some(body) = &operation.request else { return false };
+    wording(&body.text()).is_some_and(|text| text == operation.request_text)
 }
 
 fn describe<W: Workload>(body: &str) -> Option<String> {

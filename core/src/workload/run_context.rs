@@ -100,9 +100,13 @@ impl<'a> RunContext<'a> {
     /// user forgives a power loss then.
     #[doc(hidden)]
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged_at: Time) -> bool {
-        let wiped_at = wipes.next_outage(node, acknowledged_at);
-        self.grace.zip(wiped_at).is_some_and(|(grace, wiped_at)| wiped_at.since(acknowledged_at) <= grace)
-            || self.fault_log.forgives_loss(acknowledged_at)
+        if let Some(grace) = self.grace
+            && let Some(wiped_at) = wipes.next_outage(node, acknowledged_at)
+            && wiped_at.since(acknowledged_at) <= grace
+        {
+            return true;
+        }
+        self.fault_log.forgives_loss(acknowledged_at)
     }
 
     /// Returns the reason that reports give for forgiving lost operations.
@@ -131,6 +135,7 @@ impl DowntimeIndex {
     /// Returns the first time at or after `from` at which the node went down.
     pub fn next_outage(&self, node: NodeId, from: Time) -> Option<Time> {
         let index = self.0.partition_point(|outage| *outage < (node, from));
-        self.0.get(index).filter(|(down_node, _)| *down_node == node).map(|(_, time)| *time)
+        let &(down_node, time) = self.0.get(index)?;
+        if down_node == node { Some(time) } else { None }
     }
 }

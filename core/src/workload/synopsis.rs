@@ -23,7 +23,10 @@ pub struct RunFigures<'a> {
 impl RunFigures<'_> {
     /// Returns the value of one of the workload's [figures](super::Workload::METRICS).
     pub fn metric(&self, name: &str) -> Metric {
-        self.metrics.iter().find(|(figure, _)| figure.name == name).map_or(Metric::None, |(_, value)| *value)
+        match self.metrics.iter().find(|(figure, _)| figure.name == name) {
+            Some((_, value)) => *value,
+            None => Metric::None,
+        }
     }
 
     /// Returns the value of a count, or 0 if it has none.
@@ -92,9 +95,11 @@ impl Synopsis {
 
     /// Adds what the figures `acknowledged`, `lost` and `forgiven` say.
     pub(super) fn with_losses(self, run: &RunFigures<'_>) -> Synopsis {
-        let [total, lost, forgiven] = ["acknowledged", "lost", "forgiven"].map(|name| run.count(name));
-        let losses = (lost > 1).then(|| format!("{lost} of {total} acknowledged values are missing"));
-        Synopsis { forgiven, losses, blames_lost_messages: lost > 0, ..self }
+        let total = run.count("acknowledged");
+        let lost = run.count("lost");
+        let losses =
+            if lost > 1 { Some(format!("{lost} of {total} acknowledged values are missing")) } else { None };
+        Synopsis { forgiven: run.count("forgiven"), losses, blames_lost_messages: lost > 0, ..self }
     }
 }
 

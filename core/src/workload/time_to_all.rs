@@ -184,9 +184,15 @@ impl Arrivals {
     ///
     /// Returns `None` if the value reached fewer than `nodes` nodes.
     pub fn time_to_all(&self, from: Time, nodes: u32) -> Option<Span> {
-        let delays_after_resume =
-            self.after_resume.iter().map(|(arrived, resumed)| arrived.since(from.max(*resumed)));
-        (self.nodes >= nodes).then(|| delays_after_resume.fold(self.last.since(from), Span::max))
+        if self.nodes < nodes {
+            return None;
+        }
+
+        let mut longest = self.last.since(from);
+        for &(arrived, resumed) in &self.after_resume {
+            longest = longest.max(arrived.since(from.max(resumed)));
+        }
+        Some(longest)
     }
 
     crate::former_name!(to_all => time_to_all(self: &Self, from: Time, nodes: u32) -> Option<Span>);
@@ -194,8 +200,15 @@ impl Arrivals {
     /// Returns the time from `from` until the last node had the value, including the time in which nodes were
     /// down or paused. `None` if the value did not reach all `nodes`.
     pub fn elapsed(&self, from: Time, nodes: u32) -> Option<Span> {
-        let arrivals_after_resume = self.after_resume.iter().map(|(time, _)| *time);
-        (self.nodes >= nodes).then(|| arrivals_after_resume.fold(self.last, Time::max).since(from))
+        if self.nodes < nodes {
+            return None;
+        }
+
+        let mut last = self.last;
+        for &(arrived, _) in &self.after_resume {
+            last = last.max(arrived);
+        }
+        Some(last.since(from))
     }
 }
 
@@ -279,10 +292,14 @@ impl PropagationTimes {
     /// `noun` names a write, such as "add".
     pub fn row(&self, noun: &str) -> Option<(&'static str, String)> {
         let times = &self.since_ack;
+        if times.count() == 0 {
+            return None;
+        }
+
         let values = format_count(times.count() as u64, noun);
         let cells = format_quantiles(times);
         let text = match (self.basis, self.unknown_count) {
-            (_, unknown) if unknown > 0 && unknown == times.count() => {
+            (_, unknown) if unknown == times.count() => {
                 format!("not known for {values}: reads show them, but no message does")
             }
             (Basis::Announced, _) => format!("{cells}  ms, over {values}"),
@@ -291,14 +308,17 @@ impl PropagationTimes {
                 format!("{cells}  ms, over {values}; not known for {unknown} of them, which only reads show")
             }
         };
-
-        (times.count() > 0).then_some((LABEL, text))
+        Some((LABEL, text))
     }
 
     /// Returns the "time to all" report line, followed by "elapsed to all" if including downtime changes the
     /// quantiles.
     pub fn rows(&self, noun: &str) -> Vec<(&'static str, String)> {
-        let mut rows: Vec<_> = self.row(noun).into_iter().collect();
+        let mut rows = Vec::new();
+        if let Some(row) = self.row(noun) {
+            rows.push(row);
+        }
+
         let cells = format_quantiles(&self.elapsed);
         if self.elapsed.count() > 0 && cells != format_quantiles(&self.since_ack) {
             let text = format!("{cells}  ms, including the time that nodes were down or paused");

@@ -70,23 +70,23 @@ impl Workload for UniqueIds {
     fn witness(_: &Members) {}
 
     fn judge(history: &[EntryOf<UniqueIds>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
-        let mut receipts_by_id: IndexMap<&Value, Vec<IdReceipt>> = IndexMap::default();
+        let receipts_by_id = group_receipts(history);
         let attempts = history.len() as u64;
-        let mut acknowledged = 0;
-        for op in history {
-            if let Outcome::Ok(Response::GenerateOk { id }) = &op.outcome {
-                let receipt = IdReceipt { node: op.node, invoked: op.invoked, received: op.completed };
-                receipts_by_id.entry(id).or_default().push(receipt);
-                acknowledged += 1;
-            }
-        }
+        let acknowledged = receipts_by_id.values().map(|receipts| receipts.len() as u64).sum();
 
         let duplicates = find_duplicates(&receipts_by_id);
         let verdict = if duplicates.is_empty() { Verdict::Pass } else { Verdict::Fail };
         let (range, is_comparable) = id_range(&receipts_by_id);
 
         // Jepsen's checker crashes when it compares ids of different types.
-        let maelstrom = if is_comparable { verdict } else { Verdict::Unknown };
+        let (maelstrom, maelstrom_reason) = if is_comparable {
+            (verdict, None)
+        } else {
+            (Verdict::Unknown, Some("its checker crashes on ids that it cannot sort".to_owned()))
+        };
+
+        let problems =
+            duplicates.iter().map(|(id, receipts)| duplicate_problem(id, receipts, run_context)).collect();
         let duplicated_count = duplicates.len() as u64;
         let duplicated =
             duplicates.iter().map(|(id, receipts)| ((*id).clone(), receipts.len() as u64)).collect();
@@ -98,10 +98,7 @@ impl Workload for UniqueIds {
         Judged {
             strict: if acknowledged == 0 { Verdict::Unknown } else { verdict },
             maelstrom,
-            problems: duplicates
-                .iter()
-                .map(|(id, receipts)| duplicate_problem(id, receipts, run_context))
-                .collect(),
+            problems,
             figures: Figures {
                 valid: maelstrom.into(),
                 attempted_count: attempts,
@@ -118,9 +115,7 @@ impl Workload for UniqueIds {
             times: Vec::new(),
             rows: vec![("ids", summary), ("range", range_text)],
         }
-        .with_maelstrom_reason(
-            (!is_comparable).then(|| "its checker crashes on ids that it cannot sort".to_owned()),
-        )
+        .with_maelstrom_reason(maelstrom_reason)
     }
 }
 
@@ -130,6 +125,18 @@ struct IdReceipt {
     node: NodeId,
     invoked: HistoryIndex,
     received: HistoryIndex,
+}
+
+/// Returns the receipts of each id, in the order of the history.
+fn group_receipts(history: &[EntryOf<UniqueIds>]) -> IndexMap<&Value, Vec<IdReceipt>> {
+    let mut receipts_by_id: IndexMap<&Value, Vec<IdReceipt>> = IndexMap::default();
+    for op in history {
+        if let Outcome::Ok(Response::GenerateOk { id }) = &op.outcome {
+            let receipt = IdReceipt { node: op.node, invoked: op.invoked, received: op.completed };
+            receipts_by_id.entry(id).or_default().push(receipt);
+        }
+    }
+    receipts_by_id
 }
 
 /// Returns each repeated id with its receipts, oldest receipt first.
@@ -159,10 +166,14 @@ fn id_range(receipts_by_id: &IndexMap<&Value, Vec<IdReceipt>>) -> (Option<(Value
         let order_to_min = compare_ids(&json, &min_json);
         let order_to_max = compare_ids(&json, &max_json);
         is_comparable &= order_to_min.is_some() && order_to_max.is_some();
+
+        // Ids that Jepsen cannot compare are ordered by their types.
         if order_to_min.unwrap_or_else(|| compare_types(&json, &min_json)).is_lt() {
-            (min, min_json) = (id, json);
+            min = id;
+            min_json = json;
         } else if order_to_max.unwrap_or_else(|| compare_types(&json, &max_json)).is_gt() {
-            (max, max_json) = (id, json);
+            max = id;
+            max_json = json;
         }
     }
 
@@ -181,8 +192,13 @@ fn compare_ids(a: &Json, b: &Json) -> Option<Ordering> {
         },
         (Json::String(a), Json::String(b)) => Some(a.cmp(b)),
         (Json::Array(a), Json::Array(b)) if a.len() == b.len() => {
-            let mut orders = a.iter().zip(b).map(|(a, b)| compare_ids(a, b));
-            orders.find(|order| *order != Some(Ordering::Equal)).unwrap_or(Some(Ordering::Equal))
+            for (a, b) in a.iter().zip(b) {
+                let order = compare_ids(a, b)?;
+                if order.is_ne() {
+                    return Some(order);
+                }
+            }
+            Some(Ordering::Equal)
         }
         (Json::Array(a), Json::Array(b)) => Some(a.len().cmp(&b.len())),
         _ => None,
@@ -191,15 +207,18 @@ fn compare_ids(a: &Json, b: &Json) -> Option<Ordering> {
 
 /// Orders JSON values by their type alone, with null first.
 fn compare_types(a: &Json, b: &Json) -> Ordering {
-    let rank = |value: &Json| match value {
+    type_rank(a).cmp(&type_rank(b))
+}
+
+fn type_rank(value: &Json) -> u8 {
+    match value {
         Json::Null => 0,
         Json::Bool(_) => 1,
         Json::Number(_) => 2,
         Json::String(_) => 3,
         Json::Array(_) => 4,
         Json::Object(_) => 5,
-    };
-    rank(a).cmp(&rank(b))
+    }
 }
 
 fn duplicate_problem(id: &Value, receipts: &[IdReceipt], run_context: &RunContext<'_>) -> Problem {

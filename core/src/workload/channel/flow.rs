@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Config, Event, Events, Sending, message_of};
+use super::{Config, Event, Events, Sending, is_accepted, message_of};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::workload::problem_kind::ProblemKind;
@@ -23,13 +23,18 @@ impl Connection {
     }
 }
 
+/// Returns the connections of a run in order. One ends when a node disconnects or crashes, and the next
+/// begins when all such nodes have connected again.
 pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec<Connection> {
-    let is_change = |event: &Event| matches!(event, Event::Connected | Event::Disconnected);
-    let mut changes: Vec<_> = events.iter().copied().filter(|(.., event)| is_change(event)).collect();
-    changes.extend(
-        context.crashes.iter().chain(context.wipes).map(|(node, at)| (*at, *node, Event::Disconnected)),
-    );
-
+    let mut changes = Vec::new();
+    for &(at, node, event) in events {
+        if matches!(event, Event::Connected | Event::Disconnected) {
+            changes.push((at, node, event));
+        }
+    }
+    for &(node, at) in context.crashes.iter().chain(context.wipes) {
+        changes.push((at, node, Event::Disconnected));
+    }
     changes.sort_by_key(|(at, ..)| *at);
 
     let mut connections = Vec::new();
@@ -43,11 +48,15 @@ pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec
             }
         } else {
             disconnected.insert(node);
-            connections.extend(open.take().map(|connection| Connection { end: Some(at), ..connection }));
+            if let Some(connection) = open.take() {
+                connections.push(Connection { end: Some(at), ..connection });
+            }
         }
     }
 
-    connections.extend(open);
+    if let Some(connection) = open {
+        connections.push(connection);
+    }
     connections
 }
 
@@ -63,8 +72,7 @@ pub(super) fn list_flows<'a>(
         for receiver in context.members.iter() {
             let sent = history.iter().filter(|entry| entry.node != receiver);
             let mut flow = Flow::new(config, context, connection, receiver, sent);
-            let mut own = events.iter().filter(|(at, node, _)| *node == receiver && connection.contains(*at));
-            flow.violation = own.find_map(|(at, _, event)| flow.see(*at, *event).err());
+            flow.check_events(events);
             flows.push(flow);
         }
     }
@@ -120,14 +128,30 @@ impl<'a> Flow<'a> {
         self.arrivals.len()
     }
 
+    /// Processes the events of the receiver during the connection, up to the first violation.
+    fn check_events(&mut self, events: &Events) {
+        for &(at, node, event) in events {
+            if node != self.receiver || !self.connection.contains(at) {
+                continue;
+            }
+            if let Err(problem) = self.see(at, event) {
+                self.violation = Some(problem);
+                return;
+            }
+        }
+    }
+
+    /// Checks an event of the receiver, and records the message that arrived.
     fn see(&mut self, at: Time, event: Event) -> Result<(), Problem> {
         if event == Event::Corrupted {
             return Err(self.cite(ProblemKind::Corrupted, at, "bytes that were not sent like this", &[]));
         }
         let Event::Received { message } = event else { return Ok(()) };
+
         let id = message.id;
-        let is_origin = |entry: &&Sending| message_of(entry) == message && entry.invoked.at <= at;
-        let Some(entry) = self.sent.get(&id).copied().filter(is_origin) else {
+        let origin = self.sent.get(&id).copied();
+        let Some(entry) = origin.filter(|entry| message_of(entry) == message && entry.invoked.at <= at)
+        else {
             let text = format!("message {id}, which no client had given to its peer");
             return Err(self.cite(ProblemKind::Invented, at, &text, &[]));
         };
@@ -140,15 +164,21 @@ impl<'a> Flow<'a> {
         }
 
         if self.arrivals.contains_key(&id) {
-            let twice = || self.cite(ProblemKind::ShownTwice, at, &format!("message {id} twice"), &[entry]);
-            return if self.config.unique { Err(twice()) } else { Ok(()) };
+            if !self.config.unique {
+                return Ok(());
+            }
+            return Err(self.cite(ProblemKind::ShownTwice, at, &format!("message {id} twice"), &[entry]));
         }
-
         if self.config.ordered {
             self.check_order(at, entry)?;
         }
 
-        self.arrivals.insert(id, at);
+        self.record_arrival(at, entry);
+        Ok(())
+    }
+
+    fn record_arrival(&mut self, at: Time, entry: &'a Sending) {
+        self.arrivals.insert(message_of(entry).id, at);
         if self.newest.is_none_or(|newest| newest.invoked < entry.invoked) {
             self.newest = Some(entry);
         }
@@ -156,18 +186,31 @@ impl<'a> Flow<'a> {
         while self.oldest_missing().is_some_and(|entry| self.arrivals.contains_key(&message_of(entry).id)) {
             self.complete_count += 1;
         }
-        Ok(())
     }
 
     fn oldest_missing(&self) -> Option<&'a Sending> {
         self.accepted.get(self.complete_count).copied()
     }
 
+    /// Checks that an arriving message neither overtakes a missing one, nor has been overtaken.
     fn check_order(&self, at: Time, entry: &'a Sending) -> Result<(), Problem> {
-        let skipped = self.oldest_missing().filter(|_| self.config.complete);
-        let pairs = [skipped.zip(Some(entry)), Some(entry).zip(self.newest)];
-        let is_ordered = |(old, new): &(&Sending, &Sending)| is_accepted(old) && old.completed < new.invoked;
-        let Some((old, new)) = pairs.into_iter().flatten().find(is_ordered) else { return Ok(()) };
+        if self.config.complete
+            && let Some(missing) = self.oldest_missing()
+        {
+            self.check_overtaking(at, missing, entry)?;
+        }
+        if let Some(newest) = self.newest {
+            self.check_overtaking(at, entry, newest)?;
+        }
+        Ok(())
+    }
+
+    /// Fails if `old`, which has not arrived before `new`, was accepted before `new` was sent.
+    fn check_overtaking(&self, at: Time, old: &Sending, new: &Sending) -> Result<(), Problem> {
+        if !is_accepted(old) || old.completed >= new.invoked {
+            return Ok(());
+        }
+
         let text = format!(
             "message {} before message {}, which {} had accepted first",
             message_of(new).id,
@@ -187,9 +230,12 @@ impl<'a> Flow<'a> {
 
     /// Returns the oldest message that must still arrive.
     fn find_undelivered(&self) -> Option<&'a Sending> {
-        let is_owed = self.config.complete && self.connection.end.is_none() && self.violation.is_none();
-        let has_healed = || self.context.faults().iter().all(|fault| fault.to < Time::MAX);
-        self.oldest_missing().filter(|_| is_owed && has_healed())
+        let oldest = self.oldest_missing()?;
+        if !self.config.complete || self.connection.end.is_some() || self.violation.is_some() {
+            return None;
+        }
+        let has_healed = self.context.faults().iter().all(|fault| fault.to < Time::MAX);
+        if has_healed { Some(oldest) } else { None }
     }
 
     pub(super) fn describe_undelivered(&self) -> Option<Problem> {
@@ -208,13 +254,13 @@ impl<'a> Flow<'a> {
         let storm_end = self.context.storm_end;
         let earlier = &self.accepted[..self.complete_count];
         let has_advanced = earlier.iter().any(|entry| self.arrivals[&message_of(entry).id] > storm_end);
+        if has_advanced {
+            return None;
+        }
 
         let healed_at = self.context.faults().iter().map(|fault| fault.to).max().unwrap_or(Time::ZERO);
-        let is_later = |entry: &&Sending| oldest.invoked < entry.invoked && healed_at < entry.invoked.at;
-        (!has_advanced && self.accepted.iter().any(is_later)).then_some(oldest)
+        let has_later =
+            self.accepted.iter().any(|entry| oldest.invoked < entry.invoked && healed_at < entry.invoked.at);
+        if has_later { Some(oldest) } else { None }
     }
-}
-
-fn is_accepted(entry: &Sending) -> bool {
-    matches!(entry.outcome, Outcome::Ok(_))
 }

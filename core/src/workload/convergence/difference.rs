@@ -35,7 +35,6 @@ fn show(value: Option<&Json>) -> String {
 
 /// Describes two different values that are at `path` in their states.
 fn describe(values: [Option<&Json>; 2], path: &str) -> [String; 2] {
-    let at_path = |text: String| if path.is_empty() { text } else { format!("{text} at {path}") };
     let is_long = values.iter().flatten().any(|value| value.to_string().chars().count() > MAX_WHOLE_CHARS);
     match values {
         [Some(Json::Object(a)), Some(Json::Object(b))] if is_long => {
@@ -44,7 +43,7 @@ fn describe(values: [Option<&Json>; 2], path: &str) -> [String; 2] {
             describe([a.get(key), b.get(key)], &format!("{path}.{}", truncate_chars(key, MAX_WHOLE_CHARS)))
         }
         [Some(Json::Array(a)), Some(Json::Array(b))] if is_long => match describe_extra_element([a, b]) {
-            Some(texts) => texts.map(at_path),
+            Some(texts) => texts.map(|text| at_path(text, path)),
             None => {
                 let index = a.iter().zip(b).take_while(|(a, b)| a == b).count();
                 describe([a.get(index), b.get(index)], &format!("{path}[{index}]"))
@@ -52,19 +51,28 @@ fn describe(values: [Option<&Json>; 2], path: &str) -> [String; 2] {
         },
         [Some(Json::String(a)), Some(Json::String(b))] if is_long => {
             let index = a.chars().zip(b.chars()).take_while(|(a, b)| a == b).count();
-            [a, b].map(|text| at_path(excerpt(text, index)))
+            [at_path(excerpt(a, index), path), at_path(excerpt(b, index), path)]
         }
-        _ => values.map(|value| at_path(show(value))),
+        _ => values.map(|value| at_path(show(value), path)),
     }
+}
+
+/// Appends the place of a value in its state, unless the value is the whole state.
+fn at_path(text: String, path: &str) -> String {
+    if path.is_empty() { text } else { format!("{text} at {path}") }
 }
 
 /// Names an element that only the longer of two lists has.
 /// In a set, this says more than the first index at which they differ.
 fn describe_extra_element(lists: [&[Json]; 2]) -> Option<[String; 2]> {
     let [a, b] = lists;
+    if a.len() == b.len() {
+        return None;
+    }
+
     let (shorter, longer) = if a.len() < b.len() { (a, b) } else { (b, a) };
     let common: IndexSet<&Json> = shorter.iter().collect();
-    let extra = longer.iter().find(|element| !common.contains(element)).filter(|_| a.len() != b.len())?;
+    let extra = longer.iter().find(|element| !common.contains(element))?;
     Some(lists.map(|list| {
         let word = if list.len() == longer.len() { "with" } else { "without" };
         format!("{} {word} {}", format_count(list.len() as u64, "element"), show(Some(extra)))
@@ -76,6 +84,7 @@ fn excerpt(text: &str, index: usize) -> String {
     let start = index.saturating_sub(CONTEXT_CHARS);
     let end = index + CONTEXT_CHARS;
     let part: String = text.chars().take(end).skip(start).collect();
-    let dots = |is_cut: bool| if is_cut { ".." } else { "" };
-    format!("{}{}{}", dots(start > 0), Json::from(part), dots(text.chars().count() > end))
+    let leading_dots = if start > 0 { ".." } else { "" };
+    let trailing_dots = if text.chars().count() > end { ".." } else { "" };
+    format!("{leading_dots}{}{trailing_dots}", Json::from(part))
 }
