@@ -194,7 +194,7 @@ fn cite_loss(
     let citation = citation.with_nodes(lacking.iter().copied());
 
     let mut candidates: Vec<&Read<'_>> = Vec::new();
-    // A value that vanished was in an earlier read of the same node.
+    // A value that vanished may be in an earlier read of the same node.
     if kind == ProblemKind::Vanished {
         let is_candidate = |read: &&Read<'_>| read.node == offending.node && read.completed > add.invoked;
         candidates.extend(reads.iter().rev().filter(is_candidate).take(MAX_SEARCHED_READS));

@@ -123,7 +123,7 @@ pub(super) fn judge_within<S: Store>(
     .with_maelstrom_reason(maelstrom_reason(maelstrom, &violations).map(str::to_owned))
 }
 
-/// Returns why Elle gives no pass, unless the strict verdict fails the history, too.
+/// Returns why the verdict of Elle is unknown, or is fail although the strict verdict is not.
 fn maelstrom_reason(maelstrom: Verdict, violations: &[&Anomaly]) -> Option<&'static str> {
     match maelstrom {
         Verdict::Unknown => Some("Elle finds no dependency between transactions, or crashes on this history"),

@@ -118,7 +118,8 @@ impl Unacknowledged<'_> {
         self.first_reads.values().map(|read| (read.node, read.invoked.at))
     }
 
-    /// Returns whether all nodes that showed the value lost their disks before they could pass it on.
+    /// Returns whether the loss is excused: the nodes that showed the value lost their disks before they
+    /// could pass it on or within the grace period, or the user forgives a power loss then.
     fn is_loss_forgiven(
         &self,
         first_two: Option<FirstTwo>,
