@@ -24,72 +24,73 @@ use crate::node::log::LogQueue;
 use crate::node::{EventOf, Node, Outbox, RequestOf, ResponseOf};
 use crate::workload::EventCollector;
 
-pub(crate) mod aimed_faults;
-pub mod backlog;
-pub mod bandwidth;
-mod by_hand;
-pub mod client;
-pub(crate) mod client_hosts;
-mod client_requests;
-pub mod client_sessions;
+// The event loop, its queue, and the nodes that it runs.
 mod clock;
-pub(crate) mod continuation;
-mod counters;
-pub mod deliverer;
-pub mod deviations;
-mod digest;
 mod disk;
-mod event;
-pub mod fault;
-mod faults;
-pub(crate) mod handler_status;
 mod handlers;
 mod host;
-pub(crate) mod in_flight;
-mod injection;
-mod latency;
-mod livelock;
-mod messages;
-pub mod network;
-pub(crate) mod observer;
-pub(crate) mod outcomes;
-mod pacing;
 mod pending;
-mod pipes;
 mod prefetch;
 pub mod queue;
-mod quiescence;
-pub(crate) mod reactive;
+mod setup;
+mod timers;
+
+// Messages between nodes, and requests to services.
+pub mod bandwidth;
+mod messages;
+pub mod network;
 #[doc(hidden)]
 pub mod regions;
-mod results;
-pub(crate) mod script;
-mod serialization_check;
 mod services;
-mod setup;
-mod snapshot;
+
+// Clients.
+pub mod client;
+mod client_requests;
+pub mod client_sessions;
+
+// Faults: planned ones, and those that respond to the run.
+pub(crate) mod aimed_faults;
+pub mod deviations;
+pub mod fault;
+mod faults;
+pub(crate) mod reactive;
+pub(crate) mod script;
 pub(crate) mod step;
-pub(crate) mod stepping;
-mod timer_storm;
-mod timers;
-mod untouched_faults;
-mod when_busy;
+
+// What a run records.
+mod counters;
+mod digest;
+mod event;
+pub(crate) mod in_flight;
+pub(crate) mod observer;
+mod results;
+
+// Additions to the loop, which a first reading can skip.
+mod control;
+mod external;
+mod guards;
+mod maelstrom;
 
 pub use crate::node::client_hosts::PacketHost;
 pub use crate::node::file_operation::{FileCall, FileOperation};
+pub(crate) use client::outcomes;
+pub use client::pacing::Pace;
+pub use client::when_busy::WhenBusy;
+pub(crate) use control::{continuation, stepping};
 pub use counters::Counters;
 pub use digest::Digest;
 pub use disk::{DiskConfig, DiskCounters};
 pub use event::{Cause, Envelope, TraceEvent};
-pub use injection::InjectionPoint;
+pub use faults::injection::InjectionPoint;
+pub(crate) use guards::handler_status;
+pub use guards::serialization_check::SerializationCheck;
+pub(crate) use guards::timer_storm::has_too_many_timers;
+pub use maelstrom::{backlog, deliverer};
 pub use observer::{MultiObserver, Observer};
-pub use pacing::Pace;
 pub use results::RunOutcome;
 pub use setup::Setup;
 #[cfg(all(unix, feature = "cli"))]
 pub use setup::size_and_absent;
-pub(crate) use timer_storm::has_too_many_timers;
-pub use when_busy::WhenBusy;
 
 use backlog::Backlogs;
 use bandwidth::SendQueues;
@@ -99,17 +100,16 @@ use deliverer::Deliverers;
 use digest::RunningDigest;
 use disk::Disks;
 use faults::FaultSchedule;
-use handler_status::HandlerStatus;
+use faults::injection::FaultInjector;
+use guards::handler_status::HandlerStatus;
+use guards::livelock::LivelockCheck;
 use handlers::NodeEnvironment;
 use host::{Host, QueuedInput};
-use injection::FaultInjector;
-use livelock::LivelockCheck;
+use maelstrom::pipes::Pipes;
 use network::{Network, Profile};
 use observer::AttachedObserver;
 use pending::{Alarm, PackedEvent, ScheduledEvent, Slab};
-use pipes::Pipes;
 use queue::Queue;
-pub use serialization_check::SerializationCheck;
 use services::ServiceQueue;
 
 // Names in earlier releases.

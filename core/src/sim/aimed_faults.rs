@@ -1,13 +1,11 @@
 //! Applies [aimed faults](super::fault::AimedFault): when a node begins a sync or a stall, a plain crash or
 //! kill is appended to the schedule.
 
+use super::Sim;
 use super::fault::TransitionKind::{Begin, End};
 use super::fault::{Activity, Fault, FaultKind, FaultTransition, insert_transition};
-use super::untouched_faults::Contact;
-use super::{Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::node::kernel::ThreadStall;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
@@ -42,17 +40,6 @@ pub fn aimed_hits<N: Node, W>(sim: &Sim<'_, N, W>) -> Vec<AimedHit> {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Records that a thread of a node begins to stall.
-    #[cold]
-    pub(super) fn begin_stall(&mut self, node: NodeId, stall: &ThreadStall) {
-        let ThreadStall { thread, call, lasts, is_before_write } = *stall;
-        self.record_rare(TraceEvent::Stall { node, thread, call, lasts }, &(call, lasts.as_nanos()));
-        self.faults.note_contact(node, Contact::Stall);
-        if is_before_write {
-            self.aim_at(node, Activity::Stall, self.now + lasts);
-        }
-    }
-
     /// Triggers the faults that wait for this activity of a node, which begins now and ends at `due`.
     pub(crate) fn aim_at(&mut self, node: NodeId, activity: Activity, due: Time) {
         if !self.faults.waiting.is_empty() {

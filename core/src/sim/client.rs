@@ -12,9 +12,7 @@ use std::ops::Range;
 
 use super::client_sessions::{ClientSessions, SessionAction};
 use super::digest::hash_of_entry;
-use super::pacing::{DueOperation, Pace, Pacing};
 use super::script::look::MovedRequest;
-use super::when_busy::WhenBusy;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::time::Time;
@@ -23,7 +21,13 @@ use crate::workload::{
     ClientSession, Entry, HistoryIndex, Operation, Outcome, Phase, ReadOrWrite, Reason, ResponseAction,
 };
 
+pub(crate) mod outcomes;
+pub(super) mod pacing;
 mod snapshot;
+pub(super) mod when_busy;
+
+use pacing::{DueOperation, Pace, Pacing};
+use when_busy::WhenBusy;
 
 /// The operations of a run and their outcomes.
 #[derive(Debug)]

@@ -1,13 +1,13 @@
 //! Requests of clients to nodes, and their responses.
 //! Timeouts and history are kept by [`Clients`](super::client::Clients).
 
-use super::backlog::CAPACITY;
 use super::client::ClientResponse;
 use super::client_sessions::SessionAction;
-use super::deliverer::DeliveryItem;
 use super::deviations::InputSource;
 use super::digest::{fold_digest, rejection_parts, response_hashes};
 use super::host::{NodeState, QueuedInput};
+use super::maelstrom::backlog::CAPACITY;
+use super::maelstrom::deliverer::DeliveryItem;
 use super::network::RpcDirection;
 use super::pending::ScheduledEvent;
 use super::{Sim, TraceEvent};

@@ -12,7 +12,6 @@ use super::fault::{
 use super::handlers::NodeEnvironment;
 use super::host::{NodeState, QueuedInput};
 use super::network::{Network, Override};
-use super::untouched_faults::{Contact, UntouchedFaults};
 use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
@@ -20,6 +19,11 @@ use crate::base::time::{Span, Time};
 use crate::node::kernel::KernelEvent;
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
+
+pub(super) mod injection;
+pub(super) mod untouched;
+
+use untouched::{Contact, UntouchedFaults};
 
 /// The faults of a run, and what they have caused so far.
 #[derive(Clone, Default)]

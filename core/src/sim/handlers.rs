@@ -5,7 +5,7 @@ use rumormill_node::internal::{AmbientScope, ambient_values_at, begin_ambient, b
 
 use super::clock::Clocks;
 use super::disk::Disk;
-use super::handler_status::InputKind;
+use super::guards::handler_status::InputKind;
 use super::host::NodeState;
 use super::{Observer as _, Sim, TraceEvent};
 use crate::base::id::{Members, NodeId};
@@ -13,9 +13,7 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::Time;
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
-use crate::node::client_hosts::{ClientHostEvent, HostedInputOf};
 use crate::node::inspection::{FinishedHandler, InspectedState};
-use crate::node::kernel::KernelEvent;
 use crate::node::{
     self, ClusterState, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, InputOf, Invariants,
     Node, Outbox, QueuedEffect, RngScope, Source, Violation,
@@ -37,7 +35,13 @@ pub(super) struct NodeEnvironment {
 
 impl NodeEnvironment {
     #[inline(always)]
-    fn for_handler(&mut self, me: NodeId, incarnation: u32, source: Source, now: Time) -> HandlerEnv<'_> {
+    pub(super) fn for_handler(
+        &mut self,
+        me: NodeId,
+        incarnation: u32,
+        source: Source,
+        now: Time,
+    ) -> HandlerEnv<'_> {
         let NodeEnvironment { members, adjacency, value_sizes, keys, inputs, clocks } = self;
         let rng = RngScope { run: keys, incarnation, source, earlier: EarlierInputs::Lazy(inputs) };
         let local_time = clocks.local_time(me, now);
@@ -95,7 +99,7 @@ impl<N: Node, W> Sim<'_, N, W> {
 }
 
 /// Why `Sim::outbox` is present when a handler begins: only a running handler takes it.
-const ONE_HANDLER: &str = "one handler runs at a time";
+pub(super) const ONE_HANDLER: &str = "one handler runs at a time";
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Gives a node an input. Not inlined, because it is rarely called: most inputs go through
@@ -116,7 +120,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Counts an input, so that identical inputs and sends at the same instant get different random numbers.
     #[inline(always)]
-    fn begin_input(&mut self, id: NodeId, source: Source) {
+    pub(super) fn begin_input(&mut self, id: NodeId, source: Source) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
         self.network.begin_sends(self.now, may_repeat);
         self.env.inputs.begin_batch(self.now, may_repeat);
@@ -192,59 +196,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects_rare(id, outbox);
     }
 
-    /// Gives an event to the [kernel](Node::kernel) of a node, if it has one.
-    /// Returns whether the kernel has consumed the event.
-    ///
-    /// [`KernelEvent::Kill`] gets the running node added.
-    #[inline(always)]
-    pub(super) fn notify_kernel(&mut self, id: NodeId, event: KernelEvent<'_, N>) -> bool {
-        if const { !N::IS_EXTERNAL } {
-            return false;
-        }
-        let Some(kernel) = N::kernel(&self.config) else { return false };
-        self.begin_input(id, Source::Start);
-
-        let host = &mut self.hosts[id.index()];
-        let env = self.env.for_handler(id, host.incarnation, Source::Start, self.now);
-        let event = match (event, &mut host.state) {
-            (KernelEvent::Kill(_), NodeState::Up(node)) => KernelEvent::Kill(Some(node)),
-            (event, _) => event,
-        };
-
-        let mut outbox = self.outbox.take().expect(ONE_HANDLER);
-        let is_consumed = kernel(event, &mut Context::new(&self.config, env, &mut outbox));
-        self.apply_effects_rare(id, outbox);
-        is_consumed
-    }
-
-    /// Gives the hosts of clients an event that concerns a node.
-    /// Returns the input that they have for this node.
-    pub(super) fn notify_client_hosts(
-        &mut self,
-        id: NodeId,
-        event: ClientHostEvent<N>,
-    ) -> Option<HostedInputOf<N>> {
-        let hosts = N::client_hosts(&self.config)?;
-        // A packet is reported after the lines that precede it, and before those that it causes.
-        if let Some(attached) = &mut self.observer {
-            attached.report_logs();
-        }
-
-        let env = self.env.for_handler(id, self.hosts[id.index()].incarnation, Source::Start, self.now);
-        let mut outbox = self.outbox.take().expect(ONE_HANDLER);
-        let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
-        self.report_hosted_packets();
-
-        // The effects are responses, which do not wait for the node's disk.
-        if const { N::DURABILITY.needs_sync() } {
-            self.drain_outbox(id, outbox);
-        } else {
-            // This does the same without a further copy of its code.
-            self.apply_effects_rare(id, outbox);
-        }
-        input
-    }
-
     /// Continues a handler whose blocking sync has finished.
     pub(super) fn apply_blocked_effects(&mut self, id: NodeId, effects: Box<Outbox<N>>) {
         let may_repeat = self.hosts[id.index()].record_input_time(self.now);
@@ -255,7 +206,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Calls [`apply_effects`](Sim::apply_effects) without inlining it, so that callers outside the fast path
     /// share one copy of its code.
     #[inline(never)]
-    fn apply_effects_rare(&mut self, id: NodeId, outbox: Box<Outbox<N>>) {
+    pub(super) fn apply_effects_rare(&mut self, id: NodeId, outbox: Box<Outbox<N>>) {
         self.apply_effects(id, outbox);
     }
 
@@ -285,7 +236,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Applies all effects, and puts the empty outbox back.
     /// Owning it allows borrowing its messages while `self` is mutated.
     #[inline(always)]
-    fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
+    pub(super) fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         let mut receivers = &outbox.receivers[..];
         for effect in &mut outbox.effects {
             match effect {

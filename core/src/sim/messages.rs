@@ -3,15 +3,15 @@
 //! delivered, queued or dropped.
 //!
 //! All steps are here. The models that they ask for delays and losses are `network`, `bandwidth`,
-//! `injection`, `pipes` and `deliverer`.
+//! `faults::injection`, and those in `maelstrom`.
 
 use std::borrow::Borrow;
 
-use super::backlog::CAPACITY;
 use super::bandwidth::Transit;
-use super::deliverer::{Deliverers, DeliveryItem, hold_time};
 use super::deviations::InputSource;
 use super::host::{NodeState, QueuedInput};
+use super::maelstrom::backlog::CAPACITY;
+use super::maelstrom::deliverer::{Deliverers, DeliveryItem, hold_time};
 use super::network::Delivery;
 use super::pending::{PackedEvent, ScheduledEvent};
 use super::{Cause, Envelope, Observer as _, Sim, TraceEvent};

@@ -21,16 +21,16 @@ use crate::sim::regions::RegionLinks;
 mod changed_links;
 mod config;
 mod edge_latencies;
+mod latency;
 
 pub use changed_links::{Cut, NodeBits, Override};
 pub use config::{LinkOverride, NetworkConfig, Order, Profile};
 pub(crate) use edge_latencies::EdgeLatencies;
-
-pub use super::latency::Latency;
+pub use latency::Latency;
 
 // Names in earlier releases.
 #[doc(hidden)]
-pub use self::LinkOverride as LinkChange;
+pub use LinkOverride as LinkChange;
 
 /// The delivery of a message, as drawn when it is sent: lost, or one or two arrival times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

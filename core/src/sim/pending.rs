@@ -95,8 +95,8 @@ pub(super) enum ScheduledEvent {
     FinishDelivery(NodeId),
     /// The message in this transit slot arrives at the next bandwidth-limited link on its route.
     ReachLink(u32),
-    /// A marker for [livelock detection](super::livelock): all events of this instant that were queued before
-    /// it have been processed.
+    /// A marker for [livelock detection](super::guards::livelock): all events of this instant that were
+    /// queued before it have been processed.
     WaveEnd,
     /// The next sync of this node finishes.
     FinishSync(NodeId),

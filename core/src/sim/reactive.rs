@@ -43,7 +43,7 @@ pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> Lis
 
 fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: usize) -> ListedFaults {
     let indices = || (0..planned_count).chain(schedule.from_reactor.iter().copied());
-    let mut untouched = super::untouched_faults::untouched_faults(schedule, network);
+    let mut untouched = super::faults::untouched::untouched_faults(schedule, network);
     if !schedule.from_reactor.is_empty() {
         let is_untouched = |(_, index): &(usize, usize)| untouched.binary_search(index).is_ok();
         untouched = indices().enumerate().filter(is_untouched).map(|(position, _)| position).collect();

@@ -1,7 +1,7 @@
 //! A table of the latency and loss within and between regions.
 //! It is consulted for every message, so lookups are fast.
 
-use super::latency::Latency;
+use super::network::Latency;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 

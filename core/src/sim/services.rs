@@ -5,9 +5,9 @@
 //! network never loses or duplicates them. A response is dropped if its node is down or has restarted; a
 //! paused node receives the response when it resumes.
 
-use super::deliverer::DeliveryItem;
 use super::deviations::InputSource;
 use super::host::QueuedInput;
+use super::maelstrom::deliverer::DeliveryItem;
 use super::network::RpcDirection;
 use super::pending::{ScheduledEvent, Slab};
 use super::{Sim, TraceEvent};

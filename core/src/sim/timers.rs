@@ -2,9 +2,9 @@
 //! cancelled them, or crashed since.
 
 use super::deviations::InputSource;
+use super::guards::timer_storm::SHORT_DELAY;
 use super::host::{NodeState, QueuedInput};
 use super::pending::{Alarm, ScheduledEvent};
-use super::timer_storm::SHORT_DELAY;
 use super::{Sim, TraceEvent};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;

@@ -1,4 +1,4 @@
-//! Copies of the clients, for a [copy of the cluster](crate::sim::snapshot).
+//! Copies of the clients, for a [copy of the cluster](crate::sim::control::snapshot).
 
 use super::Clients;
 use crate::node::Data;

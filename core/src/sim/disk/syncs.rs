@@ -14,8 +14,8 @@ use crate::node::program_disks::SyncOutcome;
 use crate::node::torn_writes::{CrashStates, mix_files, pick_version};
 use crate::node::{Durability, EventOf, Node, Outbox, SyncRequest};
 use crate::sim::fault::Activity;
+use crate::sim::faults::untouched::Contact;
 use crate::sim::pending::ScheduledEvent;
-use crate::sim::untouched_faults::Contact;
 use crate::sim::{Observer as _, Sim, TraceEvent};
 use crate::workload::EventCollector;
 

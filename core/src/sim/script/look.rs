@@ -11,7 +11,7 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::sim::TraceEvent;
-use crate::sim::outcomes::describes_state;
+use crate::sim::client::outcomes::describes_state;
 use crate::workload::ReadOrWrite;
 
 /// The pause after the first request of a look that fails. It triples, up to the mean gap of the load.

@@ -1,26 +1,32 @@
 //! Passes requests to the [hosts of client programs](crate::node::client_hosts), and their packets to nodes.
 
-use super::deviations::InputSource;
-use super::host::{NodeState, QueuedInput};
-use super::{Observer as _, Sim, TraceEvent};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::client_hosts::{
-    ClientHostEvent, DueEvent, HostedInput, HostedInputOf, HostedPacket, HostedRequest,
+    ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedPacket, HostedRequest,
 };
 use crate::node::kernel::KernelEvent;
-use crate::node::{Call, EventOf, Input, Node, Source};
+use crate::node::{Call, Context, EventOf, Input, Node, Source};
+use crate::sim::deviations::InputSource;
+use crate::sim::handlers::ONE_HANDLER;
+use crate::sim::host::{NodeState, QueuedInput};
+use crate::sim::{Observer as _, Sim, TraceEvent};
 use crate::workload::{EventCollector, Operation, Phase};
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Returns the hosts of the client programs, if there are any.
+    pub(crate) fn client_hosts(&self) -> Option<&dyn ClientHosts<N>> {
+        N::client_hosts(&self.config)
+    }
+
     #[inline(always)]
-    pub(super) fn has_client_hosts(&self) -> bool {
+    pub(in crate::sim) fn has_client_hosts(&self) -> bool {
         N::client_hosts(&self.config).is_some()
     }
 
     /// Returns the time of the next event of the clients' hosts, or [`Time::MAX`].
     #[inline(always)]
-    pub(super) fn next_client_host_event(&self) -> Time {
+    pub(in crate::sim) fn next_client_host_event(&self) -> Time {
         if const { !N::IS_EXTERNAL } {
             return Time::MAX;
         }
@@ -29,7 +35,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Returns the time of the next operation in a closed loop, or [`Time::MAX`].
     #[inline(always)]
-    pub(super) fn next_invocation(&self) -> Time {
+    pub(in crate::sim) fn next_invocation(&self) -> Time {
         let due = self.clients.next_due();
         if const { !N::IS_EXTERNAL } {
             return due;
@@ -37,7 +43,31 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         N::client_hosts(&self.config).map_or(due, |hosts| due.max(hosts.requests_wait_until()))
     }
 
-    pub(super) fn run_client_host_event(&mut self) {
+    /// Gives the hosts of clients an event that concerns a node.
+    /// Returns the input that they have for this node.
+    fn notify_client_hosts(&mut self, id: NodeId, event: ClientHostEvent<N>) -> Option<HostedInputOf<N>> {
+        let hosts = N::client_hosts(&self.config)?;
+        // A packet is reported after the lines that precede it, and before those that it causes.
+        if let Some(attached) = &mut self.observer {
+            attached.report_logs();
+        }
+
+        let env = self.env.for_handler(id, self.hosts[id.index()].incarnation, Source::Start, self.now);
+        let mut outbox = self.outbox.take().expect(ONE_HANDLER);
+        let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
+        self.report_hosted_packets();
+
+        // The effects are responses, which do not wait for the node's disk.
+        if const { N::DURABILITY.needs_sync() } {
+            self.drain_outbox(id, outbox);
+        } else {
+            // This does the same without a further copy of its code.
+            self.apply_effects_rare(id, outbox);
+        }
+        input
+    }
+
+    pub(in crate::sim) fn run_client_host_event(&mut self) {
         let Some(DueEvent { node: id, is_tick, .. }) =
             N::client_hosts(&self.config).and_then(|hosts| hosts.next_due())
         else {
@@ -51,7 +81,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Reports the packets that have arrived outside the network.
     #[inline(always)]
-    pub(super) fn report_hosted_packets(&mut self) {
+    pub(in crate::sim) fn report_hosted_packets(&mut self) {
         let Some(hosts) = N::client_hosts(&self.config) else { return };
         for HostedPacket { src, dst, sent, body } in hosts.take_packets() {
             let Some(attached) = &mut self.observer else { return };
@@ -63,7 +93,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    pub(super) fn pass_request_to_client_host(&mut self, operation: usize) {
+    pub(in crate::sim) fn pass_request_to_client_host(&mut self, operation: usize) {
         if !self.clients.is_open(operation) {
             return;
         }
@@ -82,7 +112,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.notify_client_hosts(node, ClientHostEvent::Request(request));
     }
 
-    pub(super) fn report_timeout_to_client_host(&mut self, operation: usize) {
+    pub(in crate::sim) fn report_timeout_to_client_host(&mut self, operation: usize) {
         let (_, node) = self.endpoints_of(operation);
         self.notify_client_hosts(node, ClientHostEvent::TimedOut(Call::new(operation as u64)));
     }
@@ -92,7 +122,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Delivers, queues or drops an input from a client's host, depending on the receiver's state.
-    pub(super) fn receive_from_client_host(&mut self, id: NodeId, input: HostedInputOf<N>) {
+    pub(in crate::sim) fn receive_from_client_host(&mut self, id: NodeId, input: HostedInputOf<N>) {
         if self.fault_injector.is_some() {
             self.inject_input_fault(id, InputSource::Request);
         }

@@ -5,10 +5,10 @@
 //! other events can happen in between. Without this delay, the simulation would hide race conditions in nodes
 //! that assume both are sent at once. A node's messages leave in the order in which it printed them.
 
-use super::network::Profile;
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::{DomainKeys, Reseed};
 use crate::base::time::{Span, Time};
+use crate::sim::network::Profile;
 
 /// Minimum delay between a node's handler and the network.
 /// Half of all messages take one to two times this long, a quarter two to four times, and so on.
@@ -24,12 +24,12 @@ const MAX_QUEUE_DELAY: Span = Span::from_millis(10);
 
 /// The stdout pipes of all nodes.
 #[derive(Clone, Debug)]
-pub(super) struct Pipes {
+pub(in crate::sim) struct Pipes {
     keys: DomainKeys,
     /// Empty in the ideal profile, in which messages leave immediately.
     nodes: Vec<Pipe>,
     /// For each message slot, the time at which the message is due at its receiver.
-    pub(super) deadlines: Vec<Time>,
+    pub(in crate::sim) deadlines: Vec<Time>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -43,7 +43,12 @@ struct Pipe {
 }
 
 impl Pipes {
-    pub(super) fn new(profile: Profile, members: &Members, seed: u64, reseed: Option<Reseed>) -> Pipes {
+    pub(in crate::sim) fn new(
+        profile: Profile,
+        members: &Members,
+        seed: u64,
+        reseed: Option<Reseed>,
+    ) -> Pipes {
         let nodes = match profile {
             Profile::Ideal => 0,
             Profile::Maelstrom => members.id_count() as usize,
@@ -53,13 +58,13 @@ impl Pipes {
     }
 
     /// Changes the seed from a given time on.
-    pub(super) fn reseed(&mut self, reseed: Reseed) {
+    pub(in crate::sim) fn reseed(&mut self, reseed: Reseed) {
         self.keys.reseed(reseed, "pipes");
     }
 
     /// Draws the delay of the node's next message in its stdout pipe.
     /// A message never leaves before the previous one.
-    pub(super) fn delay(&mut self, node: NodeId, now: Time) -> Span {
+    pub(in crate::sim) fn delay(&mut self, node: NodeId, now: Time) -> Span {
         let Some(pipe) = self.nodes.get_mut(node.index()) else { return Span::ZERO };
         if pipe.printed_at != now {
             (pipe.printed_at, pipe.lines) = (now, 0);
@@ -80,7 +85,7 @@ impl Pipes {
     }
 
     /// Stores the time at which the message in `slot` is due at its receiver.
-    pub(super) fn set_deadline(&mut self, slot: u32, deadline: Time) {
+    pub(in crate::sim) fn set_deadline(&mut self, slot: u32, deadline: Time) {
         let index = slot as usize;
         self.deadlines.resize(self.deadlines.len().max(index + 1), Time::ZERO);
         self.deadlines[index] = deadline;

@@ -7,15 +7,15 @@
 
 use std::fmt;
 
-use super::Sim;
 use crate::base::id::NodeId;
 use crate::base::rounded::format_time;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
+use crate::sim::Sim;
 use crate::workload::EventCollector;
 
 /// Timers with a shorter delay than this are counted.
-pub(super) const SHORT_DELAY: Span = Span::from_nanos(100_000);
+pub(in crate::sim) const SHORT_DELAY: Span = Span::from_nanos(100_000);
 
 /// Number of short timers and messages over which the pace is measured, as a multiple of the livelock
 /// threshold.
@@ -40,13 +40,13 @@ pub(crate) fn has_too_many_timers(timers: u128, max_events: u64) -> bool {
 
 /// The short timers that handlers of timers have set in the current window.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct TimerPace {
+pub(in crate::sim) struct TimerPace {
     /// The delay of the last short timer that was set.
-    pub(super) last_short_delay: Option<Span>,
+    pub(in crate::sim) last_short_delay: Option<Span>,
     count: u64,
     since: Time,
     sent_before: u64,
-    pub(super) storm: Option<TimerStorm>,
+    pub(in crate::sim) storm: Option<TimerStorm>,
 }
 
 /// The evidence of a timer storm. It prints as a message for the user.
@@ -83,7 +83,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Stops the run like a livelock if there is a storm.
     #[cold]
     #[inline(never)]
-    pub(super) fn count_short_timer(&mut self, node: NodeId, delay: Span) {
+    pub(in crate::sim) fn count_short_timer(&mut self, node: NodeId, delay: Span) {
         let pace = &mut self.livelock.timers;
         if pace.count == 0 {
             (pace.since, pace.sent_before) = (self.now, self.counters.sent);

@@ -9,14 +9,14 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use super::network::Profile;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::service::Service;
+use crate::sim::network::Profile;
 
 /// Returns how long a deliverer holds an item: the time until its deadline, rounded down to whole
 /// milliseconds.
-pub(super) fn hold_time(deadline: Time, now: Time) -> Span {
+pub(in crate::sim) fn hold_time(deadline: Time, now: Time) -> Span {
     Span::from_millis((deadline - now).as_millis())
 }
 

@@ -3,15 +3,14 @@
 
 use std::ops::Range;
 
-use super::fault::TransitionKind;
-use super::faults::FaultSchedule;
-use super::observer::AttachedObserver;
-use super::pending::ScheduledEvent;
-use super::{Observer, Sim};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::node::client_hosts::ClientHosts;
 use crate::node::{EventOf, Node, RequestOf};
+use crate::sim::fault::TransitionKind;
+use crate::sim::faults::FaultSchedule;
+use crate::sim::observer::AttachedObserver;
+use crate::sim::pending::ScheduledEvent;
+use crate::sim::{Observer, Sim};
 use crate::workload::{EventCollector, ReadOrWrite};
 
 /// Returns the cluster with another observer, which gets log lines if the earlier one did.
@@ -87,10 +86,5 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.timeout = timeout;
         self.update_next_check();
         operations
-    }
-
-    /// Returns the hosts of the client programs, if there are any.
-    pub(crate) fn client_hosts(&self) -> Option<&dyn ClientHosts<N>> {
-        N::client_hosts(&self.config)
     }
 }

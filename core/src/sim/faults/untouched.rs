@@ -3,14 +3,14 @@
 //!
 //! A fault is watched only until it touches something, so the check is usually that of an empty list.
 
-use super::fault::FaultKind;
-use super::faults::FaultSchedule;
-use super::network::Network;
+use super::FaultSchedule;
 use crate::base::id::NodeId;
+use crate::sim::fault::FaultKind;
+use crate::sim::network::Network;
 
 /// Something that happens at a node, and that a fault can affect.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Contact {
+pub(in crate::sim) enum Contact {
     /// An input, a start or the effects after a sync wait for a paused node.
     Delay,
     SyncBegins,
@@ -21,26 +21,26 @@ pub(super) enum Contact {
 /// The indices of the faults that have begun, and have touched nothing so far.
 /// The network watches the faults that change links.
 #[derive(Clone, Debug, Default)]
-pub(super) struct UntouchedFaults {
+pub(in crate::sim) struct UntouchedFaults {
     active: Vec<usize>,
     ended: Vec<usize>,
 }
 
 impl UntouchedFaults {
     /// Watches a fault that begins, if its beginning alone has no effect.
-    pub(super) fn begin(&mut self, index: usize, kind: &FaultKind) {
+    pub(in crate::sim) fn begin(&mut self, index: usize, kind: &FaultKind) {
         use FaultKind::{Aimed, Busy, Disk, Hold, Pause, Stall, Suspend};
         if matches!(kind, Pause(_) | Suspend(_) | Busy(_) | Disk(_) | Hold { .. } | Stall(_) | Aimed(_)) {
             self.active.push(index);
         }
     }
 
-    pub(super) fn end(&mut self, index: usize) {
+    pub(in crate::sim) fn end(&mut self, index: usize) {
         self.ended.extend(self.active.extract_if(.., |other| *other == index));
     }
 
     /// Stops watching the active faults that have touched something.
-    pub(super) fn touch(&mut self, has_touched: impl Fn(usize) -> bool) {
+    pub(in crate::sim) fn touch(&mut self, has_touched: impl Fn(usize) -> bool) {
         self.active.retain(|index| !has_touched(*index));
     }
 }
@@ -48,7 +48,7 @@ impl UntouchedFaults {
 impl FaultSchedule {
     /// Notes that the active faults of this node have touched something, if they are of a kind that affects
     /// `contact`.
-    pub(super) fn note_contact(&mut self, node: NodeId, contact: Contact) {
+    pub(in crate::sim) fn note_contact(&mut self, node: NodeId, contact: Contact) {
         self.untouched.touch(|index| match (contact, &self.all[index].fault) {
             (Contact::Delay, _) => self.all[index].hosts().is_some_and(|nodes| nodes.contains(node)),
             (Contact::SyncBegins, FaultKind::Disk(disks)) => {
@@ -63,9 +63,9 @@ impl FaultSchedule {
 
 /// Returns the indices of the faults that have touched nothing, ascending, for
 /// [`Summary::untouched`](crate::run::Summary::untouched).
-pub(super) fn untouched_faults(schedule: &FaultSchedule, network: &Network) -> Vec<usize> {
+pub(in crate::sim) fn untouched_faults(schedule: &FaultSchedule, network: &Network) -> Vec<usize> {
     let UntouchedFaults { active, ended } = &schedule.untouched;
-    let mut indices = super::network::unused_link_faults(network, &schedule.all);
+    let mut indices = crate::sim::network::unused_link_faults(network, &schedule.all);
     indices.extend(active.iter().chain(ended));
     indices.sort_unstable();
     indices

@@ -3,9 +3,9 @@
 //! Heartbeats, retries and periodic exchanges start with a timer. If messages continue without timers, each
 //! one is sent in response to an earlier one, in a chain that never ends.
 
-use super::pending::ScheduledEvent;
-use super::{Sim, Time};
 use crate::node::{EventOf, Node};
+use crate::sim::pending::ScheduledEvent;
+use crate::sim::{Sim, Time};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {

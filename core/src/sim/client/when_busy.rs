@@ -25,7 +25,7 @@ pub enum WhenBusy {
 impl WhenBusy {
     /// Picks an idle client to replace the busy client `scheduled`.
     /// Returns `None` if none is idle, or if this policy never picks one.
-    pub(super) fn pick_idle_worker(
+    pub(in crate::sim) fn pick_idle_worker(
         self,
         client_count: u32,
         is_idle: &dyn Fn(u32) -> bool,

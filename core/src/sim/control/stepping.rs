@@ -1,15 +1,15 @@
 //! Runs a simulation by hand, and says after each event what a node has done in it.
 //!
-//! This is all that a walk needs to know of a [step](super::step). It comes from the counters, because an
-//! observer that follows steps back to their causes would cost more than the nodes themselves.
+//! This is all that a walk needs to know of a [step](crate::sim::step). It comes from the counters,
+//! because an observer that follows steps back to their causes would cost more than the nodes themselves.
 
-use super::Sim;
 use super::by_hand::ProcessedEvent;
-use super::handler_status::InputKind;
 use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
+use crate::sim::Sim;
+use crate::sim::guards::handler_status::InputKind;
 use crate::workload::EventCollector;
 
 /// An event in which a node has handled an input, or has finished a sync.

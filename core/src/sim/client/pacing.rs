@@ -38,7 +38,7 @@ impl Pace {
 
 /// Tracks unfinished operations and, in a closed loop, when the next one is due.
 #[derive(Clone, Debug)]
-pub(super) struct Pacing {
+pub(in crate::sim) struct Pacing {
     /// Number of operations that have not ended, whether or not they have begun.
     unfinished: usize,
     /// Closed-loop operations that have not begun, as (scheduled time, operation index), sorted latest first.
@@ -72,7 +72,7 @@ struct ClosedLoop {
 
 /// An operation that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DueOperation {
+pub(in crate::sim) enum DueOperation {
     /// The operation with this index begins now.
     Ready(usize),
     /// The operation with this index begins now if a client is idle.
@@ -87,13 +87,13 @@ fn sort_latest_first(mut operations: Vec<(Time, u32)>) -> Vec<(Time, u32)> {
 
 impl Pacing {
     /// Creates open-loop pacing, which only counts unfinished operations. The caller schedules them.
-    pub(super) fn open_loop(operations: usize) -> Pacing {
+    pub(in crate::sim) fn open_loop(operations: usize) -> Pacing {
         Pacing { upcoming: Vec::new(), due: Time::MAX, unfinished: operations, closed_loop: None }
     }
 
     /// Creates closed-loop pacing. `schedule` yields the time and phase of each operation; the range is that
     /// of the load phase. If the load phase ends late, the final phase is postponed by the same amount.
-    pub(super) fn closed_loop(
+    pub(in crate::sim) fn closed_loop(
         schedule: &mut dyn Iterator<Item = (Time, Phase)>,
         workers: usize,
         Range { start, end: load_end }: Range<Time>,
@@ -130,25 +130,25 @@ impl Pacing {
     /// Returns the time of the next operation of a closed loop, or [`Time::MAX`] if there is no next
     /// operation or if it waits for a client.
     #[inline]
-    pub(super) fn next_due(&self) -> Time {
+    pub(in crate::sim) fn next_due(&self) -> Time {
         self.due
     }
 
-    pub(super) fn has_unfinished(&self) -> bool {
+    pub(in crate::sim) fn has_unfinished(&self) -> bool {
         self.unfinished > 0
     }
 
-    pub(super) fn is_closed(&self) -> bool {
+    pub(in crate::sim) fn is_closed(&self) -> bool {
         self.closed_loop.is_some()
     }
 
     /// Returns how much of the load was sent, or `None` in an open loop, which sends all of it on time.
-    pub(super) fn pace(&self) -> Option<Pace> {
+    pub(in crate::sim) fn pace(&self) -> Option<Pace> {
         self.closed_loop.as_ref().map(|closed_loop| closed_loop.pace)
     }
 
     /// Peeks at the next closed-loop operation. Operations whose worker has just become idle go first.
-    pub(super) fn next(&self) -> Option<DueOperation> {
+    pub(in crate::sim) fn next(&self) -> Option<DueOperation> {
         match self.closed_loop.as_ref()?.ready.front() {
             Some(operation) => Some(DueOperation::Ready(*operation as usize)),
             None => self.upcoming.last().map(|(_, operation)| DueOperation::IfIdle(*operation as usize)),
@@ -156,7 +156,7 @@ impl Pacing {
     }
 
     /// Dequeues the operation that `next` returned, and updates the lag behind the schedule.
-    pub(super) fn begin_next(&mut self, now: Time) {
+    pub(in crate::sim) fn begin_next(&mut self, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
         if closed_loop.ready.pop_front().is_none()
             && let Some((time, _)) = self.upcoming.pop()
@@ -171,14 +171,14 @@ impl Pacing {
     }
 
     /// Counts a load-phase request in the statistics. Does nothing in an open loop.
-    pub(super) fn count_request(&mut self) {
+    pub(in crate::sim) fn count_request(&mut self) {
         if let Some(closed_loop) = &mut self.closed_loop {
             closed_loop.pace.asked += 1;
         }
     }
 
     /// Blocks the whole schedule until `mark_idle` reports an idle worker.
-    pub(super) fn wait_for_any(&mut self) {
+    pub(in crate::sim) fn wait_for_any(&mut self) {
         if let Some(closed_loop) = &mut self.closed_loop {
             closed_loop.blocked_since = Some(self.due);
             self.due = Time::MAX;
@@ -186,7 +186,7 @@ impl Pacing {
     }
 
     /// Moves the next operation to the wait queue of `worker`. Later operations are not blocked.
-    pub(super) fn wait_for(&mut self, worker: usize, now: Time) {
+    pub(in crate::sim) fn wait_for(&mut self, worker: usize, now: Time) {
         if let (Some(closed_loop), Some((_, operation))) = (&mut self.closed_loop, self.upcoming.pop()) {
             closed_loop.waiting[worker].push_back(operation);
             self.update_due(now);
@@ -195,7 +195,7 @@ impl Pacing {
 
     /// Records that `worker` has become idle.
     /// Its first waiting operation becomes ready, and a blocked schedule continues.
-    pub(super) fn mark_idle(&mut self, worker: usize, now: Time) {
+    pub(in crate::sim) fn mark_idle(&mut self, worker: usize, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
         closed_loop.ready.extend(closed_loop.waiting[worker].pop_front());
         if let Some(since) = closed_loop.blocked_since.take() {
@@ -206,12 +206,12 @@ impl Pacing {
     }
 
     /// Counts an operation that the caller has scheduled during the run.
-    pub(super) fn add_operation(&mut self) {
+    pub(in crate::sim) fn add_operation(&mut self) {
         self.unfinished += 1;
     }
 
     /// Schedules an upcoming operation for another time. Returns `false` if it is not upcoming.
-    pub(super) fn move_operation(&mut self, operation: usize, at: Time, now: Time) -> bool {
+    pub(in crate::sim) fn move_operation(&mut self, operation: usize, at: Time, now: Time) -> bool {
         let Some(old) = self.upcoming.iter().rposition(|(_, other)| *other as usize == operation) else {
             return false;
         };
@@ -223,7 +223,7 @@ impl Pacing {
     }
 
     /// Marks an operation as ended. After the last operation of the load, the final phase follows.
-    pub(super) fn end_operation(&mut self, phase: Phase, now: Time) {
+    pub(in crate::sim) fn end_operation(&mut self, phase: Phase, now: Time) {
         self.unfinished -= 1;
         if let Some(closed_loop) = self.closed_loop.as_mut().filter(|_| phase == Phase::Storm) {
             closed_loop.load_remaining -= 1;

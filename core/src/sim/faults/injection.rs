@@ -6,17 +6,17 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::deviations::{Deviation, DiskEvent, InjectionPointId, InjectionTarget, InputSource, Side};
-use super::disk::DataLoss;
-use super::fault::TransitionKind::{Begin, End};
-use super::fault::{FaultTransition, insert_transition};
-use super::host::NodeState;
-use super::network::Delivery;
-use super::{Envelope, RunOutcome, Sim, TraceEvent};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
+use crate::sim::deviations::{Deviation, DiskEvent, InjectionPointId, InjectionTarget, InputSource, Side};
+use crate::sim::disk::DataLoss;
+use crate::sim::fault::TransitionKind::{Begin, End};
+use crate::sim::fault::{FaultTransition, insert_transition};
+use crate::sim::host::NodeState;
+use crate::sim::network::Delivery;
+use crate::sim::{Envelope, RunOutcome, Sim, TraceEvent};
 use crate::workload::EventCollector;
 
 /// A message or an input of a run at which a fault can be injected.
@@ -35,7 +35,7 @@ type SendLog = BTreeMap<(Time, NodeId, NodeId), Vec<Delivery>>;
 
 /// The deviations of a run, and the injection points recorded so far.
 #[derive(Clone, Debug)]
-pub(super) struct FaultInjector {
+pub(in crate::sim) struct FaultInjector {
     deviations: Vec<Deviation>,
     was_injected: Vec<bool>,
     /// Number of deviations that have not been injected yet.
@@ -70,7 +70,7 @@ impl FaultInjector {
     }
 
     /// Returns `None` if there are no deviations.
-    pub(super) fn for_deviations(deviations: Vec<Deviation>) -> Option<Box<FaultInjector>> {
+    pub(in crate::sim) fn for_deviations(deviations: Vec<Deviation>) -> Option<Box<FaultInjector>> {
         (!deviations.is_empty()).then(|| Box::new(FaultInjector::new(deviations, Time::ZERO..Time::ZERO)))
     }
 
@@ -161,7 +161,7 @@ impl FaultInjector {
     }
 
     /// Updates the due time of a recorded message that was queued at a link between regions.
-    pub(super) fn postpone(&mut self, envelope: Envelope, old: Delivery, new: Delivery) {
+    pub(in crate::sim) fn postpone(&mut self, envelope: Envelope, old: Delivery, new: Delivery) {
         let Envelope { src: from, dst: to, sent } = envelope;
         let (Some(old), Some(new)) = (old.first_due(), new.first_due()) else { return };
         let is_match = |point: &&mut InjectionPoint| {
@@ -227,7 +227,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Applies the matching deviations in order to the planned `delivery` of a message that is sent now.
     #[cold]
     #[inline(never)]
-    pub(super) fn inject_message_fault(
+    pub(in crate::sim) fn inject_message_fault(
         &mut self,
         from: NodeId,
         to: NodeId,
@@ -259,7 +259,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Injects a fault before or after an input of a node, if a deviation asks for it.
     #[cold]
     #[inline(never)]
-    pub(super) fn inject_input_fault(&mut self, node: NodeId, input: InputSource) {
+    pub(in crate::sim) fn inject_input_fault(&mut self, node: NodeId, input: InputSource) {
         self.detect_state_change();
         let host = &self.hosts[node.index()];
         let Some(injector) = &mut self.fault_injector else { return };
@@ -285,7 +285,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Injects a fault before or after a sync that is due, if a deviation asks for it.
     #[cold]
     #[inline(never)]
-    pub(super) fn inject_sync_fault(&mut self, node: NodeId) {
+    pub(in crate::sim) fn inject_sync_fault(&mut self, node: NodeId) {
         self.inject_disk_fault(node, DiskEvent::Sync);
     }
 
@@ -293,7 +293,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Each state that a crash can leave is an injection point.
     #[cold]
     #[inline(never)]
-    pub(super) fn inject_write_fault(&mut self, node: NodeId) {
+    pub(in crate::sim) fn inject_write_fault(&mut self, node: NodeId) {
         let Some(injector) = &self.fault_injector else { return };
         // A node that is about to go down after this input cannot crash a second time.
         let is_going_down = |(deviation, was_injected): (&Deviation, &bool)| match deviation {

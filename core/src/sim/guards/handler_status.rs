@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU8, AtomicU64};
 
-use super::Sim;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::node::{Input, Node};
+use crate::sim::Sim;
 
 /// The kind of input of a handler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ impl InputKind {
         InputKind::Start,
     ];
 
-    pub(super) const fn of<R, M, T>(input: &Input<R, M, T>) -> InputKind {
+    pub(in crate::sim) const fn of<R, M, T>(input: &Input<R, M, T>) -> InputKind {
         match input {
             Input::Request(..) => InputKind::Request,
             Input::Message(..) => InputKind::Message,
@@ -82,11 +82,11 @@ pub(crate) struct HandlerStatus {
 }
 
 /// A guard that is dropped only if its handler panics.
-pub(super) struct RunningHandler<'a>(&'a HandlerStatus);
+pub(in crate::sim) struct RunningHandler<'a>(&'a HandlerStatus);
 
 impl RunningHandler<'_> {
     #[inline(always)]
-    pub(super) fn end(self) {
+    pub(in crate::sim) fn end(self) {
         self.0.state.store(RETURNED, Relaxed);
         std::mem::forget(self);
     }
@@ -101,7 +101,13 @@ impl Drop for RunningHandler<'_> {
 
 impl HandlerStatus {
     #[inline(always)]
-    pub(super) fn begin(&self, node: NodeId, input: InputKind, at: Time, events: u64) -> RunningHandler<'_> {
+    pub(in crate::sim) fn begin(
+        &self,
+        node: NodeId,
+        input: InputKind,
+        at: Time,
+        events: u64,
+    ) -> RunningHandler<'_> {
         self.input_and_node.store((input as u64) << 32 | u64::from(node.0), Relaxed);
         self.nanos.store(at.as_nanos(), Relaxed);
         self.events.store(events, Relaxed);

@@ -7,19 +7,19 @@
 
 use std::mem::discriminant;
 
-use super::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
-use super::pending::{Alarm, PackedEvent, ScheduledEvent};
-use super::{Envelope, RunOutcome, Sim};
 use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::wire::type_of;
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
+use crate::sim::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
+use crate::sim::pending::{Alarm, PackedEvent, ScheduledEvent};
+use crate::sim::{Envelope, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Operation};
 
 /// What kind of event was due. It may have been dropped, queued or ignored.
 #[derive(Clone, Copy)]
-pub(super) enum ProcessedEvent {
+pub(in crate::sim) enum ProcessedEvent {
     Message { src: NodeId, type_hash: u64 },
     Timer { type_hash: u64 },
     Sync(NodeId),
@@ -52,7 +52,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Like [`process_next`](Sim::process_next), and says what the event was.
-    pub(super) fn process_next_event(&mut self, deadline: Time) -> Option<ProcessedEvent> {
+    pub(in crate::sim) fn process_next_event(&mut self, deadline: Time) -> Option<ProcessedEvent> {
         if let Some(storm) = self.timer_storm() {
             panic!("{storm}");
         }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use rumormill_node::internal::{RarePathSwitch, with_rare_paths};
 
-use super::{RunOutcome, Sim};
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node, Outbox};
+use crate::sim::{RunOutcome, Sim};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {

@@ -67,12 +67,12 @@ impl Latency {
         }
     }
 
-    pub(super) fn is_zero(&self) -> bool {
+    pub(in crate::sim) fn is_zero(&self) -> bool {
         *self == Latency::ZERO
     }
 
     #[inline]
-    pub(super) fn draw(self, stream: &mut Stream) -> Span {
+    pub(in crate::sim) fn draw(self, stream: &mut Stream) -> Span {
         match self {
             Latency::Constant(span) => span,
             Latency::Uniform { min, max } => stream.span(min, max),

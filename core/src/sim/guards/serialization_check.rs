@@ -7,10 +7,10 @@
 
 use rumormill_node::internal::has_opaque_parts;
 
-use super::Sim;
 use crate::base::id::max_node_id;
 use crate::node::wire::{CheckedVariants, NotSerializable, check_round_trip};
 use crate::node::{Data, Node};
+use crate::sim::Sim;
 
 /// The variants that were checked, and the first payload that failed.
 #[derive(Clone, Debug)]
@@ -18,8 +18,8 @@ pub struct SerializationCheck {
     messages: CheckedVariants,
     /// Message count at which the next spot check is due, regardless of variant.
     next_check: u64,
-    pub(super) requests: CheckedVariants,
-    pub(super) responses: CheckedVariants,
+    pub(in crate::sim) requests: CheckedVariants,
+    pub(in crate::sim) responses: CheckedVariants,
     error: Option<NotSerializable>,
 }
 
@@ -46,12 +46,12 @@ impl SerializationCheck {
     /// Returns whether to check this message.
     /// `sent` is the number of messages sent so far, including this one.
     #[inline(always)]
-    pub(super) fn is_due<M>(&mut self, message: &M, sent: u64) -> bool {
+    pub(in crate::sim) fn is_due<M>(&mut self, message: &M, sent: u64) -> bool {
         self.messages.is_first(message) || sent >= self.next_check
     }
 
     /// Returns the first payload that failed, if any.
-    pub(super) fn error(&self) -> Option<NotSerializable> {
+    pub(in crate::sim) fn error(&self) -> Option<NotSerializable> {
         self.error.clone()
     }
 }
@@ -82,7 +82,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     /// Stops the run unless the payload survives a round trip through JSON.
     #[cold]
     #[inline(never)]
-    pub(super) fn check_payload<T: Data>(&mut self, payload: &T) {
+    pub(in crate::sim) fn check_payload<T: Data>(&mut self, payload: &T) {
         if let Err(error) = check_round_trip(payload) {
             self.stop_at_invalid_payload(error);
         }
@@ -92,7 +92,7 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     /// nodes of the cluster.
     #[cold]
     #[inline(never)]
-    pub(super) fn check_message(&mut self, message: &N::Message) {
+    pub(in crate::sim) fn check_message(&mut self, message: &N::Message) {
         // The next spot check is due after 25% more messages.
         self.serialization_check.next_check = self.counters.sent + 1 + self.counters.sent / 4;
         match max_node_id(message).filter(|node| node.0 >= self.env.members.id_count()) {

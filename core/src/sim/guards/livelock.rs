@@ -5,11 +5,11 @@
 //! Instead, the check counts *waves*. A wave consists of all events that are pending when it begins; the
 //! events that they cause form the next wave. A finite chain of events ends after few waves.
 
-use super::Sim;
-use super::pending::ScheduledEvent;
 use super::timer_storm::TimerPace;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
+use crate::sim::Sim;
+use crate::sim::pending::ScheduledEvent;
 use crate::workload::EventCollector;
 
 /// Number of events at one instant after which the run is checked for a livelock, unless set by
@@ -30,17 +30,17 @@ const EXTRA_MESSAGES_FACTOR: u64 = 4;
 
 /// State of livelock detection for the current instant.
 #[derive(Clone, Copy)]
-pub(super) struct LivelockCheck {
+pub(in crate::sim) struct LivelockCheck {
     /// Number of events so far at the current instant.
-    pub(super) instant_events: u64,
+    pub(in crate::sim) instant_events: u64,
     /// The check for a livelock begins when `instant_events` exceeds this number.
-    pub(super) threshold: u64,
+    pub(in crate::sim) threshold: u64,
     waves: Waves,
-    pub(super) timers: TimerPace,
+    pub(in crate::sim) timers: TimerPace,
 }
 
 impl LivelockCheck {
-    pub(super) fn new() -> LivelockCheck {
+    pub(in crate::sim) fn new() -> LivelockCheck {
         LivelockCheck {
             instant_events: 0,
             threshold: LIVELOCK_THRESHOLD,
@@ -67,7 +67,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// storm counts as a livelock, too.
     #[cold]
     #[inline(never)]
-    pub(super) fn is_livelocked(&mut self) -> bool {
+    pub(in crate::sim) fn is_livelocked(&mut self) -> bool {
         let LivelockCheck { instant_events, threshold, ref mut waves, timers } = self.livelock;
         if timers.storm.is_some() {
             return true;
@@ -89,7 +89,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Ends a wave: all events that were pending at its start have been processed.
-    pub(super) fn end_wave(&mut self) {
+    pub(in crate::sim) fn end_wave(&mut self) {
         self.livelock.waves.count += 1;
         self.livelock.waves.events_at_boundary = self.livelock.instant_events;
         self.livelock.waves.is_end_queued = false;

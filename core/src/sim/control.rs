@@ -1,0 +1,9 @@
+//! Other ways to drive a simulation than one call of [`Sim::run`](super::Sim::run): one event at a time, from
+//! a snapshot, or beyond the planned end.
+//!
+//! Searches and tests use them. The event loop does not depend on them.
+
+mod by_hand;
+pub(crate) mod continuation;
+mod snapshot;
+pub(crate) mod stepping;

@@ -1,0 +1,49 @@
+//! Passes events to the kernel of an external program, and records the stalls of its threads.
+
+use crate::base::id::NodeId;
+use crate::node::kernel::{KernelEvent, ThreadStall};
+use crate::node::{Context, EventOf, Node, Source};
+use crate::sim::fault::Activity;
+use crate::sim::faults::untouched::Contact;
+use crate::sim::handlers::ONE_HANDLER;
+use crate::sim::host::NodeState;
+use crate::sim::{Sim, TraceEvent};
+use crate::workload::EventCollector;
+
+impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Gives an event to the [kernel](Node::kernel) of a node, if it has one.
+    /// Returns whether the kernel has consumed the event.
+    ///
+    /// [`KernelEvent::Kill`] gets the running node added.
+    #[inline(always)]
+    pub(in crate::sim) fn notify_kernel(&mut self, id: NodeId, event: KernelEvent<'_, N>) -> bool {
+        if const { !N::IS_EXTERNAL } {
+            return false;
+        }
+        let Some(kernel) = N::kernel(&self.config) else { return false };
+        self.begin_input(id, Source::Start);
+
+        let host = &mut self.hosts[id.index()];
+        let env = self.env.for_handler(id, host.incarnation, Source::Start, self.now);
+        let event = match (event, &mut host.state) {
+            (KernelEvent::Kill(_), NodeState::Up(node)) => KernelEvent::Kill(Some(node)),
+            (event, _) => event,
+        };
+
+        let mut outbox = self.outbox.take().expect(ONE_HANDLER);
+        let is_consumed = kernel(event, &mut Context::new(&self.config, env, &mut outbox));
+        self.apply_effects_rare(id, outbox);
+        is_consumed
+    }
+
+    /// Records that a thread of a node begins to stall.
+    #[cold]
+    pub(in crate::sim) fn begin_stall(&mut self, node: NodeId, stall: &ThreadStall) {
+        let ThreadStall { thread, call, lasts, is_before_write } = *stall;
+        self.record_rare(TraceEvent::Stall { node, thread, call, lasts }, &(call, lasts.as_nanos()));
+        self.faults.note_contact(node, Contact::Stall);
+        if is_before_write {
+            self.aim_at(node, Activity::Stall, self.now + lasts);
+        }
+    }
+}
