@@ -138,12 +138,12 @@ pub(super) struct Transit {
     /// A delay on the uplink up to this length does not add to it.
     downlink_delay: Span,
     /// What happens at the message's next event.
-    next_step: Step,
+    next_step: TransitStep,
 }
 
 /// An event on the way of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Step {
+enum TransitStep {
     LeaveBatch,
     LeaveUplink,
     EnterRegionLink,
@@ -234,7 +234,7 @@ impl SendQueues {
             on_uplink: None,
             on_downlink: None,
             downlink_delay: Span::ZERO,
-            next_step: Step::LeaveBatch,
+            next_step: TransitStep::LeaveBatch,
         };
 
         let delay = match rates(src).up.or(self.limits.node) {
@@ -258,22 +258,22 @@ impl SendQueues {
     }
 
     /// Returns the earliest step that a message has still to take, with its time.
-    fn next_step(&mut self, transit: &Transit, now: Time) -> Option<(Time, Step)> {
+    fn next_step(&mut self, transit: &Transit, now: Time) -> Option<(Time, TransitStep)> {
         if transit.is_in_batch {
             // The batch is complete once this instant is over.
-            return Some((now + Span::from_nanos(1), Step::LeaveBatch));
+            return Some((now + Span::from_nanos(1), TransitStep::LeaveBatch));
         }
 
-        let uplink_step = transit.on_uplink.map(|transmission| (transmission.end, Step::LeaveUplink));
+        let uplink_step = transit.on_uplink.map(|transmission| (transmission.end, TransitStep::LeaveUplink));
         if transit.region_link.is_some() {
-            return uplink_step.or(Some((transit.leaves_at, Step::EnterRegionLink)));
+            return uplink_step.or(Some((transit.leaves_at, TransitStep::EnterRegionLink)));
         }
 
         let due = transit.due()?;
         let downlink_step = if transit.downlink_time.is_some() {
-            Some((self.first_bit_arrival(transit, due, now), Step::EnterDownlink))
+            Some((self.first_bit_arrival(transit, due, now), TransitStep::EnterDownlink))
         } else {
-            transit.on_downlink.map(|transmission| (transmission.end, Step::LeaveDownlink))
+            transit.on_downlink.map(|transmission| (transmission.end, TransitStep::LeaveDownlink))
         };
         uplink_step.into_iter().chain(downlink_step).min_by_key(|(at, _)| *at)
     }
@@ -289,11 +289,11 @@ impl SendQueues {
         let mut transit = self.transits.remove(ticket);
         let had_left_senders_side = transit.has_left_senders_side();
         let delay = match transit.next_step {
-            Step::LeaveBatch => Some(self.leave_batch(&mut transit)),
-            Step::LeaveUplink => Some(self.leave_uplink(&mut transit)),
-            Step::EnterRegionLink => self.enter_region_link(&mut transit, now),
-            Step::EnterDownlink => self.enter_downlink(&mut transit, now),
-            Step::LeaveDownlink => Some(self.leave_downlink(&mut transit)),
+            TransitStep::LeaveBatch => Some(self.leave_batch(&mut transit)),
+            TransitStep::LeaveUplink => Some(self.leave_uplink(&mut transit)),
+            TransitStep::EnterRegionLink => self.enter_region_link(&mut transit, now),
+            TransitStep::EnterDownlink => self.enter_downlink(&mut transit, now),
+            TransitStep::LeaveDownlink => Some(self.leave_downlink(&mut transit)),
         };
 
         let mut delivery =

@@ -84,7 +84,7 @@ impl FaultSchedule {
 }
 
 /// What faults change besides the hosts. It has no node type, so its code is compiled once.
-struct Surroundings<'a> {
+struct FaultTargets<'a> {
     now: Time,
     faults: &'a mut FaultSchedule,
     network: &'a mut Network,
@@ -92,7 +92,7 @@ struct Surroundings<'a> {
     disks: &'a mut Disks,
 }
 
-impl Surroundings<'_> {
+impl FaultTargets<'_> {
     fn begin(&mut self, index: usize, fault: &Fault) {
         self.faults.untouched.begin(index, &fault.fault);
         if let FaultKind::Link(change) = &fault.fault {
@@ -123,9 +123,9 @@ impl Surroundings<'_> {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    fn surroundings(&mut self) -> Surroundings<'_> {
+    fn fault_targets(&mut self) -> FaultTargets<'_> {
         let Sim { now, faults, network, env, disks, .. } = self;
-        Surroundings { now: *now, faults, network, env, disks }
+        FaultTargets { now: *now, faults, network, env, disks }
     }
 
     /// Begins and ends all faults of this instant.
@@ -171,7 +171,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.record_rare(TraceEvent::FaultBegins(index, &fault), &hash);
         }
 
-        self.surroundings().begin(index, &fault);
+        self.fault_targets().begin(index, &fault);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) => {
                 let deviation = sim.faults.from_deviations.iter().find(|(fault, _)| *fault == index);
@@ -200,7 +200,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.record_rare(TraceEvent::FaultEnds(index, &fault), &());
         }
 
-        self.surroundings().end(index, &fault);
+        self.fault_targets().end(index, &fault);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_)
             | FaultKind::Wipe(_)

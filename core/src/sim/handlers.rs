@@ -114,7 +114,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
         drop(ambient);
         running.end();
-        self.show_state(id, &outbox);
+        self.report_state(id, &outbox);
         self.apply_effects_rare(id, outbox);
     }
 
@@ -129,7 +129,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Shows a node in Rust whose handler has returned to an observer that wants it.
     #[inline(always)]
-    fn show_state(&mut self, id: NodeId, outbox: &Outbox<N>) {
+    fn report_state(&mut self, id: NodeId, outbox: &Outbox<N>) {
         if const { !N::IS_EXTERNAL }
             && let Some(attached) = &mut self.observer
             && attached.observer.wants_states()
@@ -191,7 +191,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
         drop(ambient);
         running.end();
-        self.show_state(id, &outbox);
+        self.report_state(id, &outbox);
         self.counters.restarts += u64::from(incarnation > 0);
         self.apply_effects_rare(id, outbox);
     }

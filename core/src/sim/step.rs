@@ -255,11 +255,12 @@ impl StepFinder {
         match *event {
             TraceEvent::Invoke(index, client, node, request, effect) => {
                 let name = read_type(request);
-                let repetition = self.begin(now, TaskClass::Request(effect), format_args!("{name}"))?;
-                self.find_mut(repetition)?.request = Some(index);
+                let repetition =
+                    self.begin_repetition(now, TaskClass::Request(effect), format_args!("{name}"))?;
+                self.repetition_mut(repetition)?.request = Some(index);
                 self.open_requests.insert(index, repetition);
                 self.latest_of_client.insert(client, repetition);
-                self.add(now, node, repetition, StepEvent::Invocation, format_args!("is asked"))
+                self.add_step(now, node, repetition, StepEvent::Invocation, format_args!("is asked"))
             }
             TraceEvent::Request(index, _, node) => {
                 let cause = self.open_requests.get(&index).copied();
@@ -267,13 +268,13 @@ impl StepFinder {
                 if self.clients == Clients::Programs {
                     return None;
                 }
-                self.add(now, node, cause?, StepEvent::Input, format_args!("gets the request"))
+                self.add_step(now, node, cause?, StepEvent::Input, format_args!("gets the request"))
             }
             TraceEvent::Response(index, _, node, response) => {
                 let repetition = self.open_requests.swap_remove(&index)?;
                 response.ok()?;
-                let sent = self.find_mut(repetition)?.began_at;
-                self.add(now, node, repetition, StepEvent::Response(sent), format_args!("has answered"))
+                let sent = self.repetition_mut(repetition)?.began_at;
+                self.add_step(now, node, repetition, StepEvent::Response(sent), format_args!("has answered"))
             }
             TraceEvent::TimedOut(index, ..) => {
                 self.open_requests.swap_remove(&index);
@@ -291,7 +292,7 @@ impl StepFinder {
             }
             TraceEvent::Told(node, ..) => {
                 let repetition = self.find_cause(now, node)?;
-                self.add(now, node, repetition, StepEvent::Input, format_args!("hears from a service"))
+                self.add_step(now, node, repetition, StepEvent::Input, format_args!("hears from a service"))
             }
             TraceEvent::Start(node, 1..) => {
                 self.nodes.entry(node).or_default().syncs.clear();
@@ -306,12 +307,12 @@ impl StepFinder {
             TraceEvent::Sync { node, .. } => {
                 let cause = self.find_cause(now, node);
                 self.nodes.entry(node).or_default().syncs.push_back(cause);
-                self.add(now, node, cause?, StepEvent::SyncBegins, format_args!("begins a sync"))
+                self.add_step(now, node, cause?, StepEvent::SyncBegins, format_args!("begins a sync"))
             }
             TraceEvent::Synced { node, .. } => {
                 let cause = self.nodes.get_mut(&node)?.syncs.pop_front()?;
                 self.note_input(now, node, cause);
-                self.add(now, node, cause?, StepEvent::SyncEnds, format_args!("ends a sync"))
+                self.add_step(now, node, cause?, StepEvent::SyncEnds, format_args!("ends a sync"))
             }
             _ => None,
         }
@@ -320,7 +321,8 @@ impl StepFinder {
     /// Returns the steps of this many reads of the wall clock.
     pub(super) fn see_clock_reads(&mut self, now: Time, node: NodeId, count: u32) -> Vec<Step> {
         let Some(repetition) = self.find_cause(now, node) else { return Vec::new() };
-        let add = |_| self.add(now, node, repetition, StepEvent::ClockRead, format_args!("reads the clock"));
+        let add =
+            |_| self.add_step(now, node, repetition, StepEvent::ClockRead, format_args!("reads the clock"));
         (0..count.min(MAX_CLOCK_READS)).filter_map(add).collect()
     }
 
@@ -328,11 +330,11 @@ impl StepFinder {
         let text = format!("{timer:?}");
         let name = text.split(|c: char| !c.is_alphabetic() && c != '_').next().unwrap_or_default();
         let cause = match name {
-            "" => self.begin(now, TaskClass::Timer, format_args!("timer")),
-            _ => self.begin(now, TaskClass::Timer, format_args!("timer {name}")),
+            "" => self.begin_repetition(now, TaskClass::Timer, format_args!("timer")),
+            _ => self.begin_repetition(now, TaskClass::Timer, format_args!("timer {name}")),
         };
         self.note_input(now, node, cause);
-        self.add(now, node, cause?, StepEvent::Input, format_args!("wakes up"))
+        self.add_step(now, node, cause?, StepEvent::Input, format_args!("wakes up"))
     }
 
     fn see_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) -> Option<Step> {
@@ -349,7 +351,7 @@ impl StepFinder {
 
         // A path may contain the data of a request, so it is no part of the name.
         let repetition = self.find_cause(now, node)?;
-        self.add(now, node, repetition, StepEvent::Change(operation.call), format_args!("{verb} a file"))
+        self.add_step(now, node, repetition, StepEvent::Change(operation.call), format_args!("{verb} a file"))
     }
 
     fn see_arrival(
@@ -393,19 +395,19 @@ impl StepFinder {
         let transport = transport?;
         let event = StepEvent::Arrival(Arrival { src, dst, sent, transport });
         if transport == Transport::Message {
-            return self.add(now, node, cause?, event, format_args!("receives {name}"));
+            return self.add_step(now, node, cause?, event, format_args!("receives {name}"));
         }
 
         let sender = self.roles.name_of_host(src).to_owned();
         let verb = if transport == Transport::Handshake { "accepts" } else { "receives" };
-        self.add(now, node, cause?, event, format_args!("{verb} from {sender}"))
+        self.add_step(now, node, cause?, event, format_args!("{verb} from {sender}"))
     }
 
     fn begin_maintenance(&mut self, now: Time, node: NodeId, task: fmt::Arguments<'_>) -> Option<Step> {
-        let cause = self.begin(now, TaskClass::Maintenance(node), task);
+        let cause = self.begin_repetition(now, TaskClass::Maintenance(node), task);
         self.nodes.entry(node).or_default().maintenance = cause;
         self.note_input(now, node, cause);
-        self.add(now, node, cause?, StepEvent::Input, format_args!("begins"))
+        self.add_step(now, node, cause?, StepEvent::Input, format_args!("begins"))
     }
 
     /// Records that what a node does in this instant belongs to a repetition.
@@ -433,7 +435,7 @@ impl StepFinder {
         let latest_request = work.request;
         let maintenance = work.maintenance;
         let began_at =
-            maintenance.and_then(|repetition| self.find_mut(repetition)).map(|found| found.began_at);
+            maintenance.and_then(|repetition| self.repetition_mut(repetition)).map(|found| found.began_at);
         let cause = if let Some(cause) = interrupted {
             cause
         } else if began_at.is_some_and(|began_at| (began_at..began_at + MAINTENANCE_TIME).contains(&at)) {
@@ -442,7 +444,7 @@ impl StepFinder {
             Some(request)
         } else {
             let role = self.roles.name_of(node).to_owned();
-            self.begin(at, TaskClass::Timer, format_args!("timers of {role}"))
+            self.begin_repetition(at, TaskClass::Timer, format_args!("timers of {role}"))
         };
 
         self.nodes[&node].causes.set(at, cause);
@@ -450,16 +452,16 @@ impl StepFinder {
     }
 
     fn find_open_request(&mut self, cause: Cause) -> Cause {
-        let index = self.find_mut(cause?)?.request?;
+        let index = self.repetition_mut(cause?)?.request?;
         cause.filter(|repetition| self.open_requests.get(&index) == Some(repetition))
     }
 
-    fn find_mut(&mut self, repetition: usize) -> Option<&mut Repetition> {
+    fn repetition_mut(&mut self, repetition: usize) -> Option<&mut Repetition> {
         self.repetitions.get_mut(repetition.checked_sub(self.forgotten_count)?)
     }
 
     /// Begins a repetition of a task.
-    fn begin(&mut self, now: Time, class: TaskClass, name: fmt::Arguments<'_>) -> Cause {
+    fn begin_repetition(&mut self, now: Time, class: TaskClass, name: fmt::Arguments<'_>) -> Cause {
         self.name.clear();
         _ = self.name.write_fmt(name);
         let task = match self.tasks.get_index_of(&self.name) {
@@ -489,7 +491,7 @@ impl StepFinder {
     }
 
     /// Adds a step to a repetition. `words` follow the role of whoever acts.
-    fn add(
+    fn add_step(
         &mut self,
         at: Time,
         node: NodeId,
@@ -508,7 +510,7 @@ impl StepFinder {
             None => self.kinds.insert_full(self.name.clone()).0,
         };
 
-        let found = self.find_mut(repetition).filter(|found| found.position < MAX_STEPS)?;
+        let found = self.repetition_mut(repetition).filter(|found| found.position < MAX_STEPS)?;
         if found.latest.replace((at, actor)) != Some((at, actor)) {
             found.position += 1;
         }

@@ -27,7 +27,7 @@ pub(crate) struct HandledStep {
 
 /// The counters that show what a node does.
 #[derive(Clone, Copy, Default)]
-struct Activity {
+struct ActivityCounters {
     events: u64,
     /// The number of events when the last handler was called.
     events_at_call: u64,
@@ -40,7 +40,7 @@ struct Activity {
 pub(crate) struct Stepper {
     /// The sender and the type of the last input of each node.
     inputs: Vec<(NodeId, u64)>,
-    activity: Activity,
+    activity: ActivityCounters,
     step: Option<HandledStep>,
     has_changed_nodes: bool,
 }
@@ -48,7 +48,7 @@ pub(crate) struct Stepper {
 impl Stepper {
     pub(crate) fn new(members: &Members) -> Stepper {
         let inputs = (0..members.id_count()).map(|node| (NodeId(node), 0)).collect();
-        Stepper { inputs, activity: Activity::default(), step: None, has_changed_nodes: false }
+        Stepper { inputs, activity: ActivityCounters::default(), step: None, has_changed_nodes: false }
     }
 
     /// Processes the next event, as [`Sim::process_next`] does.
@@ -59,7 +59,7 @@ impl Stepper {
     ) -> bool {
         let Some(event) = sim.process_next_event(deadline) else { return false };
         let call = sim.handler.latest_call();
-        let activity = Activity {
+        let activity = ActivityCounters {
             events: sim.counters.events,
             events_at_call: call.events,
             sent: sim.counters.sent,

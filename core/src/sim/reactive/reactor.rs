@@ -49,11 +49,11 @@ pub struct Reactor {
     has_chains: bool,
     /// The kinds of cues so far. A chain waits only for these.
     known_cues: IndexSet<CueKind>,
-    stage: Stage,
+    phase: RoundPhase,
 }
 
 #[derive(Clone, Debug)]
-enum Stage {
+enum RoundPhase {
     /// The next burst begins at this time.
     Waiting(Time),
     Burst(Burst),
@@ -135,7 +135,7 @@ impl Reactor {
         Some(Reactor {
             has_chains,
             known_cues: IndexSet::from_iter([CueKind::Clock, CueKind::Success]),
-            stage: Stage::Waiting(start + TICK),
+            phase: RoundPhase::Waiting(start + TICK),
             stream,
             finder: CueFinder::new(members.id_count(), first),
             scope,
@@ -156,10 +156,10 @@ impl Reactor {
 
     /// Returns when [`act`](Reactor::act) is due, or [`Time::MAX`]. That is later than the last event.
     pub(super) fn due(&self) -> Time {
-        match &self.stage {
-            Stage::Waiting(start) if *start < self.end && self.faults_left > 0 => *start,
-            Stage::Waiting(_) | Stage::Recovering(_) => Time::MAX,
-            Stage::Burst(burst) => {
+        match &self.phase {
+            RoundPhase::Waiting(start) if *start < self.end && self.faults_left > 0 => *start,
+            RoundPhase::Waiting(_) | RoundPhase::Recovering(_) => Time::MAX,
+            RoundPhase::Burst(burst) => {
                 let pending = burst.rules.iter().filter_map(|state| Some(state.pending.as_ref()?.0));
                 pending.fold(burst.tick.min(burst.end), Time::min)
             }
@@ -178,11 +178,11 @@ impl Reactor {
             self.respond(now, *cue);
         }
 
-        let Stage::Recovering(writes) = &mut self.stage else { return };
+        let RoundPhase::Recovering(writes) = &mut self.phase else { return };
         match *event {
             TraceEvent::Invoke(operation, .., ReadOrWrite::Changes) => _ = writes.insert(operation),
             TraceEvent::Response(operation, _, _, Ok(_)) if writes.contains(&operation) => {
-                self.stage = Stage::Waiting(now + TICK);
+                self.phase = RoundPhase::Waiting(now + TICK);
             }
             _ => {}
         }
@@ -190,7 +190,7 @@ impl Reactor {
 
     /// Lets each rule for this cue choose a fault.
     fn respond(&mut self, now: Time, cue: Cue) {
-        let Stage::Burst(burst) = &mut self.stage else { return };
+        let RoundPhase::Burst(burst) = &mut self.phase else { return };
         for (index, RuleState { rule, pending, latest }) in burst.rules.iter_mut().enumerate() {
             if rule.cue != cue.kind || burst.turn.is_some_and(|turn| turn != index) {
                 continue;
@@ -209,26 +209,26 @@ impl Reactor {
 
     /// Does what is due.
     pub(super) fn act(&mut self, now: Time, schedule: &mut FaultSchedule) {
-        let Stage::Burst(burst) = &mut self.stage else {
+        let RoundPhase::Burst(burst) = &mut self.phase else {
             if self.restarts_left == 0 {
                 self.effects.retain(|effect| !effect.is_outage());
             }
 
             if self.effects.is_empty() {
-                self.stage = Stage::Waiting(Time::MAX);
+                self.phase = RoundPhase::Waiting(Time::MAX);
                 return;
             }
 
-            self.stage =
-                Stage::Burst(if self.has_chains { self.draw_chain(now) } else { self.draw_storm(now) });
+            self.phase =
+                RoundPhase::Burst(if self.has_chains { self.draw_chain(now) } else { self.draw_storm(now) });
             return;
         };
 
         if now >= burst.end {
-            self.stage = if self.has_writes {
-                Stage::Recovering(IndexSet::default())
+            self.phase = if self.has_writes {
+                RoundPhase::Recovering(IndexSet::default())
             } else {
-                Stage::Waiting(now + self.unit)
+                RoundPhase::Waiting(now + self.unit)
             };
             return;
         }

@@ -81,8 +81,11 @@ impl Watch {
         scope: &FaultScope,
     ) -> Vec<ObservedPair> {
         let Some(first) = self.steps.first() else { return Vec::new() };
-        let (own, mut others): (Vec<Step>, Vec<Step>) =
-            self.steps.iter().filter(|step| is_of(step, first)).partition(|step| step.node == first.node);
+        let (own, mut others): (Vec<Step>, Vec<Step>) = self
+            .steps
+            .iter()
+            .filter(|step| is_same_repetition(step, first))
+            .partition(|step| step.node == first.node);
         match &interruptions.usual_tasks {
             Some(tasks) => others.extend(self.list_unusual_steps(tasks, finder)),
             None => others.clear(),
@@ -147,7 +150,7 @@ impl Watch {
         for turn in 0..effects.len() {
             for step in &steps {
                 let (effect, lasts) = &effects[(turn + usize::from(step.uses_disk())) % effects.len()];
-                if applies(effect, step, scope) {
+                if can_interrupt(effect, step, scope) {
                     pairs.push(self.to_pair(step, first, effect, *lasts, finder));
                 }
             }
@@ -166,7 +169,7 @@ impl Watch {
         let task = finder.task_of(step).to_owned();
         let kind = finder.kind_of(step).to_owned();
         ObservedPair {
-            task: if is_of(step, first) {
+            task: if is_same_repetition(step, first) {
                 task.clone()
             } else {
                 format!("{task} after {}", self.interruption.task)
@@ -182,12 +185,12 @@ impl Watch {
 }
 
 /// Returns whether two steps belong to one repetition of a task.
-fn is_of(step: &Step, other: &Step) -> bool {
+fn is_same_repetition(step: &Step, other: &Step) -> bool {
     (step.task, step.repetition) == (other.task, other.repetition)
 }
 
 /// Returns whether an effect may follow a step. Only an outage has an effect between two calls on files.
-fn applies(effect: &Effect, step: &Step, scope: &FaultScope) -> bool {
+fn can_interrupt(effect: &Effect, step: &Step, scope: &FaultScope) -> bool {
     let is_arrival = matches!(step.event, StepEvent::Arrival(_));
     let is_segment = matches!(step.event, StepEvent::Arrival(Arrival { transport: Transport::Segment, .. }));
     match effect {

@@ -34,7 +34,7 @@ pub fn lock_driver(shared: &SharedDriver) -> MutexGuard<'_, Driver> {
 /// Plays scripts in one run.
 #[derive(Debug)]
 pub struct Driver {
-    stage: Stage,
+    run: RunState,
     players: Vec<Player>,
     /// `None` unless the steps are kept.
     steps: Option<Vec<Step>>,
@@ -65,7 +65,7 @@ pub(in crate::sim) enum Reaction {
 
 /// What all scripts of a run know about it.
 #[derive(Debug)]
-pub(super) struct Stage {
+pub(super) struct RunState {
     pub(super) finder: StepFinder,
     members: Members,
     pub(super) scope: FaultScope,
@@ -94,7 +94,7 @@ impl Driver {
         seed: u64,
     ) -> Driver {
         let first = members.iter().next().unwrap_or(NodeId(0));
-        let stage = Stage {
+        let run = RunState {
             finder,
             busiest: BusiestFinder::new(members.id_count(), first),
             members,
@@ -110,21 +110,21 @@ impl Driver {
             fired: Vec::new(),
         };
 
-        let players = scripts.into_iter().map(|script| Player::new(script, &stage)).collect();
-        Driver { stage, players, steps: None, keeps_clock_reads: false }
+        let players = scripts.into_iter().map(|script| Player::new(script, &run)).collect();
+        Driver { run, players, steps: None, keeps_clock_reads: false }
     }
 
     /// Lets looks send the requests of this load, which the run must send in a closed loop.
     #[must_use]
     pub fn with_load(mut self, load: Option<ListedLoad>) -> Driver {
-        self.stage.load = load;
+        self.run.load = load;
         self
     }
 
     /// Lets lines that wait for observed steps have these effects.
     #[must_use]
     pub fn with_interruptions(mut self, interruptions: Interruptions) -> Driver {
-        self.stage.interruptions = interruptions;
+        self.run.interruptions = interruptions;
         self
     }
 
@@ -153,35 +153,35 @@ impl Driver {
 
     /// Returns the steps so far. They are empty unless the driver keeps them.
     pub fn to_log(&self) -> StepLog<'_> {
-        StepLog { finder: &self.stage.finder, steps: self.steps.as_deref().unwrap_or_default() }
+        StepLog { finder: &self.run.finder, steps: self.steps.as_deref().unwrap_or_default() }
     }
 
     /// Returns the faults that its scripts have fired.
     pub fn fired(&self) -> &[FiredFault] {
-        &self.stage.fired
+        &self.run.fired
     }
 
     /// Returns the pairs of all restarts and actions that were watched.
     pub fn list_observed_pairs(&self) -> impl Iterator<Item = &ObservedPair> {
-        self.stage.observed.values().flatten()
+        self.run.observed.values().flatten()
     }
 
     /// Returns the requests that looks have sent early.
     pub fn moved_requests(&self) -> &[MovedRequest] {
-        self.stage.load.as_ref().map_or(&[], |load| &load.moved)
+        self.run.load.as_ref().map_or(&[], |load| &load.moved)
     }
 
     /// Notes that the programs of a node have just read the wall clock so many times.
     pub fn see_clock_reads(&mut self, now: Time, node: NodeId, count: u32) {
         let Some(steps) = &mut self.steps else { return };
         if self.keeps_clock_reads && steps.len() < MAX_KEPT_STEPS {
-            steps.extend(self.stage.finder.see_clock_reads(now, node, count));
+            steps.extend(self.run.finder.see_clock_reads(now, node, count));
         }
     }
 
     /// Notes that the command of an action has ended on a node.
     pub fn see_end_of_action(&mut self, node: NodeId) {
-        self.stage.acting.swap_remove(&node);
+        self.run.acting.swap_remove(&node);
     }
 
     pub(in crate::sim) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
@@ -191,13 +191,13 @@ impl Driver {
             return;
         }
 
-        let step = self.stage.see(now, event);
+        let step = self.run.see(now, event);
         if let Some(steps) = log {
             steps.extend(step);
         }
 
         for player in &mut self.players {
-            player.see(now, event, step.as_ref(), &mut self.stage);
+            player.see(now, event, step.as_ref(), &mut self.run);
         }
     }
 
@@ -208,11 +208,11 @@ impl Driver {
 
     /// Does one thing that is due, and returns the fault or the request that begins now, if any.
     pub(in crate::sim) fn act(&mut self, now: Time) -> Option<Reaction> {
-        self.players.iter_mut().find(|player| player.due() == now)?.act(now, &mut self.stage)
+        self.players.iter_mut().find(|player| player.due() == now)?.act(now, &mut self.run)
     }
 }
 
-impl Stage {
+impl RunState {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) -> Option<Step> {
         self.busiest.see(event);
         self.syncs.see(now, event);

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::TICK;
-use super::driver::Stage;
+use super::driver::RunState;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -90,7 +90,7 @@ pub(super) struct Look {
 /// The requests that a look sends itself.
 #[derive(Debug, Default)]
 struct OwnRequests {
-    phase: Phase,
+    phase: LookPhase,
     keys: Vec<u64>,
     /// The node that the fault has hit, and later the one that has served last.
     node: Option<NodeId>,
@@ -103,7 +103,7 @@ struct OwnRequests {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Phase {
+enum LookPhase {
     #[default]
     Read,
     Write,
@@ -158,7 +158,7 @@ impl ListedLoad {
             return upcoming.next();
         }
 
-        let wanted = if own.phase == Phase::Write { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
+        let wanted = if own.phase == LookPhase::Write { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
         upcoming.take(MAX_CANDIDATES).min_by_key(|index| {
             let ListedRequest { effect, keys, .. } = &self.requests[*index];
             (*effect != wanted, !keys.iter().any(|key| own.keys.contains(key)))
@@ -170,10 +170,10 @@ impl ListedLoad {
     fn choose_client(&self, own: &OwnRequests) -> Option<(u32, NodeId)> {
         let is_busy = |client: u32| self.open.iter().any(|index| self.requests[*index].client == client);
         let is_wanted = |client: u32, node: NodeId| match own.phase {
-            Phase::ReadElsewhere if own.unheard.is_some() => Some(node) == own.unheard,
+            LookPhase::ReadElsewhere if own.unheard.is_some() => Some(node) == own.unheard,
             _ if own.failure_count > 0 => Some(client) > own.latest_client,
-            Phase::Read | Phase::Write => Some(node) == own.node,
-            Phase::ReadElsewhere => Some(node) != own.node,
+            LookPhase::Read | LookPhase::Write => Some(node) == own.node,
+            LookPhase::ReadElsewhere => Some(node) != own.node,
         };
         let clients = self.clients.iter().map(|(client, node)| (*client, *node));
         clients.min_by_key(|(client, node)| (is_busy(*client), !is_wanted(*client, *node)))
@@ -196,7 +196,7 @@ impl Look {
         if load.order == RequestOrder::Free {
             (client, node) = load.choose_client(&self.own)?;
         }
-        if self.own.phase == Phase::Write {
+        if self.own.phase == LookPhase::Write {
             self.own.keys.clone_from(&load.requests[index].keys);
         }
 
@@ -216,7 +216,7 @@ impl Look {
         Some(moved)
     }
 
-    pub(super) fn see(&mut self, event: &TraceEvent<'_>, stage: &Stage) -> Progress {
+    pub(super) fn see(&mut self, event: &TraceEvent<'_>, run: &RunState) -> Progress {
         let (index, server) = match *event {
             TraceEvent::Invoke(index, .., effect) => {
                 self.open.insert(index, (effect, true));
@@ -233,25 +233,25 @@ impl Look {
 
         self.own.unheard.take_if(|unheard| Some(*unheard) == server);
 
-        match (&stage.load, server) {
+        match (&run.load, server) {
             (Some(load), _) if self.own.awaited == Some(index) => self.own.end_request(server, load),
             // The look's own request is stuck, or its backoff is needless.
             (Some(_), Some(_)) if is_later && self.own.is_satisfied() => Progress::HasEnded,
-            (Some(_), Some(_)) if is_later && self.own.phase == Phase::Read => Progress::SendsAfter(TICK),
-            (None, Some(node)) => self.count_success(node, effect, stage),
+            (Some(_), Some(_)) if is_later && self.own.phase == LookPhase::Read => Progress::SendsAfter(TICK),
+            (None, Some(node)) => self.count_success(node, effect, run),
             (Some(_), Some(_)) | (_, None) => Progress::Waits,
         }
     }
 
     /// Counts a success of the load. One success at one node would prove little.
-    fn count_success(&mut self, node: NodeId, effect: ReadOrWrite, stage: &Stage) -> Progress {
+    fn count_success(&mut self, node: NodeId, effect: ReadOrWrite, run: &RunState) -> Progress {
         self.serving.insert(node);
         self.served_count += 1;
         self.has_written |= effect == ReadOrWrite::Changes;
 
         // Perhaps only a leader serves.
-        let needed_count = if self.serving.len() < stage.asked.len().min(2) { 3 } else { 2 };
-        let has_recovered = self.served_count >= needed_count && (self.has_written || !stage.has_written);
+        let needed_count = if self.serving.len() < run.asked.len().min(2) { 3 } else { 2 };
+        let has_recovered = self.served_count >= needed_count && (self.has_written || !run.has_written);
         if has_recovered { Progress::HasEnded } else { Progress::Waits }
     }
 }
@@ -259,7 +259,8 @@ impl Look {
 impl OwnRequests {
     /// Returns whether only a read is left whose outcome does not matter, since a follower may refuse it.
     fn is_satisfied(&self) -> bool {
-        self.phase == Phase::ReadElsewhere && (self.unheard.is_none() || self.failure_count >= MAX_RETRIES)
+        self.phase == LookPhase::ReadElsewhere
+            && (self.unheard.is_none() || self.failure_count >= MAX_RETRIES)
     }
 
     /// Goes on after the awaited request has ended. `server` is the node that has served it, if any has.
@@ -267,9 +268,9 @@ impl OwnRequests {
         self.awaited = None;
         self.phase = match (self.phase, server) {
             _ if self.is_satisfied() => return Progress::HasEnded,
-            (Phase::Read, Some(_)) => Phase::Write,
-            (Phase::Write, Some(_)) => Phase::ReadElsewhere,
-            (Phase::Read | Phase::Write, None) | (Phase::ReadElsewhere, _) => {
+            (LookPhase::Read, Some(_)) => LookPhase::Write,
+            (LookPhase::Write, Some(_)) => LookPhase::ReadElsewhere,
+            (LookPhase::Read | LookPhase::Write, None) | (LookPhase::ReadElsewhere, _) => {
                 let backoff =
                     FIRST_BACKOFF.as_nanos().saturating_mul(3_u64.saturating_pow(self.failure_count));
                 self.failure_count += 1;

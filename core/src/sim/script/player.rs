@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::aftermath::{ObservedPair, Watch};
-use super::driver::{FiredFault, Reaction, Stage};
+use super::driver::{FiredFault, Reaction, RunState};
 use super::look::{Look, Progress};
 use super::{Anchor, Cue, Line, Mark, Rest, Round, Script, TICK, scale};
 use crate::base::hash::IndexSet;
@@ -28,7 +28,7 @@ pub(super) struct Player {
     /// Its rounds are in `rounds`.
     script: Script,
     rounds: VecDeque<Round>,
-    state: State,
+    state: PlayerState,
     /// When the state ends, unless an event ends it first.
     deadline: Time,
     /// The faults that have not begun, in their order.
@@ -52,7 +52,7 @@ pub(super) struct Player {
 }
 
 #[derive(Debug)]
-enum State {
+enum PlayerState {
     /// The rest of the next round begins at the deadline.
     Ending,
     /// That rest ends at the deadline.
@@ -66,13 +66,13 @@ enum State {
 }
 
 impl Player {
-    pub(super) fn new(mut script: Script, stage: &Stage) -> Player {
+    pub(super) fn new(mut script: Script, run: &RunState) -> Player {
         let start = script.period.start + TICK;
         let rounds = VecDeque::from(std::mem::take(&mut script.rounds));
         let mut player = Player {
             script,
             rounds,
-            state: State::Ending,
+            state: PlayerState::Ending,
             deadline: start,
             pending: VecDeque::new(),
             latest_begin: Time::ZERO,
@@ -90,7 +90,7 @@ impl Player {
         // The first request of a run may be sent at time 0, before anything can be due.
         let has_no_rest = |round: &Round| matches!(round.rest, Rest::For(span) if span.is_zero());
         if player.script.period.start == Time::ZERO && player.rounds.front().is_some_and(has_no_rest) {
-            player.begin_round(start, stage);
+            player.begin_round(start, run);
         }
         player
     }
@@ -105,16 +105,16 @@ impl Player {
         self.pending.front().map_or(deadline, |fired| fired.fault.at.min(deadline))
     }
 
-    pub(super) fn see(&mut self, now: Time, event: &TraceEvent<'_>, step: Option<&Step>, stage: &mut Stage) {
+    pub(super) fn see(&mut self, now: Time, event: &TraceEvent<'_>, step: Option<&Step>, run: &mut RunState) {
         if self.has_ended(now) {
             return;
         }
         if let Some((watch, step)) = self.watch.as_mut().zip(step) {
-            watch.see(step, &stage.finder);
+            watch.see(step, &run.finder);
         }
 
         if let Some((look, at)) = &mut self.look {
-            match look.see(event, stage) {
+            match look.see(event, run) {
                 Progress::Waits => {}
                 Progress::SendsAfter(pause) => *at = now + pause,
                 Progress::HasEnded => self.look = None,
@@ -122,40 +122,41 @@ impl Player {
         }
 
         match (&mut self.state, step) {
-            (State::Looking, _) if self.look.is_none() => self.enter(State::Resting, now + TICK),
-            (State::Choosing, Some(step)) => {
+            (PlayerState::Looking, _) if self.look.is_none() => self.enter(PlayerState::Resting, now + TICK),
+            (PlayerState::Choosing, Some(step)) => {
                 let mut open = self.rounds.iter().take(OPEN_ROUNDS).map_while(find_anchor);
-                if let Some(index) = open.position(|anchor| is_at(anchor, step, stage))
+                if let Some(index) = open.position(|anchor| is_at(anchor, step, run))
                     && let Some(round) = self.rounds.remove(index)
                 {
                     self.rest = round.rest;
                     self.miss_count = 0;
-                    self.fire(round.lines.into(), Some(step), now, stage);
+                    self.fire(round.lines.into(), Some(step), now, run);
                 }
             }
             // The steps of a reconnect have the same names as those of a request that the outage ends.
-            (State::Playing(..), _) if self.pair.is_some() && self.acting.is_none() && now < self.end => {}
-            (State::Playing(lines, passed), Some(step)) if now >= self.latest_begin => {
-                let has_come = is_cue(&mut lines[0].cue, passed, step, stage);
+            (PlayerState::Playing(..), _)
+                if self.pair.is_some() && self.acting.is_none() && now < self.end => {}
+            (PlayerState::Playing(lines, passed), Some(step)) if now >= self.latest_begin => {
+                let has_come = is_cue(&mut lines[0].cue, passed, step, run);
                 if has_come {
                     let lines = std::mem::take(lines);
-                    self.fire(lines, Some(step), now, stage);
+                    self.fire(lines, Some(step), now, run);
                 }
             }
             _ => {}
         }
     }
 
-    pub(super) fn act(&mut self, now: Time, stage: &mut Stage) -> Option<Reaction> {
+    pub(super) fn act(&mut self, now: Time, run: &mut RunState) -> Option<Reaction> {
         if self.pending.front().is_some_and(|fired| fired.fault.at == now) {
             let fired = self.pending.pop_front()?;
             if let FaultKind::Action(action) = &fired.fault.fault {
                 self.acting = action.nodes.iter().next();
-                stage.acting.extend(self.acting);
+                run.acting.extend(self.acting);
             }
 
-            self.unseen.push(stage.fired.len());
-            stage.fired.push(fired.clone());
+            self.unseen.push(run.fired.len());
+            run.fired.push(fired.clone());
             return Some(Reaction::Fault(fired.fault));
         }
 
@@ -163,68 +164,70 @@ impl Player {
             && *at == now
         {
             *at = Time::MAX;
-            return look.send(stage.load.as_mut()?, now).map(Reaction::Request);
+            return look.send(run.load.as_mut()?, now).map(Reaction::Request);
         }
 
-        match std::mem::replace(&mut self.state, State::Ending) {
-            State::Ending if self.awaits_action(now, stage) => self.enter(State::Ending, now + ACTION_POLL),
-            State::Ending => self.begin_rest(now, stage),
-            State::Resting | State::Looking => {
-                self.end_rest(now, stage);
-                self.begin_round(now, stage);
+        match std::mem::replace(&mut self.state, PlayerState::Ending) {
+            PlayerState::Ending if self.awaits_action(now, run) => {
+                self.enter(PlayerState::Ending, now + ACTION_POLL)
             }
-            State::Choosing => {
+            PlayerState::Ending => self.begin_rest(now, run),
+            PlayerState::Resting | PlayerState::Looking => {
+                self.end_rest(now, run);
+                self.begin_round(now, run);
+            }
+            PlayerState::Choosing => {
                 self.defer_open_rounds();
-                self.begin_round(now, stage);
+                self.begin_round(now, run);
             }
-            State::Playing(lines, _) if matches!(lines[0].cue, Cue::Now | Cue::End) => {
-                self.fire(lines, None, now, stage);
+            PlayerState::Playing(lines, _) if matches!(lines[0].cue, Cue::Now | Cue::End) => {
+                self.fire(lines, None, now, run);
             }
-            State::Playing(..) => self.end_round(now),
+            PlayerState::Playing(..) => self.end_round(now),
         }
         None
     }
 
-    fn enter(&mut self, state: State, deadline: Time) {
+    fn enter(&mut self, state: PlayerState, deadline: Time) {
         self.state = state;
         self.deadline = deadline;
     }
 
-    fn awaits_action(&self, now: Time, stage: &Stage) -> bool {
+    fn awaits_action(&self, now: Time, run: &RunState) -> bool {
         let period = &self.script.period;
-        self.acting.is_some_and(|node| stage.acting.contains(&node))
+        self.acting.is_some_and(|node| run.acting.contains(&node))
             && now < self.end + scale(period.end.since(period.start), ACTION_SHARE)
     }
 
-    fn begin_rest(&mut self, now: Time, stage: &Stage) {
+    fn begin_rest(&mut self, now: Time, run: &RunState) {
         self.acting = None;
         let next = self.rounds.iter().find(|round| !round.lines.is_empty());
         let rest = match (next, self.rest) {
             (Some(round), _) => round.rest,
             (None, Rest::UntilRecovery(_)) => self.rest,
-            (None, Rest::For(_)) => return self.enter(State::Ending, Time::MAX),
+            (None, Rest::For(_)) => return self.enter(PlayerState::Ending, Time::MAX),
         };
 
         match rest {
-            Rest::UntilRecovery(_) if !stage.asked.is_empty() => {
-                let latest = self.unseen.last().map(|index| &stage.fired[*index]);
+            Rest::UntilRecovery(_) if !run.asked.is_empty() => {
+                let latest = self.unseen.last().map(|index| &run.fired[*index]);
                 let request = latest.and_then(|fired| fired.step?.request);
-                self.look = Some((Look::new(stage.load.as_ref(), self.absent, request), now));
-                self.enter(State::Looking, Time::MAX);
+                self.look = Some((Look::new(run.load.as_ref(), self.absent, request), now));
+                self.enter(PlayerState::Looking, Time::MAX);
             }
-            Rest::For(span) | Rest::UntilRecovery(span) => self.enter(State::Resting, now + span),
+            Rest::For(span) | Rest::UntilRecovery(span) => self.enter(PlayerState::Resting, now + span),
         }
     }
 
     /// Records what the rest has shown about the round before it.
-    fn end_rest(&mut self, now: Time, stage: &mut Stage) {
+    fn end_rest(&mut self, now: Time, run: &mut RunState) {
         for index in self.unseen.drain(..) {
-            stage.fired[index].seen_at = matches!(self.rest, Rest::UntilRecovery(_)).then_some(now);
+            run.fired[index].seen_at = matches!(self.rest, Rest::UntilRecovery(_)).then_some(now);
         }
         if let Some(watch) = self.watch.take() {
-            let pairs = watch.list_pairs(&stage.interruptions, &stage.finder, &stage.scope);
+            let pairs = watch.list_pairs(&run.interruptions, &run.finder, &run.scope);
             if !pairs.is_empty() {
-                stage.observed.insert(watch.interruption.task, pairs);
+                run.observed.insert(watch.interruption.task, pairs);
             }
         }
     }
@@ -243,27 +246,27 @@ impl Player {
         }
     }
 
-    fn begin_round(&mut self, now: Time, stage: &Stage) {
+    fn begin_round(&mut self, now: Time, run: &RunState) {
         self.absent = None;
         while self.rounds.front().is_some_and(|round| round.lines.is_empty()) {
             self.rounds.pop_front();
         }
 
         if self.rounds.front().and_then(find_anchor).is_some() {
-            return self.enter(State::Choosing, now + self.script.patience.max(TICK));
+            return self.enter(PlayerState::Choosing, now + self.script.patience.max(TICK));
         }
-        let Some(round) = self.rounds.pop_front() else { return self.enter(State::Ending, Time::MAX) };
+        let Some(round) = self.rounds.pop_front() else { return self.enter(PlayerState::Ending, Time::MAX) };
         self.rest = round.rest;
-        self.await_cue(round.lines.into(), now, stage);
+        self.await_cue(round.lines.into(), now, run);
     }
 
     fn end_round(&mut self, earliest: Time) {
         self.look = None;
-        self.enter(State::Ending, earliest.max(self.end + TICK));
+        self.enter(PlayerState::Ending, earliest.max(self.end + TICK));
     }
 
     /// Lets the first of these lines wait. Nothing can be due before `earliest`.
-    fn await_cue(&mut self, mut lines: VecDeque<Line>, earliest: Time, stage: &Stage) {
+    fn await_cue(&mut self, mut lines: VecDeque<Line>, earliest: Time, run: &RunState) {
         self.pair = None;
         let Some(line) = lines.front_mut() else { return self.end_round(earliest) };
         let last_chance = self.end.max(earliest) + self.script.patience;
@@ -272,7 +275,7 @@ impl Player {
             Cue::End => self.end,
             Cue::At(_) | Cue::Marked { .. } => last_chance,
             Cue::Observed(interruption) => {
-                let Some(pairs) = stage.observed.get(&interruption.task) else {
+                let Some(pairs) = run.observed.get(&interruption.task) else {
                     self.watch = Some(Watch::new(interruption.clone()));
                     return self.end_round(earliest);
                 };
@@ -285,24 +288,24 @@ impl Player {
 
                 // A look has brought that step about when the task was watched.
                 if pair.needs_requests {
-                    let look = Look::new(stage.load.as_ref(), self.absent, None);
+                    let look = Look::new(run.load.as_ref(), self.absent, None);
                     self.look = Some((look, earliest.max(self.end + TICK)));
                 }
                 last_chance + pair.delay
             }
         };
 
-        self.enter(State::Playing(lines, IndexSet::default()), deadline.max(earliest));
+        self.enter(PlayerState::Playing(lines, IndexSet::default()), deadline.max(earliest));
     }
 
     /// Schedules the faults of the first line, whose cue has come.
-    fn fire(&mut self, mut lines: VecDeque<Line>, step: Option<&Step>, now: Time, stage: &mut Stage) {
+    fn fire(&mut self, mut lines: VecDeque<Line>, step: Option<&Step>, now: Time, run: &mut RunState) {
         let line = lines.pop_front().expect("a line waits");
         let at = now + line.delay.max(TICK);
         let period_end = self.script.period.end;
 
-        let target = stage.find_target(line.target, step, &self.script.replicas, self.absent);
-        let faults = target.map(|node| stage.draw_faults(&line, node, step, at)).unwrap_or_default();
+        let target = run.find_target(line.target, step, &self.script.replicas, self.absent);
+        let faults = target.map(|node| run.draw_faults(&line, node, step, at)).unwrap_or_default();
         for mut fault in faults.into_iter().filter(|fault| fault.at < period_end) {
             fault.lasts = fault.lasts.map(|lasts| lasts.min(period_end.since(fault.at)));
             let (_, end) = fault.period(period_end);
@@ -322,7 +325,7 @@ impl Player {
             });
         }
 
-        self.await_cue(lines, now + TICK, stage);
+        self.await_cue(lines, now + TICK, run);
     }
 }
 
@@ -330,23 +333,23 @@ fn find_anchor(round: &Round) -> Option<&Anchor> {
     if let Cue::At(anchor) = &round.lines.first()?.cue { Some(anchor) } else { None }
 }
 
-fn is_at(anchor: &Anchor, step: &Step, stage: &Stage) -> bool {
+fn is_at(anchor: &Anchor, step: &Step, run: &RunState) -> bool {
     let is_the_step = match &anchor.step {
-        Some(kind) => step.number == anchor.number && stage.finder.kind_of(step) == kind,
+        Some(kind) => step.number == anchor.number && run.finder.kind_of(step) == kind,
         None => step.position == anchor.number,
     };
     is_the_step
         && anchor.repetition.is_none_or(|repetition| repetition == step.repetition)
-        && stage.finder.task_of(step) == anchor.task
+        && run.finder.task_of(step) == anchor.task
 }
 
 /// Returns whether a line has waited for this step. One that counts steps counts it.
-fn is_cue(cue: &mut Cue, passed: &mut IndexSet<(usize, NodeId)>, step: &Step, stage: &Stage) -> bool {
+fn is_cue(cue: &mut Cue, passed: &mut IndexSet<(usize, NodeId)>, step: &Step, run: &RunState) -> bool {
     match cue {
         Cue::Now | Cue::End | Cue::Observed(_) => false,
-        Cue::At(anchor) => is_at(anchor, step, stage),
+        Cue::At(anchor) => is_at(anchor, step, run),
         Cue::Marked { mark, number } => {
-            if has_mark(*mark, step, stage) && passed.insert((step.kind, step.node)) {
+            if has_mark(*mark, step, run) && passed.insert((step.kind, step.node)) {
                 *number = number.saturating_sub(1);
                 return *number == 0;
             }
@@ -355,7 +358,7 @@ fn is_cue(cue: &mut Cue, passed: &mut IndexSet<(usize, NodeId)>, step: &Step, st
     }
 }
 
-fn has_mark(mark: Mark, step: &Step, stage: &Stage) -> bool {
+fn has_mark(mark: Mark, step: &Step, run: &RunState) -> bool {
     match mark {
         Mark::Any => step.is_of_node(),
         Mark::Rare => step.is_of_node() && step.is_rare,
@@ -364,6 +367,6 @@ fn has_mark(mark: Mark, step: &Step, stage: &Stage) -> bool {
                 && step.is_rare
                 && !matches!(step.class, TaskClass::Maintenance(_))
         }
-        Mark::Unsynced => stage.find_risk(step).is_some(),
+        Mark::Unsynced => run.find_risk(step).is_some(),
     }
 }
