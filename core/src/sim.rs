@@ -94,7 +94,8 @@ pub use setup::size_and_absent;
 
 use backlog::Backlogs;
 use bandwidth::SendQueues;
-use client::{ClientResponse, Clients};
+use client::Clients;
+use client_requests::PendingResponse;
 use clock::Clocks;
 use deliverer::Deliverers;
 use digest::RunningDigest;
@@ -163,7 +164,7 @@ pub struct Sim<'a, N: Node, W = ()> {
 
     // Clients and services.
     clients: Clients<RequestOf<N>, ResponseOf<N>>,
-    responses: Slab<(usize, NodeId, ClientResponse<ResponseOf<N>>)>,
+    responses: Slab<PendingResponse<ResponseOf<N>>>,
     timeout: Span,
     service_queue: ServiceQueue,
 
@@ -200,6 +201,20 @@ struct RunBounds {
     reacts: bool,
 }
 
+impl RunBounds {
+    fn new(end: Time, max_events: u64) -> RunBounds {
+        RunBounds {
+            end,
+            max_events,
+            event_limit: max_events,
+            stops_at: Time::MAX,
+            pauses_at: Time::MAX,
+            next_check: Time::ZERO,
+            reacts: false,
+        }
+    }
+}
+
 impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Creates a cluster. Its nodes start with [`run`](Sim::run).
     ///
@@ -207,14 +222,15 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// If an operation or a fault refers to a node outside the cluster, or if a fault still has parts to be
     /// drawn from the seed.
     pub fn new(setup: Setup<N>, collector: W) -> Sim<'a, N, W> {
-        let count = setup.members.id_count();
-        let do_clients_wait = setup.profile == Profile::Maelstrom || N::client_hosts(&setup.config).is_some();
-        let is_closed_loop = do_clients_wait && setup.when_busy != WhenBusy::StandIn;
+        let node_count = setup.members.id_count();
         for operation in &setup.operations {
-            assert!(operation.node.0 < count, "every operation is for a node of the cluster");
+            assert!(operation.node.0 < node_count, "every operation is for a node of the cluster");
         }
 
         let network = Network::new(&setup.network, setup.profile, &setup.members, setup.seed, setup.reseed);
+
+        let do_clients_wait = setup.profile == Profile::Maelstrom || N::client_hosts(&setup.config).is_some();
+        let is_closed_loop = do_clients_wait && setup.when_busy != WhenBusy::StandIn;
         let mut clients = Clients::new(setup.operations, setup.workers, setup.when_busy, setup.seed)
             .with_sessions((setup.memory)(), setup.workers);
         if is_closed_loop {
@@ -223,57 +239,57 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
         let hosts = {
             let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed));
-            (0..count).map(|_| Host::new()).collect()
+            (0..node_count).map(|_| Host::new()).collect()
+        };
+
+        let pipes = Pipes::new(setup.profile, &setup.members, setup.seed, setup.reseed);
+        let env = NodeEnvironment {
+            adjacency: adjacency(setup.neighbours, setup.topology, &setup.members),
+            members: setup.members,
+            value_sizes: setup.value_sizes,
+            keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
+            inputs: OccurrenceCounter::default(),
+            clocks: Clocks::default(),
         };
 
         Sim {
             now: Time::ZERO,
-            hosts,
-            network,
-            disks: Disks::new(setup.seed, setup.reseed, setup.disk),
-            deliverers: Deliverers::for_profile(setup.profile, count),
-            pipes: Pipes::new(setup.profile, &setup.members, setup.seed, setup.reseed),
             queue: Queue::new(),
-            in_flight: Slab::new(),
-            alarms: Slab::new(),
-            responses: Slab::new(),
-            clients,
-            faults: FaultSchedule::new(setup.faults, setup.storm_end),
-            env: NodeEnvironment {
-                adjacency: adjacency(setup.neighbours, setup.topology, &setup.members),
-                members: setup.members,
-                value_sizes: setup.value_sizes,
-                keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
-                inputs: OccurrenceCounter::default(),
-                clocks: Clocks::default(),
-            },
+            bounds: RunBounds::new(setup.end, setup.max_events),
+            livelock: LivelockCheck::new(),
+            has_started: false,
+
+            hosts,
             config: setup.config,
-            adjusts_deliveries: setup.network.has_send_limits() || !setup.deviations.is_empty(),
-            send_queues: SendQueues::new(&setup.network, setup.value_sizes),
-            fault_injector: FaultInjector::for_deviations(setup.deviations),
-            timeout: setup.timeout,
+            env,
+            disks: Disks::new(setup.seed, setup.reseed, setup.disk),
+            alarms: Slab::new(),
             timer_generation: 0,
             outbox: Some(Box::new(Outbox::new())),
-            digest: RunningDigest { time_hash: digest::hash_time(Time::ZERO), events: 0, is_skipped: false },
-            counters: Counters::default(),
-            bounds: RunBounds {
-                end: setup.end,
-                max_events: setup.max_events,
-                event_limit: setup.max_events,
-                stops_at: Time::MAX,
-                pauses_at: Time::MAX,
-                next_check: Time::ZERO,
-                reacts: false,
-            },
-            livelock: LivelockCheck::new(),
             rare_paths: None,
             handler: Arc::default(),
-            has_started: false,
+
+            serialization_check: SerializationCheck::default(),
+            network,
+            adjusts_deliveries: setup.network.has_send_limits() || !setup.deviations.is_empty(),
+            send_queues: SendQueues::new(&setup.network, setup.value_sizes),
+            in_flight: Slab::new(),
+            pipes,
+            deliverers: Deliverers::for_profile(setup.profile, node_count),
             backlogs: Backlogs::default(),
+
+            clients,
+            responses: Slab::new(),
+            timeout: setup.timeout,
+            service_queue: ServiceQueue::new(setup.seed, setup.reseed),
+
+            faults: FaultSchedule::new(setup.faults, setup.storm_end),
+            fault_injector: FaultInjector::for_deviations(setup.deviations),
+
+            digest: RunningDigest { time_hash: digest::hash_time(Time::ZERO), events: 0, is_skipped: false },
+            counters: Counters::default(),
             collector,
             observer: None,
-            serialization_check: SerializationCheck::default(),
-            service_queue: ServiceQueue::new(setup.seed, setup.reseed),
         }
     }
 
@@ -285,6 +301,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             self.write_notes_to(&log);
         }
         self.adjusts_deliveries |= observer.wants_sends();
+
+        // A reactor or a driver that is already attached stays.
         let earlier = self.observer.take().unwrap_or_default();
         self.observer = Some(AttachedObserver { observer: Some(observer), log, ..earlier });
         self
@@ -342,12 +360,16 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         outcome
     }
 
+    /// Runs the event loop until the run is over or reaches a limit.
     fn process_events(&mut self) -> RunOutcome {
         self.start_nodes();
         while self.now < self.bounds.stops_at {
             if self.counters.events >= self.bounds.max_events {
-                let serialization_error = self.serialization_check.error();
-                return serialization_error.map_or(RunOutcome::MaxEvents(self.now), RunOutcome::Stranded);
+                // A payload that cannot be serialized stops the run by lowering the limit.
+                return match self.serialization_check.error() {
+                    Some(error) => RunOutcome::Stranded(error),
+                    None => RunOutcome::MaxEvents(self.now),
+                };
             }
             if self.livelock.instant_events > self.livelock.threshold && self.is_livelocked() {
                 return RunOutcome::Livelock(self.now);
@@ -366,10 +388,12 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
     /// Starts the nodes, unless they have started. Faults scheduled at time 0 begin first.
     pub fn start_nodes(&mut self) {
-        if std::mem::replace(&mut self.has_started, true) {
+        if self.has_started {
             return;
         }
+        self.has_started = true;
 
+        // In a closed loop, `step` takes each operation from the clients when it is due.
         if !self.clients.is_closed_loop() {
             for (index, operation) in self.clients.schedule().iter().enumerate() {
                 self.queue.push(operation.at, ScheduledEvent::Invoke(index as u32).into());
@@ -386,6 +410,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.update_next_check();
     }
 
+    /// Returns when the next fault begins or ends, or [`Time::MAX`].
     fn next_transition(&self) -> Time {
         self.faults.transitions.last().map_or(Time::MAX, |transition| transition.at)
     }
@@ -393,10 +418,10 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Recomputes when the event loop must next leave its fast path: for a fault transition, a closed-loop
     /// operation, a pause or the end.
     fn update_next_check(&mut self) {
-        let end =
+        let after_end =
             if self.clients.has_unfinished() { Time::MAX } else { self.bounds.end + Span::from_nanos(1) };
         let next = self.next_transition().min(self.next_invocation()).min(self.next_client_host_event());
-        self.bounds.next_check = next.min(end).min(self.bounds.pauses_at).min(self.next_reaction());
+        self.bounds.next_check = next.min(after_end).min(self.bounds.pauses_at).min(self.next_reaction());
     }
 
     /// Processes a queued event, the start or end of a fault, or a closed-loop client's request.
@@ -407,6 +432,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             self.update_next_check();
         }
 
+        // The fast path: a queued event comes before anything else that is due.
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.prefetch();
             self.advance_to(time);
@@ -417,19 +443,22 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
                     self.update_next_check();
                 }
             }
-
             return true;
         }
 
+        // The slow path: what comes next is not in the queue.
         let transition = self.next_transition();
         let client_host_event = self.next_client_host_event();
         let next = transition.min(client_host_event).min(self.next_invocation());
+
         let reaction = self.next_reaction();
         if reaction <= next && reaction < self.bounds.pauses_at {
             self.react(reaction);
             return true;
         }
-        if next >= self.bounds.pauses_at || (!self.clients.has_unfinished() && next > self.bounds.end) {
+
+        let is_over = !self.clients.has_unfinished() && next > self.bounds.end;
+        if is_over || next >= self.bounds.pauses_at {
             return false;
         }
 
@@ -446,6 +475,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         true
     }
 
+    /// Moves the clock to the time of the next event, and counts that event for the livelock check.
     fn advance_to(&mut self, time: Time) {
         if time != self.now {
             self.now = time;
@@ -455,6 +485,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.livelock.instant_events += 1;
     }
 
+    /// Processes a queued event other than the delivery of a message.
     #[inline(never)]
     fn process_event(&mut self, event: ScheduledEvent) {
         match event {
@@ -473,25 +504,12 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             ScheduledEvent::Invoke(operation) => self.invoke(operation as usize),
             ScheduledEvent::Request(operation) => self.receive_request(operation as usize),
             ScheduledEvent::Response(slot) => {
-                let (operation, sender, answer) = self.responses.remove(slot);
+                let PendingResponse { operation, sender, answer } = self.responses.remove(slot);
                 self.receive_response(operation, sender, answer);
             }
             ScheduledEvent::ServiceRequest(slot) => self.forward_service_request(slot),
             ScheduledEvent::ServiceResponse(slot) => self.deliver_service_response(slot),
-            ScheduledEvent::Expire(operation) => {
-                let operation = operation as usize;
-                if const { N::IS_EXTERNAL } && self.postpone_timeout(operation) {
-                    return;
-                }
-
-                if self.clients.expire(operation, self.now) {
-                    self.record_operation(TraceEvent::TimedOut, operation);
-                    if const { N::IS_EXTERNAL } && self.has_client_hosts() {
-                        self.report_timeout_to_client_host(operation);
-                    }
-                    self.dispatch_next_client_op();
-                }
-            }
+            ScheduledEvent::Expire(operation) => self.handle_timeout(operation as usize),
         }
     }
 
@@ -523,5 +541,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
 /// Returns each node's neighbours: `neighbours` if given, otherwise derived from `topology`.
 fn adjacency(neighbours: Option<Arc<Adjacency>>, topology: Topology, members: &Members) -> Adjacency {
-    neighbours.map_or_else(|| Adjacency::new(topology, members), Arc::unwrap_or_clone)
+    match neighbours {
+        Some(neighbours) => Arc::unwrap_or_clone(neighbours),
+        None => Adjacency::new(topology, members),
+    }
 }

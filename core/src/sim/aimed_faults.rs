@@ -3,7 +3,7 @@
 
 use super::Sim;
 use super::fault::TransitionKind::{Begin, End};
-use super::fault::{Activity, Fault, FaultKind, FaultTransition, insert_transition};
+use super::fault::{Activity, AimedFault, Fault, FaultKind};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
@@ -51,9 +51,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the faults that a scenario must list to repeat this run: all but those that aimed faults have
     /// appended.
     pub(crate) fn planned_faults(&self) -> Vec<Fault> {
-        let faults = self.faults.all.iter().enumerate();
-        let planned = faults.filter(|(index, _)| self.faults.from_aimed.binary_search(index).is_err());
-        planned.map(|(_, fault)| fault.clone()).collect()
+        let mut planned = Vec::new();
+        for (index, fault) in self.faults.all.iter().enumerate() {
+            if self.faults.from_aimed.binary_search(&index).is_err() {
+                planned.push(fault.clone());
+            }
+        }
+        planned
     }
 }
 
@@ -61,40 +65,61 @@ impl super::faults::FaultSchedule {
     /// Counts this activity of a node, and schedules the outage of the oldest fault whose turn has come.
     /// That fault ends when the outage begins.
     fn trigger(&mut self, node: NodeId, activity: Activity, now: Time, due: Time) {
-        let mut found = None;
-        for waiting in &mut self.waiting {
-            if let FaultKind::Aimed(aimed) = &self.all[waiting.index].fault
-                && aimed.during == activity
-                && aimed.nodes.contains(node)
-            {
-                if waiting.count + 1 >= aimed.nth && found.is_none() {
-                    found = Some((*waiting, aimed.clone()));
-                }
-                (waiting.count, waiting.since) = (waiting.count + 1, now);
-            }
+        let Some((waiting, aimed)) = self.count_activity(node, activity, now) else { return };
+        if now >= self.storm_end {
+            return;
         }
 
-        let Some((WaitingFault { index, since, .. }, aimed)) = found.filter(|_| now < self.storm_end) else {
-            return;
-        };
-
-        let first_from = Time::from_nanos(since.as_nanos().midpoint(now.as_nanos() + 1)).min(now);
-        self.hits.push(AimedHit { index, first_from });
+        let WaitingFault { index, since, .. } = waiting;
+        let halfway = Time::from_nanos(since.as_nanos().midpoint(now.as_nanos() + 1));
+        self.hits.push(AimedHit { index, first_from: halfway.min(now) });
         self.waiting.retain(|other| other.index != index);
-        let length = due.since(now).as_nanos();
-        let delay = (length - length / REMAINING_SHARE).min(self.storm_end.since(now).as_nanos() - 1);
-        let at = now + Span::from_nanos(delay);
-        let outage = Fault { at, lasts: Some(aimed.down), fault: aimed.fault.of(aimed.nodes) };
-        let (_, end) = outage.period(self.storm_end);
-        let fault = self.push(outage);
-        self.from_aimed.push(fault);
         self.untouched.touch(|other| other == index);
-        insert_transition(&mut self.transitions, FaultTransition { at, kind: Begin, fault });
-        insert_transition(&mut self.transitions, FaultTransition { at: end, kind: End, fault });
 
+        // The outage begins shortly before the activity ends, and before the storm does.
+        let length = due.since(now).as_nanos();
+        let max_delay = self.storm_end.since(now).as_nanos() - 1;
+        let delay = (length - length / REMAINING_SHARE).min(max_delay);
+        let at = now + Span::from_nanos(delay);
+        self.add_outage(Fault { at, lasts: Some(aimed.down), fault: aimed.fault.of(aimed.nodes) });
+
+        // Move the end of the aimed fault to that time.
         if let Some(position) = self.transitions.iter().rposition(|transition| transition.fault == index) {
             let transition = self.transitions.remove(position);
-            insert_transition(&mut self.transitions, FaultTransition { at, ..transition });
+            self.add_transition(index, transition.kind, at);
         }
+    }
+
+    /// Counts an activity for each fault that waits for it.
+    /// Returns the oldest fault whose turn has come, as it was before this count.
+    fn count_activity(
+        &mut self,
+        node: NodeId,
+        activity: Activity,
+        now: Time,
+    ) -> Option<(WaitingFault, AimedFault)> {
+        let mut found = None;
+        for waiting in &mut self.waiting {
+            let FaultKind::Aimed(aimed) = &self.all[waiting.index].fault else { continue };
+            if aimed.during != activity || !aimed.nodes.contains(node) {
+                continue;
+            }
+
+            if found.is_none() && waiting.count + 1 >= aimed.nth {
+                found = Some((*waiting, aimed.clone()));
+            }
+            waiting.count += 1;
+            waiting.since = now;
+        }
+        found
+    }
+
+    /// Appends and schedules the crash or kill of an aimed fault.
+    fn add_outage(&mut self, outage: Fault) {
+        let (begin, end) = outage.period(self.storm_end);
+        let index = self.push(outage);
+        self.from_aimed.push(index);
+        self.add_transition(index, Begin, begin);
+        self.add_transition(index, End, end);
     }
 }

@@ -178,21 +178,23 @@ impl Transit {
 impl SendQueues {
     /// Returns the queues, or `None` if neither bandwidth nor the size of messages is limited.
     pub(super) fn new(network: &NetworkConfig, value_sizes: ValueSizes) -> Option<Box<SendQueues>> {
-        network.has_send_limits().then(|| {
-            Box::new(SendQueues {
-                limits: network.bandwidth.clone().unwrap_or_default(),
-                max_message_size: network.longest,
-                order: network.order,
-                regions: network.regions.clone(),
-                rates: network.node_rates.clone().unwrap_or_default(),
-                value_sizes,
-                links: IndexMap::default(),
-                batches: IndexMap::default(),
-                last_arrivals: IndexMap::default(),
-                transits: Slab::new(),
-                line_buffer: Vec::new(),
-            })
-        })
+        if !network.has_send_limits() {
+            return None;
+        }
+
+        Some(Box::new(SendQueues {
+            limits: network.bandwidth.clone().unwrap_or_default(),
+            max_message_size: network.longest,
+            order: network.order,
+            regions: network.regions.clone(),
+            rates: network.node_rates.clone().unwrap_or_default(),
+            value_sizes,
+            links: IndexMap::default(),
+            batches: IndexMap::default(),
+            last_arrivals: IndexMap::default(),
+            transits: Slab::new(),
+            line_buffer: Vec::new(),
+        }))
     }
 
     /// Returns the slot in `in_flight` and the due time of the message with this `ticket` in `transits`.
@@ -216,20 +218,14 @@ impl SendQueues {
             return Err(SendFailure::TooLong);
         }
 
-        let rates = |node: NodeId| self.rates.get(node.index()).copied().unwrap_or_default();
-        let region = |node| self.regions.as_ref().and_then(|regions| regions.region(node));
-        let route = region(src).zip(region(dst)).filter(|(from, to)| from != to);
-        let limited_route = route.zip(self.limits.between_regions);
-        let region_link =
-            limited_route.map(|((from, to), rate)| (Link::Regions(from, to), rate.time_for(bytes)));
         let mut transit = Transit {
             envelope,
             message: None,
             leaves_at: now,
             duration: Span::ZERO,
             is_in_batch: false,
-            region_link,
-            downlink_time: rates(dst).down.map(|rate| rate.time_for(bytes)),
+            region_link: self.limited_region_link(src, dst, bytes),
+            downlink_time: self.rates_of(dst).down.map(|rate| rate.time_for(bytes)),
             overtakes: self.allows_overtaking() && bytes <= MAX_PACKET_BYTES,
             on_uplink: None,
             on_downlink: None,
@@ -237,11 +233,31 @@ impl SendQueues {
             next_step: TransitStep::LeaveBatch,
         };
 
-        let delay = match rates(src).up.or(self.limits.node) {
+        let delay = match self.rates_of(src).up.or(self.limits.node) {
             Some(rate) => self.enter_uplink(&mut transit, rate.time_for(bytes)),
             None => self.enter_region_link(&mut transit, now),
         };
-        delay.map(|delay| (transit, delay)).ok_or(SendFailure::QueueFull)
+        match delay {
+            Some(delay) => Ok((transit, delay)),
+            None => Err(SendFailure::QueueFull),
+        }
+    }
+
+    fn rates_of(&self, node: NodeId) -> NodeRates {
+        self.rates.get(node.index()).copied().unwrap_or_default()
+    }
+
+    /// Returns the link between the regions of two nodes, and the time that `bytes` take on it.
+    /// `None` if a message crosses no such link, or if the link has no limit.
+    fn limited_region_link(&self, src: NodeId, dst: NodeId, bytes: u64) -> Option<(Link, Span)> {
+        let rate = self.limits.between_regions?;
+        let regions = self.regions.as_ref()?;
+        let from = regions.region(src)?;
+        let to = regions.region(dst)?;
+        if from == to {
+            return None;
+        }
+        Some((Link::Regions(from, to), rate.time_for(bytes)))
     }
 
     /// Schedules the next step of a message. If there is none, returns the message's slot and its delivery.
@@ -275,7 +291,11 @@ impl SendQueues {
         } else {
             transit.on_downlink.map(|transmission| (transmission.end, TransitStep::LeaveDownlink))
         };
-        uplink_step.into_iter().chain(downlink_step).min_by_key(|(at, _)| *at)
+
+        match (uplink_step, downlink_step) {
+            (Some((uplink_at, _)), Some((downlink_at, _))) if downlink_at < uplink_at => downlink_step,
+            _ => uplink_step.or(downlink_step),
+        }
     }
 
     /// Takes the next step of a message.
@@ -296,13 +316,12 @@ impl SendQueues {
             TransitStep::LeaveDownlink => Some(self.leave_downlink(&mut transit)),
         };
 
-        let mut delivery =
-            transit.message.zip(delay).map(|((_, delivery), delay)| delivery.delayed_by(delay));
+        let (Some((_, old_delivery)), Some(delay)) = (transit.message, delay) else { return (transit, None) };
+        let mut delivery = old_delivery.delayed_by(delay);
         if !had_left_senders_side && transit.has_left_senders_side() {
-            let Envelope { src, dst, .. } = transit.envelope;
-            delivery = delivery.map(|delivery| network.enforce_fifo(src, dst, delivery));
+            delivery = network.enforce_fifo(transit.envelope.src, transit.envelope.dst, delivery);
         }
-        (transit, delivery)
+        (transit, Some(delivery))
     }
 
     /// Queues a message at its sender's uplink.
@@ -313,17 +332,20 @@ impl SendQueues {
         let max_wait = self.limits.queue;
         transit.duration = duration;
         transit.is_in_batch = self.limits.share && !transit.overtakes;
+
         transit.leaves_at = if transit.overtakes {
             link.try_overtake(now, duration, max_wait)?
         } else if !transit.is_in_batch {
             link.try_append(now, duration, max_wait)?.end
         } else if let Some(batch) = self.batches.get_mut(&(src, now)) {
-            (batch.last, batch.remaining) = (link.append(now, duration), batch.remaining + 1);
+            // All messages of a batch begin together, so only the first can wait too long.
+            batch.last = link.append(now, duration);
+            batch.remaining += 1;
             batch.last.end
         } else {
             let last = link.try_append(now, duration, max_wait)?;
-            self.batches
-                .insert((src, now), Batch { start: earlier_by(last.end, duration), last, remaining: 1 });
+            let start = earlier_by(last.end, duration);
+            self.batches.insert((src, now), Batch { start, last, remaining: 1 });
             last.end
         };
 
@@ -342,8 +364,10 @@ impl SendQueues {
         }
 
         let delay = last.end.since(transit.leaves_at);
-        (transit.is_in_batch, transit.leaves_at, transit.duration) = (false, last.end, last.end.since(start));
-        transit.on_uplink = self.allows_overtaking().then_some(last);
+        transit.is_in_batch = false;
+        transit.leaves_at = last.end;
+        transit.duration = last.end.since(start);
+        transit.on_uplink = if self.allows_overtaking() { Some(last) } else { None };
         delay
     }
 
@@ -353,8 +377,12 @@ impl SendQueues {
         let link = &self.links[&Link::Up(transit.envelope.src)];
         transit.on_uplink = transit.on_uplink.and_then(|transmission| link.postponed(transmission));
         let Some(Transmission { end, .. }) = transit.on_uplink else { return Span::ZERO };
+
         let extension = end.since(transit.leaves_at);
-        (transit.leaves_at, transit.duration) = (end, transit.duration + extension);
+        transit.leaves_at = end;
+        transit.duration = transit.duration + extension;
+
+        // Time that the message already waits for the downlink does not count twice.
         let overlap = extension.min(transit.downlink_delay).as_nanos();
         transit.downlink_delay = Span::from_nanos(transit.downlink_delay.as_nanos() - overlap);
         Span::from_nanos(extension.as_nanos() - overlap)
@@ -365,7 +393,10 @@ impl SendQueues {
     fn enter_region_link(&mut self, transit: &mut Transit, now: Time) -> Option<Span> {
         let Some((link, duration)) = transit.region_link.take() else { return Some(Span::ZERO) };
         transit.duration = duration;
-        Some(self.links.entry(link).or_default().try_append(now, duration, self.limits.queue)?.end.since(now))
+
+        let queue = self.links.entry(link).or_default();
+        let transmission = queue.try_append(now, duration, self.limits.queue)?;
+        Some(transmission.end.since(now))
     }
 
     /// Returns the time at which a message's first bit reaches the downlink, if its last bit does so at
@@ -393,7 +424,7 @@ impl SendQueues {
             link.try_overtake(now, duration, max_wait)?
         } else {
             let transmission = link.try_append(now, duration, max_wait)?;
-            transit.on_downlink = self.allows_overtaking().then_some(transmission);
+            transit.on_downlink = if self.allows_overtaking() { Some(transmission) } else { None };
             transmission.end
         };
 
@@ -405,7 +436,8 @@ impl SendQueues {
     fn leave_downlink(&mut self, transit: &mut Transit) -> Span {
         let link = &self.links[&Link::Down(transit.envelope.dst)];
         transit.on_downlink = transit.on_downlink.and_then(|transmission| link.postponed(transmission));
-        transit.on_downlink.map_or(Span::ZERO, |transmission| transit.end_on_downlink_at(transmission.end))
+        let Some(Transmission { end, .. }) = transit.on_downlink else { return Span::ZERO };
+        transit.end_on_downlink_at(end)
     }
 
     fn allows_overtaking(&self) -> bool {

@@ -73,13 +73,15 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Creates one worker for each client that the schedule names, but at least `workers`.
     pub fn new(schedule: Vec<Operation<Q>>, workers: u32, when_busy: WhenBusy, seed: u64) -> Clients<Q, A> {
         let min_workers = schedule.iter().map(|operation| operation.client.0 + 1).max().unwrap_or(0);
-        let idle = |id| Worker { client: ClientId(id), open_operation: None };
+        let worker_count = workers.max(min_workers);
         Clients {
             entries: Vec::with_capacity(schedule.len()),
             hashes: Vec::with_capacity(schedule.len()),
             entry_indices: vec![None; schedule.len()],
             pacing: Pacing::open_loop(schedule.len()),
-            workers: (0..workers.max(min_workers)).map(idle).collect(),
+            workers: (0..worker_count)
+                .map(|id| Worker { client: ClientId(id), open_operation: None })
+                .collect(),
             schedule,
             when_busy,
             sessions: None,
@@ -175,7 +177,10 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let operation = match self.pacing.next()? {
             DueOperation::Ready(operation) => operation,
             DueOperation::IfIdle(operation) => {
-                self.reserve_idle_client(operation, members, now).then_some(operation)?
+                if !self.reserve_idle_client(operation, members, now) {
+                    return None;
+                }
+                operation
             }
         };
         self.pacing.begin_next(now);
@@ -199,12 +204,12 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             return false;
         }
 
-        let idle_worker = self.pick_idle_worker(operation, worker as u32, members);
-        match idle_worker {
-            Some(worker) => self.assign_to_worker(operation, worker, members),
-            None => self.pacing.wait_for_any(),
-        }
-        idle_worker.is_some()
+        let Some(idle_worker) = self.pick_idle_worker(operation, worker as u32, members) else {
+            self.pacing.wait_for_any();
+            return false;
+        };
+        self.assign_to_worker(operation, idle_worker, members);
+        true
     }
 
     /// Returns the history entry of an operation that has begun.
@@ -214,7 +219,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Returns the history entry of an operation, or `None` if it has not begun or does not exist.
     pub fn find(&self, operation: usize) -> Option<&Entry<Q, A>> {
-        self.entry_indices.get(operation).copied().flatten().map(|index| &self.entries[index])
+        let index = self.entry_indices.get(operation).copied().flatten()?;
+        Some(&self.entries[index])
     }
 
     /// Returns how many operations began before this one. Digests use this number, because unlike the index
@@ -250,21 +256,22 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         targets: &[(Time, NodeId)],
     ) -> Range<usize> {
         self.sessions = None;
-        let used = self
-            .workers
-            .iter()
-            .map(|worker| worker.client)
-            .chain(self.entries.last().map(|entry| entry.client));
+        let first_id = self.first_unused_client();
 
-        // A multiple of the number of workers, so that each node gets its usual worker.
-        let first_id =
-            (used.max().map_or(0, |client| client.0) + 1).next_multiple_of(self.workers.len() as u32);
         let first_index = self.schedule.len();
         for &(at, node) in targets {
             let client = ClientId(first_id + node.0);
             self.add(Operation { at, client, node, request: request.clone(), effect, phase: Phase::Final });
         }
         first_index..self.schedule.len()
+    }
+
+    /// Returns a client id above all that are in use.
+    /// It is a multiple of the number of workers, so that each node gets its usual worker.
+    fn first_unused_client(&self) -> u32 {
+        let of_workers = self.workers.iter().map(|worker| worker.client.0).max().unwrap_or(0);
+        let of_last_entry = self.entries.last().map_or(0, |entry| entry.client.0);
+        (of_workers.max(of_last_entry) + 1).next_multiple_of(self.workers.len() as u32)
     }
 
     /// Begins an operation. Returns the client that sends the request, which may be a replacement.
@@ -299,7 +306,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// A worker that is already busy gets a fresh client.
     fn select_client(&mut self, operation: usize) -> ClientId {
         let Operation { client: scheduled, node, phase, .. } = self.schedule[operation];
-        if let Some(sessions) = self.sessions.as_mut().filter(|_| phase == Phase::Final) {
+        if phase == Phase::Final
+            && let Some(sessions) = &mut self.sessions
+        {
             let max_client = self.workers.iter().map(|worker| worker.client).max();
             return sessions.final_reader(node, max_client.unwrap_or(scheduled));
         }
@@ -318,7 +327,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             self.stand_ins += 1;
         }
 
-        if let Some(sessions) = self.sessions.as_mut().filter(|_| is_busy) {
+        if is_busy && let Some(sessions) = &mut self.sessions {
             sessions.session.stand_in(previous, worker.client);
         }
 
@@ -330,7 +339,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     fn assign_to_worker(&mut self, operation: usize, worker: u32, members: &Members) {
         let node = self.node_of(worker, members);
         let operation = &mut self.schedule[operation];
-        (operation.client, operation.node) = (ClientId(worker), node);
+        operation.client = ClientId(worker);
+        operation.node = node;
     }
 
     /// Returns whether a worker is idle and its node is in the cluster.
@@ -369,6 +379,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
                     return true;
                 }
             },
+            // A read changes nothing, so even an indefinite error is a plain failure.
             Err(rejection) if is_read || rejection.code.is_definite() => {
                 Outcome::Fail(Reason::Rejected(rejection))
             }
@@ -376,7 +387,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         };
 
         let in_time = self.complete(operation, outcome, now);
-        self.late += u64::from(!in_time);
+        if !in_time {
+            self.late += 1;
+        }
         in_time
     }
 
@@ -391,21 +404,23 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     fn pass_to_session(&mut self, operation: usize, response: A) -> ResponseAction<Q, A> {
         let Some(sessions) = &mut self.sessions else { return ResponseAction::Ends(response) };
         let index = self.entry_indices[operation].expect("an operation is answered after it was invoked");
-        match &self.entries[index] {
-            Entry { client, outcome: Outcome::Open, .. } => {
-                sessions.handle_response(operation, *client, &self.schedule[operation].request, response)
-            }
+        let entry = &self.entries[index];
+        if !matches!(entry.outcome, Outcome::Open) {
             // The operation has already timed out.
-            Entry { .. } => ResponseAction::Ends(response),
+            return ResponseAction::Ends(response);
         }
+        sessions.handle_response(operation, entry.client, &self.schedule[operation].request, response)
     }
 
     /// Ends an operation whose response did not arrive in time.
     /// Returns `false` if the operation had already ended.
     pub fn expire(&mut self, operation: usize, now: Time) -> bool {
-        if self.sessions.as_mut().is_some_and(|sessions| sessions.consume_stale_timeout(operation)) {
+        if let Some(sessions) = &mut self.sessions
+            && sessions.consume_stale_timeout(operation)
+        {
             return false;
         }
+
         let outcome = match self.schedule[operation].effect {
             ReadOrWrite::Reads => Outcome::Fail(Reason::TimedOut),
             ReadOrWrite::Changes => Outcome::Info(Reason::TimedOut),
@@ -421,7 +436,6 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             return false;
         }
 
-        let completed = self.next_history_index(now);
         // An unknown outcome retires the client.
         // In a closed loop, so does any timeout, or the client could have two open requests.
         let retires_client = match &outcome {
@@ -431,16 +445,19 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         };
 
         self.entries[index].outcome = outcome;
-        self.entries[index].completed = completed;
-        let worker_count = self.workers.len() as u32;
-        let worker_index = self.schedule[operation].client.0 % worker_count;
-        let worker = &mut self.workers[worker_index as usize];
+        self.entries[index].completed = self.next_history_index(now);
 
+        let worker_count = self.workers.len() as u32;
+        let worker_index = (self.schedule[operation].client.0 % worker_count) as usize;
+        let worker = &mut self.workers[worker_index];
+        // If a fresh client has taken over the worker, it stays busy with that client's operation.
         if worker.open_operation == Some(operation) {
             worker.open_operation = None;
-            // As in Jepsen, a retired client is replaced by a fresh one with the id `client + worker_count`.
-            worker.client.0 += if retires_client { worker_count } else { 0 };
-            self.pacing.mark_idle(worker_index as usize, now);
+            if retires_client {
+                // As in Jepsen, the worker gets a fresh client with the id `client + worker_count`.
+                worker.client.0 += worker_count;
+            }
+            self.pacing.mark_idle(worker_index, now);
         }
 
         self.pacing.end_operation(self.schedule[operation].phase, now);
@@ -468,8 +485,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Allocates the next position in the history, for an invocation or a completion.
     fn next_history_index(&mut self, at: Time) -> HistoryIndex {
+        let index = self.history_index;
         self.history_index += 1;
-        HistoryIndex { index: self.history_index - 1, at }
+        HistoryIndex { index, at }
     }
 
     /// Returns whether the operation has begun but not ended.

@@ -16,7 +16,17 @@ use crate::node::wire::Payload;
 use crate::node::{Call, EventOf, Input, Node, ResponseOf, Source};
 use crate::workload::{EventCollector, Operation, Phase};
 
+/// A response on its way to a client.
+#[derive(Clone, Debug)]
+pub(super) struct PendingResponse<A> {
+    pub(super) operation: usize,
+    /// The node that sent the response, which may not be the one that was asked.
+    pub(super) sender: NodeId,
+    pub(super) answer: ClientResponse<A>,
+}
+
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Returns the client of an operation that has begun, and the node that it asks.
     pub(super) fn endpoints_of(&self, operation: usize) -> (ClientId, NodeId) {
         let entry = self.clients.entry(operation);
         (entry.client, entry.node)
@@ -42,17 +52,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Sends the current request of an operation, and schedules its timeout.
     fn send_request(&mut self, operation: usize) {
         let (client, _) = self.endpoints_of(operation);
-        let Operation { node, request, effect, phase, .. } = &self.clients.schedule()[operation];
-        let hosts = self.client_hosts().filter(|_| *phase == Phase::Final);
-        let last_attempt = hosts.map_or(self.now, |hosts| hosts.repeats_final_requests_until().max(self.now));
-        let node = *node;
+        let Operation { node, ref request, effect, phase, .. } = self.clients.schedule()[operation];
         let request = request.clone();
-        let effect = *effect;
+
+        // Client programs repeat a final request for a while, and its timeout counts from the last attempt.
+        let mut last_attempt = self.now;
+        if let Some(hosts) = self.client_hosts()
+            && phase == Phase::Final
+        {
+            last_attempt = last_attempt.max(hosts.repeats_final_requests_until());
+        }
+
         if self.serialization_check.requests.is_first(&request) {
             self.check_payload(&request);
         }
-
         self.record_rare(TraceEvent::Invoke(operation, client, node, &request, effect), &request);
+
         let due = self.network.client_due(client.0, node, RpcDirection::Request, self.now);
         match self.deliverers {
             None => self.queue.push(due, ScheduledEvent::Request(operation as u32).into()),
@@ -62,9 +77,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.queue.push(last_attempt + self.timeout, ScheduledEvent::Expire(operation as u32).into());
     }
 
+    /// Ends an operation whose timeout is due, unless it has ended or the timeout is postponed.
+    #[inline(always)]
+    pub(super) fn handle_timeout(&mut self, operation: usize) {
+        if const { N::IS_EXTERNAL } && self.postpone_timeout(operation) {
+            return;
+        }
+
+        let has_timed_out = self.clients.expire(operation, self.now);
+        if has_timed_out {
+            self.record_operation(TraceEvent::TimedOut, operation);
+            if const { N::IS_EXTERNAL } && self.has_client_hosts() {
+                self.report_timeout_to_client_host(operation);
+            }
+            self.dispatch_next_client_op();
+        }
+    }
+
     /// Schedules the timeout of an open final request again, if the hosts have postponed its last attempt.
     /// Returns whether they have.
-    pub(super) fn postpone_timeout(&mut self, operation: usize) -> bool {
+    fn postpone_timeout(&mut self, operation: usize) -> bool {
         let Some(hosts) = self.client_hosts() else { return false };
         let deadline = hosts.repeats_final_requests_until() + self.timeout;
         let is_postponed = self.clients.schedule()[operation].phase == Phase::Final
@@ -79,7 +111,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.
     pub(super) fn receive_request(&mut self, operation: usize) {
         if const { N::IS_EXTERNAL } && self.has_client_hosts() {
-            return self.pass_request_to_client_host(operation);
+            self.pass_request_to_client_host(operation);
+            return;
         }
 
         let (_, node) = self.endpoints_of(operation);
@@ -89,11 +122,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let host = &self.hosts[node.index()];
         if host.queues_inputs() {
-            if !self.backlogs.try_admit(node) {
+            if self.backlogs.try_admit(node) {
+                self.queue_input(node, QueuedInput::Request { operation });
+            } else {
                 self.counters.requests_dropped += 1;
-                return self.record_operation(TraceEvent::RequestUnread, operation);
+                self.record_operation(TraceEvent::RequestUnread, operation);
             }
-            return self.queue_input(node, QueuedInput::Request { operation });
+            return;
         }
 
         match host.state {
@@ -138,12 +173,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let operation = call.number() as usize;
         let (client, node) = self.endpoints_of(operation);
         if let Some(observer) = &mut self.observer {
-            observer.report_response(self.now, sender, client, answer.as_ref().map(|body| body as _));
+            let payload = answer.as_ref().map(|body| body as &dyn Payload);
+            observer.report_response(self.now, sender, client, payload);
         }
 
         let due = self.network.client_due(client.0, node, RpcDirection::Response, self.now);
         let due = due + self.pipes.delay(node, self.now);
-        let slot = self.responses.insert((operation, sender, answer));
+        let slot = self.responses.insert(PendingResponse { operation, sender, answer });
         self.queue.push(due, ScheduledEvent::Response(slot).into());
     }
 
@@ -162,21 +198,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
+        self.counters.events += 1;
         let payload = answer.as_ref().map(|response| response as &dyn Payload);
-        let event = TraceEvent::Response(operation, client, node, payload);
 
         // For speed, a successful response is hashed below, in one pass with its history entry. Two cases are
         // hashed here instead: errors, and responses to stateful clients, whose entries may have several
         // responses.
         let has_sessions = self.clients.has_sessions();
-        self.counters.events += 1;
         if answer.is_err() || has_sessions {
+            let event = TraceEvent::Response(operation, client, node, payload);
             self.digest.add_rare(&event, &answer.as_ref().map_err(rejection_parts));
         }
 
-        // The digest has the node that was asked, as the history does.
+        // Observers get the sender. The digest has the node that was asked, as the history does.
         self.notify_observer(TraceEvent::Response(operation, client, sender, payload));
         self.clients.answer(operation, answer, self.now);
+
         if has_sessions {
             self.dispatch_next_client_op();
         } else if !self.digest.is_skipped
@@ -188,7 +225,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Sends or schedules the follow-up request of a stateful client, if any.
-    pub(super) fn dispatch_next_client_op(&mut self) {
+    fn dispatch_next_client_op(&mut self) {
         match self.clients.next_action() {
             None => {}
             Some(SessionAction::Continue(operation)) => self.send_request(operation),

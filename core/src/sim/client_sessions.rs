@@ -72,9 +72,13 @@ impl<Q, A> ClientSessions<Q, A> {
     /// Returns whether a timeout that fires for the operation belongs to an already answered request.
     /// If so, counts it as handled.
     pub(super) fn consume_stale_timeout(&mut self, operation: usize) -> bool {
-        let Some(count @ 1..) = self.stale_timeouts.get_mut(&operation) else { return false };
-        *count -= 1;
-        true
+        match self.stale_timeouts.get_mut(&operation) {
+            Some(count) if *count > 0 => {
+                *count -= 1;
+                true
+            }
+            Some(_) | None => false,
+        }
     }
 
     /// Forgets an operation that has ended.
@@ -87,8 +91,11 @@ impl<Q, A> ClientSessions<Q, A> {
         now: Time,
     ) -> Option<Time> {
         self.stale_timeouts.remove(&operation);
-        let delay = if phase == Phase::Final { self.session.look_again(client, now) } else { None };
-        delay.map(|delay| now + delay)
+        if phase != Phase::Final {
+            return None;
+        }
+        let delay = self.session.look_again(client, now)?;
+        Some(now + delay)
     }
 
     /// Drops the client for the final reads of `node`, whose last request has an unknown outcome.

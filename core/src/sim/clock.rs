@@ -79,14 +79,20 @@ impl Clocks {
         if self.monotonic_times.is_empty() {
             return Offset::from_nanos(0);
         }
-        Offset::from_nanos(self.drifted_time(node, now).as_nanos().wrapping_sub(now.as_nanos()) as i64)
+        // The difference wraps around for a clock that is behind, and is then negative as an `i64`.
+        let difference = self.drifted_time(node, now).as_nanos().wrapping_sub(now.as_nanos());
+        Offset::from_nanos(difference as i64)
     }
 
+    /// Returns the time that the node's monotonic clock shows.
     #[cold]
     fn drifted_time(&self, node: NodeId, now: Time) -> Time {
         let span = now - self.rates_since;
-        self.monotonic_times[node.index()]
-            + self.skew_of(node).map_or(span, |skew| skew.rate.to_local_span(span))
+        let local_span = match self.skew_of(node) {
+            Some(skew) => skew.rate.to_local_span(span),
+            None => span,
+        };
+        self.monotonic_times[node.index()] + local_span
     }
 
     /// Returns the time that the node's clock shows.
@@ -106,10 +112,15 @@ impl Clocks {
             None => now,
         };
 
-        let steps = self.steps.values().filter(|(nodes, _)| nodes.contains(node));
-        let local =
-            skewed + Offset::from_nanos(steps.map(|(_, by)| by.as_nanos()).fold(0, i64::saturating_add));
-        local.max(now.min(Time::from_nanos(1)))
+        let mut step_nanos: i64 = 0;
+        for (nodes, by) in self.steps.values() {
+            if nodes.contains(node) {
+                step_nanos = step_nanos.saturating_add(by.as_nanos());
+            }
+        }
+
+        let earliest = now.min(Time::from_nanos(1));
+        (skewed + Offset::from_nanos(step_nanos)).max(earliest)
     }
 
     /// Returns the virtual time that passes while the node's clock advances by `span`.

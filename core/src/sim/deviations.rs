@@ -244,11 +244,17 @@ impl FromStr for When {
 
 /// Parses an input with a number: "n1" or "write, state 2".
 fn parse_peer_or_write(side: Side, text: &str) -> Option<InputSource> {
-    let Some(state) = text.strip_prefix("write, state ") else {
-        return Some(InputSource::Peer(text.parse().ok()?)).filter(|peer| peer.to_disk_event().is_none());
-    };
-    let state = state.parse().ok().filter(|state| (1..=MAX_CRASH_STATES).contains(state))?;
-    (side == Side::After).then(|| DiskEvent::Write { state }.to_source())
+    if let Some(state) = text.strip_prefix("write, state ") {
+        let state = state.parse().ok()?;
+        if side != Side::After || !(1..=MAX_CRASH_STATES).contains(&state) {
+            return None;
+        }
+        return Some(DiskEvent::Write { state }.to_source());
+    }
+
+    // The highest ids stand for events of the disk, and are not peers.
+    let peer = InputSource::Peer(text.parse().ok()?);
+    if peer.to_disk_event().is_some() { None } else { Some(peer) }
 }
 
 impl Serialize for When {
@@ -290,7 +296,10 @@ impl fmt::Display for Deviation {
             }
         }
 
-        if nth > 1 { write!(f, " (number {nth} at that time)") } else { Ok(()) }
+        if nth > 1 {
+            write!(f, " (number {nth} at that time)")?;
+        }
+        Ok(())
     }
 }
 
@@ -404,32 +413,35 @@ impl Deviation {
     /// Checks the deviation for a cluster.
     /// If it is invalid, returns the key's path, such as "lose.from", and a description.
     pub fn validation_error(&self, members: &Members) -> Option<(String, String)> {
-        let error = |key: &str, text: String| Some((format!("{}.{key}", self.kind()), text));
-        if self.injection_point().nth == 0 {
-            return error("nth", "0 is not valid; write 1 for the first message or input".to_owned());
-        }
+        let (key, text) = self.find_invalid_key(members)?;
+        Some((format!("{}.{key}", self.kind()), text))
+    }
 
-        let key_of = |node: NodeId| match self.injection_point().what {
-            InjectionTarget::Message { from, .. } if from == node => "from",
-            InjectionTarget::Message { .. } => "to",
-            InjectionTarget::Input { node: target, .. } if target == node => "node",
-            InjectionTarget::Input { .. } => "when",
-        };
+    /// Returns the first invalid key within the deviation, and a description.
+    fn find_invalid_key(&self, members: &Members) -> Option<(&'static str, String)> {
+        let InjectionPointId { what, nth, .. } = self.injection_point();
+        if nth == 0 {
+            return Some(("nth", "0 is not valid; write 1 for the first message or input".to_owned()));
+        }
 
         if let Some(node) = self.nodes().find(|node| !members.contains(*node)) {
+            let key = match what {
+                InjectionTarget::Message { from, .. } if from == node => "from",
+                InjectionTarget::Message { .. } => "to",
+                InjectionTarget::Input { node: target, .. } if target == node => "node",
+                InjectionTarget::Input { .. } => "when",
+            };
             let max_id = members.id_count() - 1;
             let text = format!("there is no {node}; the nodes are n0 to n{max_id}, without the absent ones");
-            return error(key_of(node), text);
+            return Some((key, text));
         }
 
-        match self {
-            Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage)
-                if outage.lasts == Span::ZERO =>
-            {
-                error("for", "a fault that lasts 0s has no effect; write a longer duration".to_owned())
-            }
-            _ => None,
+        if let Deviation::Crash(outage) | Deviation::Wipe(outage) | Deviation::Pause(outage) = self
+            && outage.lasts == Span::ZERO
+        {
+            return Some(("for", "a fault that lasts 0s has no effect; write a longer duration".to_owned()));
         }
+        None
     }
 
     /// Returns a crash, wipe or pause as a [`Fault`], and whether it begins before or after the input.
@@ -447,10 +459,7 @@ impl Deviation {
 
     /// Applies the deviation to the planned `delivery` of its message. A lost message stays lost.
     pub(super) fn apply_to(&self, delivery: Delivery) -> Delivery {
-        let due = match delivery {
-            Delivery::Lost => return Delivery::Lost,
-            Delivery::Once(due) | Delivery::Twice(due, _) => due,
-        };
+        let Some(due) = delivery.first_due() else { return Delivery::Lost };
         match self {
             Deviation::Lose(_) => Delivery::Lost,
             Deviation::Delay(late) => Delivery::Once(late.until.max(due)),

@@ -9,6 +9,7 @@ use std::hash::Hasher;
 use serde::Serialize;
 
 use super::fault::Fault;
+use super::network::pack_ids;
 use super::{Envelope, TraceEvent};
 use crate::base::hash::{DualHasher, WordHasher, absorb, fold, stable_hash};
 use crate::base::time::Time;
@@ -138,7 +139,7 @@ impl TraceEvent<'_> {
 
         let mut hasher = time_hash.clone();
         hasher.write_u64(kind);
-        hasher.write_u64(u64::from(first_id) << 32 | u64::from(second_id));
+        hasher.write_u64(pack_ids(first_id, second_id));
         hasher
     }
 }
@@ -153,11 +154,12 @@ pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
     let Outcome::Ok(response) = &entry.outcome else { return None };
     let mut event_hash = hash_time(now);
     event_hash.write_u64(RESPONSE_KIND);
-    event_hash.write_u64(u64::from(entry.client.0) << 32 | u64::from(entry.node.0));
+    event_hash.write_u64(pack_ids(entry.client.0, entry.node.0));
     event_hash.write_u64(RESULT_OK);
 
     let mut entry_hash = hash_entry_prefix(entry);
     entry_hash.write_u64(OUTCOME_OK);
+
     let mut hasher = DualHasher::new(&event_hash, &entry_hash);
     absorb(response, &mut hasher);
     Some(hasher.finish_both())
@@ -187,7 +189,7 @@ pub(super) fn hash_of_entry<Q: Serialize, A: Serialize>(entry: &Entry<Q, A>) -> 
 fn hash_entry_prefix<Q: Serialize, A>(entry: &Entry<Q, A>) -> WordHasher {
     let Entry { client, node, request, phase, invoked, completed, outcome: _ } = entry;
     let mut hasher = WordHasher::default();
-    hasher.write_u64(u64::from(client.0) << 32 | u64::from(node.0));
+    hasher.write_u64(pack_ids(client.0, node.0));
     absorb(request, &mut hasher);
     hasher.write_u64(match phase {
         Phase::Storm => 0,

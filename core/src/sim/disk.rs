@@ -119,9 +119,12 @@ impl Disks {
     /// Returns whether a sync of this node fails now.
     /// If so, remembers to restart the node at the end of the fault.
     fn check_sync_failure(&mut self, node: NodeId) -> bool {
-        let failure = self.faults_of(node).find(|(_, fault)| fault.fails).map(|(index, _)| (*index, node));
+        let Some(&(index, _)) = self.faults_of(node).find(|(_, fault)| fault.fails) else { return false };
+
         // A program may go on, and fail again.
-        self.failed_nodes.extend(failure.filter(|failure| !self.failed_nodes.contains(failure)));
-        failure.is_some()
+        if !self.failed_nodes.contains(&(index, node)) {
+            self.failed_nodes.push((index, node));
+        }
+        true
     }
 }

@@ -184,8 +184,11 @@ impl Fault {
     /// Returns the (start, end) of the fault. A permanent fault ends at [`Time::MAX`].
     /// A `Join` lasts from time 0 until its nodes join.
     pub fn period(&self, storm_end: Time) -> (Time, Time) {
+        if matches!(self.fault, FaultKind::Join(_)) {
+            return (Time::ZERO, self.at);
+        }
+
         let end = match self.lasts {
-            _ if matches!(self.fault, FaultKind::Join(_)) => return (Time::ZERO, self.at),
             None => storm_end,
             Some(Span::FOREVER) => Time::MAX,
             Some(duration) => (self.at + duration).min(storm_end),
@@ -197,17 +200,7 @@ impl Fault {
     pub fn map_nodes(self, map: impl Fn(NodeId) -> NodeId) -> Fault {
         let map_set = |nodes: NodeSet| NodeSet::from_nodes(nodes.iter().map(&map));
         let fault = match self.fault {
-            FaultKind::Partition(Partition::Groups(groups)) => {
-                let map_group = |group| match group {
-                    Group::Nodes(nodes) => Group::Nodes(map_set(nodes)),
-                    Group::Rest => Group::Rest,
-                };
-                FaultKind::Partition(Partition::Groups(groups.into_iter().map(map_group).collect()))
-            }
-            FaultKind::Partition(Partition::Ring { ring }) => {
-                FaultKind::Partition(Partition::Ring { ring: map_set(ring) })
-            }
-            drawn @ FaultKind::Partition(Partition::Drawn(_)) => drawn,
+            FaultKind::Partition(partition) => FaultKind::Partition(partition.map_sets(&map_set)),
             FaultKind::Cut { from, to } => FaultKind::Cut { from: map_set(from), to: map_set(to) },
             FaultKind::Link(change) => {
                 let between = change.between.map(|groups| groups.map(map_set));
@@ -252,13 +245,14 @@ impl Fault {
     /// answer, and for `Join`, whose nodes are not members until they join.
     pub fn permanently_down(&self) -> Option<&NodeSet> {
         let stops_nodes = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
-        self.hosts().filter(|_| stops_nodes && self.lasts == Some(Span::FOREVER))
+        if stops_nodes && self.lasts == Some(Span::FOREVER) { self.hosts() } else { None }
     }
 
     /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links,
     /// clocks, disks, threads and clients, for an aimed fault, which adds a fault of its own, and for a stop,
     /// whose hosts stay up.
     pub fn hosts(&self) -> Option<&NodeSet> {
+        // This is the only one of the `program_fault`s that takes hosts down.
         if let FaultKind::NewAddress(new) = &self.fault {
             return Some(&new.nodes);
         }
@@ -288,7 +282,7 @@ impl Fault {
     /// Returns the affected [`hosts`](Fault::hosts) that are members of the cluster, in the order of the
     /// scenario file.
     pub(super) fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
-        let hosts = self.hosts().into_iter().flat_map(NodeSet::iter);
-        hosts.filter(|node| members.contains(*node)).collect()
+        let Some(hosts) = self.hosts() else { return Vec::new() };
+        hosts.iter().filter(|node| members.contains(*node)).collect()
     }
 }

@@ -3,6 +3,8 @@
 //! All faults of an instant begin or end first.
 //! Only then do nodes restart or resume, and only those that no remaining fault affects.
 
+use std::collections::VecDeque;
+
 use super::aimed_faults::{AimedHit, WaitingFault};
 use super::disk::{DataLoss, Disks};
 use super::fault::{
@@ -54,6 +56,12 @@ pub(super) struct FaultSchedule {
 }
 
 impl FaultSchedule {
+    pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
+        let transitions = schedule_transitions(&all, storm_end);
+        let drops_by_fault = vec![0; all.len()];
+        FaultSchedule { all, transitions, storm_end, drops_by_fault, ..FaultSchedule::default() }
+    }
+
     /// If the fault with this index is a `hold`, keeps back the message in `slot`. Returns whether it did.
     pub(super) fn try_hold(&mut self, fault: usize, slot: u32) -> bool {
         let is_hold = matches!(self.all[fault].fault, FaultKind::Hold { .. });
@@ -76,10 +84,17 @@ impl FaultSchedule {
         self.all.len() - 1
     }
 
-    pub(super) fn new(all: Vec<Fault>, storm_end: Time) -> FaultSchedule {
-        let transitions = schedule_transitions(&all, storm_end);
-        let drops_by_fault = vec![0; all.len()];
-        FaultSchedule { all, transitions, storm_end, drops_by_fault, ..FaultSchedule::default() }
+    /// Schedules a transition of the fault with this index.
+    pub(super) fn add_transition(&mut self, fault: usize, kind: TransitionKind, at: Time) {
+        insert_transition(&mut self.transitions, FaultTransition { at, kind, fault });
+    }
+
+    /// Returns what the crash with this index loses. Only a deviation chooses that.
+    fn loss_of_crash(&self, index: usize) -> DataLoss {
+        match self.from_deviations.iter().find(|(fault, _)| *fault == index) {
+            Some((_, loss)) => *loss,
+            None => DataLoss::SomeUnsynced,
+        }
     }
 }
 
@@ -95,18 +110,21 @@ struct FaultTargets<'a> {
 impl FaultTargets<'_> {
     fn begin(&mut self, index: usize, fault: &Fault) {
         self.faults.untouched.begin(index, &fault.fault);
-        if let FaultKind::Link(change) = &fault.fault {
-            self.network.begin_override(index, Override::new(change, &self.env.members));
-        } else if let FaultKind::Skew(skew) = &fault.fault {
-            self.env.clocks.begin_skew(index, skew, self.env.members.id_count(), self.now);
-        } else if let FaultKind::ClockStep(step) = &fault.fault {
-            self.env.clocks.begin_step(index, step, self.env.members.id_count());
-        } else if let FaultKind::Disk(disks) = &fault.fault {
-            self.disks.begin_fault(index, disks);
-        } else if let FaultKind::Aimed(_) = &fault.fault {
-            self.faults.waiting.push(WaitingFault { index, count: 0, since: self.now });
-        } else if let Some(cut) = fault.cut(&self.env.members) {
-            self.network.begin_cut(index, cut);
+
+        let members = &self.env.members;
+        match &fault.fault {
+            FaultKind::Link(change) => self.network.begin_override(index, Override::new(change, members)),
+            FaultKind::Skew(skew) => self.env.clocks.begin_skew(index, skew, members.id_count(), self.now),
+            FaultKind::ClockStep(step) => self.env.clocks.begin_step(index, step, members.id_count()),
+            FaultKind::Disk(disks) => self.disks.begin_fault(index, disks),
+            FaultKind::Aimed(_) => {
+                self.faults.waiting.push(WaitingFault { index, count: 0, since: self.now })
+            }
+            _ => {
+                if let Some(cut) = fault.cut(members) {
+                    self.network.begin_cut(index, cut);
+                }
+            }
         }
     }
 
@@ -114,6 +132,8 @@ impl FaultTargets<'_> {
         if matches!(fault.fault, FaultKind::Busy(_)) {
             cancel_next_pulse(&mut self.faults.transitions, index);
         }
+
+        // Each part ignores a fault that it does not have.
         self.faults.waiting.retain(|waiting| waiting.index != index);
         self.faults.untouched.end(index);
         self.network.end_fault(index);
@@ -144,6 +164,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     ended_faults.push(transition.fault);
                 }
             }
+
+            // A `Busy` fault schedules its turns one at a time.
             if let Some(next) = next_pulse(&self.faults.all[transition.fault], transition, Span::ZERO) {
                 insert_transition(&mut self.faults.transitions, next);
             }
@@ -174,8 +196,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.fault_targets().begin(index, &fault);
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) => {
-                let deviation = sim.faults.from_deviations.iter().find(|(fault, _)| *fault == index);
-                sim.take_down(id, deviation.map_or(DataLoss::SomeUnsynced, |(_, loss)| *loss));
+                sim.take_down(id, sim.faults.loss_of_crash(index));
                 sim.notify_kernel(id, KernelEvent::Crash);
             }
             FaultKind::Wipe(_) => {
@@ -218,6 +239,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         });
     }
 
+    /// Calls `action` for each member that the fault with this index takes down, pauses or slows.
     fn for_each_affected_host(&mut self, fault_index: usize, action: &dyn Fn(&mut Self, NodeId, &FaultKind)) {
         if self.faults.all[fault_index].hosts().is_none() {
             return;
@@ -233,6 +255,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let ambient = self.env.begin_ambient::<N>(id, self.now);
         let surviving_disk =
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
+        let (surviving, lost_writes) = surviving_disk.unzip();
+
         let host = &mut self.hosts[id.index()];
         host.down_faults += 1;
 
@@ -240,16 +264,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let goes_down =
             host.down_faults == 1 && (matches!(host.state, NodeState::Up(_)) || self.now == Time::ZERO);
         let time = host.timestamp_after_inputs(self.now);
-        let (surviving, lost_writes) = surviving_disk.unzip();
 
-        let mut inbox = host.crash(surviving);
+        let inbox = host.crash(surviving);
         if loss == DataLoss::WholeDisk {
             host.wipe();
         }
-
         drop(ambient);
 
-        self.counters.crashes += u64::from(goes_down);
+        if goes_down {
+            self.counters.crashes += 1;
+        }
         if loss == DataLoss::WholeDisk {
             self.counters.wipes += 1;
             self.faults.wipes.push((id, time));
@@ -265,7 +289,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { N::DURABILITY.needs_sync() } {
             self.lose_files(id, loss);
         }
+        self.drop_inbox(id, inbox);
+    }
 
+    /// Drops the inputs that were queued for a node that has crashed.
+    fn drop_inbox(&mut self, id: NodeId, mut inbox: VecDeque<QueuedInput<N>>) {
         while let Some(input) = inbox.pop_front() {
             match input {
                 QueuedInput::Message { src, sent, message } => {
@@ -285,8 +313,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.hosts[id.index()].down_faults == 0 {
             self.notify_kernel(id, KernelEvent::Kill(None));
         }
+
+        // If the node was running, `take_down` records a crash, which is also a kill.
         self.take_down(id, DataLoss::Nothing);
         self.faults.kills.extend(&self.faults.crashes[earlier_crashes..]);
+
         self.backlogs.open_queue(id);
         self.notify_kernel(id, KernelEvent::Wake);
     }
@@ -319,16 +350,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
         if const { N::DURABILITY.needs_sync() } && host.waits_for_sync() {
-            return self.unblock(id);
+            self.unblock(id);
+            return;
         }
 
-        let is_down = matches!(host.state, NodeState::Down(_));
-        let index = if is_down {
-            host.find_queued(QueuedInput::is_start)
-        } else {
-            host.find_queued(QueuedInput::is_timer).or(Some(0))
-        };
-        let Some(input) = index.and_then(|index| host.cold_state_mut().inbox.remove(index)) else { return };
+        let Some(input) = host.take_most_urgent_input() else { return };
 
         // Lift the pause for this one input.
         host.pause_faults = 0;
@@ -354,7 +380,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
-        if matches!(host.state, NodeState::Down(_)) && host.find_queued(QueuedInput::is_start).is_none() {
+        let is_down = matches!(host.state, NodeState::Down(_));
+        if is_down && !host.has_queued_start() {
             self.start_or_defer(id);
             for input in self.backlogs.close_queue(id) {
                 self.handle_queued(id, input);

@@ -34,6 +34,7 @@ pub(super) struct NodeEnvironment {
 }
 
 impl NodeEnvironment {
+    /// Returns what a handler of the node `me` can read, for an input from `source`.
     #[inline(always)]
     pub(super) fn for_handler(
         &mut self,
@@ -107,6 +108,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     pub(super) fn dispatch_input(&mut self, id: NodeId, input: InputOf<N>, source: Source) {
         self.begin_input(id, source);
+
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let host = &mut self.hosts[id.index()];
         let (env, ambient) = self.env.begin_handler(id, host.incarnation, source, self.now, &mut outbox);
@@ -114,6 +116,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
         drop(ambient);
         running.end();
+
         self.report_state(id, &outbox);
         self.apply_effects_rare(id, outbox);
     }
@@ -127,7 +130,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.env.inputs.record((u64::from(id.0), source.to_seed_word()));
     }
 
-    /// Shows a node in Rust whose handler has returned to an observer that wants it.
+    /// Reports the state of a node in Rust after its handler, if the observer wants states.
     #[inline(always)]
     fn report_state(&mut self, id: NodeId, outbox: &Outbox<N>) {
         if const { !N::IS_EXTERNAL }
@@ -146,6 +149,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     pub(super) fn dispatch_message(&mut self, id: NodeId, from: NodeId, slot: u32) {
         self.begin_input(id, Source::Peer(from));
+
         let host = &mut self.hosts[id.index()];
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let (env, ambient) =
@@ -157,12 +161,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let ctx = &mut Context::new(&self.config, env, &mut outbox);
             node.on_message(from, self.in_flight.remove(slot).1, ctx);
         }
-
         drop(ambient);
         running.end();
+
         self.apply_effects(id, outbox);
     }
 
+    /// Starts a node that is down, from the state on its disk.
     pub(super) fn start(&mut self, id: NodeId) {
         if const { N::IS_EXTERNAL } {
             self.report_hosted_packets();
@@ -179,7 +184,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let NodeState::Down(disk) = &mut host.state else {
             unreachable!("only a node that is down is started")
         };
-
         let disk = std::mem::take(disk);
         if const { N::DURABILITY.needs_sync() } {
             host.cold_state_mut().disk = Some(Disk::new(disk.clone()));
@@ -191,8 +195,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
         drop(ambient);
         running.end();
+
         self.report_state(id, &outbox);
-        self.counters.restarts += u64::from(incarnation > 0);
+        if incarnation > 0 {
+            self.counters.restarts += 1;
+        }
         self.apply_effects_rare(id, outbox);
     }
 
@@ -237,6 +244,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Owning it allows borrowing its messages while `self` is mutated.
     #[inline(always)]
     pub(super) fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
+        // The receivers of all multicasts are in one list, in the order of their effects.
         let mut receivers = &outbox.receivers[..];
         for effect in &mut outbox.effects {
             match effect {
@@ -244,8 +252,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     // The receivers are distinct, so these sends cannot repeat each other, and one check
                     // serves them all.
                     let may_repeat = self.network.may_repeat();
-                    let batch;
-                    (batch, receivers) = receivers.split_at(*count as usize);
+                    let (batch, later) = receivers.split_at(*count as usize);
+                    receivers = later;
                     for to in batch {
                         self.send_copy(id, *to, may_repeat, message);
                     }
@@ -271,7 +279,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     fn emit_event(&mut self, id: NodeId, event: &EventOf<N>) {
         self.record(TraceEvent::Event(id, event), event);
-        self.collector.see_among(self.now, id, event, self.counters.sent - self.counters.services);
+        let sent_between_nodes = self.counters.sent - self.counters.services;
+        self.collector.see_among(self.now, id, event, sent_between_nodes);
     }
 
     #[inline(never)]

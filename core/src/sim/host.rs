@@ -38,11 +38,11 @@ pub(crate) enum QueuedInput<N: Node> {
 }
 
 impl<N: Node> QueuedInput<N> {
-    pub(crate) fn is_start(&self) -> bool {
+    fn is_start(&self) -> bool {
         matches!(self, QueuedInput::Start)
     }
 
-    pub(crate) fn is_timer(&self) -> bool {
+    fn is_timer(&self) -> bool {
         matches!(self, QueuedInput::Timer { .. })
     }
 }
@@ -149,7 +149,8 @@ impl<N: Node> Host<N> {
     /// Records the time of an input.
     /// Returns whether the host may have received another input at the same instant.
     pub(crate) fn record_input_time(&mut self, now: Time) -> MayRepeat {
-        if std::mem::replace(&mut self.last_input, now) == now { MayRepeat::Possibly } else { MayRepeat::No }
+        let previous = std::mem::replace(&mut self.last_input, now);
+        if previous == now { MayRepeat::Possibly } else { MayRepeat::No }
     }
 
     /// Returns whether the host's last input arrived at this time.
@@ -161,7 +162,7 @@ impl<N: Node> Host<N> {
     /// received an input at this instant. With equal timestamps, judges would wrongly order the fault before
     /// that input.
     pub(crate) fn timestamp_after_inputs(&self, now: Time) -> Time {
-        now + Span::from_nanos(u64::from(self.last_input == now))
+        if self.had_input_at(now) { now + Span::from_nanos(1) } else { now }
     }
 
     /// Loads the host into the CPU cache by reading one of its fields. The returned value has no meaning.
@@ -201,13 +202,24 @@ impl<N: Node> Host<N> {
     }
 
     /// Returns the index of the first input in the inbox that `matches`.
-    pub(crate) fn find_queued(&self, matches: fn(&QueuedInput<N>) -> bool) -> Option<usize> {
+    fn find_queued(&self, matches: fn(&QueuedInput<N>) -> bool) -> Option<usize> {
         let inbox = &self.cold_state()?.inbox;
-        let mut index = 0;
-        while !matches(inbox.get(index)?) {
-            index += 1;
-        }
-        Some(index)
+        inbox.iter().position(matches)
+    }
+
+    /// Returns whether the node starts as soon as the host resumes.
+    pub(crate) fn has_queued_start(&self) -> bool {
+        self.find_queued(QueuedInput::is_start).is_some()
+    }
+
+    /// Removes one input from the inbox: the start of a node that is down, or else a timer, or else the
+    /// oldest input.
+    pub(crate) fn take_most_urgent_input(&mut self) -> Option<QueuedInput<N>> {
+        let index = match self.state {
+            NodeState::Down(_) => self.find_queued(QueuedInput::is_start)?,
+            NodeState::Up(_) => self.find_queued(QueuedInput::is_timer).unwrap_or(0),
+        };
+        self.cold_state_mut().inbox.remove(index)
     }
 
     /// Stops the node and drops its timers. Keeps the disk and returns the inbox.
@@ -279,6 +291,8 @@ impl<T: Copy + Eq + Hash> HostTimers<T> {
     fn find(&self, timer: T) -> Result<usize, usize> {
         let hash = hash_of(&timer);
         let first = self.0.partition_point(|pending| pending.hash < hash);
+
+        // Different timers may have the same hash.
         let mut index = first;
         while let Some(pending) = self.0.get(index)
             && pending.hash == hash

@@ -3,8 +3,10 @@
 
 use std::hash::Hasher;
 
+use super::client_requests::PendingResponse;
 use super::digest::rejection_parts;
 use super::host::QueuedInput;
+use super::network::pack_ids;
 use super::{Cause, Envelope, Sim, TraceEvent};
 use crate::base::hash::{WordHasher, absorb};
 use crate::base::id::NodeId;
@@ -20,12 +22,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             visit(*envelope, message);
         }
 
-        let mut visit_queued = |dst: NodeId, input: &'s QueuedInput<N>| {
-            if let QueuedInput::Message { src, sent, message } = input {
-                visit(Envelope { src: *src, dst, sent: *sent }, message);
-            }
-        };
-        self.backlogs.for_each(&mut visit_queued);
+        self.backlogs.for_each(&mut |node, input| visit_if_message(node, input, visit));
 
         // Inputs wait in an inbox only while a node is paused or syncs its disk.
         // Most runs have neither, and skip this loop.
@@ -33,7 +30,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             for node in (0..self.env.members.id_count()).map(NodeId) {
                 let Some(cold) = self.hosts[node.index()].cold_state() else { continue };
                 for input in &cold.inbox {
-                    visit_queued(node, input);
+                    visit_if_message(node, input, visit);
                 }
             }
         }
@@ -67,18 +64,29 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn hash_of_in_flight(&self) -> u64 {
         let mut hasher = WordHasher::default();
         self.for_each_undelivered(&mut |Envelope { src, dst, sent }, message| {
-            hasher.write_u64(u64::from(src.0) << 32 | u64::from(dst.0));
+            hasher.write_u64(pack_ids(src.0, dst.0));
             hasher.write_u64(sent.as_nanos());
             absorb(message, &mut hasher);
         });
 
-        for (operation, _, answer) in self.responses.iter() {
+        for PendingResponse { operation, answer, .. } in self.responses.iter() {
             let answer = answer.as_ref().map_err(rejection_parts);
             absorb(&(self.clients.ordinal(*operation), answer), &mut hasher);
         }
 
         hasher.write_u64(self.service_queue.hash_of_in_flight());
         hasher.finish()
+    }
+}
+
+/// Visits an input that waits for the node `dst`, if it is a message.
+fn visit_if_message<'s, N: Node>(
+    dst: NodeId,
+    input: &'s QueuedInput<N>,
+    visit: &mut dyn FnMut(Envelope, &'s N::Message),
+) {
+    if let QueuedInput::Message { src, sent, message } = input {
+        visit(Envelope { src: *src, dst, sent: *sent }, message);
     }
 }
 

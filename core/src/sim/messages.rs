@@ -68,7 +68,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let envelope = Envelope { src, dst, sent: self.now };
         let delivery = self.network.route_next(src, dst, self.now, may_repeat);
         if self.adjusts_deliveries {
-            return self.send_adjusted(envelope, delivery, into_owned(source));
+            self.send_adjusted(envelope, delivery, into_owned(source));
+            return;
         }
 
         match delivery {
@@ -91,11 +92,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             observer.report_send(self.now, src, &dst, &message);
         }
 
+        // `None` if neither bandwidth nor the size of messages is limited.
         let queued = self.send_queues.as_mut().map(|queues| queues.send(envelope, &message));
         let mut delivery = match queued {
             None => planned,
             Some(Err(SendFailure::TooLong)) => {
-                return self.drop_unsent(envelope, &message, SendFailure::TooLong);
+                self.drop_unsent(envelope, &message, SendFailure::TooLong);
+                return;
             }
             Some(Err(SendFailure::QueueFull)) => Delivery::Lost,
             Some(Ok((transit, delay))) if transit.has_left_senders_side() => {
@@ -109,21 +112,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             delivery = self.inject_message_fault(src, dst, delivery);
         }
 
-        let stored = match (delivery, queued) {
-            (Delivery::Lost, Some(Err(failure))) => return self.drop_unsent(envelope, &message, failure),
-            (Delivery::Lost, None | Some(Ok(_))) => {
-                self.drop_message(envelope, Cause::Loss, &message);
-                None
+        let stored = if delivery == Delivery::Lost {
+            match queued {
+                Some(Err(failure)) => self.drop_unsent(envelope, &message, failure),
+                None | Some(Ok(_)) => self.drop_message(envelope, Cause::Loss, &message),
             }
-            (Delivery::Once(_) | Delivery::Twice(..), _) => {
-                Some((self.in_flight.insert((envelope, message)), delivery))
-            }
+            None
+        } else {
+            let slot = self.in_flight.insert((envelope, message));
+            Some((slot, delivery))
         };
 
-        match (queued, stored) {
-            (Some(Ok((transit, _))), _) => self.forward(transit.with_message(stored)),
-            (_, Some((slot, delivery))) => self.schedule_slot(slot, delivery),
-            (_, None) => {}
+        if let Some(Ok((transit, _))) = queued {
+            // A lost message is forwarded, too, because it still uses bandwidth.
+            self.forward(transit.with_message(stored));
+        } else if let Some((slot, delivery)) = stored {
+            self.schedule_slot(slot, delivery);
         }
     }
 
@@ -132,16 +136,21 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn reach_link(&mut self, ticket: u32) {
         let Some(queues) = &mut self.send_queues else { return };
         let (transit, delivery) = queues.take_next_step(ticket, self.now, &mut self.network);
-        let Some((slot, old_delivery)) = transit.message else { return self.forward(transit) };
+
+        let Some((slot, old_delivery)) = transit.message else {
+            // The message is lost, and only uses bandwidth.
+            self.forward(transit);
+            return;
+        };
         let Some(delivery) = delivery else {
             let (envelope, message) = self.in_flight.remove(slot);
-            return self.drop_unsent(envelope, &message, SendFailure::QueueFull);
+            self.drop_unsent(envelope, &message, SendFailure::QueueFull);
+            return;
         };
 
         if let Some(injector) = &mut self.fault_injector {
             injector.postpone(transit.envelope, old_delivery, delivery);
         }
-
         self.forward(transit.with_message(Some((slot, delivery))));
     }
 
@@ -154,9 +163,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    #[inline(always)]
+    fn envelope_of(&self, slot: u32) -> Envelope {
+        let (envelope, _) = self.in_flight.get(slot);
+        *envelope
+    }
+
     /// Schedules one or two deliveries of a stored message.
     fn schedule_slot(&mut self, slot: u32, delivery: Delivery) {
-        let envelope = self.in_flight.get(slot).0;
+        let envelope = self.envelope_of(slot);
         match delivery {
             Delivery::Lost => unreachable!("a lost message has no slot"),
             Delivery::Once(due) => self.schedule_stored(due, envelope, slot),
@@ -200,7 +215,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Queues an item at the node's deliverer, and starts delivering if the deliverer is idle.
     pub(super) fn enqueue_delivery(&mut self, node: NodeId, deadline: Time, item: DeliveryItem) {
-        if self.deliverers().enqueue(node, deadline, item) {
+        let is_idle = self.deliverers().enqueue(node, deadline, item);
+        if is_idle {
             self.start_next_delivery(node);
         }
     }
@@ -210,7 +226,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     fn start_next_delivery(&mut self, node: NodeId) {
         while let Some((deadline, item)) = self.deliverers().next(node) {
             if let DeliveryItem::Message(slot) = item {
-                let src = self.in_flight.get(slot).0.src;
+                let src = self.envelope_of(slot).src;
                 if let Some(fault) = self.network.cutting_fault(src, node) {
                     self.hold_or_drop(slot, fault);
                     continue;
@@ -219,7 +235,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
             self.deliverers().hold(node, item);
             let due = self.now + hold_time(deadline, self.now);
-            return self.queue.push(due, ScheduledEvent::FinishDelivery(node).into());
+            self.queue.push(due, ScheduledEvent::FinishDelivery(node).into());
+            return;
         }
     }
 
@@ -248,30 +265,34 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let event = TraceEvent::Deliver(envelope, message);
             if let Some(attached) = &mut self.observer {
                 if attached.observer.wants_states() {
-                    return self.deliver_slow_path(slot, dst);
+                    self.deliver_slow_path(slot, dst);
+                    return;
                 }
                 attached.report(self.now, event);
             }
 
+            // This does what `record` does, which cannot be called while the message is borrowed.
             self.counters.delivered += 1;
             self.counters.events += 1;
             self.digest.add(&event, message);
-            return self.dispatch_message(dst, envelope.src, slot);
+            self.dispatch_message(dst, envelope.src, slot);
+            return;
         }
 
         self.deliver_slow_path(slot, dst);
     }
 
+    /// Handles a message that is due, in any profile and under any fault.
     #[inline(never)]
     pub(super) fn deliver_slow_path(&mut self, slot: u32, dst: NodeId) {
         if self.deliverers.is_some() {
-            return self.leave_stdout_pipe(slot, dst);
+            self.leave_stdout_pipe(slot, dst);
+        } else if let Some(fault) = self.network.cutting_fault(self.envelope_of(slot).src, dst) {
+            self.hold_or_drop(slot, fault);
+        } else {
+            let (envelope, message) = self.in_flight.remove(slot);
+            self.handle_arrival(envelope, message);
         }
-        if let Some(fault) = self.network.cutting_fault(self.in_flight.get(slot).0.src, dst) {
-            return self.hold_or_drop(slot, fault);
-        }
-        let (envelope, message) = self.in_flight.remove(slot);
-        self.handle_arrival(envelope, message);
     }
 
     /// Handles a message on a link that the fault with index `fault` has cut: a `hold` fault keeps it for
@@ -286,7 +307,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Delivers a message that a `hold` fault kept back, unless another fault still cuts its link.
     pub(super) fn release_held(&mut self, slot: u32) {
-        self.deliver_slow_path(slot, self.in_flight.get(slot).0.dst);
+        self.deliver_slow_path(slot, self.envelope_of(slot).dst);
     }
 
     /// Handles a message that reaches its receiver: delivers, queues or drops it, depending on the receiver's
@@ -299,23 +320,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let host = &self.hosts[dst.index()];
         if host.queues_inputs() {
-            if !self.backlogs.try_admit(dst) {
-                return self.drop_message(envelope, Cause::Unread, &message);
+            if self.backlogs.try_admit(dst) {
+                self.queue_input(dst, QueuedInput::Message { src, sent, message });
+            } else {
+                self.drop_message(envelope, Cause::Unread, &message);
             }
-            return self.queue_input(dst, QueuedInput::Message { src, sent, message });
+            return;
         }
 
         if matches!(host.state, NodeState::Up(_)) {
-            return self.deliver(envelope, message);
+            self.deliver(envelope, message);
+            return;
         }
 
+        // The receiver is down. If it was killed, a few messages wait for its restart.
         let is_consumed = self.notify_kernel(dst, KernelEvent::Message(&message));
-        match self.backlogs.queue(dst, CAPACITY).filter(|_| !is_consumed) {
-            Some(queue) => queue.push(QueuedInput::Message { src, sent, message }),
-            None => {
-                let cause = if self.env.members.contains(dst) { Cause::Down } else { Cause::Absent };
-                self.drop_message(envelope, cause, &message);
-            }
+        if !is_consumed && let Some(queue) = self.backlogs.queue(dst, CAPACITY) {
+            queue.push(QueuedInput::Message { src, sent, message });
+        } else {
+            let cause = if self.env.members.contains(dst) { Cause::Down } else { Cause::Absent };
+            self.drop_message(envelope, cause, &message);
         }
     }
 
@@ -349,11 +373,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     fn drop_unsent(&mut self, envelope: Envelope, message: &N::Message, failure: SendFailure) {
         // The digest hashes `code` in place of a `Cause`.
         // The variants of `Cause` hash as 0 to 6, so these two continue with 7 and 8.
-        let (counter, code) = match failure {
-            SendFailure::QueueFull => (&mut self.counters.overflows, 7_u32),
-            SendFailure::TooLong => (&mut self.counters.too_long, 8),
+        let code: u32 = match failure {
+            SendFailure::QueueFull => {
+                self.counters.overflows += 1;
+                7
+            }
+            SendFailure::TooLong => {
+                self.counters.too_long += 1;
+                8
+            }
         };
-        *counter += 1;
         self.counters.lost += 1;
 
         let unsent = Unsent(message, failure);

@@ -107,13 +107,22 @@ struct LinkModel {
 
 impl LinkModel {
     fn new(latency: Latency, loss: ChanceThreshold, duplicate: ChanceThreshold) -> LinkModel {
+        let is_reliable = loss == ChanceThreshold::NONE && duplicate == ChanceThreshold::NONE;
         let fixed_latency = match latency {
-            Latency::Constant(span) => {
-                (loss == ChanceThreshold::NONE && duplicate == ChanceThreshold::NONE).then_some(span)
-            }
-            Latency::Uniform { .. } | Latency::Exponential { .. } | Latency::Lognormal { .. } => None,
+            Latency::Constant(span) if is_reliable => Some(span),
+            _ => None,
         };
         LinkModel { latency, loss, duplicate, fixed_latency }
+    }
+
+    /// Returns the model with the settings that `change` has in place of its own.
+    #[inline]
+    fn with_override(self, change: &Override) -> LinkModel {
+        LinkModel::new(
+            change.latency.unwrap_or(self.latency),
+            change.loss.map_or(self.loss, Chance::threshold),
+            change.duplicate.map_or(self.duplicate, Chance::threshold),
+        )
     }
 
     /// Draws the delivery of a message. The draws have a fixed order: loss, duplication, latency, latency of
@@ -122,9 +131,8 @@ impl LinkModel {
     #[inline(always)]
     fn draw(&self, profile: Profile, now: Time, mut stream: Stream) -> Delivery {
         let is_lost = self.loss.happens(stream.next_word());
-        let word = stream.next_word();
-
         // If the link never duplicates, `word` is unused, and the compiler can skip computing it.
+        let word = stream.next_word();
         let is_duplicated = self.duplicate != ChanceThreshold::NONE && self.duplicate.happens(word);
         if is_lost {
             return Delivery::Lost;
@@ -147,6 +155,11 @@ impl Network {
         seed: u64,
         reseed: Option<Reseed>,
     ) -> Network {
+        let fifo = match config.order {
+            Order::Any => None,
+            Order::Fifo => Some(IndexMap::default()),
+        };
+
         Network {
             keys: DomainKeys::new(seed, reseed, "net"),
             client_keys: DomainKeys::new(seed, reseed, "client"),
@@ -167,7 +180,7 @@ impl Network {
             is_direct: profile == Profile::Ideal,
             sends: OccurrenceCounter::default(),
             requests: OccurrenceCounter::default(),
-            fifo: (config.order == Order::Fifo).then(IndexMap::default),
+            fifo,
             has_bandwidth: config.has_send_limits(),
             profile,
         }
@@ -186,6 +199,7 @@ impl Network {
     pub fn end_fault(&mut self, fault: FaultIndex) {
         self.cuts.remove(&fault);
         self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
+
         self.overrides.remove(&fault);
         self.is_uniform = self.static_overrides.is_empty()
             && self.overrides.is_empty()
@@ -216,35 +230,36 @@ impl Network {
     /// and active faults.
     #[cold]
     fn effective_link(&mut self, src: NodeId, dst: NodeId) -> LinkModel {
-        let LinkModel { mut latency, mut loss, mut duplicate, .. } = self.base;
+        let LinkModel { mut latency, mut loss, duplicate, .. } = self.base;
         if let Some(link) = self.regions.as_ref().and_then(|regions| regions.link(src, dst)) {
-            (latency, loss) = (link.latency, link.loss.map_or(loss, Chance::threshold));
+            latency = link.latency;
+            loss = link.loss.map_or(loss, Chance::threshold);
         }
         if let Some(span) = self.edges.as_ref().and_then(|edges| edges.get(src, dst)) {
             latency = Latency::Constant(span);
         }
 
-        let of_scenario = self.static_overrides.iter().filter(|change| change.covers(src, dst));
-        let of_faults = self.overrides.iter().filter(|(_, change)| change.covers(src, dst));
-        let of_faults = of_faults.map(|(fault, change)| {
-            self.used_overrides.insert(*fault);
-            change
-        });
+        let mut link = LinkModel::new(latency, loss, duplicate);
 
-        for change in of_scenario.chain(of_faults) {
-            latency = change.latency.unwrap_or(latency);
-            loss = change.loss.map_or(loss, Chance::threshold);
-            duplicate = change.duplicate.map_or(duplicate, Chance::threshold);
+        for change in &self.static_overrides {
+            if change.covers(src, dst) {
+                link = link.with_override(change);
+            }
         }
-
-        LinkModel::new(latency, loss, duplicate)
+        for (fault, change) in &self.overrides {
+            if change.covers(src, dst) {
+                link = link.with_override(change);
+                self.used_overrides.insert(*fault);
+            }
+        }
+        link
     }
 
     /// Returns the fixed latency between two nodes.
     /// It is drawn from a key of the pair, so each call gives the same result without a table.
     #[cold]
     fn latency_of_pair(&self, a: NodeId, b: NodeId) -> Span {
-        let key = self.pair_key.with(u64::from(a.min(b).0) << 32 | u64::from(a.max(b).0));
+        let key = self.pair_key.with(pack_ids(a.min(b).0, a.max(b).0));
         self.profile.quantize(self.pair_latency.draw(&mut key.stream()))
     }
 
@@ -278,6 +293,7 @@ impl Network {
     /// `may_repeat` says whether another message may have been sent over the same link at the same instant.
     #[inline(always)]
     pub fn route_next(&mut self, src: NodeId, dst: NodeId, now: Time, may_repeat: MayRepeat) -> Delivery {
+        // The base model is borrowed, so that the usual case copies nothing.
         let effective;
         let (link, start) = if self.is_uniform {
             (&self.base, now)
@@ -291,7 +307,7 @@ impl Network {
             // No later one needs the count: a link is fixed for a whole instant.
             Some(latency) => Delivery::Once(start + self.profile.quantize(latency)),
             None => {
-                let pair = u64::from(src.0) << 32 | u64::from(dst.0);
+                let pair = pack_ids(src.0, dst.0);
                 self.sends.record((pair, 0));
                 let occurrence = match may_repeat {
                     MayRepeat::No => 0,
@@ -339,10 +355,12 @@ impl Network {
         if let Latency::Constant(span) = self.client_latency {
             return now + span;
         }
-        let pair = u64::from(client) << 32 | u64::from(node.0);
+
+        let pair = pack_ids(client, node.0);
         let occurrence = self.requests.count_and_record(now, (pair, direction as u64));
         let link_key = self.client_keys.key_at(now).with(pair).with(direction as u64);
-        now + self.client_latency.draw(&mut link_key.with(now.as_nanos()).with(occurrence).stream())
+        let key = link_key.with(now.as_nanos()).with(occurrence);
+        now + self.client_latency.draw(&mut key.stream())
     }
 
     /// Returns the arrival time of a request or response between a node and a service.
@@ -364,7 +382,7 @@ impl Network {
         let latency = match self.base.latency {
             Latency::Constant(span) => span,
             latency => {
-                let pair = u64::from(src.0) << 32 | u64::from(dst.0);
+                let pair = pack_ids(src.0, dst.0);
                 let occurrence = self.requests.count_and_record(now, (pair, 0));
                 let key = self.client_keys.key_at(now).with(pair).with(now.as_nanos()).with(occurrence);
                 latency.draw(&mut key.stream())
@@ -375,12 +393,21 @@ impl Network {
     }
 }
 
+/// Packs two ids into one word of a random key or a hash.
+#[inline(always)]
+pub(super) fn pack_ids(high: u32, low: u32) -> u64 {
+    u64::from(high) << 32 | u64::from(low)
+}
+
 /// Returns the indices of the faults that change links, but have applied to no message.
 pub(crate) fn unused_link_faults(network: &Network, faults: &[Fault]) -> Vec<FaultIndex> {
-    let is_unused = |index: &FaultIndex| {
-        matches!(faults[*index].fault, FaultKind::Link(_)) && !network.used_overrides.contains(*index)
-    };
-    (0..faults.len()).filter(is_unused).collect()
+    let mut unused = Vec::new();
+    for (index, fault) in faults.iter().enumerate() {
+        if matches!(fault.fault, FaultKind::Link(_)) && !network.used_overrides.contains(index) {
+            unused.push(index);
+        }
+    }
+    unused
 }
 
 /// The direction between a client and a node, or between a node and a service.

@@ -20,10 +20,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
-        let messages = events.filter_map(|event| event.unpack().ok());
-        let checksum = messages.fold(0, |checksum, (slot, dst)| {
-            checksum ^ self.hosts[dst.index()].prefetch() ^ self.in_flight.get(slot).0.sent.as_nanos()
-        });
+        let mut checksum = 0;
+        for event in events {
+            if let Ok((slot, dst)) = event.unpack() {
+                let (envelope, _) = self.in_flight.get(slot);
+                checksum ^= self.hosts[dst.index()].prefetch() ^ envelope.sent.as_nanos();
+            }
+        }
 
         // The checksum only keeps the compiler from removing the reads.
         std::hint::black_box(checksum);

@@ -27,6 +27,9 @@ const MAX_BATCH: usize = 128;
 /// Neighbouring slots are sorted together until they hold this many events, because a refill costs more than
 /// sorting a few events.
 const MIN_BATCH: usize = 16;
+/// Number of low bits of a sort key that hold the index in the batch.
+const INDEX_BITS: u32 = 8;
+const INDEX_MASK: u64 = (1 << INDEX_BITS) - 1;
 /// Maximum length of `near`, the sorted list from which events are popped.
 const MAX_NEAR: usize = 1_024;
 /// Maximum number of events that an insertion into `near` may shift. Beyond it, `near` moves back into the
@@ -68,6 +71,8 @@ pub struct Queue<T> {
 
 /// Number of sorts that skip [`insertion_sort`] after it gave up.
 const SORT_BACKOFF: u32 = 200;
+/// Average number of moves for each key at which [`insertion_sort`] gives up.
+const MAX_MOVES_PER_KEY: usize = 6;
 
 impl<T: Copy> Default for Queue<T> {
     fn default() -> Queue<T> {
@@ -117,6 +122,7 @@ impl<T: Copy> Queue<T> {
         let time = event.time;
         let index = self.near.partition_point(|other| other.time > time);
         self.near.insert(index, event);
+
         let is_slow = self.near.len() > MAX_NEAR || self.near.len() - index > MAX_SHIFTED;
         // `pop_before` can advance `base` without popping, so `near` may hold events before `base`.
         // The levels cannot store those.
@@ -142,7 +148,10 @@ impl<T: Copy> Queue<T> {
     /// Each sorted batch is returned only once.
     #[inline]
     pub fn take_prefetch_batch(&mut self) -> Option<impl Iterator<Item = T>> {
-        std::mem::take(&mut self.refilled).then(|| self.near.iter().map(|event| event.item))
+        if !std::mem::take(&mut self.refilled) {
+            return None;
+        }
+        Some(self.near.iter().map(|event| event.item))
     }
 
     #[doc(hidden)]
@@ -154,20 +163,18 @@ impl<T: Copy> Queue<T> {
     /// of pushing.
     pub fn iter(&self) -> impl Iterator<Item = (Time, T)> {
         let in_levels = self.slots.as_flattened().iter().flat_map(|chain| self.chunks.iter(*chain));
-        self.near
-            .iter()
-            .rev()
-            .copied()
-            .chain(in_levels)
-            .map(|event| (Time::from_nanos(event.time), event.item))
+        let in_near = self.near.iter().rev().copied();
+        in_near.chain(in_levels).map(|event| (Time::from_nanos(event.time), event.item))
     }
 
     /// Stores an event at the radix level of the highest 6-bit digit in which its time differs from `base`.
     /// That digit selects the slot.
     #[inline]
     fn push_to_levels(&mut self, event: TimedItem<T>) {
-        let diff = event.time ^ self.base;
-        let level = ((63 - (diff | 1).leading_zeros()) / DIGIT_BITS) as usize;
+        // With the lowest bit set, a time that equals `base` gets level 0.
+        let differing_bits = (event.time ^ self.base) | 1;
+        let highest_bit = 63 - differing_bits.leading_zeros();
+        let level = (highest_bit / DIGIT_BITS) as usize;
         let slot = (event.time >> (level as u32 * DIGIT_BITS)) as usize % SLOTS;
         self.occupied[level] |= 1 << slot;
         self.chunks.push(&mut self.slots[level][slot], event);
@@ -233,8 +240,15 @@ impl<T: Copy> Queue<T> {
     }
 
     /// Sorts the events of a slot into `near`.
+    fn sort_into_near(&mut self, level: usize, slot: u32, events: ChunkChain) {
+        self.fill_batch(level, slot, events);
+        self.sort_batch_into_near(level);
+    }
+
+    /// Moves the events of a slot into `batch`, and makes their sort keys.
     /// Adds the following slots of the level while the batch is smaller than `MIN_BATCH`.
-    fn sort_into_near(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
+    #[inline(always)]
+    fn fill_batch(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
         let start = self.base;
         let shift = level as u32 * DIGIT_BITS;
         self.batch.clear();
@@ -248,12 +262,12 @@ impl<T: Copy> Queue<T> {
                 // Pack time offset and index into a `u64` key, because integers sort faster than events.
                 for event in chunk {
                     let index = self.sort_keys.len() as u64;
-                    self.sort_keys.push((event.time - start) << 8 | index);
+                    self.sort_keys.push((event.time - start) << INDEX_BITS | index);
                 }
                 self.batch.extend_from_slice(chunk);
             }
-
             self.chunks.free_chain(events);
+
             let count = self.batch.len();
             if count >= MIN_BATCH || self.occupied[level] == 0 {
                 break;
@@ -266,8 +280,13 @@ impl<T: Copy> Queue<T> {
 
             events = self.take_slot(level, slot);
         }
+    }
 
-        if shift + DIGIT_BITS > u64::BITS - 8 {
+    /// Appends the events of `batch`, which are from this level, to `near`, the earliest last.
+    #[inline(always)]
+    fn sort_batch_into_near(&mut self, level: usize) {
+        let shift = level as u32 * DIGIT_BITS;
+        if shift + DIGIT_BITS > u64::BITS - INDEX_BITS {
             // At the highest levels, the time offset and the index do not fit into one key, so sort the
             // events themselves.
             self.near.extend(self.batch.iter().rev());
@@ -278,10 +297,11 @@ impl<T: Copy> Queue<T> {
         let is_sorted = self.sort_backoff == 0 && insertion_sort(&mut self.sort_keys);
         if !is_sorted {
             self.sort_keys.sort_unstable();
+            // At 0, the insertion sort has just given up, so a new backoff begins.
             self.sort_backoff = self.sort_backoff.checked_sub(1).unwrap_or(SORT_BACKOFF);
         }
 
-        self.near.extend(self.sort_keys.iter().rev().map(|key| self.batch[(key & 0xFF) as usize]));
+        self.near.extend(self.sort_keys.iter().rev().map(|key| self.batch[(key & INDEX_MASK) as usize]));
     }
 
     /// Moves all events of `near` back into the radix levels, when sorted insertion has become too slow.
@@ -299,9 +319,9 @@ impl<T: Copy> Queue<T> {
 }
 
 /// Sorts keys that are nearly sorted, as with constant delays.
-/// Gives up and returns `false` if it needs more than 6 moves per key.
+/// Gives up and returns `false` if it needs more than [`MAX_MOVES_PER_KEY`].
 fn insertion_sort(keys: &mut [u64]) -> bool {
-    let mut move_budget = 6 * keys.len();
+    let mut move_budget = MAX_MOVES_PER_KEY * keys.len();
     for start in 1..keys.len() {
         let key = keys[start];
         let mut index = start;
@@ -309,8 +329,8 @@ fn insertion_sort(keys: &mut [u64]) -> bool {
             keys[index] = keys[index - 1];
             index -= 1;
         }
-
         keys[index] = key;
+
         let Some(remaining_moves) = move_budget.checked_sub(start - index) else { return false };
         move_budget = remaining_moves;
     }

@@ -5,9 +5,10 @@
 //! that lists them has the same run.
 
 use super::Sim;
+use super::fault::Fault;
 use super::fault::TransitionKind::{Begin, End};
-use super::fault::{Fault, FaultTransition, insert_transition};
 use super::faults::FaultSchedule;
+use super::faults::untouched::untouched_faults;
 use super::network::Network;
 use super::observer::AttachedObserver;
 use super::script::driver::{Reaction, SharedDriver, lock_driver};
@@ -42,16 +43,20 @@ pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> Lis
 }
 
 fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: usize) -> ListedFaults {
-    let indices = || (0..planned_count).chain(schedule.from_reactor.iter().copied());
-    let mut untouched = super::faults::untouched::untouched_faults(schedule, network);
+    let mut indices: Vec<usize> = (0..planned_count).collect();
+    indices.extend(&schedule.from_reactor);
+
+    let mut untouched = untouched_faults(schedule, network);
     if !schedule.from_reactor.is_empty() {
-        let is_untouched = |(_, index): &(usize, usize)| untouched.binary_search(index).is_ok();
-        untouched = indices().enumerate().filter(is_untouched).map(|(position, _)| position).collect();
+        // The list leaves out some faults of the schedule, so later ones have other indices in it.
+        untouched = (0..indices.len())
+            .filter(|position| untouched.binary_search(&indices[*position]).is_ok())
+            .collect();
     }
 
     ListedFaults {
-        faults: indices().map(|index| schedule.all[index].clone()).collect(),
-        cut_by: indices().map(|index| schedule.drops_by_fault[index]).collect(),
+        faults: indices.iter().map(|index| schedule.all[*index].clone()).collect(),
+        cut_by: indices.iter().map(|index| schedule.drops_by_fault[*index]).collect(),
         untouched,
     }
 }
@@ -77,21 +82,34 @@ pub fn with_driver<N: Node, W>(mut sim: Sim<'_, N, W>, driver: Option<SharedDriv
 impl AttachedObserver<'_> {
     #[inline(never)]
     fn next_reaction(&self) -> Time {
-        let of_driver = self.driver.as_ref().map_or(Time::MAX, |driver| lock_driver(driver).due());
-        self.reactor.as_ref().map_or(of_driver, |reactor| reactor.due().min(of_driver))
+        let mut due = Time::MAX;
+        if let Some(driver) = &self.driver {
+            due = lock_driver(driver).due();
+        }
+        if let Some(reactor) = &self.reactor {
+            due = due.min(reactor.due());
+        }
+        due
     }
 
     /// Schedules a fault that is due, or returns a request that is.
     fn react(&mut self, at: Time, schedule: &mut FaultSchedule) -> Option<MovedRequest> {
-        if let Some(reactor) = self.reactor.as_mut().filter(|reactor| reactor.due() == at) {
+        if let Some(reactor) = &mut self.reactor
+            && reactor.due() == at
+        {
             reactor.act(at, schedule);
             return None;
         }
-        match lock_driver(self.driver.as_ref()?).act(at)? {
-            Reaction::Fault(fault) => _ = schedule.add_reaction(fault),
-            Reaction::Request(moved) => return Some(moved),
+
+        let driver = self.driver.as_ref()?;
+        let reaction = lock_driver(driver).act(at)?;
+        match reaction {
+            Reaction::Fault(fault) => {
+                schedule.add_reaction(fault);
+                None
+            }
+            Reaction::Request(moved) => Some(moved),
         }
-        None
     }
 }
 
@@ -121,11 +139,11 @@ impl FaultSchedule {
     /// Appends a fault of the reactor. Returns its index.
     fn add_reaction(&mut self, fault: Fault) -> usize {
         let (begin, end) = fault.period(self.storm_end);
-        let fault = self.push(fault);
-        self.from_reactor.push(fault);
-        insert_transition(&mut self.transitions, FaultTransition { at: begin, kind: Begin, fault });
-        insert_transition(&mut self.transitions, FaultTransition { at: end, kind: End, fault });
-        fault
+        let index = self.push(fault);
+        self.from_reactor.push(index);
+        self.add_transition(index, Begin, begin);
+        self.add_transition(index, End, end);
+        index
     }
 
     /// Lets a fault that has begun before `at` end then, unless it ends earlier.
@@ -134,7 +152,7 @@ impl FaultSchedule {
         if begin < at && at < end {
             self.all[fault].lasts = Some(at.since(begin));
             self.transitions.retain(|transition| transition.fault != fault);
-            insert_transition(&mut self.transitions, FaultTransition { at, kind: End, fault });
+            self.add_transition(fault, End, at);
         }
     }
 }

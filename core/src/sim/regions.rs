@@ -33,9 +33,15 @@ impl RegionLinks {
                 node_regions[node.index()] = Some(region);
             }
         }
+
         let region_count = regions.len();
-        let pairs = (0..region_count).flat_map(|from| (0..region_count).map(move |to| (from, to)));
-        RegionLinks { node_regions, region_count, links: pairs.map(|(from, to)| link(from, to)).collect() }
+        let mut links = Vec::with_capacity(region_count * region_count);
+        for from in 0..region_count {
+            for to in 0..region_count {
+                links.push(link(from, to));
+            }
+        }
+        RegionLinks { node_regions, region_count, links }
     }
 
     /// Returns the region of a node.

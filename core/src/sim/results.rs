@@ -31,8 +31,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub fn digest(&self) -> Digest {
         // Not `self.counters()`: it adds the clients' statistics, which change when a run is replayed from an
         // explicit schedule.
-        let parts = [self.hash_of_in_flight(), stable_hash(&self.counters)];
-        Digest(parts.into_iter().fold(self.digest.events, fold_digest))
+        let digest = fold_digest(self.digest.events, self.hash_of_in_flight());
+        Digest(fold_digest(digest, stable_hash(&self.counters)))
     }
 
     /// Returns the final digest of a run that has ended.
@@ -41,8 +41,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.digest.is_skipped {
             return Digest::NONE;
         }
-        let schedule = hash_of_schedule(&self.faults.all, &self.missed_deviations(), self.now);
-        Digest(self.clients.hashes().chain([schedule]).fold(self.digest().0, fold_digest))
+
+        let Digest(mut digest) = self.digest();
+        for entry_hash in self.clients.hashes() {
+            digest = fold_digest(digest, entry_hash);
+        }
+        let schedule_hash = hash_of_schedule(&self.faults.all, &self.missed_deviations(), self.now);
+        Digest(fold_digest(digest, schedule_hash))
     }
 
     crate::former_name!(sealed => final_digest(self: &Self) -> Digest);
@@ -89,11 +94,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if let Some((node, _)) = self.running_handler() {
             return vec![node];
         }
+
         let latest = self.handler.latest_call().node;
         let others = self.env.members.iter().filter(|node| *node != latest);
-        let is_active: &dyn Fn(&NodeId) -> bool =
-            &|node| self.hosts.get(node.index()).is_some_and(|host| host.had_input_at(self.now));
-        [latest].into_iter().chain(others).filter(is_active).take(MAX_NODES).collect()
+        let mut active = Vec::new();
+        for node in std::iter::once(latest).chain(others) {
+            if self.hosts.get(node.index()).is_some_and(|host| host.had_input_at(self.now)) {
+                active.push(node);
+            }
+            if active.len() == MAX_NODES {
+                break;
+            }
+        }
+        active
     }
 
     crate::former_name!(handling => running_handler(self: &Self) -> Option<(NodeId, &'static str)>);

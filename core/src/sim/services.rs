@@ -8,7 +8,7 @@
 use super::deviations::InputSource;
 use super::host::QueuedInput;
 use super::maelstrom::deliverer::DeliveryItem;
-use super::network::RpcDirection;
+use super::network::{RpcDirection, pack_ids};
 use super::pending::{ScheduledEvent, Slab};
 use super::{Sim, TraceEvent};
 use crate::base::hash::stable_hash;
@@ -38,6 +38,13 @@ struct RequestOrigin {
     request_id: u64,
 }
 
+impl RequestOrigin {
+    /// Returns the parts that the digest covers: the node, the service and the id of the request.
+    fn hashed_parts(&self) -> (u32, u32, u64) {
+        (self.node.0, self.service as u32, self.request_id)
+    }
+}
+
 impl ServiceQueue {
     pub(super) fn is_idle(&self) -> bool {
         self.requests.len() == 0 && self.responses.len() == 0
@@ -60,15 +67,14 @@ impl ServiceQueue {
 
     /// Returns the hash of the requests and responses in flight.
     pub(super) fn hash_of_in_flight(&self) -> u64 {
-        let key = |origin: &RequestOrigin| (origin.node.0, origin.service as u32, origin.request_id);
         let mut requests = Vec::new();
-        let mut responses = Vec::new();
         for (origin, request) in self.requests.iter() {
-            requests.push((key(origin), request));
+            requests.push((origin.hashed_parts(), request));
         }
 
+        let mut responses = Vec::new();
         for (origin, answer) in self.responses.iter() {
-            responses.push((key(origin), Reply::from(&**answer)));
+            responses.push((origin.hashed_parts(), Reply::from(&**answer)));
         }
 
         stable_hash(&(requests, responses))
@@ -82,11 +88,10 @@ impl ServiceQueue {
         request: &Ask,
         now: Time,
     ) -> Option<Result<Answer, Rejection>> {
-        let node_and_service = u64::from(origin.node.0) << 32 | origin.service as u64;
+        let node_and_service = pack_ids(origin.node.0, origin.service as u32);
         let occurrence = self.occurrences.count_and_record(now, (node_and_service, 0));
-        let mut rng =
-            self.keys.key_at(now).with(node_and_service).with(now.as_nanos()).with(occurrence).stream();
-        self.services.ask(origin.service, origin.node.0, request, &mut rng)
+        let key = self.keys.key_at(now).with(node_and_service).with(now.as_nanos()).with(occurrence);
+        self.services.ask(origin.service, origin.node.0, request, &mut key.stream())
     }
 }
 
@@ -97,15 +102,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn ask_service(&mut self, node: NodeId, service: Service, request_id: u64, request: Box<Ask>) {
         self.counters.sent += 1;
         self.counters.services += 1;
-        let incarnation = self.hosts[node.index()].incarnation;
         if let Some(observer) = &mut self.observer {
             observer.report_send(self.now, node, &service, &*request);
         }
 
+        let incarnation = self.hosts[node.index()].incarnation;
         let origin = RequestOrigin { node, incarnation, service, request_id };
         let slot = self.service_queue.requests.insert((origin, request));
         let due = match self.deliverers {
             None => self.network.service_due(service, node, RpcDirection::Request, self.now),
+            // The request first passes the stdout pipe. `forward_service_request` adds the latency.
             Some(_) => self.now + self.pipes.delay(node, self.now),
         };
         self.queue.push(due, ScheduledEvent::ServiceRequest(slot).into());
@@ -116,8 +122,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn forward_service_request(&mut self, slot: u32) {
-        let Some(deliverers) = &self.deliverers else { return self.answer_service_request(slot) };
-        let RequestOrigin { node, service, .. } = self.service_queue.requests.get(slot).0;
+        let Some(deliverers) = &self.deliverers else {
+            self.answer_service_request(slot);
+            return;
+        };
+
+        let &(RequestOrigin { node, service, .. }, _) = self.service_queue.requests.get(slot);
         let queue_id = deliverers.service_queue_id(service);
         let due = self.network.service_due(service, node, RpcDirection::Request, self.now);
         self.enqueue_delivery(queue_id, due, DeliveryItem::ServiceRequest(slot));
@@ -135,9 +145,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Some(answer) = self.service_queue.answer(origin, &request, self.now) else { return };
         self.counters.sent += 1;
         self.counters.services += 1;
+
         let slot = self.service_queue.responses.insert((origin, Box::new(answer)));
         let due = self.network.service_due(service, node, RpcDirection::Response, self.now);
-
         match self.deliverers {
             None => self.queue.push(due, ScheduledEvent::ServiceResponse(slot).into()),
             Some(_) => self.enqueue_delivery(node, due, DeliveryItem::ServiceResponse(slot)),
@@ -148,8 +158,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[cold]
     #[inline(never)]
     pub(super) fn deliver_service_response(&mut self, slot: u32) {
-        let RequestOrigin { node, incarnation, service, request_id } =
-            self.service_queue.responses.get(slot).0;
+        let &(origin, _) = self.service_queue.responses.get(slot);
+        let RequestOrigin { node, incarnation, service, request_id } = origin;
         if self.fault_injector.is_some() && self.hosts[node.index()].incarnation == incarnation {
             self.inject_input_fault(node, InputSource::Answer);
         }
@@ -158,10 +168,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         // The incarnation changes at the crash, not at the restart.
         // So this test covers nodes that are still down, too.
         if host.incarnation != incarnation {
-            return self.drop_service_response(slot);
+            self.drop_service_response(slot);
+            return;
         }
         if host.queues_inputs() {
-            return self.queue_input(node, QueuedInput::ServiceResponse(slot));
+            self.queue_input(node, QueuedInput::ServiceResponse(slot));
+            return;
         }
 
         let (_, answer) = self.service_queue.responses.remove(slot);

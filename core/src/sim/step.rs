@@ -257,31 +257,17 @@ impl StepFinder {
                 let name = read_type(request);
                 let repetition =
                     self.begin_repetition(now, TaskClass::Request(effect), format_args!("{name}"))?;
-                self.repetition_mut(repetition)?.request = Some(index);
-                self.open_requests.insert(index, repetition);
-                self.latest_of_client.insert(client, repetition);
+                self.open_request(index, client, repetition);
                 self.add_step(now, node, repetition, StepEvent::Invocation, format_args!("is asked"))
             }
-            TraceEvent::Request(index, _, node) => {
-                let cause = self.open_requests.get(&index).copied();
-                self.note_input(now, node, cause);
-                if self.clients == Clients::Programs {
-                    return None;
-                }
-                self.add_step(now, node, cause?, StepEvent::Input, format_args!("gets the request"))
-            }
-            TraceEvent::Response(index, _, node, response) => {
-                let repetition = self.open_requests.swap_remove(&index)?;
-                response.ok()?;
-                let sent = self.repetition_mut(repetition)?.began_at;
-                self.add_step(now, node, repetition, StepEvent::Response(sent), format_args!("has answered"))
-            }
-            TraceEvent::TimedOut(index, ..) => {
+            TraceEvent::Request(index, _, node) => self.see_request(now, node, index),
+            TraceEvent::Response(index, _, node, Ok(_)) => self.see_success(now, node, index),
+            TraceEvent::Response(index, _, _, Err(_)) | TraceEvent::TimedOut(index, ..) => {
                 self.open_requests.swap_remove(&index);
                 None
             }
             TraceEvent::Deliver(envelope, body) => {
-                let hosts = [envelope.src, envelope.dst].map(PacketHost::Node);
+                let hosts = [PacketHost::Node(envelope.src), PacketHost::Node(envelope.dst)];
                 self.see_arrival(now, hosts, envelope.sent, body)
             }
             TraceEvent::Packet { src, dst, sent, body } if now > Time::ZERO => {
@@ -321,12 +307,43 @@ impl StepFinder {
     /// Returns the steps of this many reads of the wall clock.
     pub(super) fn see_clock_reads(&mut self, now: Time, node: NodeId, count: u32) -> Vec<Step> {
         let Some(repetition) = self.find_cause(now, node) else { return Vec::new() };
-        let add =
-            |_| self.add_step(now, node, repetition, StepEvent::ClockRead, format_args!("reads the clock"));
-        (0..count.min(MAX_CLOCK_READS)).filter_map(add).collect()
+        let mut steps = Vec::new();
+        for _ in 0..count.min(MAX_CLOCK_READS) {
+            let step =
+                self.add_step(now, node, repetition, StepEvent::ClockRead, format_args!("reads the clock"));
+            if let Some(step) = step {
+                steps.push(step);
+            }
+        }
+        steps
+    }
+
+    /// Records that a repetition is that of the request with this index.
+    fn open_request(&mut self, index: usize, client: ClientId, repetition: usize) {
+        self.repetition_mut(repetition).expect("the repetition has just begun").request = Some(index);
+        self.open_requests.insert(index, repetition);
+        self.latest_of_client.insert(client, repetition);
+    }
+
+    fn see_request(&mut self, now: Time, node: NodeId, index: usize) -> Option<Step> {
+        let cause = self.open_requests.get(&index).copied();
+        self.note_input(now, node, cause);
+
+        // The request of a client program reaches the node in packets, which are steps of their own.
+        if self.clients == Clients::Programs {
+            return None;
+        }
+        self.add_step(now, node, cause?, StepEvent::Input, format_args!("gets the request"))
+    }
+
+    fn see_success(&mut self, now: Time, node: NodeId, index: usize) -> Option<Step> {
+        let repetition = self.open_requests.swap_remove(&index)?;
+        let sent = self.repetition_mut(repetition)?.began_at;
+        self.add_step(now, node, repetition, StepEvent::Response(sent), format_args!("has answered"))
     }
 
     fn see_timer(&mut self, now: Time, node: NodeId, timer: &dyn fmt::Debug) -> Option<Step> {
+        // The name of a timer is the first word of its debug output, without its fields.
         let text = format!("{timer:?}");
         let name = text.split(|c: char| !c.is_alphabetic() && c != '_').next().unwrap_or_default();
         let cause = match name {
@@ -379,6 +396,7 @@ impl StepFinder {
             (PacketHost::Node(sender), PacketHost::Node(_)) if transport.is_some() => {
                 self.find_cause(sent, sender)
             }
+            // A packet without data begins no task, so it counts only if its sender had an input.
             (PacketHost::Node(sender), PacketHost::Node(_)) => self.nodes.get(&sender)?.causes.find(sent)?,
             _ => None,
         };
@@ -434,11 +452,10 @@ impl StepFinder {
         let interrupted = work.causes.find_before(at, MAX_INTERRUPTION);
         let latest_request = work.request;
         let maintenance = work.maintenance;
-        let began_at =
-            maintenance.and_then(|repetition| self.repetition_mut(repetition)).map(|found| found.began_at);
+
         let cause = if let Some(cause) = interrupted {
             cause
-        } else if began_at.is_some_and(|began_at| (began_at..began_at + MAINTENANCE_TIME).contains(&at)) {
+        } else if self.is_recent_maintenance(maintenance, at) {
             maintenance
         } else if let Some(request) = self.find_open_request(latest_request) {
             Some(request)
@@ -451,11 +468,20 @@ impl StepFinder {
         cause
     }
 
-    fn find_open_request(&mut self, cause: Cause) -> Cause {
-        let index = self.repetition_mut(cause?)?.request?;
-        cause.filter(|repetition| self.open_requests.get(&index) == Some(repetition))
+    /// Returns whether a restart or an action has begun shortly before `at`.
+    fn is_recent_maintenance(&mut self, maintenance: Cause, at: Time) -> bool {
+        let Some(repetition) = maintenance.and_then(|index| self.repetition_mut(index)) else { return false };
+        (repetition.began_at..repetition.began_at + MAINTENANCE_TIME).contains(&at)
     }
 
+    /// Returns `cause` if it is a request that still waits for its response.
+    fn find_open_request(&mut self, cause: Cause) -> Cause {
+        let repetition = cause?;
+        let request = self.repetition_mut(repetition)?.request?;
+        if self.open_requests.get(&request) == Some(&repetition) { cause } else { None }
+    }
+
+    /// Returns the repetition with this index, unless it is so old that it has been forgotten.
     fn repetition_mut(&mut self, repetition: usize) -> Option<&mut Repetition> {
         self.repetitions.get_mut(repetition.checked_sub(self.forgotten_count)?)
     }
@@ -490,7 +516,7 @@ impl StepFinder {
         Some(self.forgotten_count + self.repetitions.len() - 1)
     }
 
-    /// Adds a step to a repetition. `words` follow the role of whoever acts.
+    /// Adds a step to a repetition. In its name, `words` follow the role of the node or client that acts.
     fn add_step(
         &mut self,
         at: Time,
@@ -501,30 +527,48 @@ impl StepFinder {
     ) -> Option<Step> {
         let actor =
             if let StepEvent::Arrival(arrival) = event { arrival.dst } else { PacketHost::Node(node) };
-        self.name.clear();
-        _ = write!(self.name, "{} {words}", self.roles.name_of_host(actor));
+        let kind = self.intern_kind(actor, words)?;
 
-        let kind = match self.kinds.get_index_of(&self.name) {
-            Some(kind) => kind,
-            None if self.kinds.len() == MAX_NAMES => return None,
-            None => self.kinds.insert_full(self.name.clone()).0,
-        };
-
-        let found = self.repetition_mut(repetition).filter(|found| found.position < MAX_STEPS)?;
-        if found.latest.replace((at, actor)) != Some((at, actor)) {
+        let found = self.repetition_mut(repetition)?;
+        if found.position >= MAX_STEPS {
+            return None;
+        }
+        if found.latest != Some((at, actor)) {
+            found.latest = Some((at, actor));
             found.position += 1;
         }
-
         let number = found.count(kind);
         let Repetition { task, class, number: repetition, position, request, .. } = *found;
 
         let frequency = self.frequencies.entry((task, kind)).or_default();
-        *frequency += u32::from(number == 1);
-        let all_count = self.forgotten_count + self.repetitions.len();
-        let is_rare_task = !matches!(class, TaskClass::Request(_))
-            && (self.tasks[task] as usize).saturating_mul(RARITY as usize) <= all_count;
-        let is_rare = is_rare_task || frequency.saturating_mul(RARITY) <= self.tasks[task];
+        if number == 1 {
+            *frequency += 1;
+        }
+        let is_rare_in_task = frequency.saturating_mul(RARITY) <= self.tasks[task];
+        let is_rare = is_rare_in_task || self.is_rare_task(task, class);
         Some(Step { at, node, event, class, repetition, number, position, is_rare, request, task, kind })
+    }
+
+    /// Returns the index of a kind of step, which is added if it is new. `None` if there are too many kinds.
+    fn intern_kind(&mut self, actor: PacketHost, words: fmt::Arguments<'_>) -> Option<usize> {
+        self.name.clear();
+        _ = write!(self.name, "{} {words}", self.roles.name_of_host(actor));
+
+        if let Some(kind) = self.kinds.get_index_of(&self.name) {
+            return Some(kind);
+        }
+        if self.kinds.len() == MAX_NAMES {
+            return None;
+        }
+        let (kind, _) = self.kinds.insert_full(self.name.clone());
+        Some(kind)
+    }
+
+    /// Returns whether a task is not a request, and has had few of all repetitions so far.
+    fn is_rare_task(&self, task: usize, class: TaskClass) -> bool {
+        let all_count = self.forgotten_count + self.repetitions.len();
+        !matches!(class, TaskClass::Request(_))
+            && (self.tasks[task] as usize).saturating_mul(RARITY as usize) <= all_count
     }
 }
 
@@ -541,5 +585,8 @@ impl Repetition {
 }
 
 fn read_type(payload: &dyn Payload) -> std::borrow::Cow<'static, str> {
-    payload.type_name().map_or_else(|| read_type_of_json(&payload.body()).into(), Into::into)
+    match payload.type_name() {
+        Some(name) => name.into(),
+        None => read_type_of_json(&payload.body()).into(),
+    }
 }

@@ -18,9 +18,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if delay < SHORT_DELAY {
             self.livelock.timers.last_short_delay = Some(delay);
         }
+
         self.timer_generation += 1;
         let generation = self.timer_generation;
         self.hosts[id.index()].cold_state_mut().timers.set(timer, generation);
+
         let slot = self.alarms.insert(Alarm { host: id, timer, generation });
         let due = self.now + self.env.clocks.virtual_span(id, delay);
         self.queue.push(due, ScheduledEvent::Alarm(slot).into());
@@ -40,23 +42,30 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             if host.cold_state_mut().timers.is_pending(timer, generation) {
                 self.queue_input(id, QueuedInput::Timer { timer, generation });
             }
-        } else if host.cold_state_mut().timers.fire(timer, generation) {
-            // Only its kernel sets timers for a node that is down.
-            if N::kernel(&self.config).is_some() && matches!(host.state, NodeState::Down(_)) {
-                self.notify_kernel(id, KernelEvent::Wake);
-                return;
-            }
+            return;
+        }
 
-            if !N::is_tick(&timer) {
-                self.counters.timers += 1;
-                self.record(TraceEvent::Timer(id, &timer), &hash_of(&timer));
-            }
+        let is_current = host.cold_state_mut().timers.fire(timer, generation);
+        if !is_current {
+            return;
+        }
 
-            self.livelock.timers.last_short_delay = None;
-            self.dispatch_input(id, Input::Timer(timer), Source::timer(&timer));
-            if let Some(delay) = self.livelock.timers.last_short_delay {
-                self.count_short_timer(id, delay);
-            }
+        // Only its kernel sets timers for a node that is down.
+        if N::kernel(&self.config).is_some() && matches!(host.state, NodeState::Down(_)) {
+            self.notify_kernel(id, KernelEvent::Wake);
+            return;
+        }
+
+        if !N::is_tick(&timer) {
+            self.counters.timers += 1;
+            self.record(TraceEvent::Timer(id, &timer), &hash_of(&timer));
+        }
+
+        // A timer whose handler sets a short timer may be part of a timer storm.
+        self.livelock.timers.last_short_delay = None;
+        self.dispatch_input(id, Input::Timer(timer), Source::timer(&timer));
+        if let Some(delay) = self.livelock.timers.last_short_delay {
+            self.count_short_timer(id, delay);
         }
     }
 }

@@ -35,7 +35,10 @@ impl LinkQueue {
 
     /// Appends a transmission, unless it would wait longer than `max_wait`.
     pub(super) fn try_append(&mut self, now: Time, duration: Span, max_wait: Span) -> Option<Transmission> {
-        (self.idle_at.since(now) <= max_wait).then(|| self.append(now, duration))
+        if self.idle_at.since(now) > max_wait {
+            return None;
+        }
+        Some(self.append(now, duration))
     }
 
     /// Adds a transmission that waits only for other overtaking ones, and returns its end.
@@ -56,8 +59,11 @@ impl LinkQueue {
     /// would count, too.
     pub(super) fn postponed(&self, transmission: Transmission) -> Option<Transmission> {
         let delay = self.overtaking_total.as_nanos() - transmission.overtaking_total.as_nanos();
+        if delay == 0 {
+            return None;
+        }
         let end = transmission.end + Span::from_nanos(delay);
-        (delay > 0).then_some(Transmission { end, overtaking_total: self.overtaking_total })
+        Some(Transmission { end, overtaking_total: self.overtaking_total })
     }
 }
 

@@ -70,6 +70,22 @@ struct ClosedLoop {
     pace: Pace,
 }
 
+impl ClosedLoop {
+    /// Returns when an operation that is scheduled for this time begins, given the current lag.
+    fn due_time(&self, scheduled: Time, now: Time) -> Time {
+        (scheduled + self.lag).max(now)
+    }
+
+    /// Returns whether the load is under way, and the lag delays an operation until its end.
+    fn is_too_late(&self, scheduled: Time, now: Time) -> bool {
+        if self.load_remaining == 0 {
+            return false;
+        }
+        let due = self.due_time(scheduled, now);
+        due > scheduled && due >= self.load_end
+    }
+}
+
 /// An operation that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::sim) enum DueOperation {
@@ -158,9 +174,8 @@ impl Pacing {
     /// Dequeues the operation that `next` returned, and updates the lag behind the schedule.
     pub(in crate::sim) fn begin_next(&mut self, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
-        if closed_loop.ready.pop_front().is_none()
-            && let Some((time, _)) = self.upcoming.pop()
-        {
+        let was_ready = closed_loop.ready.pop_front().is_some();
+        if !was_ready && let Some((time, _)) = self.upcoming.pop() {
             closed_loop.lag = self.due.since(time);
             if closed_loop.load_remaining > 0 {
                 closed_loop.pace.late = closed_loop.lag;
@@ -187,17 +202,19 @@ impl Pacing {
 
     /// Moves the next operation to the wait queue of `worker`. Later operations are not blocked.
     pub(in crate::sim) fn wait_for(&mut self, worker: usize, now: Time) {
-        if let (Some(closed_loop), Some((_, operation))) = (&mut self.closed_loop, self.upcoming.pop()) {
-            closed_loop.waiting[worker].push_back(operation);
-            self.update_due(now);
-        }
+        let Some((_, operation)) = self.upcoming.pop() else { return };
+        let Some(closed_loop) = &mut self.closed_loop else { return };
+        closed_loop.waiting[worker].push_back(operation);
+        self.update_due(now);
     }
 
     /// Records that `worker` has become idle.
     /// Its first waiting operation becomes ready, and a blocked schedule continues.
     pub(in crate::sim) fn mark_idle(&mut self, worker: usize, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
-        closed_loop.ready.extend(closed_loop.waiting[worker].pop_front());
+        if let Some(operation) = closed_loop.waiting[worker].pop_front() {
+            closed_loop.ready.push_back(operation);
+        }
         if let Some(since) = closed_loop.blocked_since.take() {
             let blocked_for = now.min(closed_loop.load_end).since(since);
             closed_loop.pace.all_waited = closed_loop.pace.all_waited + blocked_for;
@@ -215,7 +232,9 @@ impl Pacing {
         let Some(old) = self.upcoming.iter().rposition(|(_, other)| *other as usize == operation) else {
             return false;
         };
-        let entry = (at, self.upcoming.remove(old).1);
+        self.upcoming.remove(old);
+
+        let entry = (at, operation as u32);
         let position = self.upcoming.partition_point(|other| *other > entry);
         self.upcoming.insert(position, entry);
         self.update_due(now);
@@ -225,7 +244,9 @@ impl Pacing {
     /// Marks an operation as ended. After the last operation of the load, the final phase follows.
     pub(in crate::sim) fn end_operation(&mut self, phase: Phase, now: Time) {
         self.unfinished -= 1;
-        if let Some(closed_loop) = self.closed_loop.as_mut().filter(|_| phase == Phase::Storm) {
+        if phase == Phase::Storm
+            && let Some(closed_loop) = &mut self.closed_loop
+        {
             closed_loop.load_remaining -= 1;
             self.update_due(now);
         }
@@ -240,12 +261,8 @@ impl Pacing {
             return;
         }
 
-        let due_time = |scheduled: Time, lag: Span| (scheduled + lag).max(now);
         if let Some(&(scheduled, _)) = self.upcoming.last()
-            && closed_loop.load_remaining > 0
-            && let due = due_time(scheduled, closed_loop.lag)
-            && due > scheduled
-            && due >= closed_loop.load_end
+            && closed_loop.is_too_late(scheduled, now)
         {
             // The lag has pushed the next request past the end of the load phase, so it and all later ones
             // are never sent.
@@ -260,8 +277,12 @@ impl Pacing {
             closed_loop.lag = now.since(closed_loop.load_end);
         }
 
-        let next = self.upcoming.last().filter(|_| closed_loop.blocked_since.is_none());
-        self.due = next.map_or(Time::MAX, |(time, _)| due_time(*time, closed_loop.lag));
+        self.due = match self.upcoming.last() {
+            Some(&(scheduled, _)) if closed_loop.blocked_since.is_none() => {
+                closed_loop.due_time(scheduled, now)
+            }
+            Some(_) | None => Time::MAX,
+        };
     }
 }
 

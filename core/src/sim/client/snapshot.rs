@@ -7,8 +7,12 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// Returns a copy, or `None` if the workload keeps a session for each client, since sessions are not
     /// copied.
     pub(in crate::sim) fn snapshot(&self) -> Option<Clients<Q, A>> {
+        if self.sessions.is_some() {
+            return None;
+        }
+
         let Clients { when_busy, key, history_index, first_client, stand_ins, late, .. } = *self;
-        self.sessions.is_none().then(|| Clients {
+        Some(Clients {
             schedule: self.schedule.clone(),
             entries: self.entries.clone(),
             hashes: self.hashes.clone(),

@@ -39,7 +39,7 @@ impl WhenBusy {
             }
             WhenBusy::AnyFree => {
                 let idle: Vec<u32> = (0..client_count).filter(|client| is_idle(*client)).collect();
-                (!idle.is_empty()).then(|| key.stream().pick_one(&idle))
+                if idle.is_empty() { None } else { Some(key.stream().pick_one(&idle)) }
             }
         }
     }

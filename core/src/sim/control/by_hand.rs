@@ -12,7 +12,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::wire::type_of;
 use crate::node::{ClusterState, EventOf, Node, RequestOf, ResponseOf};
-use crate::sim::fault::{Fault, FaultHistory, FaultKind, FaultTransition, TransitionKind, insert_transition};
+use crate::sim::fault::{Fault, FaultHistory, FaultKind, TransitionKind};
 use crate::sim::pending::{Alarm, PackedEvent, ScheduledEvent};
 use crate::sim::{Envelope, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Operation};
@@ -53,19 +53,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Like [`process_next`](Sim::process_next), and says what the event was.
     pub(in crate::sim) fn process_next_event(&mut self, deadline: Time) -> Option<ProcessedEvent> {
-        if let Some(storm) = self.timer_storm() {
-            panic!("{storm}");
-        }
-
-        assert!(
-            self.livelock.instant_events <= self.livelock.threshold || !self.is_livelocked(),
-            "livelock: at {}, events cause each other without end, so the virtual time does not advance",
-            self.now
-        );
-
-        if let Some(error) = self.serialization_check.error() {
-            panic!("{error}");
-        }
+        self.assert_can_continue();
 
         // Queued events run only up to the deadline, and only before the next start or end of a fault.
         self.bounds.next_check = self.next_transition().min(deadline + Span::from_nanos(1));
@@ -82,14 +70,31 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         let transition_at = self.next_transition();
-        let is_due = transition_at <= deadline;
-        if is_due {
-            self.advance_to(transition_at);
-            self.apply_fault_transitions(transition_at);
-            self.report_logs();
+        if transition_at > deadline {
+            return None;
+        }
+        self.advance_to(transition_at);
+        self.apply_fault_transitions(transition_at);
+        self.report_logs();
+        Some(ProcessedEvent::Faults)
+    }
+
+    /// Panics in the cases in which [`run`](Sim::run) would stop early.
+    #[inline(always)]
+    fn assert_can_continue(&mut self) {
+        if let Some(storm) = self.timer_storm() {
+            panic!("{storm}");
         }
 
-        is_due.then_some(ProcessedEvent::Faults)
+        assert!(
+            self.livelock.instant_events <= self.livelock.threshold || !self.is_livelocked(),
+            "livelock: at {}, events cause each other without end, so the virtual time does not advance",
+            self.now
+        );
+
+        if let Some(error) = self.serialization_check.error() {
+            panic!("{error}");
+        }
     }
 
     fn classify(&self, event: PackedEvent) -> ProcessedEvent {
@@ -123,10 +128,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 matches!(outcome, RunOutcome::MaxEvents(_)) && self.counters.events < max_events;
             self.bounds.max_events = max_events;
 
-            let passes = check(self);
-            if !passes || !is_step_limit {
+            if !check(self) {
                 self.report_logs();
-                return passes.then_some(outcome);
+                return None;
+            }
+            if !is_step_limit {
+                self.report_logs();
+                return Some(outcome);
             }
         }
     }
@@ -152,8 +160,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Schedules the start of a fault whose end is not known yet. Returns the fault's index in the schedule.
     pub fn add_fault(&mut self, at: Time, fault: FaultKind) -> usize {
         let index = self.faults.push(Fault { at, lasts: None, fault });
-        let begin = FaultTransition { at, kind: TransitionKind::Begin, fault: index };
-        insert_transition(&mut self.faults.transitions, begin);
+        self.faults.add_transition(index, TransitionKind::Begin, at);
         index
     }
 
@@ -161,8 +168,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub fn end_fault_at(&mut self, fault: usize, at: Time) {
         let entry = &mut self.faults.all[fault];
         entry.lasts = Some(at.since(entry.at));
-        let end = FaultTransition { at, kind: TransitionKind::End, fault };
-        insert_transition(&mut self.faults.transitions, end);
+        self.faults.add_transition(fault, TransitionKind::End, at);
     }
 
     /// Returns the faults in the form that judges use.
@@ -179,30 +185,39 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the messages in flight between nodes with their due times, earliest first.
     /// Bandwidth limits may delay them further.
     pub fn in_flight(&self) -> Vec<(Time, Envelope, &N::Message)> {
-        let as_message = |(due, event): (Time, PackedEvent)| {
-            let (slot, due) = match event.unpack() {
-                Ok((slot, _)) => (slot, due),
-                Err(ScheduledEvent::ReachLink(ticket)) => self.send_queues.as_ref()?.in_transit(ticket)?,
-                Err(_) => return None,
-            };
-            let (envelope, message) = self.in_flight.get(slot);
-            Some((due, *envelope, message))
-        };
+        let mut messages = Vec::new();
+        for (at, event) in self.queue.iter() {
+            if let Some((slot, due)) = self.message_of(event, at) {
+                let (envelope, message) = self.in_flight.get(slot);
+                messages.push((due, *envelope, message));
+            }
+        }
 
-        let mut messages: Vec<_> = self.queue.iter().filter_map(as_message).collect();
         messages.sort_by_key(|(due, envelope, _)| (*due, envelope.sent, envelope.src, envelope.dst));
         messages
     }
 
+    /// Returns the slot and the due time of the message that an event, which is queued for `at`, carries.
+    fn message_of(&self, event: PackedEvent, at: Time) -> Option<(u32, Time)> {
+        match event.unpack() {
+            Ok((slot, _)) => Some((slot, at)),
+            Err(ScheduledEvent::ReachLink(ticket)) => self.send_queues.as_ref()?.in_transit(ticket),
+            Err(_) => None,
+        }
+    }
+
     /// Returns the pending timers of a node, each with the time at which it fires, the next one first.
     pub fn timers(&self, node: NodeId) -> Vec<(Time, N::Timer)> {
-        let as_pending_timer = |(due, event): (Time, PackedEvent)| {
-            let Err(ScheduledEvent::Alarm(slot)) = event.unpack() else { return None };
-            let Alarm { host, timer, generation } = self.alarms.get(slot);
-            let timers = &self.hosts[node.index()].cold_state()?.timers;
-            (*host == node && timers.is_pending(*timer, *generation)).then_some((due, *timer))
-        };
-        let mut timers: Vec<_> = self.queue.iter().filter_map(as_pending_timer).collect();
+        let mut timers = Vec::new();
+        for (due, event) in self.queue.iter() {
+            let Err(ScheduledEvent::Alarm(slot)) = event.unpack() else { continue };
+            let Alarm { host, timer, generation } = *self.alarms.get(slot);
+            let Some(state) = self.hosts[node.index()].cold_state() else { continue };
+            if host == node && state.timers.is_pending(timer, generation) {
+                timers.push((due, timer));
+            }
+        }
+
         timers.sort_by_key(|(due, _)| *due);
         timers
     }

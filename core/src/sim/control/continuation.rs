@@ -45,8 +45,10 @@ impl FaultSchedule {
         let begins = transitions.iter().filter(|transition| transition.kind == TransitionKind::Begin);
         let cancelled: Vec<usize> = begins.map(|transition| transition.fault).collect();
         transitions.retain(|transition| !cancelled.contains(&transition.fault));
-        let last_end = transitions.iter().find(|transition| transition.kind == TransitionKind::End);
         self.waiting.clear();
+
+        // The latest transition comes first.
+        let last_end = transitions.iter().find(|transition| transition.kind == TransitionKind::End);
         last_end.map_or(Time::ZERO, |transition| transition.at)
     }
 }

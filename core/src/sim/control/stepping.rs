@@ -9,7 +9,7 @@ use crate::base::id::{Members, NodeId};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node};
 use crate::sim::Sim;
-use crate::sim::guards::handler_status::InputKind;
+use crate::sim::guards::handler_status::{HandlerCall, InputKind};
 use crate::workload::EventCollector;
 
 /// An event in which a node has handled an input, or has finished a sync.
@@ -66,43 +66,59 @@ impl Stepper {
             answers: sim.counters.answers,
             syncs: sim.disks.counters.syncs,
         };
-
         let before = std::mem::replace(&mut self.activity, activity);
 
         let has_input = activity.events_at_call != before.events_at_call;
-        let node = match event {
-            _ if has_input => Some(call.node),
-            ProcessedEvent::Sync(node) if activity.events > before.events => Some(node),
-            _ => None,
-        };
-
         if has_input {
-            self.inputs[call.node.index()] = match event {
-                ProcessedEvent::Message { src, type_hash } => (src, type_hash),
-                ProcessedEvent::Timer { type_hash } => (call.node, !type_hash),
-                _ => (call.node, call.input as u64),
-            };
+            self.inputs[call.node.index()] = identify_input(event, call);
         }
 
-        self.step = node.map(|node| {
-            let (sender, input_type) = self.inputs[node.index()];
-            let effects = (activity.sent - before.sent).min(2) << 3
-                | u64::from(activity.answers > before.answers) << 2
-                | u64::from(activity.syncs > before.syncs) << 1
-                | u64::from(has_input);
-
-            let is_timer = has_input && call.input == InputKind::Timer;
-            HandledStep {
-                node,
-                sender,
-                kind: hash_of(&(input_type, effects)),
-                is_timer,
-                is_multicast: activity.sent - before.sent > 1,
+        /// Returns the sender of the input of a handler, and a number that stands for its type.
+        #[inline(always)]
+        fn identify_input(event: ProcessedEvent, call: HandlerCall) -> (NodeId, u64) {
+            match event {
+                ProcessedEvent::Message { src, type_hash } => (src, type_hash),
+                // Inverted, to keep the types of timers apart from those of messages.
+                ProcessedEvent::Timer { type_hash } => (call.node, !type_hash),
+                ProcessedEvent::Sync(_) | ProcessedEvent::Faults | ProcessedEvent::Other => {
+                    (call.node, call.input as u64)
+                }
             }
-        });
+        }
 
-        self.has_changed_nodes = node.is_some() || matches!(event, ProcessedEvent::Faults);
+        self.step = match event {
+            _ if has_input => Some(self.to_step(call.node, Some(call.input), before)),
+            ProcessedEvent::Sync(node) if activity.events > before.events => {
+                Some(self.to_step(node, None, before))
+            }
+            _ => None,
+        };
+        self.has_changed_nodes = self.step.is_some() || matches!(event, ProcessedEvent::Faults);
         true
+    }
+
+    /// Returns the step in which a node has handled `input`, or else has finished a sync.
+    /// `before` has the counters from before the step.
+    #[inline(always)]
+    fn to_step(&self, node: NodeId, input: Option<InputKind>, before: ActivityCounters) -> HandledStep {
+        let sent = self.activity.sent - before.sent;
+        let has_answered = self.activity.answers > before.answers;
+        let has_synced = self.activity.syncs > before.syncs;
+
+        // Two bits for none, one or several messages, and one bit for each other fact.
+        let effects = sent.min(2) << 3
+            | u64::from(has_answered) << 2
+            | u64::from(has_synced) << 1
+            | u64::from(input.is_some());
+
+        let (sender, input_type) = self.inputs[node.index()];
+        HandledStep {
+            node,
+            sender,
+            kind: hash_of(&(input_type, effects)),
+            is_timer: input == Some(InputKind::Timer),
+            is_multicast: sent > 1,
+        }
     }
 
     /// Returns the step of the last event, if it was one.

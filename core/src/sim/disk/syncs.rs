@@ -47,28 +47,38 @@ impl<N: Node> Disk<N> {
 
     /// Returns a copy, or `None` during a sync, because the effects that wait for a sync cannot be copied.
     pub(crate) fn snapshot(&self) -> Option<Box<Disk<N>>> {
-        (self.pending.is_empty() && !self.blocks_node()).then(|| Disk::new(self.synced.clone()))
+        if !self.pending.is_empty() || self.blocks_node() {
+            return None;
+        }
+        Some(Disk::new(self.synced.clone()))
     }
 
     /// Returns every state that a crash could leave on disk, oldest first: the synced state, each pending
     /// sync, and the current state.
     fn versions(&self, node: &N) -> Vec<N::Durable> {
-        // A blocked node's current state includes writes that follow its sync.
-        // A real program would not have made those writes yet.
-        let current = (!self.blocks_node()).then(|| node.to_durable());
+        let current = self.current_version(node);
         let pending = self.pending.iter().map(|(_, sync)| sync.state.clone());
         std::iter::once(self.synced.clone()).chain(pending).chain(current).collect()
     }
 
+    /// Returns the node's current state, or `None` if the node is blocked. Its state then includes writes
+    /// that follow its sync, which a real program would not have made yet.
+    fn current_version(&self, node: &N) -> Option<N::Durable> {
+        if self.blocks_node() { None } else { Some(node.to_durable()) }
+    }
+
     /// Like [`versions`](Disk::versions), without copying what the disk has.
     fn into_versions(self, node: &N) -> Vec<N::Durable> {
-        let current = (!self.blocks_node()).then(|| node.to_durable());
+        let current = self.current_version(node);
+
         let mut versions = Vec::with_capacity(self.pending.len() + 2);
         versions.push(self.synced);
         for (_, sync) in self.pending {
             versions.push(sync.state);
         }
-        versions.extend(current);
+        if let Some(current) = current {
+            versions.push(current);
+        }
         versions
     }
 }
@@ -108,22 +118,26 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(crate) fn finish_sync(&mut self, id: NodeId) {
         let now = self.now;
         // If no sync is due, this event belongs to a sync from before a crash.
-        if self.disk_mut(id).and_then(|disk| disk.pending.front()).is_none_or(|(due, _)| *due > now) {
+        let next_sync = self.disk_mut(id).and_then(|disk| disk.pending.front());
+        if next_sync.is_none_or(|(due, _)| *due > now) {
             return;
         }
+
         if self.fault_injector.is_some() {
             self.inject_sync_fault(id);
         }
-
+        // The injected fault may have crashed the node.
         let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk else { return };
+
         self.faults.note_contact(id, Contact::SyncEnds);
         let outcome =
             if self.disks.check_sync_failure(id) { SyncOutcome::Failed } else { SyncOutcome::Durable };
-
-        match N::program_disks(&self.config) {
-            Some(disks) => disks.end_sync(id, outcome),
-            None if outcome == SyncOutcome::Failed => return self.take_down(id, DataLoss::SomeUnsynced),
-            None => {}
+        if let Some(disks) = N::program_disks(&self.config) {
+            // A program gets the error, and goes on.
+            disks.end_sync(id, outcome);
+        } else if outcome == SyncOutcome::Failed {
+            self.take_down(id, DataLoss::SomeUnsynced);
+            return;
         }
 
         let (_, sync) = disk.pending.pop_front().expect("a sync is due");
@@ -137,13 +151,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.set_timer(id, timer, Span::ZERO);
         } else if self.hosts[id.index()].pause_faults == 0 {
             self.unblock(id);
-            while self.hosts[id.index()].is_ready()
-                && let Some(input) = self.hosts[id.index()].cold_state_mut().inbox.pop_front()
-            {
-                self.handle_queued(id, input);
-            }
+            self.drain_inbox(id);
         } else {
             self.faults.note_contact(id, Contact::Delay);
+        }
+    }
+
+    /// Delivers the queued inputs of a node, until none is left or the node blocks again.
+    fn drain_inbox(&mut self, id: NodeId) {
+        while self.hosts[id.index()].is_ready()
+            && let Some(input) = self.hosts[id.index()].cold_state_mut().inbox.pop_front()
+        {
+            self.handle_queued(id, input);
         }
     }
 
@@ -174,7 +193,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Unsynced files outlive a kill, so a later crash can still lose them.
     pub(crate) fn lose_files(&mut self, id: NodeId, loss: DataLoss) {
         let Some(disks) = N::program_disks(&self.config) else { return };
-        if let Some(text) = disks.take_down(id, self.now, loss, &mut self.disks.key(id, self.now).stream()) {
+        let mut stream = self.disks.key(id, self.now).stream();
+        if let Some(text) = disks.take_down(id, self.now, loss, &mut stream) {
             self.disks.counters.lossy_crashes += 1;
             self.record_rare(TraceEvent::FilesLost(id, &text), &());
         }
@@ -184,7 +204,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// It is 0 if all writes are synced, or if the node is down.
     pub(crate) fn last_crash_state(&self, id: NodeId) -> u32 {
         let disk = self.hosts[id.index()].cold_state().and_then(|cold| cold.disk.as_deref());
-        let Some((disk, node)) = disk.zip(self.node(id)) else { return 0 };
+        let (Some(disk), Some(node)) = (disk, self.node(id)) else { return 0 };
+
         let _ambient = self.env.begin_ambient::<N>(id, self.now);
         match N::program_disks(&self.config) {
             Some(disks) => disks.last_crash_state(id),
@@ -204,6 +225,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let latest_hash = hash_of(versions.last()?);
         let is_watched = self.observer.as_ref().is_some_and(|attached| attached.observer.wants_logs());
         let latest = if is_watched { versions.last().map(to_json) } else { None };
+
         let stream = &mut self.disks.key(id, self.now).stream();
         let state = match loss {
             DataLoss::Nothing => versions.pop()?,
@@ -222,8 +244,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return Some((state, None));
         }
 
-        let changes = latest.map(|latest| list_changes(&to_json(&state), &latest, Extent::Whole));
-        Some((state, Some(LostWrites(changes.unwrap_or_default()))))
+        let changes = match latest {
+            Some(latest) => list_changes(&to_json(&state), &latest, Extent::Whole),
+            None => Vec::new(),
+        };
+        Some((state, Some(LostWrites(changes))))
     }
 
     /// Counts and reports a crash that has lost writes.

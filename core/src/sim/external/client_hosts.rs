@@ -30,7 +30,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { !N::IS_EXTERNAL } {
             return Time::MAX;
         }
-        N::client_hosts(&self.config).and_then(|hosts| hosts.next_due()).map_or(Time::MAX, |event| event.at)
+        let Some(hosts) = self.client_hosts() else { return Time::MAX };
+        hosts.next_due().map_or(Time::MAX, |event| event.at)
     }
 
     /// Returns the time of the next operation in a closed loop, or [`Time::MAX`].
@@ -40,7 +41,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if const { !N::IS_EXTERNAL } {
             return due;
         }
-        N::client_hosts(&self.config).map_or(due, |hosts| due.max(hosts.requests_wait_until()))
+        match self.client_hosts() {
+            Some(hosts) => due.max(hosts.requests_wait_until()),
+            None => due,
+        }
     }
 
     /// Gives the hosts of clients an event that concerns a node.
@@ -67,13 +71,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         input
     }
 
+    /// Runs the event of the clients' hosts that is due, and passes on the input that it has for a node.
     pub(in crate::sim) fn run_client_host_event(&mut self) {
-        let Some(DueEvent { node: id, is_tick, .. }) =
-            N::client_hosts(&self.config).and_then(|hosts| hosts.next_due())
-        else {
-            return;
-        };
-        self.counters.events += u64::from(!is_tick);
+        let Some(hosts) = self.client_hosts() else { return };
+        let Some(DueEvent { node: id, is_tick, .. }) = hosts.next_due() else { return };
+        if !is_tick {
+            self.counters.events += 1;
+        }
+
         if let Some(input) = self.notify_client_hosts(id, ClientHostEvent::Due) {
             self.receive_from_client_host(id, input);
         }
@@ -93,6 +98,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Hands the request of an open operation to the client program that sends it to the node.
     pub(in crate::sim) fn pass_request_to_client_host(&mut self, operation: usize) {
         if !self.clients.is_open(operation) {
             return;

@@ -25,6 +25,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let host = &mut self.hosts[id.index()];
         let env = self.env.for_handler(id, host.incarnation, Source::Start, self.now);
+
         let event = match (event, &mut host.state) {
             (KernelEvent::Kill(_), NodeState::Up(node)) => KernelEvent::Kill(Some(node)),
             (event, _) => event,

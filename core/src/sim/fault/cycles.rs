@@ -78,36 +78,41 @@ impl NemesisKind {
 
     /// Returns whether this kind can draw the fault.
     pub(crate) fn can_draw(self, fault: &FaultKind) -> bool {
-        match (self.cycle(), fault) {
-            (Some(Cycle::AllDown(Outage::Crash)), FaultKind::Crash(_))
-            | (Some(Cycle::AllDown(Outage::Kill)), FaultKind::Kill(_))
-            | (Some(Cycle::SlowSyncs), FaultKind::Disk(_))
-            | (Some(Cycle::Stalls), FaultKind::Stall(_)) => true,
-            (Some(cycle), FaultKind::Aimed(aimed)) => cycle == Cycle::Aimed(aimed.fault, aimed.during),
-            (Some(_), _) => false,
-            (None, _) if self == NemesisKind::LongOutage => {
-                [NemesisKind::Partition, NemesisKind::Kill, NemesisKind::Pause]
-                    .iter()
-                    .any(|kind| kind.can_draw(fault))
-            }
-            (
-                None,
-                FaultKind::Partition(_)
-                | FaultKind::Cut { .. }
-                | FaultKind::Hold { .. }
-                | FaultKind::CutClients(_),
-            ) => self == NemesisKind::Partition,
-            (None, FaultKind::Crash(_)) => matches!(self, NemesisKind::Crash | NemesisKind::Churn),
-            (None, FaultKind::Link(change)) if change.latency.is_some() => self == NemesisKind::Slow,
-            (None, FaultKind::Link(_)) => self == NemesisKind::Flaky,
-            (None, FaultKind::PauseClients(_)) => self == NemesisKind::PauseClients,
-            (None, program_fault!()) => self == ProgramFault::of(fault).kind,
-            (None, _) => self.name() == fault.name(),
+        use NemesisKind::{Kill, Partition, Pause};
+        if let Some(cycle) = self.cycle() {
+            return cycle.can_draw(fault);
+        }
+        if self == NemesisKind::LongOutage {
+            return [Partition, Kill, Pause].iter().any(|kind| kind.can_draw(fault));
+        }
+
+        match fault {
+            FaultKind::Partition(_)
+            | FaultKind::Cut { .. }
+            | FaultKind::Hold { .. }
+            | FaultKind::CutClients(_) => self == Partition,
+            FaultKind::Crash(_) => matches!(self, NemesisKind::Crash | NemesisKind::Churn),
+            FaultKind::Link(change) if change.latency.is_some() => self == NemesisKind::Slow,
+            FaultKind::Link(_) => self == NemesisKind::Flaky,
+            FaultKind::PauseClients(_) => self == NemesisKind::PauseClients,
+            program_fault!() => self == ProgramFault::of(fault).kind,
+            _ => self.name() == fault.name(),
         }
     }
 }
 
 impl Cycle {
+    fn can_draw(self, fault: &FaultKind) -> bool {
+        match fault {
+            FaultKind::Crash(_) => self == Cycle::AllDown(Outage::Crash),
+            FaultKind::Kill(_) => self == Cycle::AllDown(Outage::Kill),
+            FaultKind::Disk(_) => self == Cycle::SlowSyncs,
+            FaultKind::Stall(_) => self == Cycle::Stalls,
+            FaultKind::Aimed(aimed) => self == Cycle::Aimed(aimed.fault, aimed.during),
+            _ => false,
+        }
+    }
+
     /// Draws the faults within `window`. `interval` is the mean length of a fault, and of the gap after it.
     pub(super) fn draw(
         self,
@@ -117,55 +122,102 @@ impl Cycle {
         stream: &mut Stream,
     ) -> Vec<Fault> {
         let mean_nanos = interval.as_nanos().min(window.as_nanos() / (2 * MIN_CYCLES)).max(1);
-        let draw_span = |stream: &mut Stream| Span::from_nanos(1 + stream.below(2 * mean_nanos));
-        let shorten = |span: Span, stream: &mut Stream| {
-            Span::from_nanos((span.as_nanos() >> stream.below(MAX_OUTAGE_HALVINGS + 1)).max(1))
-        };
-
-        // A stall does no harm that the nodes must recover from, so one fault follows the other.
-        let draw_gap =
-            |stream: &mut Stream| if self == Cycle::Stalls { Span::ZERO } else { draw_span(stream) };
-        let all_nodes = NodeSet::from_nodes((0..members.id_count()).map(NodeId));
-        let all_or_some = |stream: &mut Stream| {
-            if stream.below(2) == 0 { all_nodes.clone() } else { draw_targets(members, stream) }
-        };
-
-        let mut at = Time::ZERO + draw_gap(stream);
+        let max_wait = Span::from_nanos(2 * mean_nanos * MAX_WAITING_CYCLES);
         let end = Time::ZERO + window;
+
         let mut faults = Vec::new();
+        let mut at = Time::ZERO + self.draw_gap(mean_nanos, stream);
         while at < end {
-            let lasts = draw_span(stream).min(end.since(at));
-            let gap = draw_gap(stream);
-            let mut add = |lasts, fault| faults.push(Fault { at, lasts: Some(lasts), fault });
-            match self {
-                Cycle::AllDown(outage) => add(shorten(lasts, stream), outage.of(all_nodes.clone())),
-                Cycle::Aimed(fault, during) => {
-                    let nodes = draw_targets(members, stream);
-                    let mut range = stream.pick_one(&AIM_RANGES);
-                    if during == Activity::Stall {
-                        let stalls = draw_stalls(nodes.clone(), stream);
-                        range = range.div_ceil(stalls.one_in.into());
-                        add(lasts, FaultKind::Stall(stalls));
-                    }
-
-                    let nth = 1 + stream.below(range) as u32;
-                    let down = shorten(gap, stream);
-                    let wait = Span::from_nanos(2 * mean_nanos * MAX_WAITING_CYCLES).min(end.since(at));
-                    add(wait, FaultKind::Aimed(AimedFault { fault, nodes, during, nth, down }));
-                }
-                Cycle::SlowSyncs => {
-                    let mean = Span::from_millis(stream.pick_one(&SYNC_MILLIS));
-                    let nodes = all_or_some(stream);
-                    let sync = Some(Latency::Exponential { mean });
-                    add(lasts, FaultKind::Disk(DiskFault { nodes, sync, fails: false }));
-                }
-                Cycle::Stalls => add(lasts, FaultKind::Stall(draw_stalls(all_or_some(stream), stream))),
-            }
-
+            let lasts = draw_span(mean_nanos, stream).min(end.since(at));
+            let gap = self.draw_gap(mean_nanos, stream);
+            let times = CycleTimes { at, lasts, gap, max_wait: max_wait.min(end.since(at)) };
+            faults.extend(self.draw_one(times, members, stream));
             at = at + lasts + gap;
         }
         faults
     }
+
+    fn draw_gap(self, mean_nanos: u64, stream: &mut Stream) -> Span {
+        // A stall does no harm that the nodes must recover from, so one fault follows the other.
+        if self == Cycle::Stalls { Span::ZERO } else { draw_span(mean_nanos, stream) }
+    }
+
+    /// Draws the faults of one cycle.
+    fn draw_one(self, times: CycleTimes, members: &Members, stream: &mut Stream) -> Vec<Fault> {
+        let CycleTimes { at, lasts, .. } = times;
+        match self {
+            Cycle::AllDown(outage) => {
+                let lasts = shorten(lasts, stream);
+                vec![Fault { at, lasts: Some(lasts), fault: outage.of(all_nodes(members)) }]
+            }
+            Cycle::Aimed(outage, during) => draw_aimed(outage, during, times, members, stream),
+            Cycle::SlowSyncs => {
+                let mean = Span::from_millis(stream.pick_one(&SYNC_MILLIS));
+                let nodes = draw_all_or_some(members, stream);
+                let disks = DiskFault { nodes, sync: Some(Latency::Exponential { mean }), fails: false };
+                vec![Fault { at, lasts: Some(lasts), fault: FaultKind::Disk(disks) }]
+            }
+            Cycle::Stalls => {
+                let nodes = draw_all_or_some(members, stream);
+                vec![Fault { at, lasts: Some(lasts), fault: FaultKind::Stall(draw_stalls(nodes, stream)) }]
+            }
+        }
+    }
+}
+
+/// The times of one cycle: a fault that begins at `at`, and the gap after it.
+#[derive(Clone, Copy)]
+struct CycleTimes {
+    at: Time,
+    lasts: Span,
+    gap: Span,
+    /// How long an aimed fault waits for its sync or stall.
+    max_wait: Span,
+}
+
+/// Draws an aimed fault, and the stalls that it waits for, if it waits for one.
+fn draw_aimed(
+    outage: Outage,
+    during: Activity,
+    times: CycleTimes,
+    members: &Members,
+    stream: &mut Stream,
+) -> Vec<Fault> {
+    let CycleTimes { at, lasts, gap, max_wait } = times;
+    let nodes = draw_targets(members, stream);
+    let mut range = stream.pick_one(&AIM_RANGES);
+
+    let mut faults = Vec::new();
+    if during == Activity::Stall {
+        let stalls = draw_stalls(nodes.clone(), stream);
+        range = range.div_ceil(stalls.one_in.into());
+        faults.push(Fault { at, lasts: Some(lasts), fault: FaultKind::Stall(stalls) });
+    }
+
+    let nth = 1 + stream.below(range) as u32;
+    let down = shorten(gap, stream);
+    let aimed = AimedFault { fault: outage, nodes, during, nth, down };
+    faults.push(Fault { at, lasts: Some(max_wait), fault: FaultKind::Aimed(aimed) });
+    faults
+}
+
+/// Draws a time that is not zero, with this mean.
+pub(super) fn draw_span(mean_nanos: u64, stream: &mut Stream) -> Span {
+    Span::from_nanos(1 + stream.below(2 * mean_nanos.max(1)))
+}
+
+/// Halves the time of an outage a random number of times.
+fn shorten(span: Span, stream: &mut Stream) -> Span {
+    let halvings = stream.below(MAX_OUTAGE_HALVINGS + 1);
+    Span::from_nanos((span.as_nanos() >> halvings).max(1))
+}
+
+fn all_nodes(members: &Members) -> NodeSet {
+    NodeSet::from_nodes((0..members.id_count()).map(NodeId))
+}
+
+fn draw_all_or_some(members: &Members, stream: &mut Stream) -> NodeSet {
+    if stream.below(2) == 0 { all_nodes(members) } else { draw_targets(members, stream) }
 }
 
 fn draw_stalls(nodes: NodeSet, stream: &mut Stream) -> StallFault {

@@ -44,10 +44,13 @@ pub enum FaultGroup {
 impl FaultGroup {
     /// Returns the group with this name in `[[known]]`: that of one of its kinds, or its own name in JSON.
     pub fn from_key(key: &str) -> Option<FaultGroup> {
-        let row = KindRow::all().iter().find(|row| row.name == key.replace('_', "-"));
-        let read_name =
-            || FaultGroup::deserialize(StrDeserializer::<Error>::new(&key.replace('-', "_"))).ok();
-        row.map_or_else(read_name, |row| row.group)
+        let kind_name = key.replace('_', "-");
+        if let Some(row) = KindRow::all().iter().find(|row| row.name == kind_name) {
+            return row.group;
+        }
+
+        let json_name = key.replace('-', "_");
+        FaultGroup::deserialize(StrDeserializer::<Error>::new(&json_name)).ok()
     }
 
     /// Returns the name by which reports call it in `[[known]]`: that of its first kind.

@@ -17,33 +17,40 @@ pub struct FaultHistory<'a> {
     pub storm_end: Time,
 }
 
+impl FaultHistory<'_> {
+    fn period_of(&self, fault: &Fault) -> FaultPeriod {
+        let (from, to) = fault.period(self.storm_end);
+        let nodes = match &fault.fault {
+            FaultKind::Skew(skew) => Some(&skew.nodes),
+            FaultKind::Disk(disks) => Some(&disks.nodes),
+            FaultKind::Stall(stall) => Some(&stall.nodes),
+            program_fault!() => Some(ProgramFault::of(&fault.fault).nodes),
+            _ => fault.hosts(),
+        };
+
+        FaultPeriod {
+            kind: fault.fault.name(),
+            nodes: nodes.map_or(Vec::new(), |nodes| nodes.iter().collect()),
+            from,
+            to,
+            links: fault.cut(self.members).map(|cut| Arc::new(cut) as Arc<dyn CutLinks>),
+        }
+    }
+}
+
 impl FaultLog for FaultHistory<'_> {
     fn periods(&self) -> Vec<FaultPeriod> {
-        let to_period = |fault: &Fault| {
-            let (from, to) = fault.period(self.storm_end);
-            let nodes = match &fault.fault {
-                FaultKind::Skew(skew) => Some(&skew.nodes),
-                FaultKind::Disk(disks) => Some(&disks.nodes),
-                FaultKind::Stall(stall) => Some(&stall.nodes),
-                program_fault!() => Some(ProgramFault::of(&fault.fault).nodes),
-                _ => fault.hosts(),
-            };
-
-            FaultPeriod {
-                kind: fault.fault.name(),
-                nodes: nodes.map_or(Vec::new(), |nodes| nodes.iter().collect()),
-                from,
-                to,
-                links: fault.cut(self.members).map(|cut| Arc::new(cut) as Arc<dyn CutLinks>),
-            }
-        };
-        self.faults.iter().map(to_period).collect()
+        self.faults.iter().map(|fault| self.period_of(fault)).collect()
     }
 
     fn gone(&self) -> Vec<(NodeId, Time)> {
-        let permanent_outages =
-            self.faults.iter().filter_map(|fault| Some((fault.permanently_down()?, fault.at)));
-        permanent_outages.flat_map(|(nodes, time)| nodes.iter().map(move |node| (node, time))).collect()
+        let mut gone = Vec::new();
+        for fault in self.faults {
+            if let Some(nodes) = fault.permanently_down() {
+                gone.extend(nodes.iter().map(|node| (node, fault.at)));
+            }
+        }
+        gone
     }
 }
 

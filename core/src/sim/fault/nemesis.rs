@@ -201,32 +201,34 @@ impl Nemesis {
 
     /// Returns the first invalid key, such as `churn.session`, and an error message for it.
     pub fn validation_error(&self) -> Option<(String, String)> {
+        let has_swarm = self.kinds.contains(&NemesisKind::Swarm);
         let (key, message) = if self.interval == Span::ZERO {
             ("interval", "an interval of 0s has no effect; write a longer duration")
         } else if self.churn.is_some() && !self.kinds.contains(&NemesisKind::Churn) {
             ("churn", "it has no effect without the kind \"churn\"; add the kind, or remove the key")
         } else if self.churn.is_some_and(|churn| churn.session.is_zero()) {
             ("churn.session", "nodes must stay for some time; write a longer duration")
-        } else if self.max_faults.is_some()
-            && !self.kinds.contains(&NemesisKind::Swarm)
-            && !self.is_reactive()
-        {
+        } else if self.max_faults.is_some() && !has_swarm && !self.is_reactive() {
             ("max_faults", "it has no effect without the kind \"swarm\"; add the kind, or remove the key")
         } else if self.max_faults.is_some_and(|count| !(1..=MAX_SWARM_FAULTS).contains(&count)) {
             ("max_faults", "write a number from 1 to 10000")
-        } else if self.is_reactive() && self.effects().is_empty() && !self.kinds.contains(&NemesisKind::Swarm)
-        {
+        } else if self.is_reactive() && self.effects().is_empty() && !has_swarm {
             ("kinds", "\"reactive\" has no fault to react with; add partition, crash, kill or pause")
         } else if self.kinds.is_empty() {
             ("kinds", "the list is empty; name a kind of fault, or leave out `nemesis`")
         } else {
-            let duplicate = (1..self.kinds.len()).find(|i| self.kinds[..*i].contains(&self.kinds[*i]))?;
+            let duplicate = self.find_repeated_kind()?;
             return Some((format!("kinds.{duplicate}"), "the kind is named twice".into()));
         };
         Some((key.into(), message.into()))
     }
 
     crate::former_name!(problem => validation_error(self: &Self) -> Option<(String, String)>);
+
+    /// Returns the index of the first kind that the list has already named.
+    fn find_repeated_kind(&self) -> Option<usize> {
+        (1..self.kinds.len()).find(|index| self.kinds[..*index].contains(&self.kinds[*index]))
+    }
 
     /// Draws the faults of a run.
     /// Each kind has its own random stream, so removing a kind does not change the faults of other kinds.
@@ -256,56 +258,99 @@ impl Nemesis {
             return self.draw_swarm(seed, time_limit, members);
         }
 
-        let mut faults = Vec::new();
-        let end = Time::ZERO + time_limit;
-        let max_delay = self.interval + self.interval;
-        let key_of = |kind: NemesisKind| Key::new(seed, "nemesis").with(kind as u64);
         let process_kinds = [NemesisKind::Kill, NemesisKind::Suspend];
         let shares_schedule =
             profile == Profile::Maelstrom && process_kinds.iter().all(|kind| self.kinds.contains(kind));
 
+        let mut faults = Vec::new();
         if shares_schedule {
-            let mut stream = key_of(NemesisKind::Kill).stream();
-            faults.extend(draw_shared_schedule(process_kinds, max_delay, end, members, &mut stream));
+            let mut stream = key_of(seed, NemesisKind::Kill).stream();
+            let end = Time::ZERO + time_limit;
+            faults = draw_shared_schedule(process_kinds, self.max_delay(), end, members, &mut stream);
         }
-
-        for kind in self.kinds.iter().filter(|kind| !(shares_schedule && process_kinds.contains(kind))) {
-            if *kind == NemesisKind::Churn {
-                let churn = self.churn.unwrap_or_default();
-                for node in (0..members.id_count()).map(NodeId) {
-                    faults.extend(churn.draw(node, end, &mut key_of(*kind).with(node.0.into()).stream()));
-                }
-                continue;
-            }
-
-            let mut stream = key_of(*kind).stream();
-            if *kind == NemesisKind::LongOutage {
-                faults.extend(draw_long_outage(time_limit, members, &mut stream));
-                continue;
-            }
-            if let Some(cycle) = kind.cycle() {
-                faults.extend(cycle.draw(self.interval, time_limit, members, &mut stream));
-                continue;
-            }
-
-            let random_start = Time::ZERO + stream.span(Span::from_nanos(1), max_delay);
-            let maelstrom_start = match kind {
-                NemesisKind::Partition => Some(Time::ZERO),
-                NemesisKind::Kill | NemesisKind::Suspend => Some(Time::from_nanos(1)),
-                _ => None,
-            };
-
-            let mut at = maelstrom_start.filter(|_| profile == Profile::Maelstrom).unwrap_or(random_start);
-            while at < end {
-                let lasts = stream.span(Span::from_nanos(1), max_delay);
-                faults.push(Fault { at, lasts: Some(lasts), fault: draw_kind(*kind, members, &mut stream) });
-                at = at + lasts + stream.span(Span::from_nanos(1), max_delay);
+        for &kind in &self.kinds {
+            let is_drawn = shares_schedule && process_kinds.contains(&kind);
+            if !is_drawn {
+                faults.extend(self.draw_own_schedule(kind, seed, time_limit, members, profile));
             }
         }
 
         faults.sort_by_key(|fault| fault.at);
         faults
     }
+
+    /// Returns the longest duration of a fault, and the longest gap between two.
+    fn max_delay(&self) -> Span {
+        self.interval + self.interval
+    }
+
+    /// Draws all faults of a kind that has a schedule of its own.
+    fn draw_own_schedule(
+        &self,
+        kind: NemesisKind,
+        seed: u64,
+        time_limit: Span,
+        members: &Members,
+        profile: Profile,
+    ) -> Vec<Fault> {
+        let key = key_of(seed, kind);
+        let stream = &mut key.stream();
+        let end = Time::ZERO + time_limit;
+
+        if kind == NemesisKind::Churn {
+            self.draw_churn(key, end, members)
+        } else if kind == NemesisKind::LongOutage {
+            draw_long_outage(time_limit, members, stream).into_iter().collect()
+        } else if let Some(cycle) = kind.cycle() {
+            cycle.draw(self.interval, time_limit, members, stream)
+        } else {
+            self.draw_alternating(kind, end, members, profile, stream)
+        }
+    }
+
+    /// Draws the absences of all nodes until `end`, each from a stream of its own.
+    fn draw_churn(&self, key: Key, end: Time, members: &Members) -> Vec<Fault> {
+        let churn = self.churn.unwrap_or_default();
+        let mut faults = Vec::new();
+        for node in (0..members.id_count()).map(NodeId) {
+            faults.extend(churn.draw(node, end, &mut key.with(node.0.into()).stream()));
+        }
+        faults
+    }
+
+    /// Draws faults of one kind until `end`, with a gap after each.
+    fn draw_alternating(
+        &self,
+        kind: NemesisKind,
+        end: Time,
+        members: &Members,
+        profile: Profile,
+        stream: &mut Stream,
+    ) -> Vec<Fault> {
+        let min_delay = Span::from_nanos(1);
+        let max_delay = self.max_delay();
+
+        // It is drawn even if it is not used, so that later draws are the same in each profile.
+        let random_start = Time::ZERO + stream.span(min_delay, max_delay);
+        let mut at = match (profile, kind) {
+            (Profile::Maelstrom, NemesisKind::Partition) => Time::ZERO,
+            (Profile::Maelstrom, NemesisKind::Kill | NemesisKind::Suspend) => Time::from_nanos(1),
+            _ => random_start,
+        };
+
+        let mut faults = Vec::new();
+        while at < end {
+            let lasts = stream.span(min_delay, max_delay);
+            faults.push(Fault { at, lasts: Some(lasts), fault: draw_kind(kind, members, stream) });
+            at = at + lasts + stream.span(min_delay, max_delay);
+        }
+        faults
+    }
+}
+
+/// Returns the key of the random stream of a kind.
+fn key_of(seed: u64, kind: NemesisKind) -> Key {
+    Key::new(seed, "nemesis").with(kind as u64)
 }
 
 /// Draws faults of two kinds on one schedule, like the generator for processes in Jepsen's
@@ -362,10 +407,13 @@ fn draw_nodes(members: &Members, stream: &mut Stream, draw_size: impl Fn(&mut St
     NodeSet::from_nodes(nodes)
 }
 
+/// Returns a random set of at least one node, and otherwise at most `max`.
+fn draw_up_to(max: u64, members: &Members, stream: &mut Stream) -> NodeSet {
+    draw_nodes(members, stream, |stream| 1 + stream.below(max.max(1)))
+}
+
 /// Draws one fault of this kind: the nodes that it affects, and its parameters.
 pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
-    let pick_up_to =
-        |stream: &mut Stream, max: u64| draw_nodes(members, stream, |stream| 1 + stream.below(max.max(1)));
     let third = u64::from(members.id_count()) / 3;
     let all_links = LinkOverride::default();
 
@@ -380,16 +428,18 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             let kind = stream.pick_one(kinds);
             FaultKind::Partition(draw_partition(kind, members, stream))
         }
-        NemesisKind::Crash => FaultKind::Crash(pick_up_to(stream, third)),
-        NemesisKind::Wipe => FaultKind::Wipe(pick_up_to(stream, 1)),
-        NemesisKind::Pause => FaultKind::Pause(pick_up_to(stream, third)),
-        NemesisKind::PauseClients => FaultKind::PauseClients(pick_up_to(stream, third)),
+        NemesisKind::Crash => FaultKind::Crash(draw_up_to(third, members, stream)),
+        NemesisKind::Wipe => FaultKind::Wipe(draw_up_to(1, members, stream)),
+        NemesisKind::Pause => FaultKind::Pause(draw_up_to(third, members, stream)),
+        NemesisKind::PauseClients => FaultKind::PauseClients(draw_up_to(third, members, stream)),
         // Only the system file knows its actions, and their nodes.
         NemesisKind::Action => FaultKind::Action(Action::new("", NodeSet::default())),
         NemesisKind::Reset | NemesisKind::SilentDrop | NemesisKind::NewAddress | NemesisKind::KillChild => {
-            draw_settings(kind, pick_up_to(stream, 1), stream)
+            draw_settings(kind, draw_up_to(1, members, stream), stream)
         }
-        NemesisKind::Stop | NemesisKind::ClockStep => draw_settings(kind, pick_up_to(stream, third), stream),
+        NemesisKind::Stop | NemesisKind::ClockStep => {
+            draw_settings(kind, draw_up_to(third, members, stream), stream)
+        }
         NemesisKind::Split | NemesisKind::FullDisk | NemesisKind::Lookups | NemesisKind::OneClient => {
             draw_settings(kind, draw_targets(members, stream), stream)
         }
@@ -403,7 +453,7 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
             FaultKind::Link(LinkOverride { latency, ..all_links })
         }
         NemesisKind::Skew => {
-            let nodes = pick_up_to(stream, third);
+            let nodes = draw_up_to(third, members, stream);
             // The offset is from -5 s to 5 s, and the rate from 0.5 to 2.
             let millis = stream.below(10_001) as i64 - 5_000;
             let rate_percent = 50 + stream.below(151);
@@ -413,9 +463,9 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),
         NemesisKind::Disk => {
-            let nodes = pick_up_to(stream, third);
+            let nodes = draw_up_to(third, members, stream);
             let fails = stream.below(2) == 0;
-            let sync = (!fails).then_some(Latency::Exponential { mean: Span::from_millis(200) });
+            let sync = if fails { None } else { Some(Latency::Exponential { mean: Span::from_millis(200) }) };
             FaultKind::Disk(DiskFault { nodes, sync, fails })
         }
         NemesisKind::Churn

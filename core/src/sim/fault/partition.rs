@@ -75,6 +75,30 @@ impl JsonSchema for Group {
     }
 }
 
+impl Partition {
+    /// Returns the partition with each set of nodes that it names replaced by `map`.
+    pub(super) fn map_sets(self, map: &dyn Fn(NodeSet) -> NodeSet) -> Partition {
+        match self {
+            Partition::Groups(groups) => {
+                let mapped = groups.into_iter().map(|group| match group {
+                    Group::Nodes(nodes) => Group::Nodes(map(nodes)),
+                    Group::Rest => Group::Rest,
+                });
+                Partition::Groups(mapped.collect())
+            }
+            Partition::Ring { ring } => Partition::Ring { ring: map(ring) },
+            Partition::Drawn(_) => self,
+        }
+    }
+}
+
+impl FaultKind {
+    /// Returns the partition between two sets of nodes. All other nodes keep their links.
+    pub(in crate::sim) fn partition_between(side: NodeSet, other_side: NodeSet) -> FaultKind {
+        FaultKind::Partition(Partition::Groups(vec![Group::Nodes(side), Group::Nodes(other_side)]))
+    }
+}
+
 /// A list of names, or a single name.
 struct NodeNameList(Vec<String>);
 
@@ -146,31 +170,63 @@ impl<'de> Deserialize<'de> for Partition {
 pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &mut Stream) -> Partition {
     let mut shuffled: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
     stream.shuffle(&mut shuffled);
-    let group = |nodes: &[NodeId]| {
-        let mut nodes = nodes.to_vec();
-        nodes.sort_unstable();
-        Group::Nodes(NodeSet::from_nodes(nodes))
-    };
-
-    let split_off = |size: usize| match size {
-        0 => Partition::Groups(vec![group(&shuffled), Group::Rest]),
-        size => Partition::Groups(vec![group(&shuffled[..size]), Group::Rest]),
-    };
 
     match kind {
-        DrawnPartition::Halves => split_off(shuffled.len() / 2),
-        DrawnPartition::IsolateOne => split_off(1),
+        DrawnPartition::Halves => split_off(&shuffled, shuffled.len() / 2),
+        DrawnPartition::IsolateOne => split_off(&shuffled, 1),
         // Jepsen separates none of three nodes, which would let a scenario pass without its fault.
-        DrawnPartition::MinorityThird if shuffled.len() == 3 => split_off(1),
-        DrawnPartition::MinorityThird => split_off(shuffled.len().saturating_sub(1) / 3),
+        DrawnPartition::MinorityThird if shuffled.len() == 3 => split_off(&shuffled, 1),
+        DrawnPartition::MinorityThird => split_off(&shuffled, shuffled.len().saturating_sub(1) / 3),
         DrawnPartition::Ring => Partition::Ring { ring: NodeSet::from_nodes(shuffled) },
-        DrawnPartition::Bridge if shuffled.len() < 3 => split_off(shuffled.len() / 2),
+        DrawnPartition::Bridge if shuffled.len() < 3 => split_off(&shuffled, shuffled.len() / 2),
         DrawnPartition::Bridge => {
             let half = (shuffled.len() - 1) / 2;
             // `shuffled[0]` is the bridge: it is in no group, so it keeps all its links.
-            Partition::Groups(vec![group(&shuffled[1..=half]), group(&shuffled[half + 1..])])
+            Partition::Groups(vec![
+                to_sorted_group(&shuffled[1..=half]),
+                to_sorted_group(&shuffled[half + 1..]),
+            ])
         }
     }
+}
+
+/// Returns the partition that separates the first `size` nodes from the rest. With 0, it separates none.
+fn split_off(nodes: &[NodeId], size: usize) -> Partition {
+    let side = if size == 0 { nodes } else { &nodes[..size] };
+    Partition::Groups(vec![to_sorted_group(side), Group::Rest])
+}
+
+fn to_sorted_group(nodes: &[NodeId]) -> Group {
+    let mut nodes = nodes.to_vec();
+    nodes.sort_unstable();
+    Group::Nodes(NodeSet::from_nodes(nodes))
+}
+
+/// Returns the cut between groups, in a cluster with `id_count` ids.
+fn cut_groups(groups: &[Group], id_count: u32) -> Cut {
+    let rest = groups.iter().position(|group| *group == Group::Rest).map(|index| index as u32);
+    let mut group_of = vec![rest; id_count as usize];
+    for (index, group) in groups.iter().enumerate() {
+        let Group::Nodes(nodes) = group else { continue };
+        for node in nodes.iter() {
+            group_of[node.index()] = Some(index as u32);
+        }
+    }
+    Cut::Groups(group_of)
+}
+
+/// Returns the cut of a ring, in a cluster with `id_count` ids.
+fn cut_ring(ring: &NodeSet, id_count: u32) -> Cut {
+    let mut place = vec![None; id_count as usize];
+    let mut len = 0;
+    for node in ring.iter() {
+        place[node.index()] = Some(len);
+        len += 1;
+    }
+
+    // A node needs floor(len / 2) peers for a majority, so it hears half that many on each side, rounded
+    // down.
+    Cut::Ring { place, len, reach: len / 4 }
 }
 
 impl Fault {
@@ -197,33 +253,12 @@ impl Fault {
             FaultKind::Partition(Partition::Drawn(_)) => {
                 unreachable!("the random choices of a fault are made before the run")
             }
-            FaultKind::Partition(Partition::Groups(groups)) => {
-                let rest = groups.iter().position(|group| *group == Group::Rest).map(|index| index as u32);
-                let mut group_of = vec![rest; count as usize];
-                for (index, group) in groups.iter().enumerate() {
-                    if let Group::Nodes(nodes) = group {
-                        for node in nodes.iter() {
-                            group_of[node.index()] = Some(index as u32);
-                        }
-                    }
-                }
-                Some(Cut::Groups(group_of))
-            }
-            FaultKind::Partition(Partition::Ring { ring }) => {
-                let mut positions = vec![None; count as usize];
-                let mut len = 0;
-                for node in ring.iter() {
-                    positions[node.index()] = Some(len);
-                    len += 1;
-                }
-
-                // A node needs floor(len / 2) peers for a majority, so it hears half that many on each side,
-                // rounded down.
-                Some(Cut::Ring { place: positions, len, reach: len / 4 })
-            }
+            FaultKind::Partition(Partition::Groups(groups)) => Some(cut_groups(groups, count)),
+            FaultKind::Partition(Partition::Ring { ring }) => Some(cut_ring(ring, count)),
             FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => {
-                let to_bits = |nodes: &NodeSet| NodeBits::from_nodes(nodes.iter(), count);
-                Some(Cut::OneWay(to_bits(from), to_bits(to)))
+                let senders = NodeBits::from_nodes(from.iter(), count);
+                let receivers = NodeBits::from_nodes(to.iter(), count);
+                Some(Cut::OneWay(senders, receivers))
             }
             FaultKind::Link(_)
             | FaultKind::Crash(_)

@@ -77,19 +77,17 @@ pub struct ProgramFault<'a> {
 impl ProgramFault<'_> {
     /// Returns the facts about a fault, or `None` if it does not match [`program_fault`].
     pub fn find(fault: &FaultKind) -> Option<ProgramFault<'_>> {
-        let KindRow { kind, timing, .. } = *KindRow::of_fault(fault);
-        let row = |key, nodes| Some(ProgramFault { key, kind, nodes, timing });
-        match fault {
-            FaultKind::Reset(tcp) => row("reset", &tcp.nodes),
-            FaultKind::Split(tcp) => row("split", &tcp.nodes),
-            FaultKind::Stop(stop) => row("stop", &stop.nodes),
-            FaultKind::ClockStep(step) => row("clock_step", &step.nodes),
-            FaultKind::FullDisk(full) => row("full_disk", &full.nodes),
-            FaultKind::Lookups(bad) => row("lookups", &bad.nodes),
-            FaultKind::NewAddress(new) => row("new_address", &new.nodes),
-            FaultKind::SilentDrop(tcp) => row("silent_drop", &tcp.nodes),
-            FaultKind::KillChild(kill) => row("kill_child", &kill.nodes),
-            FaultKind::OneClient(one) => row("one_client", &one.nodes),
+        let (key, nodes) = match fault {
+            FaultKind::Reset(tcp) => ("reset", &tcp.nodes),
+            FaultKind::Split(tcp) => ("split", &tcp.nodes),
+            FaultKind::Stop(stop) => ("stop", &stop.nodes),
+            FaultKind::ClockStep(step) => ("clock_step", &step.nodes),
+            FaultKind::FullDisk(full) => ("full_disk", &full.nodes),
+            FaultKind::Lookups(bad) => ("lookups", &bad.nodes),
+            FaultKind::NewAddress(new) => ("new_address", &new.nodes),
+            FaultKind::SilentDrop(tcp) => ("silent_drop", &tcp.nodes),
+            FaultKind::KillChild(kill) => ("kill_child", &kill.nodes),
+            FaultKind::OneClient(one) => ("one_client", &one.nodes),
             FaultKind::Partition(_)
             | FaultKind::Cut { .. }
             | FaultKind::Hold { .. }
@@ -107,8 +105,11 @@ impl ProgramFault<'_> {
             | FaultKind::Aimed(_)
             | FaultKind::PauseClients(_)
             | FaultKind::CutClients(_)
-            | FaultKind::Action(_) => None,
-        }
+            | FaultKind::Action(_) => return None,
+        };
+
+        let KindRow { kind, timing, .. } = *KindRow::of_fault(fault);
+        Some(ProgramFault { key, kind, nodes, timing })
     }
 
     /// Returns the facts about a fault that matches [`program_fault`].

@@ -1,5 +1,7 @@
 //! The starts and ends of all faults, sorted by time.
 
+use std::cmp::Reverse;
+
 use super::{Fault, FaultKind};
 use crate::base::time::{Span, Time};
 
@@ -39,18 +41,23 @@ pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) ->
 /// Removes the pending `Stop` or `Run` transition of a [`Busy`](FaultKind::Busy) fault that ends.
 /// Returns whether its nodes are stopped.
 pub fn cancel_next_pulse(transitions: &mut Vec<FaultTransition>, fault: usize) -> bool {
-    let is_pulse = |transition: &FaultTransition| {
+    let pulse = transitions.iter().rposition(|transition| {
         transition.fault == fault && matches!(transition.kind, TransitionKind::Stop | TransitionKind::Run)
-    };
-    let Some(index) = transitions.iter().rposition(is_pulse) else { return false };
+    });
+    let Some(index) = pulse else { return false };
+
     // Nodes that wait for a `Run` are stopped.
     transitions.remove(index).kind == TransitionKind::Run
 }
 
+/// Orders transitions by time, then by kind, and then by fault.
+fn sort_key(transition: &FaultTransition) -> (Time, TransitionKind, usize) {
+    (transition.at, transition.kind, transition.fault)
+}
+
 /// Inserts a transition into a list that is sorted by time, the latest first.
 pub fn insert_transition(transitions: &mut Vec<FaultTransition>, transition: FaultTransition) {
-    let key = |transition: &FaultTransition| (transition.at, transition.kind, transition.fault);
-    let index = transitions.partition_point(|other| key(other) > key(&transition));
+    let index = transitions.partition_point(|other| sort_key(other) > sort_key(&transition));
     transitions.insert(index, transition);
 }
 
@@ -70,7 +77,6 @@ pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTrans
         }
     }
 
-    transitions
-        .sort_by_key(|transition| std::cmp::Reverse((transition.at, transition.kind, transition.fault)));
+    transitions.sort_by_key(|transition| Reverse(sort_key(transition)));
     transitions
 }

@@ -61,7 +61,7 @@ impl FaultScope {
     /// Returns the scope with all members and the links between them.
     pub fn all(members: &Members) -> FaultScope {
         let nodes: Vec<_> = members.iter().collect();
-        let links: Vec<_> = (nodes.len() > 1).then(|| LinkSet::Within(nodes.clone())).into_iter().collect();
+        let links = if nodes.len() > 1 { vec![LinkSet::Within(nodes.clone())] } else { Vec::new() };
         FaultScope {
             nodes: to_set(&nodes),
             links,
@@ -94,10 +94,7 @@ impl FaultScope {
 
     /// Returns the partition between a node and all peers from which it may be cut off.
     pub fn to_isolation(&self, node: NodeId) -> FaultKind {
-        FaultKind::Partition(Partition::Groups(vec![
-            Group::Nodes(to_set(&[node])),
-            Group::Nodes(self.peers_of(node)),
-        ]))
+        FaultKind::partition_between(to_set(&[node]), self.peers_of(node))
     }
 
     /// Returns whether a node may be cut off from the clients.
@@ -111,9 +108,16 @@ impl FaultScope {
         if self.has_all_connections {
             return Some(all);
         }
-        let peers = Some(self.peers_of(node)).filter(|peers| !peers.is_empty());
+
+        let peers = self.peers_of(node);
         let clients = self.has_client_link(node);
-        (clients || peers.is_some()).then_some(TcpFault { peers, clients, ..all })
+        if !peers.is_empty() {
+            Some(TcpFault { peers: Some(peers), clients, ..all })
+        } else if clients {
+            Some(TcpFault { peers: None, clients, ..all })
+        } else {
+            None
+        }
     }
 
     /// Draws a fault of programs for a node or its clients. Returns `None` if they are outside the scope.
@@ -122,7 +126,9 @@ impl FaultScope {
         if let FaultKind::SilentDrop(tcp) = fault {
             return Some(FaultKind::SilentDrop(TcpFault { on: tcp.on, ..self.connections_of(node)? }));
         }
-        (self.aim_at_clients(&mut fault, stream) || self.nodes.contains(node)).then_some(fault)
+
+        let hits_only_clients = self.aim_at_clients(&mut fault, stream);
+        if hits_only_clients || self.nodes.contains(node) { Some(fault) } else { None }
     }
 
     /// Gives each fault of one client its nodes, and moves some faults of clocks and look-ups to the clients.
@@ -130,13 +136,8 @@ impl FaultScope {
     fn aim_at_clients(&self, fault: &mut FaultKind, stream: &mut Stream) -> bool {
         match fault {
             FaultKind::OneClient(OneClient { nodes, cut, .. }) => {
-                let linked = self.links.iter().filter_map(|links| match links {
-                    LinkSet::ToClients(nodes) => Some(nodes),
-                    LinkSet::Within(_) | LinkSet::Between(..) => None,
-                });
-                let linked: Vec<_> = linked.into_iter().collect();
-
-                match pick(&linked, stream) {
+                // A cut needs a link to the clients. Without one, the fault becomes a pause.
+                match pick(&self.list_client_links(), stream) {
                     Some(servers) if cut.is_some() => *nodes = to_set(servers),
                     Some(_) | None => {
                         *nodes = to_set(&self.served);
@@ -155,6 +156,17 @@ impl FaultScope {
             }
             _ => false,
         }
+    }
+
+    /// Returns the nodes of each set of links to the clients.
+    fn list_client_links(&self) -> Vec<&[NodeId]> {
+        let mut linked = Vec::new();
+        for links in &self.links {
+            if let LinkSet::ToClients(nodes) = links {
+                linked.push(nodes.as_slice());
+            }
+        }
+        linked
     }
 
     /// Draws the faults of a run that lasts `time_limit`.
@@ -178,15 +190,13 @@ impl FaultScope {
                 let sides: Vec<_> = self.links.iter().filter_map(LinkSet::to_sides).collect();
                 FaultKind::Link(LinkOverride { between: Some(pick(&sides, stream)?.clone()), ..change })
             }
-            FaultKind::Reset(tcp) => FaultKind::Reset(TcpFault {
-                on: tcp.on,
-                ..draw_connections(pick(&self.links, stream)?, stream)
-            }),
-            FaultKind::SilentDrop(tcp) => FaultKind::SilentDrop(TcpFault {
-                on: tcp.on,
-                ..draw_connections(pick(&self.links, stream)?, stream)
-            }),
-            FaultKind::Split(_) => FaultKind::Split(draw_connections(pick(&self.links, stream)?, stream)),
+            FaultKind::Reset(tcp) => {
+                FaultKind::Reset(TcpFault { on: tcp.on, ..self.pick_connections(stream)? })
+            }
+            FaultKind::SilentDrop(tcp) => {
+                FaultKind::SilentDrop(TcpFault { on: tcp.on, ..self.pick_connections(stream)? })
+            }
+            FaultKind::Split(_) => FaultKind::Split(self.pick_connections(stream)?),
             FaultKind::Action(_) => {
                 let (name, nodes) = pick(&self.actions, stream)?;
                 fault.lasts = Some(ACTION_TIME);
@@ -194,14 +204,25 @@ impl FaultScope {
             }
             FaultKind::PauseClients(_) => FaultKind::PauseClients(draw_some(&self.served, stream)),
             _ => {
+                // The nemesis has numbered the nodes of the scope from 0.
                 let targets: Vec<_> = self.nodes.iter().collect();
-                return (!targets.is_empty()).then(|| fault.map_nodes(|node| targets[node.index()]));
+                if targets.is_empty() {
+                    return None;
+                }
+                return Some(fault.map_nodes(|node| targets[node.index()]));
             }
         };
         Some(fault)
     }
+
+    /// Draws the connections on a random set of links. Returns `None` if the scope has no links.
+    fn pick_connections(&self, stream: &mut Stream) -> Option<TcpFault> {
+        let links = pick(&self.links, stream)?;
+        Some(draw_connections(links, stream))
+    }
 }
 
+/// Picks a random item. It draws a number even if there is none.
 fn pick<'a, T>(items: &'a [T], stream: &mut Stream) -> Option<&'a T> {
     items.get(stream.below(items.len().max(1) as u64) as usize)
 }
@@ -237,7 +258,7 @@ fn draw_cut(links: &LinkSet, stream: &mut Stream) -> FaultKind {
             match stream.below(3) {
                 0 => FaultKind::Cut { from: a, to: b },
                 1 => FaultKind::Cut { from: b, to: a },
-                _ => FaultKind::Partition(Partition::Groups(vec![Group::Nodes(a), Group::Nodes(b)])),
+                _ => FaultKind::partition_between(a, b),
             }
         }
         LinkSet::ToClients(nodes) => {
@@ -252,11 +273,15 @@ fn draw_partition(nodes: &[NodeId], stream: &mut Stream) -> FaultKind {
     use DrawnPartition::{Bridge, Halves, IsolateOne, MinorityThird, Ring};
     let shapes: &[DrawnPartition] =
         if nodes.len() == 2 { &[Halves] } else { &[Halves, Ring, IsolateOne, MinorityThird, Bridge] };
-    let shape = FaultKind::Partition(Partition::Drawn(shapes[stream.below(shapes.len() as u64) as usize]));
-    let fault = Fault { at: Time::ZERO, lasts: None, fault: shape };
-    let fault = fault.resolve(stream.next_word(), &Members::all(nodes.len() as u32), 0);
+    let shape = shapes[stream.below(shapes.len() as u64) as usize];
 
-    let mut kind = fault.map_nodes(|node| nodes[node.index()]).fault;
+    // Draw it for a cluster of only these nodes, and then give them their real ids.
+    let unresolved =
+        Fault { at: Time::ZERO, lasts: None, fault: FaultKind::Partition(Partition::Drawn(shape)) };
+    let resolved = unresolved.resolve(stream.next_word(), &Members::all(nodes.len() as u32), 0);
+    let mut kind = resolved.map_nodes(|node| nodes[node.index()]).fault;
+
+    // In the whole cluster, "rest" would include the other nodes, too.
     if let FaultKind::Partition(Partition::Groups(groups)) = &mut kind
         && let [Group::Nodes(side), rest @ Group::Rest] = &mut groups[..]
     {

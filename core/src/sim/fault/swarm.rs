@@ -4,6 +4,7 @@
 //! One bug needs two short crashes within an election, another a long partition without any crash.
 //! No fixed mixture makes both likely.
 
+use super::cycles::draw_span;
 use super::long_outage::{MIN_LONG_OUTAGE_WINDOW, draw_long_outage};
 use super::nemesis::{draw_kind, draw_targets};
 use super::table::{Drawn, KindRow};
@@ -35,6 +36,12 @@ fn to_fault_window(storm_length: Span) -> Span {
     Span::from_nanos(storm_length.as_nanos() / 4 * 3)
 }
 
+/// Returns whether a kind takes nodes down. Its faults may then be more frequent and shorter than others:
+/// even a short crash loses state, but a short partition does little.
+fn is_outage(kind: NemesisKind) -> bool {
+    matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe | NemesisKind::Stop)
+}
+
 impl Nemesis {
     /// Returns the kinds that "swarm" and "reactive" choose from.
     pub(crate) fn kinds_to_mix(&self) -> Vec<NemesisKind> {
@@ -54,8 +61,15 @@ impl Nemesis {
     /// Returns whether the run with this seed has faults that react, which only that run shows.
     #[doc(hidden)]
     pub fn reacts_with(&self, seed: u64) -> bool {
-        let is_left_to_swarm = || seed % SWARM_SHARE == SWARM_SHARE - 1 || self.effects().is_empty();
-        self.is_reactive() && !(self.kinds.contains(&NemesisKind::Swarm) && is_left_to_swarm())
+        if !self.is_reactive() {
+            return false;
+        }
+        if !self.kinds.contains(&NemesisKind::Swarm) {
+            return true;
+        }
+
+        let is_left_to_swarm = seed % SWARM_SHARE == SWARM_SHARE - 1 || self.effects().is_empty();
+        !is_left_to_swarm
     }
 
     /// Returns what the rules of "reactive" may do.
@@ -84,13 +98,8 @@ impl Nemesis {
         if has_actions {
             let interval = Span::from_nanos(self.interval.as_nanos() / 4);
             let often = Nemesis { kinds: Vec::new(), interval, max_faults: None, ..*self };
-            faults.extend(often.draw_series(
-                NemesisKind::Action,
-                to_fault_window(storm_length),
-                members,
-                stream,
-            ));
-
+            let window = to_fault_window(storm_length);
+            faults.extend(often.draw_series(NemesisKind::Action, window, members, stream));
             faults.sort_by_key(|fault| fault.at);
         }
         faults
@@ -135,7 +144,7 @@ impl Nemesis {
         stream: &mut Stream,
     ) -> Vec<Fault> {
         if kind == NemesisKind::LongOutage {
-            return draw_long_outage(fault_window, members, stream).into_iter().collect::<Vec<_>>();
+            return draw_long_outage(fault_window, members, stream).into_iter().collect();
         }
 
         // Under a light load, a log needs seconds to reach the end of its last block.
@@ -145,30 +154,20 @@ impl Nemesis {
             return vec![Fault { at, lasts, fault: draw_kind(kind, members, stream) }];
         }
 
-        let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
-        let max_faults = u64::from(self.max_faults.unwrap_or(MAX_FAULTS_OF_A_KIND));
-        let shortest_gap = (fault_window.as_nanos() / max_faults).clamp(1, longest_gap);
-        let max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
-
-        // Crashes may be more frequent and shorter than other faults: even a short crash loses state, but a
-        // short partition does little.
-        let is_crash =
-            matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe | NemesisKind::Stop);
-        let halvings = stream.below(1 + if is_crash { max_halvings } else { max_halvings / 2 });
-        let mean_gap = longest_gap >> halvings;
+        let mean_gap = self.draw_mean_gap(kind, fault_window, stream);
         if let Some(cycle) = kind.cycle() {
             return cycle.draw(Span::from_nanos(mean_gap), fault_window, members, stream);
         }
 
-        let mean_duration = if is_crash { mean_gap >> stream.below(8) } else { mean_gap << stream.below(2) };
+        let mean_duration =
+            if is_outage(kind) { mean_gap >> stream.below(8) } else { mean_gap << stream.below(2) };
         let may_crash_all = kind == NemesisKind::Crash && stream.below(2) == 1;
-        let draw_span = |stream: &mut Stream, mean: u64| Span::from_nanos(1 + stream.below(2 * mean.max(1)));
-        let mut at = Time::ZERO + draw_span(stream, mean_gap);
         let end = Time::ZERO + fault_window;
 
         let mut faults = Vec::new();
+        let mut at = Time::ZERO + draw_span(mean_gap, stream);
         while at < end {
-            let lasts = draw_span(stream, mean_duration).min(end.since(at));
+            let lasts = draw_span(mean_duration, stream).min(end.since(at));
             let fault = if may_crash_all {
                 FaultKind::Crash(draw_targets(members, stream))
             } else {
@@ -178,8 +177,21 @@ impl Nemesis {
 
             let follows_at_once = kind == NemesisKind::Stop && stream.below(2) == 0;
             let gap = if follows_at_once { STARTUP_TIME.as_nanos() >> stream.below(8) } else { mean_gap };
-            at = at + lasts + draw_span(stream, gap);
+            at = at + lasts + draw_span(gap, stream);
         }
         faults
+    }
+
+    /// Draws the mean time between two faults of a kind, in nanoseconds.
+    fn draw_mean_gap(&self, kind: NemesisKind, fault_window: Span, stream: &mut Stream) -> u64 {
+        let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
+        let max_faults = u64::from(self.max_faults.unwrap_or(MAX_FAULTS_OF_A_KIND));
+        let shortest_gap = (fault_window.as_nanos() / max_faults).clamp(1, longest_gap);
+
+        let mut max_halvings = u64::from((longest_gap / shortest_gap).ilog2());
+        if !is_outage(kind) {
+            max_halvings /= 2;
+        }
+        longest_gap >> stream.below(1 + max_halvings)
     }
 }

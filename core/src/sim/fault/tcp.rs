@@ -45,7 +45,10 @@ impl TcpFault {
 
     /// Returns whether a node may be at the other end.
     pub fn has_peer(&self, node: NodeId) -> bool {
-        self.peers.as_ref().map_or(!self.clients, |peers| peers.contains(node))
+        match &self.peers {
+            Some(peers) => peers.contains(node),
+            None => !self.clients,
+        }
     }
 
     /// Returns whether a client program may be at the other end.

@@ -13,7 +13,6 @@ use crate::node::{EventOf, Node};
 use crate::sim::deviations::{Deviation, DiskEvent, InjectionPointId, InjectionTarget, InputSource, Side};
 use crate::sim::disk::DataLoss;
 use crate::sim::fault::TransitionKind::{Begin, End};
-use crate::sim::fault::{FaultTransition, insert_transition};
 use crate::sim::host::NodeState;
 use crate::sim::network::Delivery;
 use crate::sim::{Envelope, RunOutcome, Sim, TraceEvent};
@@ -32,6 +31,9 @@ pub struct InjectionPoint {
 
 /// The deliveries of all sent messages, by time, sender and receiver, and then in the order of sending.
 type SendLog = BTreeMap<(Time, NodeId, NodeId), Vec<Delivery>>;
+
+/// The empty range of an injector that records no points.
+const NO_RECORDING: Range<Time> = Time::ZERO..Time::ZERO;
 
 /// The deviations of a run, and the injection points recorded so far.
 #[derive(Clone, Debug)]
@@ -71,7 +73,10 @@ impl FaultInjector {
 
     /// Returns `None` if there are no deviations.
     pub(in crate::sim) fn for_deviations(deviations: Vec<Deviation>) -> Option<Box<FaultInjector>> {
-        (!deviations.is_empty()).then(|| Box::new(FaultInjector::new(deviations, Time::ZERO..Time::ZERO)))
+        if deviations.is_empty() {
+            return None;
+        }
+        Some(Box::new(FaultInjector::new(deviations, NO_RECORDING)))
     }
 
     fn new(deviations: Vec<Deviation>, recorded_range: Range<Time>) -> FaultInjector {
@@ -102,10 +107,8 @@ impl FaultInjector {
         }
 
         let id = InjectionPointId { at: now, what: target, nth: self.count_occurrence(now, target) };
-        let is_here = |deviation: &Deviation| deviation.injection_point() == id;
-        if has_deviation_now && let Some(index) = self.deviations.iter().position(is_here) {
-            self.remaining -= usize::from(!self.was_injected[index]);
-            self.was_injected[index] = true;
+        if has_deviation_now && let Some(index) = self.find_deviation(id) {
+            self.mark_injected(index);
             return InjectionResult::Injected(index, self.deviations[index]);
         }
 
@@ -120,14 +123,42 @@ impl FaultInjector {
 
     /// Returns a further deviation for the same message as `injected`, and marks it as injected.
     fn inject_next(&mut self, injected: Deviation) -> Option<(usize, Deviation)> {
-        let is_next = |index: &usize| {
-            !self.was_injected[*index]
-                && self.deviations[*index].injection_point() == injected.injection_point()
-        };
-        let index = (0..self.deviations.len()).find(is_next)?;
-        self.was_injected[index] = true;
-        self.remaining -= 1;
+        let point = injected.injection_point();
+        let mut waiting = (0..self.deviations.len()).filter(|index| !self.was_injected[*index]);
+        let index = waiting.find(|index| self.deviations[*index].injection_point() == point)?;
+        self.mark_injected(index);
         Some((index, self.deviations[index]))
+    }
+
+    /// Returns the index of the first deviation at an injection point.
+    fn find_deviation(&self, point: InjectionPointId) -> Option<usize> {
+        self.deviations.iter().position(|deviation| deviation.injection_point() == point)
+    }
+
+    fn mark_injected(&mut self, index: usize) {
+        if !self.was_injected[index] {
+            self.was_injected[index] = true;
+            self.remaining -= 1;
+        }
+    }
+
+    /// Returns whether a crash or a wipe of this node has been injected at this instant.
+    fn has_injected_crash(&self, node: NodeId, now: Time) -> bool {
+        for (index, deviation) in self.deviations.iter().enumerate() {
+            if let Deviation::Crash(outage) | Deviation::Wipe(outage) = deviation
+                && self.was_injected[index]
+                && outage.node == node
+                && outage.at == now
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Returns whether nothing is left to inject or to record.
+    fn is_finished(&self) -> bool {
+        self.remaining == 0 && self.recorded_range.is_empty() && self.sends.is_none()
     }
 
     /// Counts an occurrence of `target`, and returns its 1-based ordinal within the current instant.
@@ -152,11 +183,11 @@ impl FaultInjector {
         self.recorded[index].bears = true;
         let InjectionPointId { at, what, .. } = self.recorded[index].decided;
         let InjectionTarget::Input { node: to, input: InputSource::Peer(from) } = what else { return };
-        let is_match = |point: &&mut InjectionPoint| {
-            point.decided.what == InjectionTarget::Message { from, to } && point.due == at
-        };
-        if let Some(message) = self.recorded[..index].iter_mut().rev().find(is_match) {
-            message.bears = true;
+
+        let message = InjectionTarget::Message { from, to };
+        let mut earlier = self.recorded[..index].iter_mut().rev();
+        if let Some(sending) = earlier.find(|point| point.decided.what == message && point.due == at) {
+            sending.bears = true;
         }
     }
 
@@ -164,12 +195,13 @@ impl FaultInjector {
     pub(in crate::sim) fn postpone(&mut self, envelope: Envelope, old: Delivery, new: Delivery) {
         let Envelope { src: from, dst: to, sent } = envelope;
         let (Some(old), Some(new)) = (old.first_due(), new.first_due()) else { return };
-        let is_match = |point: &&mut InjectionPoint| {
-            let InjectionPointId { at, what, .. } = point.decided;
-            (at, what, point.due) == (sent, InjectionTarget::Message { from, to }, old)
-        };
-        if let Some(message) = self.recorded.iter_mut().rev().find(is_match) {
-            message.due = new;
+
+        let message = InjectionTarget::Message { from, to };
+        for point in self.recorded.iter_mut().rev() {
+            if point.decided.at == sent && point.decided.what == message && point.due == old {
+                point.due = new;
+                return;
+            }
         }
     }
 }
@@ -189,15 +221,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Logs the delivery of each message, for [`list_deliveries`](Sim::list_deliveries).
     /// Call it before the nodes start.
     pub(crate) fn log_sends(&mut self) {
-        let new_injector = || Box::new(FaultInjector::new(Vec::new(), Time::ZERO..Time::ZERO));
-        self.fault_injector.get_or_insert_with(new_injector).sends = Some(SendLog::new());
+        let injector =
+            self.fault_injector.get_or_insert_with(|| Box::new(FaultInjector::new(Vec::new(), NO_RECORDING)));
+        injector.sends = Some(SendLog::new());
         self.adjusts_deliveries = true;
     }
 
     /// Returns the deliveries of the messages with this envelope, in the order of sending.
     pub(crate) fn list_deliveries(&self, Envelope { src, dst, sent }: Envelope) -> &[Delivery] {
-        let sends = self.fault_injector.as_ref().and_then(|injector| injector.sends.as_ref());
-        sends.and_then(|sends| sends.get(&(sent, src, dst))).map_or(&[], Vec::as_slice)
+        let Some(injector) = &self.fault_injector else { return &[] };
+        let Some(sends) = &injector.sends else { return &[] };
+        sends.get(&(sent, src, dst)).map_or(&[], Vec::as_slice)
     }
 
     /// Runs until the end of the range that was given to [`record_points_in`](Sim::record_points_in).
@@ -248,7 +282,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             next = self.fault_injector.as_mut().and_then(|injector| injector.inject_next(deviation));
         }
 
-        if let Some(sends) = self.fault_injector.as_mut().and_then(|injector| injector.sends.as_mut()) {
+        if let Some(injector) = &mut self.fault_injector
+            && let Some(sends) = &mut injector.sends
+        {
             sends.entry((self.now, from, to)).or_default().push(delivery);
         }
 
@@ -295,16 +331,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     pub(in crate::sim) fn inject_write_fault(&mut self, node: NodeId) {
         let Some(injector) = &self.fault_injector else { return };
-        // A node that is about to go down after this input cannot crash a second time.
-        let is_going_down = |(deviation, was_injected): (&Deviation, &bool)| match deviation {
-            Deviation::Crash(outage) | Deviation::Wipe(outage) => {
-                *was_injected && (outage.node, outage.at) == (node, self.now)
-            }
-            Deviation::Lose(_) | Deviation::Delay(_) | Deviation::Duplicate(_) | Deviation::Pause(_) => false,
-        };
-
         let is_needed = injector.recorded_range.contains(&self.now) || injector.has_deviation_at(self.now);
-        if !is_needed || injector.deviations.iter().zip(&injector.was_injected).any(is_going_down) {
+        // A node that is about to go down after this input cannot crash a second time.
+        if !is_needed || injector.has_injected_crash(node, self.now) {
             return;
         }
 
@@ -338,10 +367,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Removes the injector when it has nothing left to inject or to record, so that the rest of the run is
     /// faster.
     fn drop_finished_injector(&mut self) {
-        let is_done = |injector: &FaultInjector| {
-            injector.remaining == 0 && injector.recorded_range.is_empty() && injector.sends.is_none()
-        };
-        if self.fault_injector.as_deref().is_some_and(is_done) {
+        if self.fault_injector.as_deref().is_some_and(FaultInjector::is_finished) {
             self.fault_injector = None;
             let are_sends_observed = self.observer.as_ref().is_some_and(|attached| attached.wants_sends());
             self.adjusts_deliveries = self.send_queues.is_some() || are_sends_observed;
@@ -367,12 +393,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         };
         self.faults.from_deviations.push((fault, loss));
 
-        let transition = |at, kind| FaultTransition { at, kind, fault };
-        insert_transition(&mut self.faults.transitions, transition(end, End));
+        self.faults.add_transition(fault, End, end);
         match side {
             Side::Before => self.begin_fault(fault),
             // The fault begins after this input and before all other events of this instant.
-            Side::After => insert_transition(&mut self.faults.transitions, transition(self.now, Begin)),
+            Side::After => self.faults.add_transition(fault, Begin, self.now),
         }
 
         self.update_next_check();

@@ -127,12 +127,16 @@ impl HandlerStatus {
 
     /// Returns the node and the input of a handler that is running or has panicked.
     pub(crate) fn describe_unfinished(&self) -> Option<(NodeId, &'static str)> {
+        if self.state.load(Relaxed) == RETURNED {
+            return None;
+        }
         let call = self.latest_call();
-        (self.state.load(Relaxed) != RETURNED).then(|| (call.node, call.input.describe()))
+        Some((call.node, call.input.describe()))
     }
 
     /// Returns whether the call that the previous poll has seen is still running.
     pub(crate) fn poll(&self) -> bool {
+        // Each call begins as `RUNNING`, so `POLLED` is left only if no other call has begun since.
         self.state.compare_exchange(RUNNING, POLLED, Relaxed, Relaxed) == Err(POLLED)
     }
 }

@@ -78,14 +78,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         // Begin a new wave only if an event has happened since the last wave ended.
         if !waves.is_end_queued && instant_events > waves.events_at_boundary {
-            (waves.is_end_queued, waves.events_at_boundary) = (true, instant_events);
+            waves.is_end_queued = true;
+            waves.events_at_boundary = instant_events;
             self.queue.push(self.now, ScheduledEvent::WaveEnd.into());
         }
 
         let nodes = u64::from(self.env.members.present_count());
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
         let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * threshold;
-        waves.count > MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES || self.in_flight.len() as u64 > max_messages
+        let max_waves = MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES;
+        waves.count > max_waves || self.in_flight.len() as u64 > max_messages
     }
 
     /// Ends a wave: all events that were pending at its start have been processed.

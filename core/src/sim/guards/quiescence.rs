@@ -12,28 +12,38 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns whether the nodes keep sending messages when the run continues without timers and clients.
     /// Gives up with `false` after `event_budget` events. This changes the run's results, so read them first.
     pub fn sends_forever(&mut self, mut event_budget: u64) -> bool {
-        (self.observer, self.outbox) = (None, Some(Box::default()));
+        // Without an observer, the outbox needs no log.
+        self.observer = None;
+        self.outbox = Some(Box::default());
+
         // If each node forwards a message only once, every chain of messages is shorter than this.
         let max_hops = 2 * self.env.members.present_count() + 20;
         let mut slots = Vec::new();
         for _ in 0..max_hops {
-            // One hop: deliver every message that was sent up to now.
-            let cutoff = self.now;
-            loop {
-                let remaining = self.count_sent_until(cutoff, &mut slots);
-                if remaining == 0 {
-                    break;
-                }
-
-                for _ in 0..remaining {
-                    if event_budget == 0 || !self.step_without_timers() {
-                        return false;
-                    }
-                    event_budget -= 1;
-                }
+            if !self.deliver_one_hop(&mut slots, &mut event_budget) {
+                return false;
             }
         }
         self.in_flight.len() > 0
+    }
+
+    /// Delivers every message that was sent up to now. Returns `false` if the events or the budget run out.
+    fn deliver_one_hop(&mut self, slots: &mut Vec<u32>, event_budget: &mut u64) -> bool {
+        let cutoff = self.now;
+        loop {
+            let remaining = self.count_sent_until(cutoff, slots);
+            if remaining == 0 {
+                return true;
+            }
+
+            // Each of these messages needs at least one event, so they are not counted again until then.
+            for _ in 0..remaining {
+                if *event_budget == 0 || !self.step_without_timers() {
+                    return false;
+                }
+                *event_budget -= 1;
+            }
+        }
     }
 
     /// Counts the messages in flight that were sent at `cutoff` or earlier.
@@ -46,7 +56,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let count = self.in_flight.len();
         let cached = slots.iter().filter_map(|slot| self.in_flight.try_get(*slot)).count();
 
-        if cached < count || slots.len() > 4 * (count + SPARE_SLOTS) {
+        let is_incomplete = cached < count;
+        let is_mostly_empty = slots.len() > 4 * (count + SPARE_SLOTS);
+        if is_incomplete || is_mostly_empty {
             *slots = self.in_flight.occupied_slots().collect();
             slots.extend(self.in_flight.next_free_slots(count + SPARE_SLOTS));
         }

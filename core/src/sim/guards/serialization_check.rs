@@ -95,10 +95,13 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
     pub(in crate::sim) fn check_message(&mut self, message: &N::Message) {
         // The next spot check is due after 25% more messages.
         self.serialization_check.next_check = self.counters.sent + 1 + self.counters.sent / 4;
-        match max_node_id(message).filter(|node| node.0 >= self.env.members.id_count()) {
-            Some(node) => self.stop_at_invalid_payload(NotSerializable::unknown_node(message, node)),
-            None if has_opaque_parts(message) => {}
-            None => self.check_payload(message),
+
+        if let Some(node) = max_node_id(message)
+            && node.0 >= self.env.members.id_count()
+        {
+            self.stop_at_invalid_payload(NotSerializable::unknown_node(message, node));
+        } else if !has_opaque_parts(message) {
+            self.check_payload(message);
         }
     }
 

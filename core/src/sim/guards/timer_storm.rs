@@ -86,14 +86,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(in crate::sim) fn count_short_timer(&mut self, node: NodeId, delay: Span) {
         let pace = &mut self.livelock.timers;
         if pace.count == 0 {
-            (pace.since, pace.sent_before) = (self.now, self.counters.sent);
+            pace.since = self.now;
+            pace.sent_before = self.counters.sent;
         }
-
         pace.count += 1;
-        let work = pace.count + self.counters.sent - pace.sent_before;
-        if work < WINDOW_FACTOR.saturating_mul(self.livelock.threshold)
-            || pace.count < MIN_TIMERS_PER_NODE * u64::from(self.env.members.present_count())
-        {
+
+        // The pace is measured only over a full window.
+        let timers_and_messages = pace.count + self.counters.sent - pace.sent_before;
+        let window = WINDOW_FACTOR.saturating_mul(self.livelock.threshold);
+        let min_timers = MIN_TIMERS_PER_NODE * u64::from(self.env.members.present_count());
+        if timers_and_messages < window || pace.count < min_timers {
             return;
         }
 

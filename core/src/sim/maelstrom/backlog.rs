@@ -58,15 +58,14 @@ impl<T> Backlogs<T> {
     pub fn queue(&mut self, node: NodeId, capacity: usize) -> Option<&mut Vec<T>> {
         let position = self.find_killed(node).ok()?;
         let (_, queue) = &mut self.killed[position];
-        (queue.len() < capacity).then_some(queue)
+        if queue.len() < capacity { Some(queue) } else { None }
     }
 
     /// Closes the queue of a killed node, and returns its messages in the order of their arrival.
     pub fn close_queue(&mut self, node: NodeId) -> Vec<T> {
-        match self.find_killed(node) {
-            Ok(position) => self.killed.remove(position).1,
-            Err(_) => Vec::new(),
-        }
+        let Ok(position) = self.find_killed(node) else { return Vec::new() };
+        let (_, queue) = self.killed.remove(position);
+        queue
     }
 
     /// Visits the messages that wait for killed nodes, ordered by node and then by arrival.

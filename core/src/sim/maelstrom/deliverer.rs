@@ -77,7 +77,8 @@ impl Deliverers {
 
     /// Removes and returns the item with the earliest deadline from the queue of a node.
     pub fn next(&mut self, node: NodeId) -> Option<(Time, DeliveryItem)> {
-        self.deliverers[node.index()].queue.pop().map(|Reverse((deadline, _, item))| (deadline, item))
+        let Reverse((deadline, _, item)) = self.deliverers[node.index()].queue.pop()?;
+        Some((deadline, item))
     }
 
     /// Stores the item that the node's deliverer is now delivering, which makes the deliverer busy.

@@ -67,10 +67,11 @@ impl Pipes {
     pub(in crate::sim) fn delay(&mut self, node: NodeId, now: Time) -> Span {
         let Some(pipe) = self.nodes.get_mut(node.index()) else { return Span::ZERO };
         if pipe.printed_at != now {
-            (pipe.printed_at, pipe.lines) = (now, 0);
+            pipe.printed_at = now;
+            pipe.lines = 0;
         }
-
         pipe.lines += 1;
+
         let key = self.keys.key_at(now).with(u64::from(node.0)).with(now.as_nanos()).with(pipe.lines);
         let mut rng = key.stream();
 
@@ -78,6 +79,8 @@ impl Pipes {
         let doublings = rng.next_word().trailing_zeros().min(MAX_DOUBLINGS);
         let min_delay = MIN_PIPE_DELAY.as_nanos() << doublings;
         let after_own_delay = now + Span::from_nanos(min_delay + rng.below(min_delay));
+
+        // The message follows the previous one after a gap, unless the pipe is already far behind.
         let after_previous = pipe.leaves_at + Span::from_nanos(1 + rng.below(MAX_PIPE_GAP.as_nanos()));
         let queue_limit = pipe.leaves_at.max(now + MAX_QUEUE_DELAY);
         pipe.leaves_at = after_own_delay.max(after_previous.min(queue_limit));
@@ -87,7 +90,9 @@ impl Pipes {
     /// Stores the time at which the message in `slot` is due at its receiver.
     pub(in crate::sim) fn set_deadline(&mut self, slot: u32, deadline: Time) {
         let index = slot as usize;
-        self.deadlines.resize(self.deadlines.len().max(index + 1), Time::ZERO);
+        if index >= self.deadlines.len() {
+            self.deadlines.resize(index + 1, Time::ZERO);
+        }
         self.deadlines[index] = deadline;
     }
 }

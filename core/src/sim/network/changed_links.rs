@@ -42,19 +42,29 @@ pub enum Cut {
 impl Cut {
     pub(in crate::sim) fn cuts(&self, src: NodeId, dst: NodeId) -> bool {
         match self {
-            Cut::Groups(groups) => groups[src.index()].zip(groups[dst.index()]).is_some_and(|(a, b)| a != b),
+            Cut::Groups(groups) => match (groups[src.index()], groups[dst.index()]) {
+                (Some(src_group), Some(dst_group)) => src_group != dst_group,
+                _ => false,
+            },
             Cut::OneWay(from, to) => src != dst && from.contains(src) && to.contains(dst),
-            Cut::Ring { place: positions, len, reach } => {
-                let Some((from, to)) = positions[src.index()].zip(positions[dst.index()]) else {
-                    return false;
-                };
-                let distance = from.abs_diff(to);
-                let is_near = distance.min(len - distance) <= *reach;
-                let completes_majority = if *len == 3 { (from + 1) % 3 == to } else { distance == len / 2 };
-                !(is_near || (2 * reach < len / 2 && completes_majority))
-            }
+            Cut::Ring { place, len, reach } => match (place[src.index()], place[dst.index()]) {
+                (Some(from), Some(to)) => !is_heard_on_ring(from, to, *len, *reach),
+                _ => false,
+            },
         }
     }
+}
+
+/// Returns whether the node at position `to` of a [ring](Cut::Ring) hears the one at position `from`.
+fn is_heard_on_ring(from: u32, to: u32, len: u32, reach: u32) -> bool {
+    let distance = from.abs_diff(to);
+    if distance.min(len - distance) <= reach {
+        return true;
+    }
+
+    let lacks_majority = 2 * reach < len / 2;
+    let completes_majority = if len == 3 { (from + 1) % 3 == to } else { distance == len / 2 };
+    lacks_majority && completes_majority
 }
 
 /// A [`LinkOverride`] with bit sets of nodes, for fast lookups by each message.

@@ -14,7 +14,7 @@ impl EdgeLatencies {
     /// Returns `None` if there is no pair.
     pub(crate) fn new(latencies: impl Iterator<Item = ([NodeId; 2], Span)>) -> Option<EdgeLatencies> {
         let table: IndexMap<_, _> = latencies.map(|([a, b], span)| ((a.min(b), a.max(b)), span)).collect();
-        (!table.is_empty()).then_some(EdgeLatencies(table))
+        if table.is_empty() { None } else { Some(EdgeLatencies(table)) }
     }
 
     pub(super) fn get(&self, a: NodeId, b: NodeId) -> Option<Span> {

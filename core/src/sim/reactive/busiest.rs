@@ -63,7 +63,9 @@ impl BusiestFinder {
         self.shares[src.index()] += 1;
         self.shares[dst.index()] += 1;
 
-        let has_overtaken = self.shares[src.index()] > self.shares[self.busiest.index()];
-        has_overtaken.then(|| std::mem::replace(&mut self.busiest, src))
+        if self.shares[src.index()] <= self.shares[self.busiest.index()] {
+            return None;
+        }
+        Some(std::mem::replace(&mut self.busiest, src))
     }
 }

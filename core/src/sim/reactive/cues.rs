@@ -51,6 +51,15 @@ pub struct Cue {
     pub peer: NodeId,
 }
 
+/// The cues of one event. An array needs no allocation.
+type EventCues = [Option<Cue>; 3];
+
+const NO_CUES: EventCues = [None; 3];
+
+fn single_cue(kind: CueKind, node: NodeId) -> EventCues {
+    [Some(Cue { kind, node, peer: node }), None, None]
+}
+
 /// Follows the events of a run.
 #[derive(Clone, Debug)]
 pub struct CueFinder {
@@ -85,56 +94,72 @@ impl CueFinder {
 
     /// Returns the cues of an event.
     #[inline]
-    pub fn find(&mut self, event: &TraceEvent<'_>) -> [Option<Cue>; 3] {
-        let at = |kind, node| [Some(Cue { kind, node, peer: node }), None, None];
+    pub fn find(&mut self, event: &TraceEvent<'_>) -> EventCues {
         match *event {
             TraceEvent::Deliver(envelope, body) => self.add_message(envelope, body),
-            TraceEvent::Drop(envelope, _, body) => [self.add_message(envelope, body)[0], None, None],
-            TraceEvent::Sync { node, .. } => at(CueKind::Sync, node),
-            TraceEvent::Start(node, 1..) => at(CueKind::Restart, node),
+            TraceEvent::Drop(envelope, _, body) => {
+                // The message has not arrived, so it counts only for the busiest node.
+                let [new_busiest, ..] = self.add_message(envelope, body);
+                [new_busiest, None, None]
+            }
+            TraceEvent::Sync { node, .. } => single_cue(CueKind::Sync, node),
+            TraceEvent::Start(node, 1..) => single_cue(CueKind::Restart, node),
             TraceEvent::Response(_, _, node, Ok(_)) => {
                 self.success_count += 1;
-                at(CueKind::Success, node)
+                single_cue(CueKind::Success, node)
             }
             TraceEvent::File(node, operation) if operation.call.is_structural() => {
-                let count = self.success_count;
-                self.file_changes.retain(|_, latest| count - *latest <= FILE_MEMORY);
-                match self.file_changes.insert((node, operation.to_kind()), count) {
-                    None => at(CueKind::RareFileChange, node),
-                    Some(_) => [None; 3],
-                }
+                self.add_file_change(node, operation)
             }
             TraceEvent::FaultBegins(_, Fault { fault: FaultKind::Action(action), .. }) => {
-                action.nodes.iter().next().map_or([None; 3], |node| at(CueKind::Action, node))
+                match action.nodes.iter().next() {
+                    Some(node) => single_cue(CueKind::Action, node),
+                    None => NO_CUES,
+                }
             }
-            _ => [None; 3],
+            _ => NO_CUES,
         }
     }
 
+    /// Returns a cue if the node has not changed its files in this way lately.
+    fn add_file_change(&mut self, node: NodeId, operation: &FileOperation) -> EventCues {
+        let count = self.success_count;
+        self.file_changes.retain(|_, latest| count - *latest <= FILE_MEMORY);
+
+        let is_rare = self.file_changes.insert((node, operation.to_kind()), count).is_none();
+        if is_rare { single_cue(CueKind::RareFileChange, node) } else { NO_CUES }
+    }
+
     /// Returns a cue if the sender is the new busiest node, one if the message is rare, and one in any case.
-    fn add_message(&mut self, envelope: Envelope, body: &dyn Payload) -> [Option<Cue>; 3] {
+    fn add_message(&mut self, envelope: Envelope, body: &dyn Payload) -> EventCues {
         if !self.busiest.is_between_nodes(envelope) {
-            return [None; 3];
+            return NO_CUES;
         }
 
         let Envelope { src, dst, .. } = envelope;
         let former = self.busiest.add(envelope);
-
-        // Each class is half an octave.
-        let class = (body.body_length() as u64).max(1).pow(2).ilog2();
-        self.message_count += 1;
-        let count = self.message_count;
-        let memory = MEMORY * self.peer_count as u64;
-        let is_rare =
-            self.latest.insert((src, dst, class), count).is_none_or(|latest| count - latest > memory);
-        if self.latest.len() as u64 > MIN_KEPT_KINDS.max(2 * memory) {
-            self.latest.retain(|_, latest| count - *latest <= memory);
-        }
+        let is_rare = self.record_kind(envelope, body);
 
         [
             former.map(|peer| Cue { kind: CueKind::NewBusiest, node: src, peer }),
-            is_rare.then_some(Cue { kind: CueKind::RareMessage, node: src, peer: dst }),
+            if is_rare { Some(Cue { kind: CueKind::RareMessage, node: src, peer: dst }) } else { None },
             Some(Cue { kind: CueKind::Message, node: src, peer: dst }),
         ]
+    }
+
+    /// Records the link and the size of a message. Returns whether no recent message was like it.
+    #[inline]
+    fn record_kind(&mut self, Envelope { src, dst, .. }: Envelope, body: &dyn Payload) -> bool {
+        // Squaring the length gives two classes for each doubling.
+        let size_class = (body.body_length() as u64).max(1).pow(2).ilog2();
+        self.message_count += 1;
+        let count = self.message_count;
+        let previous = self.latest.insert((src, dst, size_class), count);
+
+        let memory = MEMORY * self.peer_count as u64;
+        if self.latest.len() as u64 > MIN_KEPT_KINDS.max(2 * memory) {
+            self.latest.retain(|_, latest| count - *latest <= memory);
+        }
+        previous.is_none_or(|previous| count - previous > memory)
     }
 }

@@ -77,9 +77,57 @@ struct Burst {
 struct RuleState {
     rule: Rule,
     /// The fault that waits for its delay.
-    pending: Option<(Time, FaultKind)>,
-    /// The index of its latest fault, and when that ends.
-    latest: Option<(usize, Time)>,
+    pending: Option<PendingFault>,
+    latest: Option<LatestFault>,
+}
+
+#[derive(Clone, Debug)]
+struct PendingFault {
+    at: Time,
+    fault: FaultKind,
+}
+
+/// The fault that a rule has begun last.
+#[derive(Clone, Copy, Debug)]
+struct LatestFault {
+    /// Its index in the schedule.
+    index: usize,
+    end: Time,
+}
+
+impl RuleState {
+    fn new(rule: Rule) -> RuleState {
+        RuleState { rule, pending: None, latest: None }
+    }
+
+    /// Returns whether the rule ignores cues, because it has a fault that waits, or one that it cannot move.
+    fn is_busy(&self, now: Time) -> bool {
+        let has_active_fault = self.latest.is_some_and(|latest| now < latest.end);
+        self.pending.is_some() || (has_active_fault && !self.rule.moves)
+    }
+}
+
+impl Burst {
+    /// Returns the time of the next fault, of the next cue of the clock, or of the end.
+    fn due(&self) -> Time {
+        let mut due = self.tick.min(self.end);
+        for state in &self.rules {
+            if let Some(pending) = &state.pending {
+                due = due.min(pending.at);
+            }
+        }
+        due
+    }
+
+    /// Lets the burst end with its last fault, if it may begin no more.
+    fn end_if_exhausted(&mut self, now: Time) {
+        if self.faults_left > 0 || self.rules.iter().any(|state| state.pending.is_some()) {
+            return;
+        }
+        let latest_faults = self.rules.iter().filter_map(|state| state.latest);
+        let last_end = latest_faults.map(|latest| latest.end).max();
+        self.end = last_end.unwrap_or(now).max(now + TICK);
+    }
 }
 
 impl Reactor {
@@ -91,8 +139,10 @@ impl Reactor {
         scope: Option<FaultScope>,
     ) -> Option<Reactor> {
         let nemesis = nemesis.filter(|nemesis| nemesis.reacts_with(setup.seed))?;
-        let is_write = |phase, effect| phase == Phase::Storm && effect == ReadOrWrite::Changes;
-        let has_writes = setup.operations.iter().any(|operation| is_write(operation.phase, operation.effect));
+        let has_writes = setup
+            .operations
+            .iter()
+            .any(|operation| operation.phase == Phase::Storm && operation.effect == ReadOrWrite::Changes);
         let period = (setup.load_start + nemesis.delay, setup.storm_end);
         Reactor::draw(nemesis, setup.seed, &setup.members, scope, period, has_writes)
     }
@@ -108,27 +158,43 @@ impl Reactor {
         let mut stream = Key::new(seed, "reactive").stream();
         let unit = nemesis.interval;
         let scope = scope.unwrap_or_else(|| FaultScope::all(members));
-        let mut effects = nemesis.effects();
-        effects.retain(|effect| *effect != Effect::Cut || !scope.links.is_empty());
-        effects.retain(|effect| {
-            *effect != Effect::Reset || scope.has_all_connections || !scope.links.is_empty()
-        });
-
-        // Some seeds lack an effect, so that a frequent failure does not hide all others.
-        stream.shuffle(&mut effects);
-        let kept = effects.iter().skip(1).filter(|_| stream.below(4) > 0).count();
-        effects.truncate(1 + kept);
-
-        // A single kind of outage counts twice, because it may be quick or long.
-        if let [outage] = effects.iter().copied().filter(|effect| effect.is_outage()).collect::<Vec<_>>()[..]
-        {
-            effects.push(outage);
+        let effects = draw_effects(nemesis, &scope, &mut stream);
+        if effects.is_empty() {
+            return None;
         }
 
-        // Requests after the last fault reveal its damage.
-        let calm =
-            (storm_end.since(start.min(storm_end)).as_nanos() / 4).min(unit.as_nanos().saturating_mul(2));
-        let first = members.iter().next().filter(|_| !effects.is_empty())?;
+        /// Draws the effects that the rules of one run choose from.
+        fn draw_effects(nemesis: &Nemesis, scope: &FaultScope, stream: &mut Stream) -> Vec<Effect> {
+            let has_links = !scope.links.is_empty();
+            let mut effects = nemesis.effects();
+            effects.retain(|effect| match effect {
+                Effect::Cut => has_links,
+                Effect::Reset => has_links || scope.has_all_connections,
+                _ => true,
+            });
+
+            // Some seeds lack an effect, so that a frequent failure does not hide all others.
+            stream.shuffle(&mut effects);
+            let mut kept_count = 1;
+            for _ in 1..effects.len() {
+                if stream.below(4) > 0 {
+                    kept_count += 1;
+                }
+            }
+            effects.truncate(kept_count);
+
+            // A single kind of outage counts twice, because it may be quick or long.
+            let outages: Vec<Effect> = effects.iter().copied().filter(|effect| effect.is_outage()).collect();
+            if let [outage] = outages[..] {
+                effects.push(outage);
+            }
+            effects
+        }
+        let first = members.iter().next()?;
+
+        // The storm ends with a time without faults, because requests after the last fault reveal its damage.
+        let storm_nanos = storm_end.since(start.min(storm_end)).as_nanos();
+        let calm_nanos = (storm_nanos / 4).min(unit.as_nanos().saturating_mul(2));
 
         // A limit on faults means that they are costly. Otherwise storms find more in a run.
         let has_chains = nemesis.max_faults.is_some() && Key::new(seed, "chains").stream().below(4) > 0;
@@ -142,7 +208,7 @@ impl Reactor {
             members: members.iter().collect(),
             effects,
             unit,
-            end: Time::from_nanos(storm_end.as_nanos() - calm),
+            end: Time::from_nanos(storm_end.as_nanos() - calm_nanos),
             has_writes,
             faults_left: MAX_FAULTS,
             restarts_left: u32::MAX,
@@ -159,13 +225,11 @@ impl Reactor {
         match &self.phase {
             RoundPhase::Waiting(start) if *start < self.end && self.faults_left > 0 => *start,
             RoundPhase::Waiting(_) | RoundPhase::Recovering(_) => Time::MAX,
-            RoundPhase::Burst(burst) => {
-                let pending = burst.rules.iter().filter_map(|state| Some(state.pending.as_ref()?.0));
-                pending.fold(burst.tick.min(burst.end), Time::min)
-            }
+            RoundPhase::Burst(burst) => burst.due(),
         }
     }
 
+    /// Responds to the cues of an event, and notices when the cluster has recovered.
     pub(in crate::sim) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if now >= self.end {
             return;
@@ -180,7 +244,9 @@ impl Reactor {
 
         let RoundPhase::Recovering(writes) = &mut self.phase else { return };
         match *event {
-            TraceEvent::Invoke(operation, .., ReadOrWrite::Changes) => _ = writes.insert(operation),
+            TraceEvent::Invoke(operation, .., ReadOrWrite::Changes) => {
+                writes.insert(operation);
+            }
             TraceEvent::Response(operation, _, _, Ok(_)) if writes.contains(&operation) => {
                 self.phase = RoundPhase::Waiting(now + TICK);
             }
@@ -191,93 +257,117 @@ impl Reactor {
     /// Lets each rule for this cue choose a fault.
     fn respond(&mut self, now: Time, cue: Cue) {
         let RoundPhase::Burst(burst) = &mut self.phase else { return };
-        for (index, RuleState { rule, pending, latest }) in burst.rules.iter_mut().enumerate() {
-            if rule.cue != cue.kind || burst.turn.is_some_and(|turn| turn != index) {
+        for (index, state) in burst.rules.iter_mut().enumerate() {
+            let rule = state.rule;
+            let has_turn = burst.turn.is_none_or(|turn| turn == index);
+            if rule.cue != cue.kind || !has_turn || state.is_busy(now) || burst.faults_left == 0 {
+                continue;
+            }
+            if self.stream.below(rule.one_in) != 0 {
                 continue;
             }
 
-            let is_busy = pending.is_some() || (!rule.moves && latest.is_some_and(|(_, end)| now < end));
-            if !is_busy && burst.faults_left > 0 && self.stream.below(rule.one_in) == 0 {
-                let at = now + draw_around(rule.delay, &mut self.stream);
-                *pending = rule
-                    .to_fault(cue, self.finder.busiest(), &self.scope, &mut self.stream)
-                    .map(|fault| (at, fault));
-                burst.faults_left -= u64::from(pending.is_some());
+            let at = now + draw_around(rule.delay, &mut self.stream);
+            if let Some(fault) = rule.to_fault(cue, self.finder.busiest(), &self.scope, &mut self.stream) {
+                state.pending = Some(PendingFault { at, fault });
+                burst.faults_left -= 1;
             }
         }
     }
 
     /// Does what is due.
     pub(super) fn act(&mut self, now: Time, schedule: &mut FaultSchedule) {
-        let RoundPhase::Burst(burst) = &mut self.phase else {
-            if self.restarts_left == 0 {
-                self.effects.retain(|effect| !effect.is_outage());
+        match &self.phase {
+            RoundPhase::Waiting(_) | RoundPhase::Recovering(_) => self.begin_burst(now),
+            RoundPhase::Burst(burst) if now >= burst.end => self.end_burst(now),
+            RoundPhase::Burst(burst) => {
+                for rule_index in 0..burst.rules.len() {
+                    self.begin_due_fault(rule_index, now, schedule);
+                }
+                self.continue_burst(now);
             }
+        }
+    }
 
-            if self.effects.is_empty() {
-                self.phase = RoundPhase::Waiting(Time::MAX);
-                return;
-            }
+    fn begin_burst(&mut self, now: Time) {
+        if self.restarts_left == 0 {
+            self.effects.retain(|effect| !effect.is_outage());
+        }
 
-            self.phase =
-                RoundPhase::Burst(if self.has_chains { self.draw_chain(now) } else { self.draw_storm(now) });
-            return;
+        self.phase = if self.effects.is_empty() {
+            RoundPhase::Waiting(Time::MAX)
+        } else if self.has_chains {
+            RoundPhase::Burst(self.draw_chain(now))
+        } else {
+            RoundPhase::Burst(self.draw_storm(now))
         };
+    }
 
-        if now >= burst.end {
-            self.phase = if self.has_writes {
-                RoundPhase::Recovering(IndexSet::default())
-            } else {
-                RoundPhase::Waiting(now + self.unit)
-            };
+    fn end_burst(&mut self, now: Time) {
+        self.phase = if self.has_writes {
+            RoundPhase::Recovering(IndexSet::default())
+        } else {
+            RoundPhase::Waiting(now + self.unit)
+        };
+    }
+
+    /// Begins the pending fault of a rule, if it is due and the limits of the run allow it.
+    fn begin_due_fault(&mut self, rule_index: usize, now: Time, schedule: &mut FaultSchedule) {
+        let RoundPhase::Burst(burst) = &mut self.phase else { return };
+        let RuleState { rule, pending, latest } = &mut burst.rules[rule_index];
+        let Some(PendingFault { fault, .. }) = pending.take_if(|pending| pending.at == now) else { return };
+        if self.faults_left == 0 || (self.restarts_left == 0 && rule.is_outage()) {
             return;
         }
+        self.faults_left -= 1;
+        self.restarts_left = self.restarts_left.saturating_sub(count_restarts(&fault));
 
-        let rule_count = burst.rules.len();
-        for RuleState { rule, pending, latest } in &mut burst.rules {
-            let Some((_, fault)) = pending.take_if(|(at, _)| *at == now).filter(|_| self.faults_left > 0)
-            else {
-                continue;
-            };
-            if self.restarts_left == 0 && rule.is_outage() {
-                continue;
-            }
-
-            self.restarts_left = self.restarts_left.saturating_sub(count_restarts(&fault));
-
-            let limit = if burst.turn.is_some() { self.end } else { burst.end };
-            let lasts = draw_around(rule.lasts, &mut self.stream).min(limit.since(now));
-
-            // The hosts of programs learn the end of these faults when they begin, so no later fault may end
-            // them.
-            rule.moves &= !matches!(fault, FaultKind::CutClients(_) | program_fault!());
-            let index = schedule.add_reaction(Fault { at: now, lasts: Some(lasts), fault });
-            if let Some((earlier, _)) = latest.replace((index, now + lasts)) {
-                schedule.end_reaction(earlier, now);
-            }
-
-            self.faults_left -= 1;
-            if let Some(turn) = &mut burst.turn {
-                // The next rule waits for its cue during this fault, and a while after it.
-                let patience = Span::from_nanos(self.unit.as_nanos() / 4);
-                let end = (now + lasts + patience).min(self.end);
-                burst.end = if *turn == 0 { end } else { burst.end.max(end) };
-                *turn += 1;
-
-                let gap = Span::from_nanos(lasts.as_nanos() / 2 + patience.as_nanos() / 8);
-                burst.tick =
-                    if *turn < rule_count { now + draw_around(gap, &mut self.stream) } else { Time::MAX };
-            }
+        // The hosts of programs learn the end of these faults when they begin, so no later fault may end
+        // them.
+        if matches!(fault, FaultKind::CutClients(_) | program_fault!()) {
+            rule.moves = false;
         }
 
-        if burst.faults_left == 0 && burst.rules.iter().all(|state| state.pending.is_none()) {
-            let last_end = burst.rules.iter().filter_map(|state| Some(state.latest?.1)).max();
-            burst.end = last_end.unwrap_or(now).max(now + TICK);
+        let is_chain = burst.turn.is_some();
+        let latest_end = if is_chain { self.end } else { burst.end };
+        let lasts = draw_around(rule.lasts, &mut self.stream).min(latest_end.since(now));
+        let index = schedule.add_reaction(Fault { at: now, lasts: Some(lasts), fault });
+        if let Some(earlier) = latest.replace(LatestFault { index, end: now + lasts }) {
+            schedule.end_reaction(earlier.index, now);
         }
+
+        self.pass_turn(now, lasts);
+    }
+
+    /// In a chain, gives the turn to the next rule, after a fault of length `lasts` has begun.
+    fn pass_turn(&mut self, now: Time, lasts: Span) {
+        let RoundPhase::Burst(burst) = &mut self.phase else { return };
+        let Some(turn) = burst.turn else { return };
+        let next_turn = turn + 1;
+        burst.turn = Some(next_turn);
+
+        // The next rule waits for its cue during this fault, and a while after it.
+        let patience = Span::from_nanos(self.unit.as_nanos() / 4);
+        let end = (now + lasts + patience).min(self.end);
+        burst.end = if turn == 0 { end } else { burst.end.max(end) };
+
+        burst.tick = if next_turn < burst.rules.len() {
+            let gap = Span::from_nanos(lasts.as_nanos() / 2 + patience.as_nanos() / 8);
+            now + draw_around(gap, &mut self.stream)
+        } else {
+            Time::MAX
+        };
+    }
+
+    /// Updates the end of the burst, and responds to the cue of the clock if that is due.
+    fn continue_burst(&mut self, now: Time) {
+        let RoundPhase::Burst(burst) = &mut self.phase else { return };
+        burst.end_if_exhausted(now);
 
         if now == burst.tick {
             burst.tick = now + draw_around(burst.gap, &mut self.stream);
-            let [node, peer] = [(); 2].map(|()| self.stream.pick_one(&self.members));
+            let node = self.stream.pick_one(&self.members);
+            let peer = self.stream.pick_one(&self.members);
             self.respond(now, Cue { kind: CueKind::Clock, node, peer });
         }
     }
@@ -294,11 +384,12 @@ impl Reactor {
 
         let stream = &mut self.stream;
         let count = 2 + stream.below(3);
-        let draw_rule = |index| {
+        let mut rules = Vec::new();
+        for index in 0..count {
             let cue = if index == 0 { Clock } else { stream.pick_one(cues) };
-            RuleState { rule: Rule::draw(cue, &self.effects, self.unit, stream), pending: None, latest: None }
-        };
-        let rules = (0..count).map(draw_rule).collect();
+            rules.push(RuleState::new(Rule::draw(cue, &self.effects, self.unit, stream)));
+        }
+
         let gap = draw_share(self.unit, 0, 3, stream);
         let length = Span::from_nanos(self.unit.as_nanos().saturating_mul(STORM_UNITS));
         let first = draw_around(Span::from_nanos(gap.as_nanos() / 4), stream);
@@ -319,16 +410,22 @@ impl Reactor {
         let stream = &mut self.stream;
         let mut rules = Vec::<RuleState>::new();
         for _ in 0..stream.pick_one(&[1, 2, 2, 3, 3, 4]) {
-            // These two follow from earlier faults.
+            // These two follow from earlier faults, so only a later rule waits for them.
             let mut cues: Vec<_> =
                 self.known_cues.iter().copied().filter(|cue| ![Restart, NewBusiest].contains(cue)).collect();
-            if let Some(latest) = rules.last() {
-                cues.extend((self.members.len() > 1).then_some(NewBusiest));
-                cues.extend(latest.rule.is_outage().then_some([Restart; 2]).into_iter().flatten());
+            if let Some(previous) = rules.last() {
+                if self.members.len() > 1 {
+                    cues.push(NewBusiest);
+                }
+                if previous.rule.is_outage() {
+                    // A restart is twice as likely as each other cue.
+                    cues.extend([Restart, Restart]);
+                }
             }
 
-            let rule = Rule::draw_step(stream.pick_one(&cues), &self.effects, &self.scope, self.unit, stream);
-            rules.push(RuleState { rule, pending: None, latest: None });
+            let cue = stream.pick_one(&cues);
+            let rule = Rule::draw_step(cue, &self.effects, &self.scope, self.unit, stream);
+            rules.push(RuleState::new(rule));
         }
 
         let gap = Span::from_nanos(self.unit.as_nanos() / 16);

@@ -7,7 +7,7 @@ use crate::base::rng::Stream;
 use crate::base::time::Span;
 use crate::sim::fault::scope::{FaultScope, draw_direction};
 use crate::sim::fault::system::{ClientCut, Stop};
-use crate::sim::fault::{FaultKind, Group, NemesisKind, Partition};
+use crate::sim::fault::{FaultKind, NemesisKind};
 
 /// If a node has links to both other nodes and clients, one in this many cuts is that of its clients.
 const CLIENT_CUT_SHARE: u64 = 5;
@@ -94,7 +94,8 @@ pub(in crate::sim) fn draw_share(
     max_halvings: u64,
     stream: &mut Stream,
 ) -> Span {
-    let longest = unit.as_nanos() >> (min_halvings + stream.below(max_halvings - min_halvings));
+    let halvings = min_halvings + stream.below(max_halvings - min_halvings);
+    let longest = unit.as_nanos() >> halvings;
     Span::from_nanos(longest - stream.below(longest / 2 + 1))
 }
 
@@ -122,24 +123,21 @@ impl Rule {
         let is_quick = effect.is_outage() && stream.below(2) == 0;
         let takes_all = effect.is_outage() && stream.below(4) == 0;
         let may_move = matches!(cue, CueKind::Clock | CueKind::NewBusiest | CueKind::Success);
-        Rule {
-            cue,
-            one_in,
-            delay: if has_delay { draw_share(unit, 2, 8, stream) } else { Span::ZERO },
-            lasts: if is_quick { draw_share(unit, 5, 11, stream) } else { draw_share(unit, 0, 4, stream) },
-            moves: may_move && stream.below(8) > 0,
-            target: if takes_all {
-                Target::All
-            } else {
-                stream.pick_one(&[Target::Node, Target::Peer, Target::Busiest])
-            },
-            effect,
-            cut: if stream.below(6) > 0 {
-                CutKind::BothWays
-            } else {
-                stream.pick_one(&[CutKind::LosesOutgoing, CutKind::HoldsOutgoing])
-            },
-        }
+
+        let delay = if has_delay { draw_share(unit, 2, 8, stream) } else { Span::ZERO };
+        let lasts = if is_quick { draw_share(unit, 5, 11, stream) } else { draw_share(unit, 0, 4, stream) };
+        let moves = may_move && stream.below(8) > 0;
+        let target = if takes_all {
+            Target::All
+        } else {
+            stream.pick_one(&[Target::Node, Target::Peer, Target::Busiest])
+        };
+        let cut = if stream.below(6) > 0 {
+            CutKind::BothWays
+        } else {
+            stream.pick_one(&[CutKind::LosesOutgoing, CutKind::HoldsOutgoing])
+        };
+        Rule { cue, one_in, delay, lasts, moves, target, effect, cut }
     }
 
     /// Draws a rule that fires once.
@@ -151,31 +149,30 @@ impl Rule {
         unit: Span,
         stream: &mut Stream,
     ) -> Rule {
+        use CutKind::{BothWays, HoldsOutgoing, LosesOutgoing, OneLink};
         let is_about_disk = matches!(cue, CueKind::RareFileChange | CueKind::Action | CueKind::Sync);
         let (outages, others): (Vec<Effect>, Vec<Effect>) =
             effects.iter().partition(|effect| effect.is_outage());
         let needs_outage = is_about_disk && !outages.is_empty() && stream.below(4) > 0;
 
-        // Pauses and cuts cost no restart, so a cluster gets twice as many.
-        let cheap = if others.contains(&Effect::Cut) && scope.has_links_between_nodes() {
-            others
+        let effects = if needs_outage {
+            outages
+        } else if others.contains(&Effect::Cut) && scope.has_links_between_nodes() {
+            // Pauses and cuts cost no restart, so a cluster gets twice as many.
+            [effects, &others].concat()
         } else {
-            Vec::new()
+            effects.to_vec()
         };
-        let effects = if needs_outage { outages } else { [effects, &cheap].concat() };
         let rule = Rule::draw(cue, &effects, unit, stream);
+
         let is_quick = rule.effect.is_outage() && stream.below(2) == 0;
-        use CutKind::{BothWays, HoldsOutgoing, LosesOutgoing, OneLink};
-        Rule {
-            lasts: if is_quick { draw_share(unit, 5, 11, stream) } else { draw_share(unit, 0, 2, stream) },
-            moves: false,
-            target: match rule.target {
-                Target::Peer | Target::Busiest if is_about_disk && stream.below(2) == 0 => Target::Node,
-                target => target,
-            },
-            cut: stream.pick_one(&[BothWays, BothWays, BothWays, OneLink, LosesOutgoing, HoldsOutgoing]),
-            ..rule
-        }
+        let lasts = if is_quick { draw_share(unit, 5, 11, stream) } else { draw_share(unit, 0, 2, stream) };
+        let target = match rule.target {
+            Target::Peer | Target::Busiest if is_about_disk && stream.below(2) == 0 => Target::Node,
+            target => target,
+        };
+        let cut = stream.pick_one(&[BothWays, BothWays, BothWays, OneLink, LosesOutgoing, HoldsOutgoing]);
+        Rule { lasts, moves: false, target, cut, ..rule }
     }
 
     pub(super) fn is_outage(self) -> bool {
@@ -195,11 +192,7 @@ impl Rule {
             Target::Peer => cue.peer,
             Target::Busiest => busiest,
         };
-        let own = NodeSet::from_nodes([node]);
-        let hosts = match self.target {
-            Target::All => Some(scope.nodes.clone()).filter(|nodes| !nodes.is_empty()),
-            Target::Node | Target::Peer | Target::Busiest => scope.nodes.contains(node).then(|| own.clone()),
-        };
+        let hosts = self.hosts_in_scope(node, scope);
 
         match self.effect {
             Effect::Crash => hosts.map(FaultKind::Crash),
@@ -211,26 +204,40 @@ impl Rule {
             Effect::Program(kind) => scope.draw_at(kind, node, stream),
             Effect::Pause => hosts.map(FaultKind::Pause),
             Effect::Suspend => hosts.map(FaultKind::Suspend),
-            Effect::Cut
-                if scope.has_client_link(node)
-                    && (scope.peers_of(node).is_empty() || stream.below(CLIENT_CUT_SHARE) == 0) =>
-            {
-                Some(FaultKind::CutClients(ClientCut::new(own, draw_direction(stream))))
-            }
-            Effect::Cut => {
-                Some(scope.peers_of(node)).filter(|peers| !peers.is_empty()).map(|peers| match self.cut {
-                    CutKind::BothWays => {
-                        FaultKind::Partition(Partition::Groups(vec![Group::Nodes(own), Group::Nodes(peers)]))
-                    }
-                    CutKind::OneLink => {
-                        let other = [cue.node, cue.peer].into_iter().find(|other| peers.contains(*other));
-                        let others = other.map_or(peers, |other| NodeSet::from_nodes([other]));
-                        FaultKind::Partition(Partition::Groups(vec![Group::Nodes(own), Group::Nodes(others)]))
-                    }
-                    CutKind::LosesOutgoing => FaultKind::Cut { from: own, to: peers },
-                    CutKind::HoldsOutgoing => FaultKind::Hold { from: own, to: peers },
-                })
-            }
+            Effect::Cut => self.to_cut(node, cue, scope, stream),
         }
+    }
+
+    /// Returns the nodes that the rule takes down or pauses, or `None` if the scope allows none.
+    fn hosts_in_scope(self, node: NodeId, scope: &FaultScope) -> Option<NodeSet> {
+        match self.target {
+            Target::All if scope.nodes.is_empty() => None,
+            Target::All => Some(scope.nodes.clone()),
+            _ if scope.nodes.contains(node) => Some(NodeSet::from_nodes([node])),
+            _ => None,
+        }
+    }
+
+    /// Returns a cut between a node and its clients or its peers, or `None` if the scope has no such link.
+    fn to_cut(self, node: NodeId, cue: Cue, scope: &FaultScope, stream: &mut Stream) -> Option<FaultKind> {
+        let own = NodeSet::from_nodes([node]);
+        let peers = scope.peers_of(node);
+        if scope.has_client_link(node) && (peers.is_empty() || stream.below(CLIENT_CUT_SHARE) == 0) {
+            return Some(FaultKind::CutClients(ClientCut::new(own, draw_direction(stream))));
+        }
+        if peers.is_empty() {
+            return None;
+        }
+
+        Some(match self.cut {
+            CutKind::BothWays => FaultKind::partition_between(own, peers),
+            // The peer is a node of the cue. If neither is one, all peers are cut off.
+            CutKind::OneLink => match [cue.node, cue.peer].into_iter().find(|other| peers.contains(*other)) {
+                Some(peer) => FaultKind::partition_between(own, NodeSet::from_nodes([peer])),
+                None => FaultKind::partition_between(own, peers),
+            },
+            CutKind::LosesOutgoing => FaultKind::Cut { from: own, to: peers },
+            CutKind::HoldsOutgoing => FaultKind::Hold { from: own, to: peers },
+        })
     }
 }

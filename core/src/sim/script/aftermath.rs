@@ -81,23 +81,16 @@ impl Watch {
         scope: &FaultScope,
     ) -> Vec<ObservedPair> {
         let Some(first) = self.steps.first() else { return Vec::new() };
-        let (own, mut others): (Vec<Step>, Vec<Step>) = self
-            .steps
-            .iter()
-            .filter(|step| is_same_repetition(step, first))
-            .partition(|step| step.node == first.node);
+        let task_steps = self.steps.iter().filter(|step| is_same_repetition(step, first));
+        let (own, mut others): (Vec<Step>, Vec<Step>) = task_steps.partition(|step| step.node == first.node);
         match &interruptions.usual_tasks {
             Some(tasks) => others.extend(self.list_unusual_steps(tasks, finder)),
             None => others.clear(),
         }
 
-        let [own, others] =
-            [own, others].map(|steps| self.pair_with_effects(steps, first, interruptions, finder, scope));
-        let mut pairs = Vec::new();
-        for index in 0..own.len().max(others.len()) {
-            pairs.extend(own.get(index).into_iter().chain(others.get(index)).cloned());
-        }
-        pairs
+        let own = self.pair_with_effects(own, first, interruptions, finder, scope);
+        let others = self.pair_with_effects(others, first, interruptions, finder, scope);
+        interleave(&own, &others)
     }
 
     /// Returns the longest repetition of each request and timer, if it has a step that the usual one lacks.
@@ -110,22 +103,10 @@ impl Watch {
 
         let mut longest: BTreeMap<usize, Vec<Step>> = BTreeMap::new();
         for ((task, _), steps) in repetitions {
-            let is_whole = match steps[0].class {
-                TaskClass::Request(_) => {
-                    steps.iter().any(|step| matches!(step.event, StepEvent::Response(_)))
-                }
-                TaskClass::Timer => true,
-                TaskClass::Maintenance(_) => false,
-            };
-
             let usual = usual_tasks.iter().find(|usual| usual.name == finder.task_of(&steps[0]));
-            let is_usual = |step: &Step| {
-                let mut usual_steps = usual.into_iter().flat_map(|usual| &usual.steps);
-                usual_steps.any(|(other, kind)| other.number == step.number && kind == finder.kind_of(step))
-            };
-
+            let is_usual = usual.is_some_and(|usual| steps.iter().all(|step| has_step(usual, step, finder)));
             let is_longest = longest.get(&task).is_none_or(|other| other.len() < steps.len());
-            if is_whole && is_longest && !steps.iter().all(is_usual) {
+            if is_whole_request_or_timer(&steps) && is_longest && !is_usual {
                 longest.insert(task, steps);
             }
         }
@@ -133,6 +114,7 @@ impl Watch {
         longest.into_values().flatten().collect()
     }
 
+    /// Returns the pairs of these steps, in a random order, with each effect that can interrupt them.
     fn pair_with_effects(
         &self,
         mut steps: Vec<Step>,
@@ -149,7 +131,8 @@ impl Watch {
         let mut pairs = Vec::new();
         for turn in 0..effects.len() {
             for step in &steps {
-                let (effect, lasts) = &effects[(turn + usize::from(step.uses_disk())) % effects.len()];
+                let first_effect = if step.uses_disk() { 1 } else { 0 };
+                let (effect, lasts) = &effects[(first_effect + turn) % effects.len()];
                 if can_interrupt(effect, step, scope) {
                     pairs.push(self.to_pair(step, first, effect, *lasts, finder));
                 }
@@ -182,6 +165,33 @@ impl Watch {
             needs_requests: step.request.is_some(),
         }
     }
+}
+
+/// Returns the pairs of both lists in turns.
+fn interleave(first: &[ObservedPair], second: &[ObservedPair]) -> Vec<ObservedPair> {
+    let mut pairs = Vec::new();
+    for index in 0..first.len().max(second.len()) {
+        for list in [first, second] {
+            if let Some(pair) = list.get(index) {
+                pairs.push(pair.clone());
+            }
+        }
+    }
+    pairs
+}
+
+/// Returns whether the steps of a repetition are those of a timer, or of a request that has succeeded.
+fn is_whole_request_or_timer(steps: &[Step]) -> bool {
+    match steps[0].class {
+        TaskClass::Request(_) => steps.iter().any(|step| matches!(step.event, StepEvent::Response(_))),
+        TaskClass::Timer => true,
+        TaskClass::Maintenance(_) => false,
+    }
+}
+
+/// Returns whether a usual task has a step with the kind and the number of this one.
+fn has_step(usual: &UsualTask, step: &Step, finder: &StepFinder) -> bool {
+    usual.steps.iter().any(|(other, kind)| other.number == step.number && kind == finder.kind_of(step))
 }
 
 /// Returns whether two steps belong to one repetition of a task.

@@ -42,7 +42,10 @@ impl Chains {
         if outages.is_empty() || others.is_empty() || stream.below(2) == 0 {
             return vec![self.draw_script(stream)];
         }
-        [outages, others].map(|absences| Chains { absences, ..self.clone() }.draw_script(stream)).into()
+
+        let with_outages = Chains { absences: outages, ..self.clone() };
+        let with_others = Chains { absences: others, ..self };
+        vec![with_outages.draw_script(stream), with_others.draw_script(stream)]
     }
 
     fn draw_script(mut self, stream: &mut Stream) -> Script {
@@ -103,13 +106,19 @@ impl Chains {
     }
 }
 
+/// Draws the cue of the line with this index in its round.
 fn draw_cue(index: usize, stream: &mut Stream) -> Cue {
     let limit = 2 << stream.below(3);
     let number = 1 + stream.below(limit) as u32;
-    match (index, stream.below(4)) {
-        (0, 0 | 1) => Cue::Now,
-        (_, 0) => Cue::End,
-        (0, _) | (_, 1) => Cue::Marked { mark: Mark::Any, number },
-        (_, _) => Cue::Marked { mark: Mark::Rare, number },
+    let any_step = Cue::Marked { mark: Mark::Any, number };
+    let rare_step = Cue::Marked { mark: Mark::Rare, number };
+
+    let is_first = index == 0;
+    match stream.below(4) {
+        0 | 1 if is_first => Cue::Now,
+        _ if is_first => any_step,
+        0 => Cue::End,
+        1 => any_step,
+        _ => rare_step,
     }
 }

@@ -185,15 +185,15 @@ impl Driver {
     }
 
     pub(in crate::sim) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
-        // Most runs have only their checks left by then.
         let log = self.steps.as_mut().filter(|steps| steps.len() < MAX_KEPT_STEPS);
+        // When all scripts have ended, most runs have only their checks left, whose steps are not needed.
         if log.is_none() && self.players.iter().all(|player| player.has_ended(now)) {
             return;
         }
 
         let step = self.run.see(now, event);
-        if let Some(steps) = log {
-            steps.extend(step);
+        if let (Some(log), Some(step)) = (log, step) {
+            log.push(step);
         }
 
         for player in &mut self.players {
@@ -208,7 +208,8 @@ impl Driver {
 
     /// Does one thing that is due, and returns the fault or the request that begins now, if any.
     pub(in crate::sim) fn act(&mut self, now: Time) -> Option<Reaction> {
-        self.players.iter_mut().find(|player| player.due() == now)?.act(now, &mut self.run)
+        let player = self.players.iter_mut().find(|player| player.due() == now)?;
+        player.act(now, &mut self.run)
     }
 }
 
@@ -224,9 +225,10 @@ impl RunState {
         }
 
         let step = self.finder.see(now, event)?;
-
         match (step.class, step.event) {
-            (_, StepEvent::Invocation) => _ = self.asked.insert(step.node),
+            (_, StepEvent::Invocation) => {
+                self.asked.insert(step.node);
+            }
             (TaskClass::Request(ReadOrWrite::Changes), StepEvent::Response(_)) => self.has_written = true,
             _ => {}
         }
@@ -252,21 +254,24 @@ impl RunState {
         absent: Option<NodeId>,
     ) -> Option<NodeId> {
         let busiest = self.busiest.busiest();
-        let excluded = match target {
-            Target::Node(node) => return Some(node),
-            Target::Same => return absent,
-            Target::Actor => return Some(step?.node),
+        match target {
+            Target::Node(node) => Some(node),
+            Target::Same => absent,
+            Target::Actor => Some(step?.node),
             Target::Sender => match step?.event {
-                StepEvent::Arrival(Arrival { src: PacketHost::Node(sender), .. }) => return Some(sender),
-                _ => return Some(step?.node),
+                StepEvent::Arrival(Arrival { src: PacketHost::Node(sender), .. }) => Some(sender),
+                _ => Some(step?.node),
             },
-            Target::Leader if replicas.contains(&busiest) && absent != Some(busiest) => return Some(busiest),
-            Target::Leader => absent.unwrap_or(busiest),
-            Target::Follower => busiest,
-        };
+            Target::Leader if replicas.contains(&busiest) && absent != Some(busiest) => Some(busiest),
+            Target::Leader => self.pick_other(replicas, absent.unwrap_or(busiest)),
+            Target::Follower => self.pick_other(replicas, busiest),
+        }
+    }
 
+    /// Picks a random replica other than `excluded`, if there is one.
+    fn pick_other(&mut self, replicas: &[NodeId], excluded: NodeId) -> Option<NodeId> {
         let others: Vec<_> = replicas.iter().copied().filter(|node| *node != excluded).collect();
-        (!others.is_empty()).then(|| self.stream.pick_one(&others))
+        if others.is_empty() { None } else { Some(self.stream.pick_one(&others)) }
     }
 
     /// Returns the faults of a line that hits this node at this time.
@@ -279,33 +284,43 @@ impl RunState {
         at: Time,
     ) -> Vec<Fault> {
         let roles = self.finder.roles();
-        let to_fault = |fault| Fault { at, lasts: line.lasts, fault };
-        let fault = match &line.effect {
+        let kind = match &line.effect {
             Effect::Absence(absence) => {
                 let role = roles.list_alike(node, &self.members);
-                absence.to_fault(node, &role, &self.scope, &mut self.stream).map(to_fault)
+                absence.to_fault(node, &role, &self.scope, &mut self.stream)
             }
             Effect::Given { fault, stand_in } if roles.name_of(node) == roles.name_of(*stand_in) => {
-                Some(to_fault(fault.clone()).map_nodes(|other| swap(other, [node, *stand_in])))
+                let given = Fault { at, lasts: line.lasts, fault: fault.clone() };
+                return vec![given.map_nodes(|other| swap(other, [node, *stand_in]))];
             }
-            Effect::Given { fault, .. } => Some(to_fault(fault.clone())),
-            Effect::ClientPause { client_count } => {
-                // A client gets a new id after each timeout, but its program keeps its number.
-                let client = step.and_then(Step::client).zip(*client_count);
-                let number = client.map(|(client, count)| client.0 % count);
-                let nodes = NodeSet::from_nodes(self.scope.served.iter().copied());
-                Some(to_fault(FaultKind::OneClient(OneClient::pause(nodes, number))))
-            }
-            Effect::Reset => self.scope.connections_of(node).map(FaultKind::Reset).map(to_fault),
+            Effect::Given { fault, .. } => Some(fault.clone()),
+            Effect::ClientPause { client_count } => Some(self.to_client_pause(step, *client_count)),
+            Effect::Reset => self.scope.connections_of(node).map(FaultKind::Reset),
             Effect::PowerLoss => {
                 let users = step.and_then(|step| self.find_risk(step)).unwrap_or_default();
                 return to_power_losses(users, at, line.lasts.unwrap_or(TICK));
             }
         };
-        fault.into_iter().collect()
+
+        match kind {
+            Some(fault) => vec![Fault { at, lasts: line.lasts, fault }],
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the pause of the client program of a step, or else of the next busy one.
+    fn to_client_pause(&self, step: Option<&Step>, client_count: Option<u32>) -> FaultKind {
+        // A client gets a new id after each timeout, but its program keeps its number.
+        let number = match (step.and_then(Step::client), client_count) {
+            (Some(client), Some(count)) => Some(client.0 % count),
+            _ => None,
+        };
+        let nodes = NodeSet::from_nodes(self.scope.served.iter().copied());
+        FaultKind::OneClient(OneClient::pause(nodes, number))
     }
 }
 
+/// Maps each of two nodes to the other, and any third node to itself.
 fn swap(node: NodeId, [one, other]: [NodeId; 2]) -> NodeId {
     if node == one {
         other
@@ -316,16 +331,16 @@ fn swap(node: NodeId, [one, other]: [NodeId; 2]) -> NodeId {
     }
 }
 
+/// Returns the crashes of an [`Effect::PowerLoss`].
 fn to_power_losses(users: DiskUsers, at: Time, lasts: Span) -> Vec<Fault> {
     let mut faults = Vec::new();
-    for (nodes, at, lasts) in [(users.unsynced, at, scale(lasts, 0.01)), (users.synced, at + TICK, lasts)] {
-        if !nodes.is_empty() {
-            faults.push(Fault {
-                at,
-                lasts: Some(lasts),
-                fault: FaultKind::Crash(NodeSet::from_nodes(nodes)),
-            });
-        }
+    if !users.unsynced.is_empty() {
+        let fault = FaultKind::Crash(NodeSet::from_nodes(users.unsynced));
+        faults.push(Fault { at, lasts: Some(scale(lasts, 0.01)), fault });
+    }
+    if !users.synced.is_empty() {
+        let fault = FaultKind::Crash(NodeSet::from_nodes(users.synced));
+        faults.push(Fault { at: at + TICK, lasts: Some(lasts), fault });
     }
     faults
 }

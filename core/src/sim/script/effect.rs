@@ -5,7 +5,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::Stream;
 use crate::sim::fault::scope::FaultScope;
 use crate::sim::fault::system::Stop;
-use crate::sim::fault::{FaultKind, Group, NemesisKind, Partition};
+use crate::sim::fault::{FaultKind, NemesisKind};
 
 /// What a line does.
 #[derive(Clone, Debug)]
@@ -112,7 +112,11 @@ impl Absence {
     /// Returns the two sides of a partition. A node with a single peer is cut off from that.
     fn divide(self, node: NodeId, mut peers: Vec<NodeId>) -> [Vec<NodeId>; 2] {
         match self {
-            Absence::Bridge if peers.len() > 1 => [peers.split_off(peers.len() / 2), peers],
+            Absence::Bridge if peers.len() > 1 => {
+                // The node is on neither side, so it keeps its links.
+                let second_half = peers.split_off(peers.len() / 2);
+                [second_half, peers]
+            }
             Absence::Minority => {
                 let others = peers.split_off((peers.len() - 1) / 2);
                 peers.push(node);
@@ -142,8 +146,8 @@ impl Absence {
             Absence::Minority | Absence::Bridge | Absence::OneLinkCut => {
                 let mut peers: Vec<_> = scope.peers_of(node).iter().collect();
                 stream.shuffle(&mut peers);
-                let sides = self.divide(node, peers).map(|side| Group::Nodes(NodeSet::from_nodes(side)));
-                FaultKind::Partition(Partition::Groups(sides.into()))
+                let [side, other_side] = self.divide(node, peers);
+                FaultKind::partition_between(NodeSet::from_nodes(side), NodeSet::from_nodes(other_side))
             }
             Absence::LostMessages => FaultKind::Cut { from: own, to: scope.peers_of(node) },
             Absence::HeldMessages => FaultKind::Hold { from: own, to: scope.peers_of(node) },

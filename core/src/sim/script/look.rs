@@ -79,12 +79,19 @@ pub struct ListedLoad {
 /// The requests since the faults of a round have ended.
 #[derive(Debug, Default)]
 pub(super) struct Look {
-    /// Each open request, with whether it was sent after the look's own.
-    open: IndexMap<usize, (ReadOrWrite, bool)>,
+    /// The requests that wait for a response, by their indices.
+    open: IndexMap<usize, OpenRequest>,
     serving: IndexSet<NodeId>,
     served_count: usize,
     has_written: bool,
     own: OwnRequests,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct OpenRequest {
+    effect: ReadOrWrite,
+    /// Whether it was sent after the look's own latest request.
+    is_later: bool,
 }
 
 /// The requests that a look sends itself.
@@ -144,9 +151,13 @@ impl ListedLoad {
             }
             TraceEvent::Response(index, _, node, response) => {
                 self.open.swap_remove(&index);
-                self.servers.extend(response.is_ok().then_some(node));
+                if response.is_ok() {
+                    self.servers.insert(node);
+                }
             }
-            TraceEvent::TimedOut(index, ..) => _ = self.open.swap_remove(&index),
+            TraceEvent::TimedOut(index, ..) => {
+                self.open.swap_remove(&index);
+            }
             _ => {}
         }
     }
@@ -159,34 +170,42 @@ impl ListedLoad {
         }
 
         let wanted = if own.phase == LookPhase::Write { ReadOrWrite::Changes } else { ReadOrWrite::Reads };
+        // `false` sorts first, so the effect matters most, and then the keys.
         upcoming.take(MAX_CANDIDATES).min_by_key(|index| {
-            let ListedRequest { effect, keys, .. } = &self.requests[*index];
-            (*effect != wanted, !keys.iter().any(|key| own.keys.contains(key)))
+            let request = &self.requests[*index];
+            let shares_key = request.keys.iter().any(|key| own.keys.contains(key));
+            (request.effect != wanted, !shares_key)
         })
     }
 
     /// Returns an idle client at the node that a look wants. After a failure the clients take turns, since
     /// perhaps only a leader serves.
     fn choose_client(&self, own: &OwnRequests) -> Option<(u32, NodeId)> {
-        let is_busy = |client: u32| self.open.iter().any(|index| self.requests[*index].client == client);
-        let is_wanted = |client: u32, node: NodeId| match own.phase {
-            LookPhase::ReadElsewhere if own.unheard.is_some() => Some(node) == own.unheard,
-            _ if own.failure_count > 0 => Some(client) > own.latest_client,
-            LookPhase::Read | LookPhase::Write => Some(node) == own.node,
-            LookPhase::ReadElsewhere => Some(node) != own.node,
-        };
         let clients = self.clients.iter().map(|(client, node)| (*client, *node));
-        clients.min_by_key(|(client, node)| (is_busy(*client), !is_wanted(*client, *node)))
+        // `false` sorts first, so an idle client matters most, and then a wanted one.
+        clients.min_by_key(|&(client, node)| (self.is_busy(client), !own.wants(client, node)))
+    }
+
+    fn is_busy(&self, client: u32) -> bool {
+        self.open.iter().any(|index| self.requests[*index].client == client)
+    }
+
+    /// Returns the keys of the request with this index, or without one those of the latest write.
+    fn keys_of(&self, request: Option<usize>) -> Vec<u64> {
+        let Some(index) = request.or(self.latest_write) else { return Vec::new() };
+        self.requests.get(index).map(|request| request.keys.clone()).unwrap_or_default()
     }
 }
 
 impl Look {
     /// Begins the look at a fault that has hit this node, during the request with this index.
     pub(super) fn new(load: Option<&ListedLoad>, node: Option<NodeId>, request: Option<usize>) -> Look {
-        let touched = load.and_then(|load| load.requests.get(request.or(load.latest_write)?));
-        let keys = touched.map(|request| request.keys.clone()).unwrap_or_default();
-        let unheard = node.filter(|node| load.is_some_and(|load| load.servers.contains(node)));
-        Look { own: OwnRequests { keys, node, unheard, ..OwnRequests::default() }, ..Look::default() }
+        let mut own = OwnRequests { node, ..OwnRequests::default() };
+        if let Some(load) = load {
+            own.keys = load.keys_of(request);
+            own.unheard = node.filter(|node| load.servers.contains(node));
+        }
+        Look { own, ..Look::default() }
     }
 
     /// Sends the next request of the look now, if the load has one left.
@@ -202,8 +221,8 @@ impl Look {
 
         self.own.awaited = Some(index);
         self.own.latest_client = Some(client);
-        for (_, is_later) in self.open.values_mut() {
-            *is_later = false;
+        for request in self.open.values_mut() {
+            request.is_later = false;
         }
 
         let request = &mut load.requests[index];
@@ -217,29 +236,43 @@ impl Look {
     }
 
     pub(super) fn see(&mut self, event: &TraceEvent<'_>, run: &RunState) -> Progress {
+        // `server` is the node that has served the request, if any has.
         let (index, server) = match *event {
             TraceEvent::Invoke(index, .., effect) => {
-                self.open.insert(index, (effect, true));
+                self.open.insert(index, OpenRequest { effect, is_later: true });
                 return Progress::Waits;
             }
             TraceEvent::Response(index, _, node, response) => {
-                (index, response.err().is_none_or(|error| describes_state(error.code)).then_some(node))
+                let is_served = response.err().is_none_or(|error| describes_state(error.code));
+                (index, if is_served { Some(node) } else { None })
             }
             TraceEvent::TimedOut(index, ..) => (index, None),
             _ => return Progress::Waits,
         };
 
-        let Some((effect, is_later)) = self.open.swap_remove(&index) else { return Progress::Waits };
+        let Some(request) = self.open.swap_remove(&index) else { return Progress::Waits };
+        if self.own.unheard == server {
+            self.own.unheard = None;
+        }
 
-        self.own.unheard.take_if(|unheard| Some(*unheard) == server);
+        let Some(load) = &run.load else {
+            return match server {
+                Some(node) => self.count_success(node, request.effect, run),
+                None => Progress::Waits,
+            };
+        };
+        if self.own.awaited == Some(index) {
+            return self.own.end_request(server, load);
+        }
 
-        match (&run.load, server) {
-            (Some(load), _) if self.own.awaited == Some(index) => self.own.end_request(server, load),
-            // The look's own request is stuck, or its backoff is needless.
-            (Some(_), Some(_)) if is_later && self.own.is_satisfied() => Progress::HasEnded,
-            (Some(_), Some(_)) if is_later && self.own.phase == LookPhase::Read => Progress::SendsAfter(TICK),
-            (None, Some(node)) => self.count_success(node, effect, run),
-            (Some(_), Some(_)) | (_, None) => Progress::Waits,
+        // If a later request is served, the look's own request is stuck, or its backoff is needless.
+        let is_overtaken = server.is_some() && request.is_later;
+        if is_overtaken && self.own.is_satisfied() {
+            Progress::HasEnded
+        } else if is_overtaken && self.own.phase == LookPhase::Read {
+            Progress::SendsAfter(TICK)
+        } else {
+            Progress::Waits
         }
     }
 
@@ -257,6 +290,16 @@ impl Look {
 }
 
 impl OwnRequests {
+    /// Returns whether the next request should come from this client, which talks to this node.
+    fn wants(&self, client: u32, node: NodeId) -> bool {
+        match self.phase {
+            LookPhase::ReadElsewhere if self.unheard.is_some() => Some(node) == self.unheard,
+            _ if self.failure_count > 0 => Some(client) > self.latest_client,
+            LookPhase::Read | LookPhase::Write => Some(node) == self.node,
+            LookPhase::ReadElsewhere => Some(node) != self.node,
+        }
+    }
+
     /// Returns whether only a read is left whose outcome does not matter, since a follower may refuse it.
     fn is_satisfied(&self) -> bool {
         self.phase == LookPhase::ReadElsewhere
@@ -266,8 +309,11 @@ impl OwnRequests {
     /// Goes on after the awaited request has ended. `server` is the node that has served it, if any has.
     fn end_request(&mut self, server: Option<NodeId>, load: &ListedLoad) -> Progress {
         self.awaited = None;
+        if self.is_satisfied() {
+            return Progress::HasEnded;
+        }
+
         self.phase = match (self.phase, server) {
-            _ if self.is_satisfied() => return Progress::HasEnded,
             (LookPhase::Read, Some(_)) => LookPhase::Write,
             (LookPhase::Write, Some(_)) => LookPhase::ReadElsewhere,
             (LookPhase::Read | LookPhase::Write, None) | (LookPhase::ReadElsewhere, _) => {

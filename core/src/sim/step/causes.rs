@@ -33,13 +33,14 @@ impl Causes {
     pub(super) fn find_before(&self, at: Time, gap: Span) -> Option<Cause> {
         let index = self.0.partition_point(|(time, _)| *time < at).checked_sub(1)?;
         let (time, cause) = self.0[index];
-        (at.since(time) <= gap).then_some(cause)
+        if at.since(time) <= gap { Some(cause) } else { None }
     }
 
     /// Returns `None` if the node had no input in that instant.
     pub(super) fn find(&self, at: Time) -> Option<Cause> {
         match self.0.binary_search_by_key(&at, |(time, _)| *time) {
             Ok(index) => Some(self.0[index].1),
+            // The instant is older than all that are kept, so its work is no longer followed.
             Err(0) if self.0.len() == MAX_INSTANTS => Some(None),
             Err(_) => None,
         }

@@ -53,16 +53,10 @@ impl StepLog<'_> {
             repetitions.entry(step.repetition).or_default().push(*step);
         }
 
-        let steady_from = load.start + Span::from_nanos(load.end.since(load.start).as_nanos() / 3);
-        let is_usual = |steps: &Vec<Step>| match steps[0].class {
-            TaskClass::Request(_) => steps[0].at < load.end,
-            TaskClass::Timer => steps[0].at >= steady_from,
-            TaskClass::Maintenance(_) => false,
-        };
-
         let mut usual = Vec::new();
         for (name, repetitions) in tasks {
-            let repetitions: Vec<_> = repetitions.into_values().filter(is_usual).collect();
+            let repetitions: Vec<_> =
+                repetitions.into_values().filter(|steps| is_typical(&steps[0], load)).collect();
             if !repetitions.is_empty() {
                 usual.push(self.to_usual_task(name, repetitions));
             }
@@ -70,24 +64,14 @@ impl StepLog<'_> {
         usual
     }
 
-    fn to_usual_task(self, name: &str, mut repetitions: Vec<Vec<Step>>) -> UsualTask {
-        let mut period = Span::ZERO;
-        let chosen = if repetitions[0][0].class == TaskClass::Timer {
-            let length = repetitions.iter().map(Vec::len).max().unwrap_or_default();
-            repetitions.retain(|steps| steps.len() == length);
-            period = match &repetitions[..] {
-                [first, second, ..] => second[0].at.since(first[0].at),
-                _ => repetitions[0][0].at.since(Time::ZERO),
-            };
-            repetitions.first()
+    fn to_usual_task(self, name: &str, repetitions: Vec<Vec<Step>>) -> UsualTask {
+        let (steps, period) = if repetitions[0][0].class == TaskClass::Timer {
+            choose_longest(repetitions)
         } else {
-            repetitions.retain(|steps| steps.iter().any(|step| matches!(step.event, StepEvent::Response(_))));
-            repetitions.sort_by_key(Vec::len);
-            repetitions.get(repetitions.len() / 2)
+            (choose_median_success(repetitions), Span::ZERO)
         };
-
-        let steps = chosen.into_iter().flatten().map(|step| (*step, self.finder.kind_of(step).to_owned()));
-        UsualTask { name: name.to_owned(), steps: steps.collect(), period }
+        let steps = steps.into_iter().map(|step| (step, self.finder.kind_of(&step).to_owned())).collect();
+        UsualTask { name: name.to_owned(), steps, period }
     }
 
     /// Returns the anchors of those faults that begin shortly after a step which they may depend on.
@@ -95,10 +79,20 @@ impl StepLog<'_> {
         if faults.len() > MAX_ANCHORED_FAULTS {
             return Vec::new();
         }
-        let is_alone = |fault: &&Fault| faults.iter().filter(|other| other.at == fault.at).count() == 1;
-        faults.iter().filter(is_alone).filter_map(|fault| self.find_anchor(fault)).collect()
+
+        let mut anchors = Vec::new();
+        for fault in faults {
+            // An anchor names its fault by its time.
+            let has_unique_time = faults.iter().filter(|other| other.at == fault.at).count() == 1;
+            if has_unique_time && let Some(anchor) = self.find_anchor(fault) {
+                anchors.push(anchor);
+            }
+        }
+        anchors
     }
 
+    /// Returns the anchor of a fault: the latest step that it may depend on.
+    ///
     /// A script fires its fault right after any step. A fault at a random time can depend only on what its
     /// own nodes did, and the heartbeat that happens to precede it would say nothing.
     fn find_anchor(self, fault: &Fault) -> Option<AnchoredFault> {
@@ -109,9 +103,10 @@ impl StepLog<'_> {
 
         let earlier = &self.steps[..self.steps.partition_point(|step| step.at < fault.at)];
         let mut recent = earlier.iter().rev().take_while(|step| fault.at.since(step.at) <= MAX_DELAY);
-        let is_on_its_nodes = |step: &Step| fault.hosts().is_none_or(|nodes| nodes.contains(step.node));
         let step = recent.find(|step| {
-            step.at + TICK == fault.at || (step.class != TaskClass::Timer && is_on_its_nodes(step))
+            let is_right_before = step.at + TICK == fault.at;
+            let is_on_its_nodes = fault.hosts().is_none_or(|nodes| nodes.contains(step.node));
+            is_right_before || (is_on_its_nodes && step.class != TaskClass::Timer)
         })?;
 
         Some(AnchoredFault {
@@ -138,15 +133,23 @@ impl StepLog<'_> {
         let own = repetitions.get(&step.repetition)?;
         let index = own.iter().position(|other| other.position == step.position)?;
 
-        let is_whole = |other: &&Step| {
-            other.task == step.task
+        // The lengths of the other repetitions that have succeeded.
+        let mut lengths = Vec::new();
+        for other in self.steps {
+            let is_other_success = other.task == step.task
                 && other.repetition != step.repetition
-                && matches!(other.event, StepEvent::Response(_))
-        };
-        let whole = self.steps.iter().filter(is_whole).filter_map(|other| repetitions.get(&other.repetition));
-        let mut lengths: Vec<_> = whole.map(Vec::len).collect();
+                && matches!(other.event, StepEvent::Response(_));
+            if is_other_success && let Some(steps) = repetitions.get(&other.repetition) {
+                lengths.push(steps.len());
+            }
+        }
+        if lengths.is_empty() {
+            return None;
+        }
+
         lengths.sort_unstable();
-        lengths.get(lengths.len().checked_sub(1)? / 2)?.checked_sub(index + 1)
+        let median = lengths[(lengths.len() - 1) / 2];
+        median.checked_sub(index + 1)
     }
 
     /// Returns the anchor of the step that has as many later ones in this run as a saved step usually had.
@@ -161,14 +164,13 @@ impl StepLog<'_> {
     /// Of those with one position, it has the first.
     fn list_steps_of_role(self, task: &str, node: NodeId) -> BTreeMap<u32, Vec<Step>> {
         let roles = self.finder.roles();
-        let is_wanted = |step: &&Step| {
-            step.is_of_node()
-                && self.finder.task_of(step) == task
-                && roles.name_of(step.node) == roles.name_of(node)
-        };
+        let role = roles.name_of(node);
 
         let mut repetitions: BTreeMap<u32, Vec<Step>> = BTreeMap::new();
-        for step in self.steps.iter().filter(is_wanted) {
+        for step in self.steps {
+            if !step.is_of_node() || self.finder.task_of(step) != task || roles.name_of(step.node) != role {
+                continue;
+            }
             let steps = repetitions.entry(step.repetition).or_default();
             if steps.last().is_none_or(|last| last.position != step.position) {
                 steps.push(*step);
@@ -176,6 +178,39 @@ impl StepLog<'_> {
         }
         repetitions
     }
+}
+
+/// Returns whether the repetition that begins with this step may stand for its task.
+fn is_typical(first: &Step, load: &Range<Time>) -> bool {
+    let steady_from = load.start + Span::from_nanos(load.end.since(load.start).as_nanos() / 3);
+    match first.class {
+        TaskClass::Request(_) => first.at < load.end,
+        TaskClass::Timer => first.at >= steady_from,
+        TaskClass::Maintenance(_) => false,
+    }
+}
+
+/// Returns the steps of the first of the longest repetitions of a timer, and the time between two of those.
+fn choose_longest(mut repetitions: Vec<Vec<Step>>) -> (Vec<Step>, Span) {
+    let length = repetitions.iter().map(Vec::len).max().unwrap_or_default();
+    repetitions.retain(|steps| steps.len() == length);
+
+    let first_at = repetitions[0][0].at;
+    let period = match repetitions.get(1) {
+        Some(second) => second[0].at.since(first_at),
+        None => first_at.since(Time::ZERO),
+    };
+    (repetitions.swap_remove(0), period)
+}
+
+/// Returns the steps of the successful request of median length. They are empty if none has succeeded.
+fn choose_median_success(mut repetitions: Vec<Vec<Step>>) -> Vec<Step> {
+    repetitions.retain(|steps| steps.iter().any(|step| matches!(step.event, StepEvent::Response(_))));
+    if repetitions.is_empty() {
+        return Vec::new();
+    }
+    repetitions.sort_by_key(Vec::len);
+    repetitions.swap_remove(repetitions.len() / 2)
 }
 
 /// Returns whether a fault is of a kind that may depend on the step before it.

@@ -35,7 +35,9 @@ pub(crate) struct SyncWatch(IndexMap<NodeId, DiskUse>);
 impl SyncWatch {
     pub(crate) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match *event {
-            TraceEvent::Start(node, _) => _ = self.0.swap_remove(&node),
+            TraceEvent::Start(node, _) => {
+                self.0.swap_remove(&node);
+            }
             TraceEvent::File(node, operation) if operation.call == FileCall::Write => {
                 self.0.entry(node).or_default().used_at = now;
             }
@@ -60,15 +62,7 @@ impl SyncWatch {
     pub(crate) fn find_risk(&self, since: Time, roles: &[Vec<NodeId>]) -> Option<DiskUsers> {
         let mut all = DiskUsers::default();
         for role in roles {
-            let mut users = DiskUsers::default();
-            for node in role {
-                match self.0.get(node) {
-                    Some(disk) if disk.synced_from > since => users.synced.push(*node),
-                    Some(disk) if disk.used_at > since => users.unsynced.push(*node),
-                    Some(_) | None => {}
-                }
-            }
-
+            let users = self.list_users(role, since);
             if !users.synced.is_empty() && users.synced.len() >= users.unsynced.len() {
                 return None;
             }
@@ -77,6 +71,19 @@ impl SyncWatch {
             all.synced.extend(users.synced);
         }
 
-        (!all.unsynced.is_empty()).then_some(all)
+        if all.unsynced.is_empty() { None } else { Some(all) }
+    }
+
+    /// Returns those of these nodes that have used their disks since a time.
+    fn list_users(&self, nodes: &[NodeId], since: Time) -> DiskUsers {
+        let mut users = DiskUsers::default();
+        for node in nodes {
+            match self.0.get(node) {
+                Some(disk) if disk.synced_from > since => users.synced.push(*node),
+                Some(disk) if disk.used_at > since => users.unsynced.push(*node),
+                Some(_) | None => {}
+            }
+        }
+        users
     }
 }

@@ -17,6 +17,9 @@ const CLOCK_STEP_DOUBLINGS: u64 = 15;
 /// The delays of a slow name server, in milliseconds. The longest exceeds both attempts of glibc's resolver.
 const LOOKUP_MILLIS: [u64; 4] = [200, 1_000, 3_000, 12_000];
 
+/// The size of a block of a simulated disk, in bytes.
+const BLOCK_BYTES: u64 = 4_096;
+
 /// Returns a fault of this kind for these nodes.
 pub(in crate::sim::fault) fn draw_settings(
     kind: NemesisKind,
@@ -30,15 +33,16 @@ pub(in crate::sim::fault) fn draw_settings(
         NemesisKind::Stop => FaultKind::Stop(Stop::new(nodes)),
         NemesisKind::ClockStep => {
             let least_seconds = 1 << stream.below(CLOCK_STEP_DOUBLINGS);
-            let seconds = (least_seconds + stream.below(least_seconds)) as i64 * stream.pick_one(&[1, -1]);
+            let size = least_seconds + stream.below(least_seconds);
+            let seconds = size as i64 * stream.pick_one(&[1, -1]);
             let by = Offset::from_nanos(seconds * 1_000_000_000);
-            let after_reads = (stream.below(2) == 0).then(|| draw_small_count(stream));
+            let after_reads = draw_optional_count(stream);
             FaultKind::ClockStep(ClockStep { nodes, on: Hosts::Nodes, by, after_reads })
         }
         NemesisKind::FullDisk => {
             // With some blocks left, the disk fills up in the middle of a write, or of a series of writes.
-            let blocks = (stream.below(2) == 0).then(|| u64::from(draw_small_count(stream)));
-            let free = blocks.map(|count| ByteSize::from_bytes(count * 4_096));
+            let blocks = draw_optional_count(stream);
+            let free = blocks.map(|count| ByteSize::from_bytes(u64::from(count) * BLOCK_BYTES));
             FaultKind::FullDisk(FullDisk { nodes, free, refuses_appends: false })
         }
         NemesisKind::Lookups => {
@@ -50,11 +54,16 @@ pub(in crate::sim::fault) fn draw_settings(
         NemesisKind::KillChild => FaultKind::KillChild(ChildKill { nodes, name: None }),
         NemesisKind::OneClient => {
             let directions = [Direction::Both, Direction::Requests, Direction::Responses];
-            let cut = (stream.below(3) == 0).then(|| stream.pick_one(&directions));
+            let cut = if stream.below(3) == 0 { Some(stream.pick_one(&directions)) } else { None };
             FaultKind::OneClient(OneClient { nodes, client: None, nth: draw_small_count(stream), cut })
         }
         _ => unreachable!("the other kinds draw no faults of programs"),
     }
+}
+
+/// Draws a small count half of the time.
+fn draw_optional_count(stream: &mut Stream) -> Option<u32> {
+    if stream.below(2) == 0 { Some(draw_small_count(stream)) } else { None }
 }
 
 /// Draws a number from 1 to 32. Low ones are more likely.

@@ -14,9 +14,10 @@ impl FaultKind {
         let mut faults = match self {
             FaultKind::ClockStep(step) => simplify_step(step).into_iter().map(FaultKind::ClockStep).collect(),
             FaultKind::FullDisk(full) => vec![FaultKind::FullDisk(FullDisk { free: None, ..full.clone() })],
-            FaultKind::Lookups(bad) if bad.on == Hosts::Both => [Hosts::Nodes, Hosts::Clients]
-                .map(|on| FaultKind::Lookups(BadLookups { on, ..bad.clone() }))
-                .into(),
+            FaultKind::Lookups(bad) if bad.on == Hosts::Both => vec![
+                FaultKind::Lookups(BadLookups { on: Hosts::Nodes, ..bad.clone() }),
+                FaultKind::Lookups(BadLookups { on: Hosts::Clients, ..bad.clone() }),
+            ],
             FaultKind::NewAddress(new) => vec![FaultKind::Kill(new.nodes.clone())],
             FaultKind::OneClient(one) => vec![FaultKind::OneClient(OneClient { nth: 1, ..one.clone() })],
             _ => Vec::new(),
