@@ -20,7 +20,7 @@ use crate::run::execution::run_to_end::{Ending, run_to_end, stop_evidence, to_pr
 use crate::scenario::Scenario;
 use crate::sim::aimed_faults::aimed_hits;
 use crate::sim::reactive::{ListedFaults, list_faults};
-use crate::sim::{Observer, Setup};
+use crate::sim::{Observer, SerializationCheck, Setup};
 use crate::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
 
 /// Maximum number of events that are processed after the end of a run, to find out whether the nodes stop
@@ -54,6 +54,10 @@ pub(crate) struct SimulatedCluster<'s, 'a, N: Node<Workload: Workload>> {
     /// The observer of the events that follow the end of the run.
     pub(crate) next_observer: Option<&'a mut dyn Observer>,
     pub(crate) load: &'s ConfigOf<N>,
+    /// The number of deviations that the run has missed. What follows its end does not count.
+    pub(crate) missed_count: usize,
+    /// The state of the check when the run ended. A later payload must not affect the next run.
+    pub(crate) serialization_check: SerializationCheck,
     scenario: &'s Scenario,
     plan: RunPlan,
     ending: Ending,
@@ -72,6 +76,8 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
             invariants: N::invariants(),
             next_observer: None,
             load,
+            missed_count: 0,
+            serialization_check: SerializationCheck::default(),
             scenario,
             plan,
             ending: Ending::default(),
@@ -80,7 +86,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
     }
 
     /// Returns whether clients have asked nothing, so that the invariants decide what the judge cannot.
-    pub(crate) fn is_decided_by_invariants(&self) -> bool {
+    fn is_decided_by_invariants(&self) -> bool {
         self.sim.history().iter().all(|entry| entry.phase == Phase::Final) && N::invariants().can_fail()
     }
 
@@ -149,6 +155,8 @@ impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
         let mut extender = LoadExtender::<N>::attach(scenario, load, sim);
         self.ending = run_to_end(sim, scenario.max_events, invariants, None, &mut |sim| extender.go_on(sim));
         self.load_limit = extender.limit;
+        self.missed_count = self.sim.missed_deviations().len();
+        self.serialization_check = self.sim.serialization_check();
     }
 
     fn settle_longer(&mut self) -> bool {

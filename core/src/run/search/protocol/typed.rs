@@ -212,10 +212,10 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let plan = RunPlan::from_setup(&setup);
         let mut cluster = SimulatedCluster::new(&self.scenario, &self.load, plan, self.start(setup));
         let outcome = pipeline::judge(&mut cluster, &self.scenario, Need::Verdict);
-        self.serialization_check = cluster.sim.serialization_check();
+        self.serialization_check = cluster.serialization_check.clone();
         match outcome {
             Outcome::Verdict(Verdict::Pass) => {
-                Judgement { missed: cluster.sim.missed_deviations().len(), ..Judgement::PASSES }
+                Judgement { missed: cluster.missed_count, ..Judgement::PASSES }
             }
             Outcome::Verdict(_) => self.judge_in_full(self.setup_with(deviations)),
             Outcome::Summary(summary, _) => Judgement::from_summary(&summary, &self.scenario),

@@ -172,9 +172,9 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
         let faults = sim.fault_history();
         let context = RunContext { storm_end: self.faults_end, ..to_run_context(sim, &faults) };
         let verdict = screen_history::<N::Workload>(cluster.load, &history, sim.collector(), &context);
-        // A walk that has sent none of the drawn requests says nothing about them.
-        let has_skipped_load = !self.stepped.shared.drawn.is_empty();
-        if verdict == Verdict::Unknown && !has_skipped_load && cluster.is_decided_by_invariants() {
+        // Without a drawn load the judge may have nothing to check, and the invariants decide.
+        let has_drawn_load = !self.stepped.shared.drawn.is_empty();
+        if verdict == Verdict::Unknown && !has_drawn_load && cluster.invariants.can_fail() {
             return Verdict::Pass;
         }
         verdict
