@@ -28,7 +28,7 @@ pub fn with_abandonment<T>(is_unwanted: impl Fn() -> bool + 'static, work: impl 
     let condition = Condition { is_unwanted: Box::new(is_unwanted), has_ended_run: false };
     let _guard = RestoreOnDrop(CONDITION.replace(Some(condition)));
     let result = work();
-    (!has_abandoned_run()).then_some(result)
+    if has_abandoned_run() { None } else { Some(result) }
 }
 
 /// Returns whether the run on this thread must end now. If so, all further ones of the same work must, too.

@@ -27,8 +27,8 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
         collector.leave_out(&removed);
     }
     if let Some(regions) = &scenario.regions {
-        collector
-            .divide(&regions.with_nodes(&|node| setup.members.contains(node) && !removed.contains(node)));
+        let survivors = regions.with_nodes(&|node| setup.members.contains(node) && !removed.contains(node));
+        collector.divide(&survivors);
     }
 
     let rare_paths = to_rare_path_switch(scenario, setup.storm_end);

@@ -56,24 +56,26 @@ impl RunEnd<'_> {
             Ok(RunOutcome::Stranded(error)) => {
                 Some(Problem::new(ProblemKind::NotSerializable, error.to_string()))
             }
-            Err(panic) => {
-                let message = panic_message(&*panic);
-                let time = format_time(self.now);
-                let location = PANICKED_AT.take();
-                let at = location.as_ref().map_or_else(String::new, |location| format!(" at {location}"));
-                let detail = format!("{message}{}{at}", if location.is_some() { "," } else { "" });
-                let lines: Vec<&str> =
-                    message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-                let event = match self.handler.describe_unfinished() {
-                    Some((node, input)) => format!("{node} panicked{at}, handling {input} at {time}"),
-                    None => format!("there was a panic{at}, outside the handlers, at {time}"),
-                };
-
-                let kind = ProblemKind::Panic.with_detail(&without_numbers(&detail));
-                Some(Problem::new(kind, format!("{event}: {}", lines.join(", "))))
-            }
+            Err(panic) => Some(describe_panic(panic_message(&*panic), self.handler, self.now)),
         }
     }
+}
+
+/// Returns the problem for the panic that this thread has caught last.
+fn describe_panic(message: &str, handler: &HandlerStatus, now: Time) -> Problem {
+    let (at, detail) = match PANICKED_AT.take() {
+        Some(location) => (format!(" at {location}"), format!("{message}, at {location}")),
+        None => (String::new(), message.to_owned()),
+    };
+    let kind = ProblemKind::Panic.with_detail(&without_numbers(&detail));
+
+    let time = format_time(now);
+    let event = match handler.describe_unfinished() {
+        Some((node, input)) => format!("{node} panicked{at}, handling {input} at {time}"),
+        None => format!("there was a panic{at}, outside the handlers, at {time}"),
+    };
+    let lines: Vec<&str> = message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+    Problem::new(kind, format!("{event}: {}", lines.join(", ")))
 }
 
 /// Names the most frequent type among the latest messages, in sentences. Older ones may only be held back.
@@ -84,11 +86,11 @@ fn describe_latest_messages(messages: &[(Envelope, &dyn Payload)]) -> String {
         *counts.entry(payload_type(*message)).or_default() += 1;
     }
 
-    counts.iter().max_by_key(|(_, count)| **count).map_or_else(String::new, |(name, _)| {
-        format!(
-            "The nodes were mostly sending `{name}`. Look for a message that they repeat or pass around without end; a latency makes that cheaper. "
-        )
-    })
+    let Some((name, _)) = counts.iter().max_by_key(|(_, count)| **count) else { return String::new() };
+    format!(
+        "The nodes were mostly sending `{name}`. Look for a message that they repeat or pass around without \
+         end; a latency makes that cheaper. "
+    )
 }
 
 /// Masks the numbers in a panic message ("index 7 is out" becomes "index # is out"), so that similar failures

@@ -58,8 +58,11 @@ pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
                     broken.is_none() && aborted.is_none()
                 })
             };
-            if outcome != Some(RunOutcome::Done) || !go_on(sim) {
-                return outcome.unwrap_or(RunOutcome::Done);
+
+            // Without an outcome, an invariant or the guard has stopped the run.
+            let Some(outcome) = outcome else { return RunOutcome::Done };
+            if outcome != RunOutcome::Done || !go_on(sim) {
+                return outcome;
             }
         }
     });

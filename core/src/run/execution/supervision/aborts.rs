@@ -30,12 +30,17 @@ pub(super) fn hold_back(watchdog: std::thread::Thread) -> std::io::Result<()> {
     /// Maximum number of polls for which an abort waits. The watchdog itself may have run out of memory.
     const MAX_POLLS: u32 = 200;
 
+    // The signal handler writes to both pipes. The first announces the abort, and the second, which is
+    // full, blocks the handler until a thread drains it.
     let (mut signals, signal_writer) = io::pipe()?;
     let (mut barrier, mut barrier_writer) = io::pipe()?;
     let open_barrier_later = move || {
         IS_PENDING.store(signals.read_exact(&mut [0]).is_ok(), Ordering::Relaxed);
         watchdog.unpark();
-        for _ in (0..MAX_POLLS).take_while(|_| is_pending()) {
+        for _ in 0..MAX_POLLS {
+            if !is_pending() {
+                break;
+            }
             std::thread::sleep(super::watchdog::POLL_INTERVAL);
         }
         _ = io::copy(&mut barrier, &mut io::sink());

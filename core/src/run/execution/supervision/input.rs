@@ -28,14 +28,12 @@ pub(super) struct Repeater(Sender<Box<dyn FnOnce() + Send>>);
 impl Repeater {
     pub(super) fn spawn() -> std::io::Result<Repeater> {
         let (sender, tasks) = channel::<Box<dyn FnOnce() + Send>>();
-        spawn_and_wait(
-            STACK_BYTES,
-            Box::new(move || {
-                for task in &tasks {
-                    task();
-                }
-            }),
-        )?;
+        let run_tasks = move || {
+            for task in &tasks {
+                task();
+            }
+        };
+        spawn_and_wait(STACK_BYTES, Box::new(run_tasks))?;
         Ok(Repeater(sender))
     }
 
@@ -57,8 +55,9 @@ impl Repeater {
         let mut waited = Duration::ZERO;
         while waited < timeout {
             match description.recv_timeout(CHECK_INTERVAL) {
+                Ok(description) => return description,
                 Err(RecvTimeoutError::Timeout) if !has_second_overflow() => {}
-                result => return result.ok()?,
+                Err(_) => return None,
             }
             waited += clock.advance(CHECK_INTERVAL);
         }
@@ -75,6 +74,7 @@ fn has_second_overflow() -> bool {
         .any(|usage| usage.has_faulted && !usage.is_aborting)
 }
 
+/// The observer that describes the input of a call, and then blocks its run forever.
 struct InputFinder {
     call: HandlerCall,
     events: u64,
@@ -103,7 +103,7 @@ impl InputFinder {
             }
             _ => return None,
         };
-        (node == self.call.node).then_some(text)
+        if node == self.call.node { Some(text) } else { None }
     }
 }
 
@@ -119,9 +119,14 @@ impl Observer for InputFinder {
             self.requests.insert(operation, describe_payload(request, MAX_CHARS));
         }
 
-        self.events += u64::from(!event.is_annotation());
+        if !event.is_annotation() {
+            self.events += 1;
+        }
         if self.events == self.call.events {
-            _ = self.sender.send(self.describe_event(event).filter(|_| now == self.call.at));
+            // At another time, the repetition has diverged from the run.
+            let description = if now == self.call.at { self.describe_event(event) } else { None };
+            _ = self.sender.send(description);
+
             // The handler would be next, and the process is about to end.
             loop {
                 std::thread::park();

@@ -13,6 +13,13 @@ const PAGE_BYTES: u64 = 4_096;
 const SIGABRT: u32 = 6;
 const SIGSEGV: u32 = 11;
 
+/// The numbers of fields in proc_pid_stat(5).
+const STATE_FIELD: usize = 3;
+const USER_TIME_FIELD: usize = 14;
+const SYSTEM_TIME_FIELD: usize = 15;
+const RESIDENT_PAGES_FIELD: usize = 24;
+const BLOCKED_SIGNALS_FIELD: usize = 32;
+
 /// A thread that runs handlers.
 pub(super) struct NodeThread {
     /// In a test, this is the name of the test.
@@ -61,7 +68,8 @@ impl Stat {
     fn read(path: &Path) -> Option<Stat> {
         let bytes = std::fs::read(path).ok()?;
         let text = String::from_utf8_lossy(&bytes);
-        Some(Stat(text.rsplit_once(')')?.1.split_whitespace().map(str::to_owned).collect()))
+        let (_, after_name) = text.rsplit_once(')')?;
+        Some(Stat(after_name.split_whitespace().map(str::to_owned).collect()))
     }
 
     fn has_state(&self, state: &str) -> bool {
@@ -70,18 +78,19 @@ impl Stat {
 
     /// Returns the field that has this number in the manual.
     fn number(&self, field: usize) -> Option<u64> {
-        self.0.get(field - 3)?.parse().ok()
+        self.0.get(field - STATE_FIELD)?.parse().ok()
     }
 
     fn cpu_time(&self) -> Option<Duration> {
-        Some(Duration::from_millis((self.number(14)? + self.number(15)?) * TICK_MILLIS))
+        let ticks = self.number(USER_TIME_FIELD)? + self.number(SYSTEM_TIME_FIELD)?;
+        Some(Duration::from_millis(ticks * TICK_MILLIS))
     }
 }
 
 /// Returns whether a thread of this process is blocked in `write` or `writev`, if that is known. It may hold
 /// the lock of stdout, for which the others wait.
 fn is_any_thread_writing() -> Option<bool> {
-    let writes = match std::env::consts::ARCH {
+    let write_syscalls = match std::env::consts::ARCH {
         "x86_64" => ["1", "20"],
         "aarch64" => ["64", "66"],
         _ => return None,
@@ -89,7 +98,7 @@ fn is_any_thread_writing() -> Option<bool> {
 
     for thread in std::fs::read_dir("/proc/self/task").ok()? {
         let call = std::fs::read_to_string(thread.ok()?.path().join("syscall")).ok()?;
-        if writes.contains(&call.split(' ').next()?) {
+        if write_syscalls.contains(&call.split(' ').next()?) {
             return Some(true);
         }
     }
@@ -116,12 +125,12 @@ impl NodeThread {
     pub(super) fn measure(&self) -> Option<Usage> {
         let stat = Stat::read(self.stat_file.as_ref()?)?;
         // A signal is blocked while its handler runs.
-        let blocked_signals = stat.number(32)?;
+        let blocked_signals = stat.number(BLOCKED_SIGNALS_FIELD)?;
         let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
         let is_asleep = stat.has_state("S");
         Some(Usage {
             cpu_time: stat.cpu_time()?,
-            memory_bytes: stat.number(24)? * PAGE_BYTES,
+            memory_bytes: stat.number(RESIDENT_PAGES_FIELD)? * PAGE_BYTES,
             is_asleep,
             may_wait_for_reader: is_asleep && is_any_thread_writing() != Some(false),
             is_aborting: is_handling(SIGABRT),

@@ -22,7 +22,10 @@ impl WaitClock {
     fn advance_with(&mut self, real_time: Duration, usage: ProcessUsage) -> Duration {
         let last_cpu_time = self.last_cpu_time.replace(usage.cpu_time).unwrap_or(usage.cpu_time);
         let used = usage.cpu_time.saturating_sub(last_cpu_time);
-        used.checked_div(usage.other_runnable_threads).map_or(real_time, |share| share.min(real_time))
+        match usage.other_runnable_threads {
+            0 => real_time,
+            count => real_time.min(used / count),
+        }
     }
 }
 

@@ -10,9 +10,10 @@ use super::input::Repeater;
 use super::report::{self, Symptom};
 use super::thread_usage::Usage;
 use super::wait_clock::WaitClock;
-use super::{RUNS, aborts, spawn_and_wait};
+use super::{RUNS, SupervisedRun, aborts, spawn_and_wait};
 use crate::base::thread_pool::lock;
 use crate::base::time::Span;
+use crate::sim::handler_status::HandlerCall;
 
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -50,14 +51,7 @@ impl Delay {
     /// `waited` is the time since the last poll that counts if the call is asleep.
     fn count_poll(&mut self, usage: Option<Usage>, waited: Duration, limit: Duration) -> Option<Symptom> {
         self.polls += 1;
-        let Some(usage) = usage else {
-            if aborts::is_pending() && self.polls >= ABORT_POLLS / 2 {
-                return Some(Symptom::Abort);
-            }
-            let limit = limit * REAL_TIME_FACTOR;
-            let is_late = self.first_usage.is_none() && POLL_INTERVAL * self.polls >= limit;
-            return is_late.then_some(Symptom::RealTime(limit));
-        };
+        let Some(usage) = usage else { return self.judge_without_usage(limit) };
 
         if aborts::is_pending() && usage.is_aborting {
             return Some(if usage.has_faulted { Symptom::StackOverflow } else { Symptom::Abort });
@@ -79,9 +73,22 @@ impl Delay {
             Some(Symptom::Memory)
         } else if self.blocked >= limit * REAL_TIME_FACTOR {
             Some(Symptom::RealTime(limit * REAL_TIME_FACTOR))
+        } else if self.asleep >= limit {
+            Some(Symptom::Waits)
         } else {
-            (self.asleep >= limit).then_some(Symptom::Waits)
+            None
         }
+    }
+
+    /// Returns what is wrong with a call whose thread cannot be measured, so that only polls count.
+    fn judge_without_usage(&self, limit: Duration) -> Option<Symptom> {
+        if aborts::is_pending() && self.polls >= ABORT_POLLS / 2 {
+            return Some(Symptom::Abort);
+        }
+
+        let limit = limit * REAL_TIME_FACTOR;
+        let is_late = self.first_usage.is_none() && POLL_INTERVAL * self.polls >= limit;
+        if is_late { Some(Symptom::RealTime(limit)) } else { None }
     }
 }
 
@@ -120,43 +127,58 @@ fn watch(limit: Duration, repeater: &Repeater) {
     let mut abort_polls = 0;
     loop {
         std::thread::park_timeout(POLL_INTERVAL);
-        let mut findings = Vec::new();
-        for run in lock(&RUNS).iter() {
-            let mut delay = lock(&run.delay);
-            // An abort cannot wait for the next round.
-            if aborts::is_pending() && !run.status.poll() {
-                *delay = Delay::default();
-            }
-
-            // The second poll shows that the measurement belongs to the same call.
-            if run.status.poll()
-                && let usage = run.thread.measure()
-                && run.status.poll()
-            {
-                let call = run.status.latest_call();
-                let waited = delay.wait_clock.advance(POLL_INTERVAL);
-                let symptom = delay.count_poll(usage, waited, limit);
-                findings.extend(symptom.map(|symptom| (Arc::clone(run), call, symptom)));
-            } else {
-                *delay = Delay::default();
-            }
-        }
-
-        for (run, call, symptom) in findings {
+        for StuckCall { run, call, symptom } in poll_runs(limit) {
             if symptom != Symptom::Waits {
                 report::end_process(&run, call, symptom, repeater);
             }
-            if !std::mem::replace(&mut has_warned, true) {
+            if !has_warned {
+                has_warned = true;
                 report::warn(&run, call, symptom);
             }
         }
 
-        abort_polls += u32::from(aborts::is_pending());
+        if aborts::is_pending() {
+            abort_polls += 1;
+        }
         if abort_polls == ABORT_POLLS && aborts::is_pending() {
             name_aborting_runs();
             aborts::release();
         }
     }
+}
+
+/// A call of a handler that shows a symptom.
+struct StuckCall {
+    run: Arc<SupervisedRun>,
+    call: HandlerCall,
+    symptom: Symptom,
+}
+
+/// Looks at each run once, and returns the calls that have lasted too long or abort.
+fn poll_runs(limit: Duration) -> Vec<StuckCall> {
+    let mut stuck = Vec::new();
+    for run in lock(&RUNS).iter() {
+        let mut delay = lock(&run.delay);
+        // An abort cannot wait for the next round.
+        if aborts::is_pending() && !run.status.poll() {
+            *delay = Delay::default();
+        }
+
+        // The second poll shows that the measurement belongs to the same call.
+        if run.status.poll()
+            && let usage = run.thread.measure()
+            && run.status.poll()
+        {
+            let call = run.status.latest_call();
+            let waited = delay.wait_clock.advance(POLL_INTERVAL);
+            if let Some(symptom) = delay.count_poll(usage, waited, limit) {
+                stuck.push(StuckCall { run: Arc::clone(run), call, symptom });
+            }
+        } else {
+            *delay = Delay::default();
+        }
+    }
+    stuck
 }
 
 /// Prints the seed of each run that aborts outside a handler, as in an invariant or a `Drop`.
