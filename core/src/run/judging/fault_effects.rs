@@ -118,12 +118,13 @@ impl NoEffectCause {
 
 /// Returns the effect of each of [`Summary::faults`].
 pub fn fault_effects(summary: &Summary, scenario: &Scenario) -> Vec<FaultEffect> {
-    let run = Run { summary, members: scenario.members(), has_programs: scenario.program.is_some() };
-    let effect = |(index, fault)| {
+    let run = FaultedRun { summary, members: scenario.members(), has_programs: scenario.program.is_some() };
+    let mut effects = Vec::new();
+    for (index, fault) in summary.faults.iter().enumerate() {
         let cause = run.find_obstacle(index, fault).or_else(|| run.find_miss(index, fault));
-        cause.map_or(FaultEffect::TookEffect, FaultEffect::None)
-    };
-    summary.faults.iter().enumerate().map(effect).collect()
+        effects.push(cause.map_or(FaultEffect::TookEffect, FaultEffect::None));
+    }
+    effects
 }
 
 /// Returns whether the scenario asks for faults, and whether any of them took effect in this run.
@@ -139,24 +140,25 @@ pub fn fault_coverage(summary: &Summary, scenario: &Scenario) -> FaultCoverage {
     }
 }
 
-struct Run<'a> {
+/// What is needed to tell the effects of a run's faults.
+struct FaultedRun<'a> {
     summary: &'a Summary,
     members: Members,
     has_programs: bool,
 }
 
-impl Run<'_> {
+impl FaultedRun<'_> {
     /// Returns what has kept the fault from having an effect, whatever its timing.
     /// For a cut, that includes dropping no message.
     fn find_obstacle(&self, index: usize, fault: &Fault) -> Option<NoEffectCause> {
         let has_syncs = self.summary.disk.syncs > 0;
-        let if_absent = |nodes: &NodeSet| {
-            (!nodes.iter().any(|node| self.members.contains(node))).then_some(NoEffectCause::NodesAbsent)
-        };
-
         match &fault.fault {
-            FaultKind::Partition(_) | FaultKind::Cut { .. } => (self.summary.cut_by.get(index) == Some(&0))
-                .then(|| self.why_no_traffic().unwrap_or(NoEffectCause::DropsNothing)),
+            FaultKind::Partition(_) | FaultKind::Cut { .. } => {
+                if self.summary.cut_by.get(index) != Some(&0) {
+                    return None;
+                }
+                self.why_no_traffic().or(Some(NoEffectCause::DropsNothing))
+            }
             FaultKind::Link(_) | FaultKind::Hold { .. } => None,
             FaultKind::Disk(_) | FaultKind::Aimed(AimedFault { during: Activity::Sync, .. })
                 if !has_syncs =>
@@ -174,21 +176,27 @@ impl Run<'_> {
             | FaultKind::Kill(nodes)
             | FaultKind::Join(nodes)
             | FaultKind::PauseClients(nodes)
-            | FaultKind::Suspend(nodes) => if_absent(nodes),
+            | FaultKind::Suspend(nodes) => self.find_absence(nodes),
             program_fault!()
                 if !self.has_programs && FaultNeed::of(&fault.fault) != Some(FaultNeed::VirtualTime) =>
             {
                 Some(NoEffectCause::NoPrograms)
             }
-            program_fault!() => if_absent(ProgramFault::of(&fault.fault).nodes),
-            FaultKind::CutClients(cut) => if_absent(&cut.nodes),
-            FaultKind::Action(action) => if_absent(&action.nodes),
-            FaultKind::Busy(busy) => if_absent(&busy.nodes),
-            FaultKind::Skew(skew) => if_absent(&skew.nodes),
-            FaultKind::Disk(disks) => if_absent(&disks.nodes),
-            FaultKind::Stall(stall) => if_absent(&stall.nodes),
-            FaultKind::Aimed(aimed) => if_absent(&aimed.nodes),
+            program_fault!() => self.find_absence(ProgramFault::of(&fault.fault).nodes),
+            FaultKind::CutClients(cut) => self.find_absence(&cut.nodes),
+            FaultKind::Action(action) => self.find_absence(&action.nodes),
+            FaultKind::Busy(busy) => self.find_absence(&busy.nodes),
+            FaultKind::Skew(skew) => self.find_absence(&skew.nodes),
+            FaultKind::Disk(disks) => self.find_absence(&disks.nodes),
+            FaultKind::Stall(stall) => self.find_absence(&stall.nodes),
+            FaultKind::Aimed(aimed) => self.find_absence(&aimed.nodes),
         }
+    }
+
+    /// Returns a cause if none of these nodes is in the cluster.
+    fn find_absence(&self, nodes: &NodeSet) -> Option<NoEffectCause> {
+        let has_member = nodes.iter().any(|node| self.members.contains(node));
+        if has_member { None } else { Some(NoEffectCause::NodesAbsent) }
     }
 
     /// Returns why a fault that could have had an effect came at the wrong time.
@@ -198,7 +206,11 @@ impl Run<'_> {
             return Some(NoEffectCause::NotBegun);
         }
 
-        self.summary.untouched.binary_search(&index).ok()?;
+        let is_untouched = self.summary.untouched.binary_search(&index).is_ok();
+        if !is_untouched {
+            return None;
+        }
+
         match fault.fault {
             FaultKind::Link(_) | FaultKind::Hold { .. } => {
                 self.why_no_traffic().or(Some(NoEffectCause::LinksUnused))
@@ -235,10 +247,12 @@ impl Run<'_> {
     /// Returns why no message was sent between nodes, if none was.
     fn why_no_traffic(&self) -> Option<NoEffectCause> {
         let counters = &self.summary.counters;
-        match (counters.sent > counters.services, self.members.present_count()) {
-            (_, 1) => Some(NoEffectCause::SingleNode),
-            (false, _) => Some(NoEffectCause::NothingBetweenNodes),
-            (true, _) => None,
+        if self.members.present_count() == 1 {
+            Some(NoEffectCause::SingleNode)
+        } else if counters.sent <= counters.services {
+            Some(NoEffectCause::NothingBetweenNodes)
+        } else {
+            None
         }
     }
 }

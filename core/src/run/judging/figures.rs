@@ -16,6 +16,9 @@ use crate::{
     watch::traffic::Traffic,
 };
 
+/// Maximum number of types of messages whose shares of the traffic a report names.
+const MAX_NAMED_KINDS: usize = 4;
+
 type MetricFn = fn(&Counters, &Stats) -> Metric;
 
 /// The figures that every run measures.
@@ -219,8 +222,11 @@ impl Summary {
 }
 
 fn describe_traffic(rates: &ByteRates, bytes: &ByteTotals, regions: &[&str], seconds: f64) -> String {
-    let mut row =
-        rates.per_value.map_or(String::new(), |bytes| format!("{} per value; ", format_bytes(bytes)));
+    let mut row = String::new();
+    if let Some(per_value) = rates.per_value {
+        row += &format!("{} per value; ", format_bytes(per_value));
+    }
+
     let per_node = format_bytes(rates.per_node);
     let busiest = format_bytes(rates.busiest_node);
     row += &format!("{per_node}/s per node, {busiest}/s in and out at the busiest");
@@ -228,12 +234,14 @@ fn describe_traffic(rates: &ByteRates, bytes: &ByteTotals, regions: &[&str], sec
         row += &format!("; {}/s between regions", format_bytes(rate));
     }
 
-    if let Some(((from, to), total)) = bytes.busiest_regions.filter(|_| regions.len() > 2) {
+    if let Some(((from, to), total)) = bytes.busiest_regions
+        && regions.len() > 2
+    {
         let rate = format_bytes(total as f64 / seconds);
         row += &format!(", most of it from {} to {}: {rate}/s", regions[from], regions[to]);
     }
 
-    for (index, (kind, count, total)) in bytes.kinds.iter().take(4).enumerate() {
+    for (index, (kind, count, total)) in bytes.kinds.iter().take(MAX_NAMED_KINDS).enumerate() {
         let percent = 100.0 * *total as f64 / bytes.sent as f64;
         row += if index == 0 { "; of them " } else { ", " };
         row += &format!("{kind} {percent:.0} % ({} each)", format_bytes(*total as f64 / *count as f64));

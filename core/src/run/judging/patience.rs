@@ -30,7 +30,7 @@ const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
 pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
     let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
     let is_chosen = scenario.settle < DEFAULT_SETTLE || (scenario.settle > DEFAULT_SETTLE && !is_of_programs);
-    is_chosen.then_some(scenario.settle)
+    if is_chosen { Some(scenario.settle) } else { None }
 }
 
 /// Returns whether more time may remove a problem of a judge.
@@ -72,15 +72,15 @@ pub(crate) enum Limit {
 impl Limit {
     fn describe(self, scenario: &Scenario) -> String {
         let settle = format!("`settle` ({})", format_span(scenario.settle));
-        let with = |more: Span| format!("{settle} and another {}", format_span(more));
-        match self {
-            Limit::Settle => format!("Nodes had {settle}"),
-            Limit::Quiet(more) => format!("Nodes had {}", with(more)),
-            Limit::Changing(more) => format!("Nodes had {}, and were still changing", with(more)),
-            Limit::Events(more) => format!("Nodes had {}; more would take too many events", with(more)),
-            Limit::Load(Span::ZERO) => format!("Clients kept sending for {settle}"),
-            Limit::Load(more) => format!("Clients kept sending for {}", with(more)),
-        }
+        let (opening, more, remark) = match self {
+            Limit::Settle => return format!("Nodes had {settle}"),
+            Limit::Load(Span::ZERO) => return format!("Clients kept sending for {settle}"),
+            Limit::Load(more) => ("Clients kept sending for", more, ""),
+            Limit::Quiet(more) => ("Nodes had", more, ""),
+            Limit::Changing(more) => ("Nodes had", more, ", and were still changing"),
+            Limit::Events(more) => ("Nodes had", more, "; more would take too many events"),
+        };
+        format!("{opening} {settle} and another {}{remark}", format_span(more))
     }
 }
 
@@ -114,8 +114,11 @@ pub struct Retries {
 impl Retries {
     /// Begins the retries after a wrong answer at this time. They end after `limit` at the latest.
     pub fn new(limit: Span, chosen_settle: Option<Span>, now: Time) -> Retries {
-        let quiet_time =
-            chosen_settle.map_or(DEFAULT_QUIET_TIME, |settle| settle.max(MIN_RETRY_PAUSE)).min(limit);
+        let quiet_time = match chosen_settle {
+            Some(settle) => settle.max(MIN_RETRY_PAUSE),
+            None => DEFAULT_QUIET_TIME,
+        };
+        let quiet_time = quiet_time.min(limit);
         Retries { limit, quiet_time, first_at: now, changed_at: now, last_at: now }
     }
 

@@ -115,19 +115,25 @@ impl PastFaults {
     /// Returns whether a correct cluster may never serve again: a fault or a lossy network lasts forever, or
     /// half of the disks are gone.
     pub fn excuses_outage(&self, scenario: &Scenario) -> bool {
-        let is_permanent =
-            |fault: &Fault| fault.lasts == Some(Span::FOREVER) && !matches!(fault.fault, FaultKind::Join(_));
+        let mut permanent = self.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
+        if permanent.any(|fault| !matches!(fault.fault, FaultKind::Join(_))) {
+            return true;
+        }
+
         let network = &scenario.network;
         let mut losses = network.links.iter().filter_map(|link| link.loss).chain([network.loss]);
         let is_lossy = losses.any(|loss| loss != Chance::NEVER) || network.has_send_limits();
+
         let wiped_count = self.members.iter().filter(|node| self.is_wiped(*node)).count();
         let node_count = self.members.present_count() as usize;
-        self.faults.iter().any(is_permanent)
-            || (node_count > 1 && (is_lossy || 2 * wiped_count >= node_count))
+        node_count > 1 && (is_lossy || 2 * wiped_count >= node_count)
     }
 
     fn find_deadline(&self, scenario: &Scenario) -> Time {
-        self.limit.as_ref().map_or(self.storm_end + scenario.settle + RECOVERY_TIME, |limit| limit.deadline)
+        match &self.limit {
+            Some(limit) => limit.deadline,
+            None => self.storm_end + scenario.settle + RECOVERY_TIME,
+        }
     }
 
     fn describe_limit(&self, scenario: &Scenario) -> String {
@@ -141,10 +147,10 @@ impl PastFaults {
 
     /// Returns whether a role that may need a majority has lost half of its disks.
     fn has_wiped_quorum(&self, roles: &RoleMembers) -> bool {
-        roles
-            .with_quorum
-            .iter()
-            .any(|role| 2 * role.iter().filter(|node| self.is_wiped(**node)).count() >= role.len())
+        roles.with_quorum.iter().any(|role| {
+            let wiped_count = role.iter().filter(|node| self.is_wiped(**node)).count();
+            2 * wiped_count >= role.len()
+        })
     }
 
     fn is_wiped(&self, node: NodeId) -> bool {
@@ -246,9 +252,8 @@ impl Recovery {
             summary.insert_finding(summary.problems.len(), Finding { problem, evidence });
         }
         if self.has_succeeded {
-            summary
-                .rows
-                .push((Remark::Recovered.id(), "the cluster served again after the faults".to_owned()));
+            let text = "the cluster served again after the faults";
+            summary.rows.push((Remark::Recovered.id(), text.to_owned()));
         }
     }
 
@@ -295,16 +300,21 @@ pub(crate) fn check_recovery_of_roles<W: Workload>(
 /// Returns false for a cluster that has failed its final requests, or did not serve even before its faults.
 /// Each is reported as such.
 fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> bool {
-    let shows_service = |entry: &&Outline| entry.phase == Phase::Final || !shape.has_final_request;
+    if shape.has_final_request {
+        return history.iter().any(|entry| entry.phase == Phase::Final && entry.has_result);
+    }
+    if history.iter().any(|entry| entry.has_result) {
+        return true;
+    }
+
     // Servers were ready when the run began, so a request that a fault has met says nothing against them.
     let chances =
         history.iter().map(|entry| if past.has_client_programs { entry.completed } else { entry.invoked });
-    let first_chance = chances.min().map(|index| index.at);
-    let had_no_chance = !shape.has_final_request
-        && past.faults.iter().any(|fault| first_chance.is_some_and(|at| fault.at <= at));
-    had_no_chance || history.iter().filter(shows_service).any(|entry| entry.has_result)
+    let Some(first_chance) = chances.min() else { return false };
+    past.faults.iter().any(|fault| fault.at <= first_chance.at)
 }
 
+/// Sends the requests of the plan, and turns their outcome into findings or a warning.
 fn check_cluster(
     scenario: &Scenario,
     roles: &RoleMembers,
@@ -325,9 +335,14 @@ fn check_cluster(
     let mut warning = rounds.describe_silence();
 
     // The judges of workloads with a final request expect no write after it.
-    let judged = if shape.read_count == 0 { Ok(Vec::new()) } else { cluster.judge_again(past) };
-    recovery.undecided = judged.as_ref().err().cloned();
-    let mut findings = judged.unwrap_or_default();
+    let mut findings = Vec::new();
+    if shape.read_count > 0 {
+        match cluster.judge_again(past) {
+            Ok(found) => findings = found,
+            Err(problem) => recovery.undecided = Some(problem),
+        }
+    }
+
     match setback {
         Some(CheckError::Failed(problem, _))
             if past.excuses_outage(scenario) || past.has_wiped_quorum(roles) =>
@@ -349,17 +364,19 @@ fn check_cluster(
         }
     }
 
-    recovery.warning = warning.map(|text| (text, kind));
-    if !findings.is_empty() {
-        let numbers = cluster.operation_indices();
-        for evidence in findings.iter_mut().flat_map(|finding| &mut finding.evidence) {
-            evidence.renumber(&numbers);
-        }
-        recovery = Recovery { findings, ended: cluster.now(), ..Recovery::default() };
+    if findings.is_empty() {
+        recovery.warning = warning.map(|text| (text, kind));
+        return recovery;
     }
-    recovery
+
+    let numbers = cluster.operation_indices();
+    for evidence in findings.iter_mut().filter_map(|finding| finding.evidence.as_mut()) {
+        evidence.renumber(&numbers);
+    }
+    Recovery { findings, ended: cluster.now(), ..Recovery::default() }
 }
 
+/// Waits for the nodes, reads, writes, and reads back, as far as the plan has these requests.
 fn follow_plan(
     shape: PlanShape,
     past: &PastFaults,

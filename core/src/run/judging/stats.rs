@@ -147,15 +147,19 @@ impl Stats {
             return "none".to_owned();
         }
 
-        let kinds = self.by_f.iter().map(|(name, counts)| {
-            let suffix =
-                |count: u64, word: &str| if count > 0 { format!(", {count} {word}") } else { String::new() };
-            let fail = suffix(counts.fail_count, "fail");
-            let info = suffix(counts.info_count, "info");
-            format!("{name} {} ok{fail}{info}", counts.ok_count)
-        });
+        let mut kinds = Vec::new();
+        for (name, counts) in &self.by_f {
+            let mut text = format!("{name} {} ok", counts.ok_count);
+            if counts.fail_count > 0 {
+                text += &format!(", {} fail", counts.fail_count);
+            }
+            if counts.info_count > 0 {
+                text += &format!(", {} info", counts.info_count);
+            }
+            kinds.push(text);
+        }
 
-        format!("{} (availability {:.3})", kinds.collect::<Vec<_>>().join("; "), self.availability().as_f64())
+        format!("{} (availability {:.3})", kinds.join("; "), self.availability().as_f64())
     }
 }
 

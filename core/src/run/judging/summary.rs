@@ -23,8 +23,8 @@ use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
 use crate::workload::{
-    Citation, EntryOf, EventCollector as _, Evidence, HistoryIndex, Judged, Outcome, Phase, Problem, Reason,
-    RunContext, RunFigures, Synopsis, Times, Verdict, Workload, format_metric,
+    Citation, Entry, EntryOf, EventCollector as _, Evidence, HistoryIndex, Judged, Outcome, Phase, Problem,
+    Reason, RunContext, RunFigures, Synopsis, Times, Verdict, Workload, format_metric,
 };
 
 mod evidence;
@@ -145,6 +145,11 @@ impl Summary {
         self.insert_finding(0, Finding { problem, evidence: Some(evidence) });
     }
 
+    /// Returns the kind of the worst problem, if it is a built-in one.
+    pub(crate) fn worst_kind(&self) -> Option<ProblemKind> {
+        ProblemKind::of(self.problems.first()?)
+    }
+
     /// Adds the results of the `sometimes` invariants, as (name, whether it ever held).
     pub(crate) fn with_reached(mut self, reached: Vec<(&'static str, bool)>) -> Summary {
         let mut parts = Vec::new();
@@ -163,12 +168,12 @@ impl Summary {
         let earlier_count = self.warnings.len();
         let excused = require_final_answers(self, scenario);
         add_warnings(self, excused);
-        let omissions = self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id());
 
         // A judge may leave out different things in different seeds, so only equal omissions are of one kind.
-        let to_warning =
-            |(_, text)| (format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text));
-        let warnings: Vec<_> = omissions.map(to_warning).collect();
+        let mut warnings = Vec::new();
+        for (_, text) in self.rows.extract_if(.., |(label, _)| *label == Remark::NotChecked.id()) {
+            warnings.push((format!("not checked: {text}"), WarningKind::about(WarningTopic::LeftOut, &text)));
+        }
         add_warnings(self, warnings);
         (self.warnings.len() - earlier_count) as u64
     }
@@ -192,16 +197,10 @@ impl Summary {
     /// check without its data.
     pub fn fingerprint(&self, scenario: &Scenario) -> Option<String> {
         let workload = &scenario.workload.name;
-        let kind_or =
-            |default: ProblemKind| self.problems.first().map_or(default.id(), |problem| &problem.kind);
+        let worst_kind = self.problems.first().map(|problem| &*problem.kind);
         let fingerprint = match self.verdict {
             Verdict::Pass if self.passes_unexpectedly(scenario) => return None,
-            Verdict::Pass => {
-                let (figure, _) = valid_bounds(&scenario.expect.bounds).find(|(name, bound)| {
-                    !bound.is_satisfied_by(self.metric(name).unwrap_or(Metric::None))
-                })?;
-                Fingerprint::Bound { figure }
-            }
+            Verdict::Pass => Fingerprint::Bound { figure: self.find_missed_bound(scenario)? },
             Verdict::Unknown => {
                 let [_, fail, info] = self.stats.outcomes();
                 let reason = if fail + info == 0 {
@@ -209,16 +208,28 @@ impl Summary {
                 } else {
                     ProblemKind::NothingWasAnswered
                 };
-                Fingerprint::Unknown { workload, kind: kind_or(reason) }
+                Fingerprint::Unknown { workload, kind: worst_kind.unwrap_or(reason.id()) }
             }
-            Verdict::Fail => Fingerprint::Fail { workload, kind: kind_or(ProblemKind::Unspecified) },
+            Verdict::Fail => {
+                Fingerprint::Fail { workload, kind: worst_kind.unwrap_or(ProblemKind::Unspecified.id()) }
+            }
         };
 
-        let words = self.problems.first().and_then(|problem| self.programs.identity_of(&problem.kind));
+        let words = worst_kind.and_then(|kind| self.programs.identity_of(kind));
         Some(match words {
             Some(words) => format!("{fingerprint}: {words}"),
             None => fingerprint.to_string(),
         })
+    }
+
+    /// Returns the name of the first figure that misses its bound.
+    fn find_missed_bound<'a>(&self, scenario: &'a Scenario) -> Option<&'a str> {
+        for (name, bound) in valid_bounds(&scenario.expect.bounds) {
+            if !bound.is_satisfied_by(self.metric(name).unwrap_or(Metric::None)) {
+                return Some(name);
+            }
+        }
+        None
     }
 
     /// Returns whether the run stopped at the event that made it fail, such as a broken invariant or a panic.
@@ -310,18 +321,19 @@ pub fn summarize_excusing<W: Workload>(
     counters: Counters,
     requested: Option<&[&str]>,
 ) -> Summary {
-    for entry in
-        history.iter().filter(|entry| entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)))
-    {
-        excused.remove(&entry.node);
+    for entry in history {
+        if entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)) {
+            excused.remove(&entry.node);
+        }
     }
 
     let mut masked_history = Cow::Borrowed(history);
     let mut wrong_answers = Vec::new();
     for (index, entry) in history.iter().enumerate() {
         if let Some(response) = response_of_wrong_type::<W>(entry) {
-            wrong_answers
-                .push(((entry.node, W::function(&entry.request), payload_type(response)), entry.invoked));
+            let request = W::function(&entry.request);
+            let answer = WrongAnswer { node: entry.node, request, response: payload_type(response) };
+            wrong_answers.push((answer, entry.invoked));
             // As in Maelstrom, the outcome of such an operation is unknown.
             masked_history.to_mut()[index].outcome = Outcome::Info(Reason::NoAnswer);
         }
@@ -367,8 +379,13 @@ pub fn summarize_excusing<W: Workload>(
     summary
 }
 
-/// A response of the wrong type: the node, the type of the request, and the type of the response.
-type WrongAnswer = (NodeId, &'static str, String);
+/// A response of the wrong type, with the names of the two types.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct WrongAnswer {
+    node: NodeId,
+    request: &'static str,
+    response: String,
+}
 
 /// What a workload contributes to a summary.
 /// It has no type parameter, so the code that builds the summary is compiled only once.
@@ -397,9 +414,13 @@ impl WorkloadResult {
         let workload = self.name;
         let undeclared =
             measured.iter().find(|(name, _)| Figure::find(self.declared_figures, name).is_none());
-        let warnings: Vec<_> = undeclared.map(|(name, _)| {
-        format!("the judge of {workload} returns the figure `{name}`, but METRICS does not have it, so no table shows it")
-        }).into_iter().collect();
+        let mut warnings = Vec::new();
+        if let Some((name, _)) = undeclared {
+            warnings.push(format!(
+                "the judge of {workload} returns the figure `{name}`, but METRICS does not have it, so no \
+                 table shows it"
+            ));
+        }
 
         let mut metrics = Vec::new();
         for figure in self.declared_figures.iter().filter(|figure| figure.unit != Unit::Within) {
@@ -468,6 +489,15 @@ pub(crate) fn screen_history<W: Workload>(
     W::verdict(config, history, collector, run_context)
 }
 
+/// Returns whether an operation has succeeded, or was rejected with an error that tells the state.
+pub(crate) fn has_result<Q, A>(entry: &Entry<Q, A>) -> bool {
+    match &entry.outcome {
+        Outcome::Ok(_) => true,
+        Outcome::Fail(Reason::Rejected(error)) => describes_state(error.code),
+        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => false,
+    }
+}
+
 /// Returns an operation's response if its type does not match the request, such as `read_ok` for a
 /// `broadcast`.
 fn response_of_wrong_type<W: Workload>(entry: &EntryOf<W>) -> Option<&W::Response> {
@@ -482,14 +512,14 @@ fn describe_wrong_answers(
 ) -> Vec<Problem> {
     answers.sort();
     let mut problems = Vec::new();
-    for repeats in answers.chunk_by(|a, b| a.0 == b.0) {
-        let ((node, request, answer), first) = &repeats[0];
+    for repeats in answers.chunk_by(|(a, _), (b, _)| a == b) {
+        let (WrongAnswer { node, request, response }, first) = &repeats[0];
         let times = if repeats.len() == 1 { "once".to_owned() } else { format!("{} times", repeats.len()) };
         let text = format!(
-            "{node} answered `{request}` with `{answer}`, {times}: that is a response to another kind of request"
+            "{node} answered `{request}` with `{response}`, {times}: that is a response to another kind of request"
         );
-        problems
-            .push(run_context.cite(Problem::new(ProblemKind::WrongAnswer, text), || Citation::of(*first)));
+        let problem = Problem::new(ProblemKind::WrongAnswer, text);
+        problems.push(run_context.cite(problem, || Citation::of(*first)));
     }
     problems
 }

@@ -216,7 +216,9 @@ impl Summary {
     /// Records whether the nodes never stop sending. Checks only if they sent messages after converging.
     #[must_use]
     pub fn check_endless_messages(mut self, sends_forever: impl FnOnce() -> bool) -> Summary {
-        if let Some(idle) = self.idle.as_mut().filter(|idle| idle.messages > 0) {
+        if let Some(idle) = &mut self.idle
+            && idle.messages > 0
+        {
             // A panic after the end of the run does not make the run fail.
             idle.is_endless = catch_node_panic(sends_forever).unwrap_or(false);
         }
@@ -259,37 +261,48 @@ impl Summary {
             }
         }
 
-        let ResponseCounts { invoked, answered, are_reads } = self.stats.load_responses;
-        if 2 * answered < invoked {
-            // Other rows of a report count all operations, so a part of them has another name.
-            let noun = match are_reads {
-                _ if invoked == self.stats.outcomes().iter().sum::<u64>() => "operations",
-                true => "reads during the load",
-                false => "writes during the load",
-            };
-            warnings.push(Warning::FewResults {
-                invoked,
-                answered,
-                noun,
-                dropped: self.counters.requests_dropped,
-            });
-        }
-
-        let endless_messages = self.idle.filter(|idle| idle.is_endless).map(Warning::EndlessMessages);
-        for warning in
-            [self.find_shortened_fault(scenario), no_region_warning(scenario, &members), endless_messages]
-                .into_iter()
-                .flatten()
-        {
-            newer_warnings += 1;
+        if let Some(warning) = self.find_few_results() {
             warnings.push(warning);
         }
+
+        // The first release had none of the following kinds.
+        let count_before = warnings.len();
+        if let Some(warning) = self.find_shortened_fault(scenario) {
+            warnings.push(warning);
+        }
+        if let Some(warning) = no_region_warning(scenario, &members) {
+            warnings.push(warning);
+        }
+        if let Some(idle) = self.idle
+            && idle.is_endless
+        {
+            warnings.push(Warning::EndlessMessages(idle));
+        }
+        newer_warnings += (warnings.len() - count_before) as u64;
 
         add_warnings(&mut self, warnings.iter().map(|warning| (warning.to_string(), warning.kind())));
         let total = self.warnings.len() as u64;
         self.metrics.push((WARNINGS, Metric::Count(total - newer_warnings)));
         self.metrics.push((ALL_WARNINGS, Metric::Count(total)));
         self
+    }
+
+    /// Returns a warning if fewer than half of the operations of the load had a result.
+    fn find_few_results(&self) -> Option<Warning<'static>> {
+        let ResponseCounts { invoked, answered, are_reads } = self.stats.load_responses;
+        if 2 * answered >= invoked {
+            return None;
+        }
+
+        // Other rows of a report count all operations, so a part of them has another name.
+        let noun = if invoked == self.stats.outcomes().iter().sum::<u64>() {
+            "operations"
+        } else if are_reads {
+            "reads during the load"
+        } else {
+            "writes during the load"
+        };
+        Some(Warning::FewResults { invoked, answered, noun, dropped: self.counters.requests_dropped })
     }
 
     /// Returns the warnings about faults without effect, and how many of them the figure `warnings` does not
@@ -315,25 +328,36 @@ impl Summary {
         }
 
         if let Some(nemesis) = &scenario.nemesis {
-            let available = self.storm_end.min(self.ended).since(Time::ZERO + scenario.warmup);
-            let timing = NemesisTiming { interval: nemesis.interval, delay: nemesis.delay, available };
-            let of_nemesis = match nemesis_faults.iter().map(|(fault, _)| fault.at).min() {
-                None => vec![Warning::NoNemesisFaults(timing)],
-                Some(first_fault) if first_fault > self.ended && self.verdict != Verdict::Fail => {
-                    vec![Warning::EndedBeforeFaults { ended: self.ended, first_fault, timing }]
-                }
-                Some(_) => warn_by_kind(nemesis, &nemesis_faults, timing),
-            };
+            let of_nemesis = self.nemesis_warnings(scenario, nemesis, &nemesis_faults);
 
             // The first release warned once, and only if no fault of the nemesis had an effect.
             // Any further warnings are newer ones.
-            let is_counted =
-                |&(fault, cause): &(_, Option<_>)| cause.is_some_and(|cause| self.is_counted(fault, cause));
-            let counted = u64::from(nemesis_faults.iter().all(is_counted));
-            newer_count += (of_nemesis.len() as u64).saturating_sub(counted);
+            let had_no_effect = nemesis_faults
+                .iter()
+                .all(|(fault, cause)| cause.is_some_and(|cause| self.is_counted(fault, cause)));
+            let older_count = if had_no_effect { 1 } else { 0 };
+            newer_count += (of_nemesis.len() as u64).saturating_sub(older_count);
             warnings.extend(of_nemesis);
         }
         (warnings, newer_count)
+    }
+
+    /// Returns the warnings about a nemesis. In `faults`, each ineffective fault comes with the cause.
+    fn nemesis_warnings(
+        &self,
+        scenario: &Scenario,
+        nemesis: &Nemesis,
+        faults: &[(&Fault, Option<NoEffectCause>)],
+    ) -> Vec<Warning<'static>> {
+        let available = self.storm_end.min(self.ended).since(Time::ZERO + scenario.warmup);
+        let timing = NemesisTiming { interval: nemesis.interval, delay: nemesis.delay, available };
+        match faults.iter().map(|(fault, _)| fault.at).min() {
+            None => vec![Warning::NoNemesisFaults(timing)],
+            Some(first_fault) if first_fault > self.ended && self.verdict != Verdict::Fail => {
+                vec![Warning::EndedBeforeFaults { ended: self.ended, first_fault, timing }]
+            }
+            Some(_) => warn_by_kind(nemesis, faults, timing),
+        }
     }
 
     /// Returns a warning about the first written fault that the time limit cuts short.
@@ -345,11 +369,15 @@ impl Summary {
         }
 
         let storm_end = self.storm_end;
-        scenario.faults.iter().enumerate().find_map(|(index, fault)| {
-            let written_end = fault.at + fault.lasts.filter(|span| *span != Span::FOREVER)?;
-            let warning = Warning::ShortenedFault { index, name: fault.fault.name(), written_end, storm_end };
-            (fault.at < storm_end && storm_end < written_end).then_some(warning)
-        })
+        for (index, fault) in scenario.faults.iter().enumerate() {
+            let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER) else { continue };
+            let written_end = fault.at + duration;
+            if fault.at < storm_end && storm_end < written_end {
+                let name = fault.fault.name();
+                return Some(Warning::ShortenedFault { index, name, written_end, storm_end });
+            }
+        }
+        None
     }
 
     /// Returns whether the figure `warnings` counts this fault without effect.
@@ -398,18 +426,17 @@ fn warn_by_kind(
 ) -> Vec<Warning<'static>> {
     let mut warnings = Vec::new();
     for &kind in &nemesis.kinds {
-        let causes =
-            || faults.iter().filter(|(fault, _)| kind.can_draw(&fault.fault)).map(|(_, cause)| *cause);
-        match causes().next() {
-            None if !nemesis.kinds.contains(&NemesisKind::Swarm) && !nemesis.is_reactive() => {
-                warnings.push(Warning::NoFaultsOfKind { kind, timing })
+        let of_kind = faults.iter().filter(|(fault, _)| kind.can_draw(&fault.fault));
+        let causes: Vec<_> = of_kind.map(|(_, cause)| *cause).collect();
+        if causes.is_empty() {
+            let skips_kinds = nemesis.kinds.contains(&NemesisKind::Swarm) || nemesis.is_reactive();
+            if !skips_kinds {
+                warnings.push(Warning::NoFaultsOfKind { kind, timing });
             }
-            Some(Some(cause)) if causes().all(|cause| cause.is_some()) => {
-                warnings.push(Warning::IneffectiveKind { kind, count: causes().count() as u64, cause })
-            }
-            // Either the nemesis is a swarm, which skips kinds on purpose, or some fault of this kind may
-            // have had an effect.
-            None | Some(_) => {}
+        } else if let Some(cause) = causes[0]
+            && causes.iter().all(Option::is_some)
+        {
+            warnings.push(Warning::IneffectiveKind { kind, count: causes.len() as u64, cause });
         }
     }
     warnings
@@ -417,8 +444,10 @@ fn warn_by_kind(
 
 /// Returns a warning if a node is outside all regions and therefore has zero latency.
 fn no_region_warning(scenario: &Scenario, members: &Members) -> Option<Warning<'static>> {
-    let regions = scenario.regions.as_ref().filter(|_| scenario.network.latency == Latency::ZERO)?;
-    regions.first_unassigned(members).map(Warning::NoRegion)
+    if scenario.network.latency != Latency::ZERO {
+        return None;
+    }
+    scenario.regions.as_ref()?.first_unassigned(members).map(Warning::NoRegion)
 }
 
 /// Returns what the user can do to make the faults of a nemesis take effect.

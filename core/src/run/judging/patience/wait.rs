@@ -185,8 +185,8 @@ impl Wait<'_> {
         let now = self.cluster.now();
         let mut problems = Vec::new();
         for finding in late.list_findings() {
-            problems
-                .push((finding.problem, finding.evidence.unwrap_or_else(|| Evidence::at(now, Vec::new()))));
+            let evidence = finding.evidence.unwrap_or_else(|| Evidence::at(now, Vec::new()));
+            problems.push((finding.problem, evidence));
         }
 
         let mut recovery = Recovery::default();

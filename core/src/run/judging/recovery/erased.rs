@@ -8,14 +8,12 @@ use super::{EndedCluster, PastFaults};
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
-use crate::run::judging::summary::summarize;
-use crate::run::judging::summary::{Finding, describes_state, resolve_citation};
+use crate::run::judging::summary::{Finding, has_result, resolve_citation, summarize};
 use crate::sim::Counters;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::recovery::RecoveryPlan;
 use crate::workload::{
-    Citation, Entry, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
-    Verdict, Workload,
+    Citation, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, RunContext, Verdict, Workload,
 };
 
 /// Which requests a workload has for the time after its load.
@@ -208,13 +206,4 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
 
 fn to_effect<W: Workload>(request: &W::Request) -> ReadOrWrite {
     if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
-}
-
-/// Returns whether an operation has succeeded, or was rejected with an error that tells the state.
-fn has_result<Q, A>(entry: &Entry<Q, A>) -> bool {
-    match &entry.outcome {
-        Outcome::Ok(_) => true,
-        Outcome::Fail(Reason::Rejected(error)) => describes_state(error.code),
-        Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => false,
-    }
 }

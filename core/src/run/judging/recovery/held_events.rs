@@ -54,12 +54,11 @@ impl HeldEvents {
 
     /// Begins to keep what this observer wants to see.
     pub(crate) fn for_observer(members: &Members, observer: &dyn Observer) -> HeldEvents {
-        HeldEvents {
-            states: observer
-                .wants_states()
-                .then(|| HeldStates { room: MAX_STATE_VALUES, ..HeldStates::default() }),
-            ..HeldEvents::new(members)
+        let mut events = HeldEvents::new(members);
+        if observer.wants_states() {
+            events.states = Some(HeldStates { room: MAX_STATE_VALUES, ..HeldStates::default() });
         }
+        events
     }
 
     /// Returns the observer that keeps the events.
@@ -71,19 +70,16 @@ impl HeldEvents {
     pub(super) fn replay_until(self, end: Time, observer: &mut dyn Observer) {
         let Some(trace) = self.tracer.and_then(|tracer| tracer.finish().ok()) else { return };
         let lines: Vec<_> = trace.split_inclusive(|byte| *byte == b'\n').collect();
-        let count = lines.partition_point(|line| {
-            serde_json::from_slice(line).map_or(true, |TimedLine { at_ns }| at_ns <= end.as_nanos())
+        let count = lines.partition_point(|line| match serde_json::from_slice(line) {
+            Ok(TimedLine { at_ns }) => at_ns <= end.as_nanos(),
+            // The header has no time.
+            Err(_) => true,
         });
         let length: usize = lines[..count].iter().map(|line| line.len()).sum();
 
+        let states = HeldStates { input_count: 0, ..self.states.unwrap_or_default() };
         // A payload that cannot be written as JSON ends the replay, as it would end a trace.
-        _ = replay_trace(
-            &trace[..length],
-            &mut Replay {
-                observer,
-                states: HeldStates { input_count: 0, ..self.states.unwrap_or_default() },
-            },
-        );
+        _ = replay_trace(&trace[..length], &mut Replay { observer, states });
     }
 }
 
@@ -92,8 +88,10 @@ impl Observer for HeldEvents {
         if let Some(tracer) = &mut self.tracer {
             tracer.see(now, event);
         }
-        if let Some(states) = &mut self.states {
-            states.input_count += usize::from(is_input(event));
+        if let Some(states) = &mut self.states
+            && is_input(event)
+        {
+            states.input_count += 1;
         }
     }
 
@@ -103,7 +101,8 @@ impl Observer for HeldEvents {
 
     fn see_state(&mut self, _: Time, node: NodeId, state: &InspectedState<'_>) {
         let Some(states) = &mut self.states else { return };
-        let previous = states.latest.insert(node, states.input_count).map(|input| &states.by_input[&input].1);
+        let previous_input = states.latest.insert(node, states.input_count);
+        let previous = previous_input.map(|input| &states.by_input[&input].1);
         let snapshot = Snapshot::new(state.0, previous, &mut states.room);
         states.by_input.insert(states.input_count, (node, snapshot));
     }

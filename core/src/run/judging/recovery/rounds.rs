@@ -19,6 +19,8 @@ use crate::workload::{Citation, HistoryIndex, Outcome, Problem, ReadOrWrite, Rea
 const FIRST_PAUSE: Span = Span::from_millis(100);
 /// Maximum pause between two rounds.
 const MAX_PAUSE: Span = Span::from_secs(5);
+/// Maximum number of times that a pause or a timeout doubles.
+const MAX_DOUBLINGS: u32 = 16;
 /// Maximum length of a request or an error in the text of a problem, in characters.
 pub(super) const MAX_QUOTED_CHARS: usize = 80;
 
@@ -34,6 +36,15 @@ pub(super) enum CheckError {
 pub(super) enum LostWrites {
     Fail,
     Ignore,
+}
+
+/// What the rounds of a step of reads have shown so far.
+#[derive(Default)]
+struct ReadProgress {
+    /// Number of the first reads that a node has served.
+    served_count: usize,
+    /// Whether several nodes have answered the same read.
+    do_followers_answer: bool,
 }
 
 /// The state of the check across its rounds.
@@ -71,12 +82,19 @@ impl<'a> Rounds<'a> {
             }
         }
 
-        let successes = || history.iter().filter(|entry| entry.is_ok);
-        let mut silent: IndexMap<_, _> = successes().map(|entry| (entry.node, entry.invoked)).collect();
-        silent.retain(|node, _| nodes.binary_search(node).is_ok());
-        let last_write =
-            successes().rfind(|entry| entry.effect == ReadOrWrite::Changes).map(|entry| entry.invoked);
-        let last_server = successes().map(|entry| entry.node).rfind(|node| silent.contains_key(node));
+        let mut silent = IndexMap::default();
+        let mut last_write = None;
+        let mut last_server = None;
+        for success in history.iter().filter(|entry| entry.is_ok) {
+            if success.effect == ReadOrWrite::Changes {
+                last_write = Some(success.invoked);
+            }
+            if nodes.binary_search(&success.node).is_ok() {
+                silent.insert(success.node, success.invoked);
+                last_server = Some(success.node);
+            }
+        }
+
         Rounds {
             cluster,
             nodes,
@@ -98,44 +116,60 @@ impl<'a> Rounds<'a> {
         requests: &[PlannedRequest],
         lost_writes: LostWrites,
     ) -> Result<(), CheckError> {
-        let Some(&first_request) = requests.first().filter(|_| !self.nodes.is_empty()) else { return Ok(()) };
+        if requests.is_empty() || self.nodes.is_empty() {
+            return Ok(());
+        }
+
         self.begin_step();
         self.has_read = true;
-        let mut served_count = 0;
-        let mut do_followers_answer = false;
+        let mut progress = ReadProgress::default();
         loop {
-            let mut nodes = self.nodes.clone();
-            let mut failure = None;
-            let served_before = served_count;
-            let is_repeated = served_count == requests.len();
-
-            for &request in if is_repeated { requests } else { &requests[served_count..] } {
-                let entries = self.ask(request, &nodes)?;
-                do_followers_answer |= entries.iter().filter(|entry| has_answer(entry)).count() > 1;
-                if !entries.iter().any(|entry| entry.is_served) {
-                    failure = (!is_repeated).then(|| self.describe_outage(ProblemKind::Silent, &entries));
-                    break;
-                }
-
-                served_count += usize::from(!is_repeated);
-                // To wait for the same timeouts at each request would take long.
-                nodes =
-                    entries.iter().filter(|entry| !has_timed_out(entry)).map(|entry| entry.node).collect();
+            let served_before = progress.served_count;
+            let mut failure = self.read_round(requests, &mut progress)?;
+            if failure.is_none() && progress.do_followers_answer {
+                failure = self.find_dead_node(requests[0]);
+            }
+            if failure.is_none() && matches!(lost_writes, LostWrites::Fail) {
+                failure = self.cluster.find_lost_write();
             }
 
-            let failure = failure
-                .or_else(|| self.find_dead_node(first_request).filter(|_| do_followers_answer))
-                .or_else(|| match lost_writes {
-                    LostWrites::Fail => self.cluster.find_lost_write(),
-                    LostWrites::Ignore => None,
-                });
-
-            match failure {
-                None => return Ok(()),
-                Some(_) if served_count > served_before => {}
-                Some(failure) => self.back_off(failure)?,
+            let Some(failure) = failure else { return Ok(()) };
+            if progress.served_count == served_before {
+                self.back_off(failure)?;
             }
         }
+    }
+
+    /// Sends the reads that no node has served yet, or else all of them again, and stops at one that no node
+    /// serves. Returns that outage, unless the read was served in an earlier round.
+    fn read_round(
+        &mut self,
+        requests: &[PlannedRequest],
+        progress: &mut ReadProgress,
+    ) -> Result<Option<(Problem, Citation)>, CheckError> {
+        let is_repeated = progress.served_count == requests.len();
+        let pending = if is_repeated { requests } else { &requests[progress.served_count..] };
+        let mut nodes = self.nodes.clone();
+        for &request in pending {
+            let entries = self.ask(request, &nodes)?;
+            if entries.iter().filter(|entry| has_answer(entry)).count() > 1 {
+                progress.do_followers_answer = true;
+            }
+
+            if !entries.iter().any(|entry| entry.is_served) {
+                if is_repeated {
+                    return Ok(None);
+                }
+                return Ok(Some(self.describe_outage(ProblemKind::Silent, &entries)));
+            }
+            if !is_repeated {
+                progress.served_count += 1;
+            }
+
+            // To wait for the same timeouts at each request would take long.
+            nodes = entries.iter().filter(|entry| !has_timed_out(entry)).map(|entry| entry.node).collect();
+        }
+        Ok(None)
     }
 
     /// Sends a write to the node that served last, and then to one node after the other, until one
@@ -162,18 +196,19 @@ impl<'a> Rounds<'a> {
 
     /// Names the nodes that served during the run, and have not answered the reads.
     pub(super) fn describe_silence(&self) -> Option<String> {
+        if !self.has_read || self.silent.is_empty() {
+            return None;
+        }
+
         let mut nodes: Vec<NodeId> = self.silent.keys().copied().collect();
         nodes.sort_unstable();
-        (self.has_read && !nodes.is_empty()).then(|| {
-            format!(
-                "after the faults, {} did not answer. The verdict covers only the other nodes",
-                abbreviate_nodes(&nodes)
-            )
-        })
+        let nodes = abbreviate_nodes(&nodes);
+        Some(format!("after the faults, {nodes} did not answer. The verdict covers only the other nodes"))
     }
 
     fn begin_step(&mut self) {
-        (self.futile_count, self.round_start) = (0, self.cluster.now());
+        self.futile_count = 0;
+        self.round_start = self.cluster.now();
         // A server that got ready at the last moment may still have to find its leader.
         self.deadline = self.deadline.max(self.round_start + self.base_timeout);
     }
@@ -190,10 +225,12 @@ impl<'a> Rounds<'a> {
         Ok(())
     }
 
+    /// Returns the span, doubled once for each futile round.
     fn doubled(&self, span: Span) -> Span {
-        Span::from_nanos(span.as_nanos().saturating_mul(1 << self.futile_count.min(16)))
+        Span::from_nanos(span.as_nanos().saturating_mul(1 << self.futile_count.min(MAX_DOUBLINGS)))
     }
 
+    /// Sends a request to these nodes in the present round, and notes which of them answer.
     fn ask(&mut self, request: PlannedRequest, nodes: &[NodeId]) -> Result<Vec<Attempt>, CheckError> {
         let start = self.round_start.max(self.cluster.now());
         // Requests that have failed together are spread out, in case they have obstructed each other.
@@ -212,8 +249,9 @@ impl<'a> Rounds<'a> {
             self.silent.swap_remove(&entry.node);
         }
 
-        self.last_server =
-            entries.iter().find(|entry| entry.is_served).map(|entry| entry.node).or(self.last_server);
+        if let Some(served) = entries.iter().find(|entry| entry.is_served) {
+            self.last_server = Some(served.node);
+        }
         Ok(entries)
     }
 

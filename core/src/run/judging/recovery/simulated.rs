@@ -86,7 +86,7 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
             max_events: MAX_EVENTS,
         }
         .into_problem();
-        problem.is_none().then_some(())
+        if problem.is_some() { None } else { Some(()) }
     }
 }
 

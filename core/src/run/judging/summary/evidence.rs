@@ -55,9 +55,10 @@ pub(crate) struct Finding {
 impl Summary {
     /// Returns the problems with their evidence, the worst first.
     pub(crate) fn list_findings(&self) -> impl Iterator<Item = Finding> {
-        let problems = self.problems.iter();
-        problems
-            .map(|problem| Finding { problem: problem.clone(), evidence: self.evidence_of(problem).cloned() })
+        self.problems.iter().map(|problem| {
+            let evidence = self.evidence_of(problem).cloned();
+            Finding { problem: problem.clone(), evidence }
+        })
     }
 
     pub(crate) fn insert_finding(&mut self, position: usize, finding: Finding) {
@@ -176,7 +177,7 @@ impl ErasedEntry<'_> {
             node,
             is_final: phase == Phase::Final,
             invoked: invoked.at,
-            completed: (!matches!(outcome, Outcome::Open)).then_some(completed.at),
+            completed: if matches!(outcome, Outcome::Open) { None } else { Some(completed.at) },
             outcome: match outcome {
                 Outcome::Ok(_) => OutcomeKind::Ok,
                 Outcome::Fail(_) => OutcomeKind::Fail,
@@ -203,11 +204,13 @@ fn shorten(text: &str) -> String {
 /// The type is named only if it is not the usual one.
 fn describe_response(request: &dyn Payload, response: &dyn Payload) -> String {
     let text = describe_payload(response, MAX_TEXT_CHARS);
-    let usual_type = request.type_name().map(|name| format!("{name}_ok"));
-    match usual_type
-        .filter(|name| response.type_name() == Some(name))
-        .and_then(|name| text.strip_prefix(&name))
-    {
+    let Some(request_type) = request.type_name() else { return text };
+    let usual_type = format!("{request_type}_ok");
+    if response.type_name() != Some(&usual_type) {
+        return text;
+    }
+
+    match text.strip_prefix(&usual_type) {
         Some("") => "ok".to_owned(),
         Some(fields) => fields.trim_start().to_owned(),
         None => text,
@@ -229,6 +232,13 @@ fn describe_error(error: &Rejection) -> String {
         ErrorCode::TxnConflict => "conflict",
     };
     format!("error {}, {meaning}", error.code.number())
+}
+
+/// A cited operation, with its role in the citation and the keys of its request.
+struct ResolvedReference {
+    role: Role,
+    operation: CitedOperation,
+    keys: Vec<Value>,
 }
 
 /// Looks up cited operations in a history.
@@ -270,37 +280,52 @@ impl<'a> CitationResolver<'a> {
             }
         }
 
-        // Of two references to one operation, the first counts.
-        references.sort_by_key(|reference| reference.invoked);
-        references.dedup_by_key(|reference| reference.invoked);
-        let mut cited = Vec::new();
-        for Reference { invoked, role, outcome_text } in references {
-            let Some((mut operation, keys)) = self.look_up(invoked) else { continue };
-            if let Some(text) = outcome_text {
-                operation.outcome_text = shorten(&text);
-            }
-            cited.push((role, operation, keys));
+        let mut cited = self.look_up_all(references);
+        let mut certain_at = earliest;
+        for citation in &cited {
+            certain_at = certain_at.max(self.known_at(citation.role, &citation.operation));
         }
+        cited.retain(|citation| citation.operation.invoked <= certain_at);
 
-        let known_at = cited.iter().map(|(role, operation, _)| self.known_at(*role, operation));
-        let certain_at = known_at.fold(earliest, Time::max);
-        cited.retain(|(_, operation, _)| operation.invoked <= certain_at);
-        let offending = cited.iter().position(|(role, ..)| *role == Role::Offending);
-        let offender = offending.map(|position| cited[position].1.node).or(other_nodes.first().copied());
+        // The node of the offending operation comes first.
+        let offending = cited.iter().position(|citation| citation.role == Role::Offending);
+        let offender = match offending {
+            Some(position) => Some(cited[position].operation.node),
+            None => other_nodes.first().copied(),
+        };
         let mut nodes: IndexSet<_> = offender.into_iter().collect();
-        nodes.extend(cited.iter().map(|(_, operation, _)| operation.node));
+        nodes.extend(cited.iter().map(|citation| citation.operation.node));
         nodes.extend(other_nodes.into_iter().take(MAX_OTHER_NODES));
 
-        let request_keys: IndexSet<&Value> = cited.iter().flat_map(|(.., keys)| keys).collect();
+        let request_keys: IndexSet<&Value> = cited.iter().flat_map(|citation| &citation.keys).collect();
         let keys = keys.unwrap_or_else(|| request_keys.into_iter().cloned().collect());
+
+        // A proof is dropped if the history lacks one of its operations.
         let proof = proof.and_then(|(mut proof, operations)| {
             let operations = operations.into_iter().map(|invoked| Some(self.look_up(invoked)?.0));
             *proof.operations_mut() = operations.collect::<Option<_>>()?;
             Some(proof)
         });
 
-        let operations = cited.into_iter().map(|(_, operation, _)| operation).collect();
+        let operations = cited.into_iter().map(|citation| citation.operation).collect();
         Evidence { certain_at, nodes: nodes.into_iter().collect(), keys, operations, offending, proof }
+    }
+
+    /// Returns the operations of these references, in the order of their invocations.
+    fn look_up_all(&mut self, mut references: Vec<Reference>) -> Vec<ResolvedReference> {
+        // Of two references to one operation, the first counts.
+        references.sort_by_key(|reference| reference.invoked);
+        references.dedup_by_key(|reference| reference.invoked);
+
+        let mut resolved = Vec::new();
+        for Reference { invoked, role, outcome_text } in references {
+            let Some((mut operation, keys)) = self.look_up(invoked) else { continue };
+            if let Some(text) = outcome_text {
+                operation.outcome_text = shorten(&text);
+            }
+            resolved.push(ResolvedReference { role, operation, keys });
+        }
+        resolved
     }
 
     /// Returns the time from which everything is known that a proof needs from an operation.
@@ -318,10 +343,10 @@ impl<'a> CitationResolver<'a> {
     fn look_up(&mut self, invoked: HistoryIndex) -> Option<(CitedOperation, Vec<Value>)> {
         let index = self.positions.binary_search_by_key(&invoked, |(invoked, _)| *invoked).ok()?;
         let (_, position) = self.positions[index];
-        let describe = || {
+        let described = self.described.entry(position).or_insert_with(|| {
             let entry = (self.entry_at)(position);
             (entry.to_cited(position), entry.keys)
-        };
-        Some(self.described.entry(position).or_insert_with(describe).clone())
+        });
+        Some(described.clone())
     }
 }

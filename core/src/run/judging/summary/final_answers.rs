@@ -117,13 +117,12 @@ impl Summary {
 ///
 /// A second call does nothing.
 pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<(String, WarningKind)> {
-    let FinalAnswers { request, is_unasked, has_only_unused, is_judged, has_success, failures } =
-        &summary.stats.final_answers.clone();
+    let answers = summary.stats.final_answers.clone();
 
     // Missing answers may be a consequence of another problem.
     // The built-in judges also report them in their own terms.
-    if *is_judged
-        || summary.stats.final_answers.is_complete()
+    if answers.is_judged
+        || answers.is_complete()
         || summary.verdict == Verdict::Fail
         || !summary.problems.is_empty()
     {
@@ -132,20 +131,30 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
 
     summary.stats.final_answers.is_judged = true;
     let faults = PermanentFaults::new(scenario, summary);
-    if *is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
+    if answers.is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
         summary.verdict = Verdict::Unknown;
         let text = "all nodes are down or paused forever, so none was asked for its final state";
         summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
         return Vec::new();
     }
 
-    if *has_only_unused {
+    if answers.has_only_unused {
         summary.verdict = Verdict::Unknown;
         let text = "all nodes that clients use are down or paused forever, so no final state is known";
         summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
         return Vec::new();
     }
 
+    judge_failures(summary, &answers, &faults)
+}
+
+/// Fails the run for each failed final request that has no excuse. Returns warnings about the others.
+fn judge_failures(
+    summary: &mut Summary,
+    answers: &FinalAnswers,
+    faults: &PermanentFaults,
+) -> Vec<(String, WarningKind)> {
+    let FinalAnswers { request, has_success, failures, .. } = answers;
     let mut excused = Vec::new();
     let mut refusing = Vec::new();
     for (node, reason) in failures {
@@ -200,7 +209,6 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
 /// as the followers of a server may. Returns the warning that says so.
 pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     let FinalAnswers { request, has_success, failures, .. } = &mut summary.stats.final_answers;
-    let is_refusal = |reason: &Reason| matches!(reason, Reason::Rejected(error) if error.code.is_definite() && !describes_state(error.code));
     let is_excused = *has_success
         && summary.problems.iter().all(|problem| ProblemKind::of(problem) == Some(ProblemKind::Silent))
         && (1..=failures.len()).contains(&summary.problems.len())
@@ -219,6 +227,11 @@ pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
     summary.problems.clear();
     Some((warning, WarningKind::of(&Excuse::Refusal)))
+}
+
+/// Returns whether a node has rejected a request with a definite error that says nothing about the state.
+fn is_refusal(reason: &Reason) -> bool {
+    matches!(reason, Reason::Rejected(error) if error.code.is_definite() && !describes_state(error.code))
 }
 
 /// Returns the link overrides with 100% loss that never end.
@@ -277,13 +290,26 @@ impl PermanentFaults {
             return false;
         }
 
-        let is_cut = |peer: NodeId| self.cuts.iter().any(|cuts| cuts(node, peer) || cuts(peer, node));
-        let is_reachable = |peer: &NodeId| *peer == node || !(self.impaired.contains(peer) || is_cut(*peer));
-        let reachable_count = self.members.iter().filter(is_reachable).count();
-        let lacks_majority =
-            |role: &Vec<NodeId>| 2 * role.iter().copied().filter(is_reachable).count() <= role.len();
-        self.impaired.contains(&node)
-            || self.roles_with_quorum.iter().any(lacks_majority)
-            || 2 * reachable_count <= self.members.present_count() as usize
+        if self.impaired.contains(&node) {
+            return true;
+        }
+
+        for role in &self.roles_with_quorum {
+            let reachable_count = role.iter().filter(|peer| self.can_reach(node, **peer)).count();
+            if 2 * reachable_count <= role.len() {
+                return true;
+            }
+        }
+
+        let reachable_count = self.members.iter().filter(|peer| self.can_reach(node, *peer)).count();
+        2 * reachable_count <= self.members.present_count() as usize
+    }
+
+    /// Returns whether the peer is the node itself, or is healthy and has links to it in both directions.
+    fn can_reach(&self, node: NodeId, peer: NodeId) -> bool {
+        if peer == node {
+            return true;
+        }
+        !self.impaired.contains(&peer) && !self.cuts.iter().any(|cuts| cuts(node, peer) || cuts(peer, node))
     }
 }

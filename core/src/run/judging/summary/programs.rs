@@ -166,7 +166,10 @@ impl ProgramError {
 
 /// Formats the last lines on stderr, if there are several. `owner` is a possessive, such as "n0's" or "its".
 pub fn format_stderr_tail(owner: &str, lines: &[String]) -> Option<String> {
-    (lines.len() > 1).then(|| format_excerpt(&format!("the end of {owner} stderr"), lines))
+    if lines.len() <= 1 {
+        return None;
+    }
+    Some(format_excerpt(&format!("the end of {owner} stderr"), lines))
 }
 
 fn format_excerpt(heading: &str, lines: &[String]) -> String {
@@ -205,7 +208,9 @@ impl ProgramIncidents {
 
     /// Adds a quote, unless it has no lines.
     pub fn add_quote(&mut self, heading: String, lines: Vec<String>) {
-        self.quotes.extend((!lines.is_empty()).then_some(LogQuote { heading, lines }));
+        if !lines.is_empty() {
+            self.quotes.push(LogQuote { heading, lines });
+        }
     }
 
     /// Adds a quote that explains only the problem of one check.
@@ -219,11 +224,17 @@ impl ProgramIncidents {
     /// Returns the quotes that explain a problem. Those of no check explain all problems but those of checks.
     pub fn quotes_of(&self, problem: &Problem) -> Vec<&LogQuote> {
         let is_check = ProblemKind::of(problem) == Some(ProblemKind::Check);
-        let is_about_it = |position: &usize| match self.quoted_checks.get(position) {
-            Some(kind) => *kind == problem.kind,
-            None => !is_check,
-        };
-        (0..self.quotes.len()).filter(is_about_it).map(|position| &self.quotes[position]).collect()
+        let mut quotes = Vec::new();
+        for (position, quote) in self.quotes.iter().enumerate() {
+            let explains_problem = match self.quoted_checks.get(&position) {
+                Some(kind) => *kind == problem.kind,
+                None => !is_check,
+            };
+            if explains_problem {
+                quotes.push(quote);
+            }
+        }
+        quotes
     }
 
     /// Masks all that may quote a program. The pattern names each field, so that a new one is not forgotten.

@@ -16,7 +16,7 @@ use crate::run::execution::build::to_run_context;
 use crate::run::execution::panics::catch_node_panic;
 use crate::run::judging::pipeline::{self, Need, Run, SettledCluster};
 use crate::run::judging::simulated::SimulatedCluster;
-use crate::run::judging::summary::{describes_state, list_nodes_without_clients, screen_history};
+use crate::run::judging::summary::{has_result, list_nodes_without_clients, screen_history};
 use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::FaultKind;
@@ -24,7 +24,7 @@ use crate::sim::network::Profile;
 use crate::sim::script::scale;
 use crate::sim::stepping::{HandledStep, Stepper};
 use crate::sim::{Setup, WhenBusy};
-use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, RunContext, Verdict, Workload};
+use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, RunContext, Verdict, Workload};
 
 /// The time before the first final reads, in units. It grows by the factor for as long as they look wrong.
 const FIRST_PAUSE_UNITS: f64 = 0.25;
@@ -239,18 +239,19 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
 
     /// Returns whether all nodes have served the final request, or any node another read.
     fn has_served(&self, mut reads: Range<usize>) -> bool {
-        let is_served = |index: usize| match self.cluster.sim.operation(index).map(|entry| &entry.outcome) {
-            Some(Outcome::Ok(_)) => true,
-            Some(Outcome::Fail(Reason::Rejected(error))) => describes_state(error.code),
-            Some(Outcome::Open | Outcome::Fail(_) | Outcome::Info(_)) | None => false,
-        };
         if self.shared.final_reads.is_empty() {
-            return reads.is_empty() || reads.any(is_served);
+            return reads.is_empty() || reads.any(|index| self.is_served(index));
         }
 
         reads.all(|index| {
-            is_served(index) || self.shared.excused.contains(&self.cluster.sim.operations()[index].node)
+            let node = self.cluster.sim.operations()[index].node;
+            self.is_served(index) || self.shared.excused.contains(&node)
         })
+    }
+
+    /// Returns whether an operation has succeeded, or was rejected with an error that tells the state.
+    fn is_served(&self, operation: usize) -> bool {
+        self.cluster.sim.operation(operation).is_some_and(has_result)
     }
 
     fn has_ended(&self, operation: usize) -> bool {
@@ -263,9 +264,12 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
         if self.is_broken || !self.stepper.process_next(&mut self.cluster.sim, deadline) {
             return false;
         }
-        self.is_broken = self.stepper.event_count() >= self.shared.setup.max_events
-            || (self.stepper.has_changed_nodes()
-                && self.cluster.sim.check(&mut self.cluster.invariants).is_some());
+
+        if self.stepper.event_count() >= self.shared.setup.max_events {
+            self.is_broken = true;
+        } else if self.stepper.has_changed_nodes() {
+            self.is_broken = self.cluster.sim.check(&mut self.cluster.invariants).is_some();
+        }
         !self.is_broken
     }
 }
