@@ -72,18 +72,17 @@ pub fn run_anchored(
     let end = storm_end(scenario).unwrap_or(Time::MAX);
     let mut scripts = Vec::new();
     for (label, (saved, anchor)) in aims.iter().enumerate() {
-        if let Some(index) = plain.faults.iter().position(|fault| fault.at == saved.fault) {
-            let mut script = saved.to_script(&plain.faults.remove(index), anchor.clone(), end);
-            let line = &mut script.rounds[0].lines[0];
-            line.label = Some(label);
+        let Some(index) = plain.faults.iter().position(|fault| fault.at == saved.fault) else { continue };
+        let mut script = saved.to_script(&plain.faults.remove(index), anchor.clone(), end);
 
-            // Only a system file says which nodes can take each other's place.
-            if scenario.system.is_none() {
-                line.target = Target::Node(saved.node);
-            }
-
-            scripts.push(script);
+        // The script has one line. Its label tells afterwards which aim has fired.
+        let line = &mut script.rounds[0].lines[0];
+        line.label = Some(label);
+        // Only a system file says which nodes can take each other's place.
+        if scenario.system.is_none() {
+            line.target = Target::Node(saved.node);
         }
+        scripts.push(script);
     }
 
     let driver = to_driver(&plain, scripts, protocol.locate_clients(), None).with_log().into_shared();

@@ -110,7 +110,8 @@ impl ExplicitRecorder {
     }
 
     fn run_and_finish(mut self, protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
-        let summary = self.needs_run().then(|| protocol.run(scenario, None, Some(&mut self)));
+        let summary =
+            if self.needs_run() { Some(protocol.run(scenario, None, Some(&mut self))) } else { None };
         self.finish(scenario, summary.as_ref()).scenario
     }
 
@@ -123,12 +124,15 @@ impl ExplicitRecorder {
             self.schedule.operations.into_iter().enumerate().unzip()
         };
 
+        let faults = match summary {
+            Some(summary) if self.reacts => summary.faults.clone(),
+            _ => self.schedule.faults,
+        };
+
         let scenario = self.resolved.as_ref().unwrap_or(scenario);
         let mut scenario = Scenario {
             operations: Some(operations),
-            faults: summary
-                .filter(|_| self.reacts)
-                .map_or(self.schedule.faults, |summary| summary.faults.clone()),
+            faults,
             nemesis: None,
             workload: scenario.drawn_workload().into_owned(),
             concurrency: scenario.drawn_concurrency(),
@@ -137,9 +141,8 @@ impl ExplicitRecorder {
             ..scenario.clone()
         };
 
-        scenario
-            .protocol
-            .fix_variation(scenario.seed, summary.filter(|_| self.draws_rare_paths).map(rare_path_uses));
+        let drawn_paths = if self.draws_rare_paths { summary.map(rare_path_uses) } else { None };
+        scenario.protocol.fix_variation(scenario.seed, drawn_paths);
 
         ExplicitScenario { scenario, run_indices, record: self.run.record }
     }

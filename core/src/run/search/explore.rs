@@ -216,7 +216,7 @@ struct Candidate {
 }
 
 /// State of the search through one [part](PARTS) of the runs.
-struct SearchState<'a, 'b> {
+struct PartSearch<'a, 'b> {
     /// Reruns the scenario. Created on first use, because many parts of a small scenario are empty.
     reruns: Option<Box<dyn RepeatedRuns + 'a>>,
     keep_going: &'b dyn Fn() -> bool,
@@ -259,7 +259,7 @@ impl<'a> Explorer<'a> {
         // Runs whose deviations all hit a change of durable state go to the first half of the parts, the
         // other runs to the second half. Within a half, the first deviation decides the part, round-robin.
         let half = PARTS / 2;
-        let mut search = SearchState {
+        let mut search = PartSearch {
             reruns: None,
             keep_going,
             only_state_changes: part < half,
@@ -274,8 +274,7 @@ impl<'a> Explorer<'a> {
             return search.results;
         }
 
-        let roots = self.roots.iter().enumerate().filter(|(index, _)| *index as u64 % half == part % half);
-        for (_, root) in roots {
+        for root in self.roots.iter().skip((part % half) as usize).step_by(half as usize) {
             self.run_extensions(&mut search, *root, deviations - 1, true);
         }
         search.results
@@ -285,7 +284,7 @@ impl<'a> Explorer<'a> {
     /// `all_change_state` says whether every deviation in `search.chosen` targets a change of durable state.
     fn run_extensions(
         &self,
-        search: &mut SearchState<'a, '_>,
+        search: &mut PartSearch<'a, '_>,
         next: Candidate,
         remaining: u32,
         all_change_state: bool,
@@ -319,39 +318,42 @@ impl<'a> Explorer<'a> {
     }
 
     /// Runs the scenario with the deviations in `search.chosen`, and adds the result to `search.results`.
-    fn run_and_judge(&self, search: &mut SearchState<'a, '_>) {
+    fn run_and_judge(&self, search: &mut PartSearch<'a, '_>) {
         if !(search.keep_going)() {
-            return search.results.mark_incomplete();
+            search.results.mark_incomplete();
+            return;
         }
 
         let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
         let judgement = reruns.judge(&search.chosen);
-        let to_failure =
-            |class, fingerprint| Failure { class, fingerprint, deviations: search.chosen.clone() };
-        let last_disk_event = search.chosen.last().and_then(Deviation::disk_event);
-        let failure = match &judgement.fails {
-            // A deviation missed its message or input, which occurred in the parent run.
-            // So the nodes are not deterministic.
-            _ if judgement.missed > 0 => Some(to_failure(Class::Broken, NOT_DETERMINISTIC.to_owned())),
-            None if last_disk_event == Some(DiskEvent::Write { state: MAX_CRASH_STATES }) => {
-                Some(to_failure(Class::Unknown, TOO_MANY_STATES.to_owned()))
-            }
-            None => None,
-            Some(fingerprint) => {
-                Some(to_failure(self.classify(&judgement, &search.chosen), fingerprint.clone()))
-            }
-        };
+        search.results.add(self.find_failure(&judgement, &search.chosen));
+    }
 
-        search.results.add(failure);
+    /// Returns the failure of the run with the `chosen` deviations, if it has one.
+    fn find_failure(&self, judgement: &Judgement, chosen: &[Deviation]) -> Option<Failure> {
+        let last_disk_event = chosen.last().and_then(Deviation::disk_event);
+        let (class, fingerprint) = if judgement.missed > 0 {
+            // A deviation missed its message or input, which occurred in the parent run.
+            (Class::Broken, NOT_DETERMINISTIC)
+        } else if let Some(fingerprint) = &judgement.fails {
+            (self.classify(judgement, chosen), fingerprint.as_str())
+        } else if last_disk_event == Some(DiskEvent::Write { state: MAX_CRASH_STATES }) {
+            (Class::Unknown, TOO_MANY_STATES)
+        } else {
+            return None;
+        };
+        Some(Failure { class, fingerprint: fingerprint.to_owned(), deviations: chosen.to_vec() })
     }
 
     /// Classifies a failing run by whether a better protocol could have passed it.
     fn classify(&self, judgement: &Judgement, chosen: &[Deviation]) -> Class {
-        let scenario = || Scenario { deviations: chosen.to_vec(), ..self.scenario.clone() };
-        let has_lost_all_copies = || no_disk_left(self.protocol, &scenario(), &judgement.values);
         match judgement.verdict {
             Verdict::Unknown => Class::Unknown,
-            Verdict::Fail if judgement.wipes > 0 && has_lost_all_copies() => Class::NoDiskLeft,
+            Verdict::Fail if judgement.wipes > 0 => {
+                let scenario = Scenario { deviations: chosen.to_vec(), ..self.scenario.clone() };
+                let has_lost_all_copies = no_disk_left(self.protocol, &scenario, &judgement.values);
+                if has_lost_all_copies { Class::NoDiskLeft } else { Class::Broken }
+            }
             // A run with the verdict `pass` counts as failing only if it missed a bound in `expect`.
             Verdict::Pass | Verdict::Fail => Class::Broken,
         }

@@ -74,7 +74,9 @@ impl<'env, I: Clone + PartialEq + Send + 'env, T: Send + 'env> Lookahead<'_, 'en
             _ = sender.send((own_input, result));
         };
 
-        if Builder::new().stack_size(STACK_BYTES).spawn_scoped(self.scope, with_shown_labels(work)).is_err() {
+        let thread = Builder::new().stack_size(STACK_BYTES).spawn_scoped(self.scope, with_shown_labels(work));
+        if thread.is_err() {
+            // The input can wait for a run under way to end. Without one, it must run on this thread.
             if !self.running.is_empty() {
                 return;
             }

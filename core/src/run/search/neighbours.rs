@@ -58,14 +58,6 @@ pub fn add_neighbours(
     }
 
     let _quiet = QuietThread::begin();
-    let empty_reader = timeline.packets.as_ref().map(|packets| packets.to_empty());
-    let run_if_passing = |neighbour: Scenario| {
-        // Of a long run it keeps the end, as the timeline of the failure does.
-        let mut events = Timeline::focused(&Focus::default());
-        events.packets = empty_reader.clone();
-        let Summary { verdict, storm_end, .. } = run_with_timeline(protocol, &neighbour, &mut events);
-        (verdict == Verdict::Pass).then_some((neighbour, storm_end, events))
-    };
 
     // A system file draws its requests from the whole scenario, so they are written out first.
     let failing = with_fired_faults(scenario, summary);
@@ -74,20 +66,49 @@ pub fn add_neighbours(
     let has_faults =
         !summary.faults.is_empty() || !failing.deviations.is_empty() || calm.network != failing.network;
     let shorter = without_last_cited(&calm, summary);
-    let mut neighbours = has_faults.then_some(calm).into_iter().chain(shorter);
-    let Some((passing, storm_end, events)) = neighbours.find_map(run_if_passing) else { return };
-    timeline.set_passing_run(events);
+    let calm = if has_faults { Some(calm) } else { None };
 
-    let nodes = timeline.find_talkative_restarts();
-    if !nodes.is_empty() {
-        let at = Time::from_nanos(storm_end.as_nanos().saturating_sub(DOWNTIME.as_nanos()));
-        let faults = vec![Fault { at, lasts: Some(DOWNTIME), fault: FaultKind::Kill(nodes) }];
-        if let Some((.., events)) = run_if_passing(Scenario { faults, ..passing }) {
-            timeline.set_harmless_restarts(events);
-        }
+    for neighbour in calm.into_iter().chain(shorter) {
+        let Some((storm_end, events)) = run_if_passing(protocol, &neighbour, timeline) else { continue };
+        timeline.set_passing_run(events);
+        add_harmless_restarts(protocol, neighbour, storm_end, timeline);
+        return;
     }
 }
 
+/// Shows the timeline what its talkative servers log if they restart at the end of a `passing` scenario.
+fn add_harmless_restarts(
+    protocol: &dyn Protocol,
+    passing: Scenario,
+    storm_end: Time,
+    timeline: &mut Timeline,
+) {
+    let nodes = timeline.find_talkative_restarts();
+    if nodes.is_empty() {
+        return;
+    }
+
+    let at = Time::from_nanos(storm_end.as_nanos().saturating_sub(DOWNTIME.as_nanos()));
+    let faults = vec![Fault { at, lasts: Some(DOWNTIME), fault: FaultKind::Kill(nodes) }];
+    if let Some((_, events)) = run_if_passing(protocol, &Scenario { faults, ..passing }, timeline) {
+        timeline.set_harmless_restarts(events);
+    }
+}
+
+/// Runs a neighbour of the `failing` run. If it passes, returns the end of its storm and its timeline.
+fn run_if_passing(
+    protocol: &dyn Protocol,
+    neighbour: &Scenario,
+    failing: &Timeline,
+) -> Option<(Time, Timeline)> {
+    // Of a long run it keeps the end, as the timeline of the failure does.
+    let mut events = Timeline::focused(&Focus::default());
+    events.packets = failing.packets.as_ref().map(|packets| packets.to_empty());
+    let summary = run_with_timeline(protocol, neighbour, &mut events);
+    if summary.verdict == Verdict::Pass { Some((summary.storm_end, events)) } else { None }
+}
+
+/// Returns the scenario without the last listed request that the evidence cites, if it lists few.
 fn without_last_cited(scenario: &Scenario, summary: &Summary) -> Option<Scenario> {
     let listed = scenario.operations.as_ref().filter(|listed| listed.len() <= MAX_LISTED_REQUESTS)?;
     let last = summary.evidence()?.operations.iter().rfind(|cited| cited.index < listed.len())?;

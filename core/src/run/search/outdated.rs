@@ -30,30 +30,43 @@ pub fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Opt
     let settings: Json = serde_json::from_str(&choice.to_drawn(seed).config.0).ok()?;
     let nodes: u32 = document.get("nodes")?.ok()?;
     let workload: Choice = document.get("workload")?.ok()?;
-    let fill_defaults = |settings: &Json| -> Result<Json, ScenarioError> {
-        let file = json!({ "name": "x", "nodes": nodes, "protocol": { &choice.name: settings }, "workload": workload });
-        let scenario = read(protocol, "the settings", &file.to_string())?;
-        Ok(serde_json::from_str(&scenario.protocol.config.0).unwrap_or_default())
-    };
 
-    let filled = match fill_defaults(&settings) {
+    let filled = match fill_defaults(protocol, &choice.name, &settings, nodes, &workload) {
         Ok(filled) => filled,
         Err(error) => {
             let path = error.path.strip_prefix(&format!("protocol.{}.", choice.name))?;
-            return error.is_unknown_key().then(|| path.to_owned());
+            return if error.is_unknown_key() { Some(path.to_owned()) } else { None };
         }
     };
 
     // A key that is not written back may be an alias. It is ignored only if its value makes no difference.
-    let is_ignored = |pointer: &String| {
-        let mut changed = settings.clone();
-        *changed.pointer_mut(pointer).expect("the settings have this key") = json!("another value");
-        fill_defaults(&changed).is_ok_and(|other| other == filled)
-    };
+    for pointer in list_pointers(&settings) {
+        if filled.pointer(&pointer).is_some() {
+            continue;
+        }
 
-    let mut pointers = list_pointers(&settings);
-    pointers.retain(|pointer| filled.pointer(pointer).is_none());
-    pointers.into_iter().find(is_ignored).map(|pointer| pointer[1..].replace('/', "."))
+        let mut changed = settings.clone();
+        *changed.pointer_mut(&pointer).expect("the settings have this key") = json!("another value");
+        if fill_defaults(protocol, &choice.name, &changed, nodes, &workload)
+            .is_ok_and(|other| other == filled)
+        {
+            return Some(pointer[1..].replace('/', "."));
+        }
+    }
+    None
+}
+
+/// Returns the settings of the protocol `name` as it writes them back, with its defaults.
+fn fill_defaults(
+    protocol: &dyn Protocol,
+    name: &str,
+    settings: &Json,
+    nodes: u32,
+    workload: &Choice,
+) -> Result<Json, ScenarioError> {
+    let file = json!({ "name": "x", "nodes": nodes, "protocol": { name: settings }, "workload": workload });
+    let scenario = read(protocol, "the settings", &file.to_string())?;
+    Ok(serde_json::from_str(&scenario.protocol.config.0).unwrap_or_default())
 }
 
 /// Returns the JSON pointers of the keys of an object, and of the objects in it.

@@ -48,7 +48,7 @@ pub use solvable::Reference;
 use aims::{Candidate, Counting};
 use clues::Clues;
 use cuts::Cut;
-use plan::{ListPass, Step, plan_for};
+use plan::{ListPass, PlanStep, plan_for};
 use rejections::{Gain, Rejections};
 use sites::Setting;
 
@@ -102,12 +102,19 @@ struct Size {
     storm_end: Time,
 }
 
+/// Returns the number of requests that a scenario lists.
+fn request_count(scenario: &Scenario) -> usize {
+    scenario.operations.as_ref().map_or(0, Vec::len)
+}
+
+/// Returns the number of requests, faults and deviations that a scenario lists.
+fn step_count(scenario: &Scenario) -> usize {
+    request_count(scenario) + scenario.faults.len() + scenario.deviations.len()
+}
+
 impl Size {
     fn of(scenario: &Scenario) -> Size {
-        let steps = scenario.operations.as_ref().map_or(0, Vec::len)
-            + scenario.faults.len()
-            + scenario.deviations.len();
-        let entries = steps + scenario.members().present_count() as usize;
+        let entries = step_count(scenario) + scenario.members().present_count() as usize;
         Size { entries, storm_end: times::storm_end(scenario).unwrap_or_default() }
     }
 
@@ -245,10 +252,12 @@ impl Shrinker {
                     let ListPass { list, entries, grain } = *pass;
                     let positions = list.positions(&self.smallest, &self.clues, entries);
                     if *start < positions.len() {
-                        let chunk = &positions[*start..start.saturating_add(*chunk_len).min(positions.len())];
+                        let end = start.saturating_add(*chunk_len).min(positions.len());
+                        let chunk = &positions[*start..end];
                         self.propose_or_skip(list.without(&self.smallest, chunk).map(Candidate::from));
                     } else if let Some(shorter) = grain.next_chunk_len(*chunk_len, positions.len()) {
-                        (*chunk_len, *start) = (shorter, 0);
+                        *chunk_len = shorter;
+                        *start = 0;
                     } else {
                         self.next_pass();
                     }
@@ -263,14 +272,18 @@ impl Shrinker {
         }
     }
 
+    /// Proposes the candidate of a cut or a range, or moves on if there is none that is worth a run.
     fn propose_or_skip(&mut self, candidate: Option<Candidate>) {
-        self.candidate = candidate
-            .filter(|candidate| candidate.scenario.has_all_roles(self.roles.as_ref()))
-            .map(|candidate| candidate.with_anchors(&self.smallest, &self.clues, Counting::FromStart))
-            .filter(|candidate| !self.rejections.has_covered(candidate, Gain::Entries));
-        if self.candidate.is_none() {
-            self.skip();
+        if let Some(candidate) = candidate
+            && candidate.scenario.has_all_roles(self.roles.as_ref())
+        {
+            let candidate = candidate.with_anchors(&self.smallest, &self.clues, Counting::FromStart);
+            if !self.rejections.has_covered(&candidate, Gain::Entries) {
+                self.candidate = Some(candidate);
+                return;
+            }
         }
+        self.skip();
     }
 
     /// Advances through the plan, and then through the settings.
@@ -292,8 +305,8 @@ impl Shrinker {
     fn pass_from(&self, first_index: usize) -> ShrinkPass {
         let mut steps = plan_for(&self.smallest).iter().copied().enumerate().skip(first_index);
         match steps.find(|(_, step)| self.polished.is_none() || step.is_in_every_round()) {
-            Some((index, Step::Cut(cut))) => ShrinkPass::Cut(index, cut),
-            Some((index, Step::List(pass))) => {
+            Some((index, PlanStep::Cut(cut))) => ShrinkPass::Cut(index, cut),
+            Some((index, PlanStep::List(pass))) => {
                 let length = pass.list.positions(&self.smallest, &self.clues, pass.entries).len();
                 ShrinkPass::List { index, pass, chunk_len: pass.grain.first_chunk_len(length), start: 0 }
             }
@@ -380,9 +393,12 @@ fn first_failing(candidates: &[Scenario], fails: impl Fn(&Scenario) -> bool + Sy
 /// If a candidate still fails in this version, its faults are not the cause.
 /// Removing nodes may have split its topology, for example.
 pub fn without_faults(scenario: &Scenario) -> Scenario {
-    let loss = Chance::NEVER;
-    let duplicate = Chance::NEVER;
-    let network = NetworkConfig { loss, duplicate, links: Vec::new(), ..scenario.network.clone() };
+    let network = NetworkConfig {
+        loss: Chance::NEVER,
+        duplicate: Chance::NEVER,
+        links: Vec::new(),
+        ..scenario.network.clone()
+    };
     Scenario { faults: Vec::new(), deviations: Vec::new(), network, ..scenario.clone() }
 }
 

@@ -100,7 +100,11 @@ impl Walks {
         let length = storm_end(scenario)?.since(load_start);
         let period = load_start + nemesis.delay..load_start + scale(length, FAULT_SHARE);
         let unit = nemesis.interval.min(scale(length, MAX_UNIT_SHARE));
-        (!moves.is_empty() && !period.is_empty() && !unit.is_zero()).then(|| Walks {
+        if moves.is_empty() || period.is_empty() || unit.is_zero() {
+            return None;
+        }
+
+        Some(Walks {
             scenario: Scenario { nemesis: None, ..scenario.clone() },
             kinds,
             moves,

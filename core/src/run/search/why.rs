@@ -188,90 +188,117 @@ fn search(
     let mut measure_at = |index: usize| {
         let point = measure(instants.reseed_time(index))?;
         on_point(&point);
-        Some((index, point))
+        Some(IndexedPoint { index, point })
     };
 
-    let instant_count = instants.0.len();
-    let last_point = (instant_count, Point { from: Time::MAX, same: samples, other: 0, samples });
-    let end_nanos = instants.0.last().map_or(0, |last| last.as_nanos());
-    let grid_indices = (1..u128::from(grid)).map(|step| {
-        let time = u128::from(end_nanos) * step / u128::from(grid);
-        instants.index_of(Time::from_nanos(time as u64))
-    });
-    let mut indices: Vec<usize> = std::iter::once(0).chain(grid_indices).collect();
-    indices.retain(|index| *index < instant_count);
-    indices.dedup();
-
-    // If few runs pass although every random decision is replaced, any step of the curve would be noise.
-    let fails_anyway = |start: Point| 4 * u64::from(start.same) > 3 * u64::from(samples) || samples == 0;
-    let mut points = Vec::new();
-    for index in indices {
+    let mut points: Vec<IndexedPoint> = Vec::new();
+    for index in list_grid_indices(instants, grid) {
         points.push(measure_at(index)?);
-        if fails_anyway(points[0].1) {
+        if fails_anyway(points[0].point) {
             break;
         }
     }
 
-    points.push(last_point);
-    let total_rise = samples - points[0].1.same;
-    let decided = if fails_anyway(points[0].1) {
+    // If no decision changes, every rerun fails as the original does.
+    let point = Point { from: Time::MAX, same: samples, other: 0, samples };
+    points.push(IndexedPoint { index: instants.0.len(), point });
+
+    let first = points[0].point;
+    let decided = if fails_anyway(first) {
         PointOfNoReturn::FromTheStart
     } else {
-        bisect_steepest_step(&mut points, total_rise, measure_at)?
+        bisect_steepest_step(&mut points, samples - first.same, measure_at)?
     };
 
-    points.sort_by_key(|(index, _)| *index);
-    Some(Curve { points: points.into_iter().map(|(_, point)| point).collect(), decided })
+    points.sort_by_key(|indexed| indexed.index);
+    Some(Curve { points: points.into_iter().map(|indexed| indexed.point).collect(), decided })
+}
+
+/// A point, with the index of its instant.
+#[derive(Clone, Copy)]
+struct IndexedPoint {
+    index: usize,
+    point: Point,
+}
+
+/// Returns the indices of up to `grid` instants that are evenly spaced in time, beginning with the first.
+fn list_grid_indices(instants: &Instants, grid: u32) -> Vec<usize> {
+    let end_nanos = instants.0.last().map_or(0, |last| last.as_nanos());
+    let mut indices = vec![0];
+    for step in 1..grid {
+        let nanos = u128::from(end_nanos) * u128::from(step) / u128::from(grid);
+        indices.push(instants.index_of(Time::from_nanos(nanos as u64)));
+    }
+
+    indices.retain(|index| *index < instants.0.len());
+    indices.dedup();
+    indices
+}
+
+/// Returns whether few runs pass although every random decision is replaced.
+/// Any step of the curve would then be noise.
+fn fails_anyway(start: Point) -> bool {
+    4 * u64::from(start.same) > 3 * u64::from(start.samples) || start.samples == 0
+}
+
+/// Returns how many more reruns fail at the later point.
+fn rise_between(earlier: IndexedPoint, later: IndexedPoint) -> u32 {
+    later.point.same.saturating_sub(earlier.point.same)
 }
 
 /// Finds the neighbouring points between which failures rise most, and bisects that interval while one half
 /// still has 50 % of `total_rise`.
 ///
-/// `points` holds (instant index, point) pairs, and gets the newly measured ones.
-/// Returns `None` if the search was stopped.
+/// `points` gets the newly measured ones. Returns `None` if the search was stopped.
 fn bisect_steepest_step(
-    points: &mut Vec<(usize, Point)>,
+    points: &mut Vec<IndexedPoint>,
     total_rise: u32,
-    mut measure: impl FnMut(usize) -> Option<(usize, Point)>,
+    mut measure: impl FnMut(usize) -> Option<IndexedPoint>,
 ) -> Option<PointOfNoReturn> {
-    let rise = |from: Point, to: Point| to.same.saturating_sub(from.same);
-    let steps = points.windows(2).map(|pair| (pair[0], pair[1]));
-    let steepest = steps.min_by_key(|((_, from), (_, to))| Reverse(rise(*from, *to)));
-    let ((mut low_index, mut low), (mut high_index, mut high)) =
-        steepest.expect("there is a first point and a last");
-    if 2 * rise(low, high) < total_rise {
+    // Of equally steep steps, the first is taken.
+    let steepest = points.windows(2).min_by_key(|pair| Reverse(rise_between(pair[0], pair[1])));
+    let steepest = steepest.expect("there is a first point and a last");
+    let mut low = steepest[0];
+    let mut high = steepest[1];
+    if 2 * rise_between(low, high) < total_rise {
         return Some(gradual_range(points, total_rise));
     }
 
-    while high_index - low_index > 1 {
-        let (middle_index, middle) = measure(low_index.midpoint(high_index))?;
-        points.push((middle_index, middle));
-        let rise_before = rise(low, middle);
-        let rise_after = rise(middle, high);
+    while high.index - low.index > 1 {
+        let middle = measure(low.index.midpoint(high.index))?;
+        points.push(middle);
 
+        let rise_before = rise_between(low, middle);
+        let rise_after = rise_between(middle, high);
         if 2 * rise_before.max(rise_after) < total_rise {
             break;
         } else if rise_after >= rise_before {
-            (low_index, low) = (middle_index, middle);
+            low = middle;
         } else {
-            (high_index, high) = (middle_index, middle);
+            high = middle;
         }
     }
 
-    let are_adjacent = high_index - low_index == 1;
-    Some(if are_adjacent { PointOfNoReturn::At(low, high) } else { PointOfNoReturn::Between(low, high) })
+    if high.index - low.index == 1 {
+        Some(PointOfNoReturn::At(low.point, high.point))
+    } else {
+        Some(PointOfNoReturn::Between(low.point, high.point))
+    }
 }
 
 /// Returns the period in which failure becomes likely. Over all `points` the number of failing samples grows
 /// by `rise`; the period covers the middle half of that growth.
-fn gradual_range(points: &[(usize, Point)], rise: u32) -> PointOfNoReturn {
-    let points = || points.iter().map(|(_, point)| *point);
-    let first = points().next().expect("there is a first point");
-    let rise_times_4 = |point: &Point| 4 * point.same.saturating_sub(first.same);
-    let high =
-        points().find(|point| rise_times_4(point) >= 3 * rise).expect("the last point has the full rise");
-    let before = points().take_while(|point| point.from < high.from);
-    let low = before.filter(|point| rise_times_4(point) <= rise).last().unwrap_or(first);
+fn gradual_range(points: &[IndexedPoint], rise: u32) -> PointOfNoReturn {
+    let first = points[0];
+    let high = points.iter().find(|later| 4 * rise_between(first, **later) >= 3 * rise);
+    let high = high.expect("the last point has the full rise").point;
+
+    let mut low = first.point;
+    for earlier in points.iter().take_while(|earlier| earlier.point.from < high.from) {
+        if 4 * rise_between(first, *earlier) <= rise {
+            low = earlier.point;
+        }
+    }
     PointOfNoReturn::Gradually(low, high)
 }
 

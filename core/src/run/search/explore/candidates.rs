@@ -8,8 +8,6 @@ use crate::sim::deviations::{
     Deviation, DiskEvent, InjectionPointId, InjectionTarget, Late, NodeOutage, Sent, Side, When,
 };
 
-const SIDES: [Side; 2] = [Side::Before, Side::After];
-
 /// Returns all deviations that the bounds allow at these injection points, in the order of the points.
 pub(super) fn possible_deviations(
     points: &[InjectionPoint],
@@ -17,65 +15,82 @@ pub(super) fn possible_deviations(
     storm_end: Time,
 ) -> Vec<Candidate> {
     let delayed_arrivals = delayed_arrival_times(points);
-    let is_in_bounds = |node: NodeId| bounds.nodes.as_ref().is_none_or(|nodes| nodes.contains(node));
     let mut candidates = Vec::new();
     for (point, delayed_arrival) in points.iter().zip(delayed_arrivals) {
         let InjectionPointId { at, what: target, nth } = point.decided;
         let mut add = |deviation| candidates.push(Candidate { deviation, changes_state: point.bears });
         match target {
-            InjectionTarget::Message { from, to } if is_in_bounds(from) => {
-                let late = |until| Late { from, to, at, nth, until };
+            InjectionTarget::Message { from, to } if is_in_bounds(from, bounds) => {
                 // A late delivery has two possible times: just after the messages that are in flight with it,
                 // and the end of the storm.
-                let arrival_times =
-                    || delayed_arrival.into_iter().chain([storm_end]).filter(|until| *until > point.due);
-                for kind in &bounds.kinds {
-                    match kind {
-                        Kind::Lose => add(Deviation::Lose(Sent { from, to, at, nth })),
-                        Kind::Delay => {
-                            for until in arrival_times() {
-                                add(Deviation::Delay(late(until)));
-                            }
-                        }
-                        Kind::Duplicate => {
-                            for until in arrival_times() {
-                                add(Deviation::Duplicate(late(until)));
-                            }
-                        }
-                        Kind::Crash | Kind::Wipe | Kind::Pause => {}
-                    }
+                let late_times = delayed_arrival.into_iter().chain([storm_end]);
+                let late_times = late_times.filter(|until| *until > point.due);
+                for &kind in &bounds.kinds {
+                    add_message_deviations(kind, Sent { from, to, at, nth }, late_times.clone(), &mut add);
                 }
             }
-            InjectionTarget::Input { node, input } if is_in_bounds(node) => {
-                let outage =
-                    |side| NodeOutage { node, at, when: When { side, input }, nth, lasts: bounds.lasting };
-                let is_write = matches!(input.to_disk_event(), Some(DiskEvent::Write { .. }));
-                for kind in &bounds.kinds {
-                    match kind {
-                        Kind::Crash if is_write => add(Deviation::Crash(outage(Side::After))),
-                        // Only a crash depends on which writes survive.
-                        Kind::Wipe | Kind::Pause if is_write => {}
-                        Kind::Crash => {
-                            for side in &SIDES {
-                                add(Deviation::Crash(outage(*side)));
-                            }
-                        }
-                        Kind::Wipe => {
-                            for side in &SIDES {
-                                add(Deviation::Wipe(outage(*side)));
-                            }
-                        }
-                        // There is no pause after an input, because it would equal a pause before the next
-                        // input.
-                        Kind::Pause => add(Deviation::Pause(outage(Side::Before))),
-                        Kind::Lose | Kind::Delay | Kind::Duplicate => {}
-                    }
+            InjectionTarget::Input { node, input } if is_in_bounds(node, bounds) => {
+                let when = When { side: Side::Before, input };
+                let before = NodeOutage { node, at, when, nth, lasts: bounds.lasting };
+                for &kind in &bounds.kinds {
+                    add_outages(kind, before, &mut add);
                 }
             }
             InjectionTarget::Message { .. } | InjectionTarget::Input { .. } => {}
         }
     }
     candidates
+}
+
+fn is_in_bounds(node: NodeId, bounds: &Bounds) -> bool {
+    bounds.nodes.as_ref().is_none_or(|nodes| nodes.contains(node))
+}
+
+/// Adds the deviations of one kind that can happen to a message.
+fn add_message_deviations(
+    kind: Kind,
+    sent: Sent,
+    late_times: impl Iterator<Item = Time>,
+    add: &mut impl FnMut(Deviation),
+) {
+    let Sent { from, to, at, nth } = sent;
+    match kind {
+        Kind::Lose => add(Deviation::Lose(sent)),
+        Kind::Delay => {
+            for until in late_times {
+                add(Deviation::Delay(Late { from, to, at, nth, until }));
+            }
+        }
+        Kind::Duplicate => {
+            for until in late_times {
+                add(Deviation::Duplicate(Late { from, to, at, nth, until }));
+            }
+        }
+        Kind::Crash | Kind::Wipe | Kind::Pause => {}
+    }
+}
+
+/// Adds the outages of one kind that can begin at an input, given the one `before` that input.
+fn add_outages(kind: Kind, before: NodeOutage, add: &mut impl FnMut(Deviation)) {
+    let input = before.when.input;
+    let after = NodeOutage { when: When { side: Side::After, input }, ..before };
+    let is_write = matches!(input.to_disk_event(), Some(DiskEvent::Write { .. }));
+    match kind {
+        Kind::Crash if is_write => add(Deviation::Crash(after)),
+        // Only a crash depends on which writes survive.
+        Kind::Wipe | Kind::Pause if is_write => {}
+        Kind::Crash => {
+            add(Deviation::Crash(before));
+            add(Deviation::Crash(after));
+        }
+        Kind::Wipe => {
+            add(Deviation::Wipe(before));
+            add(Deviation::Wipe(after));
+        }
+        // A pause after an input would equal one before the next input.
+        Kind::Pause => add(Deviation::Pause(before)),
+        Kind::Lose | Kind::Delay | Kind::Duplicate => {}
+    }
 }
 
 /// Returns for each injection point the time to which its message can be delayed: just after the last message

@@ -115,8 +115,8 @@ impl ExploreResults {
         if let Some((deviations, _)) = self.0.iter().find(|(_, level)| !level.is_complete()) {
             left_out.push(LeftOut::UnfinishedRuns(*deviations));
         } else if !has_no_more_runs {
-            left_out
-                .push(LeftOut::MoreDeviations(last_level.map_or(bounds.most, |(deviations, _)| *deviations)));
+            let most = last_level.map_or(bounds.most, |(deviations, _)| *deviations);
+            left_out.push(LeftOut::MoreDeviations(most));
         }
 
         let other_kinds: Vec<Kind> =
@@ -127,9 +127,27 @@ impl ExploreResults {
         if bounds.from > Time::ZERO {
             left_out.push(LeftOut::Before(bounds.from));
         }
+        if let Some(until) = bounds.until {
+            left_out.push(LeftOut::From(until));
+        }
+        if let Some(nodes) = &bounds.nodes {
+            left_out.push(LeftOut::OtherNodes(nodes.clone()));
+        }
 
-        left_out.extend(bounds.until.map(LeftOut::From));
-        left_out.extend(bounds.nodes.clone().map(LeftOut::OtherNodes));
+        self.add_uncounted_runs(&mut left_out);
+
+        if bounds.kinds.iter().any(|kind| matches!(kind, Kind::Crash | Kind::Wipe | Kind::Pause)) {
+            left_out.push(LeftOut::OtherOutages(bounds.lasting));
+        }
+        if bounds.kinds.iter().any(|kind| matches!(kind, Kind::Delay | Kind::Duplicate)) {
+            left_out.push(LeftOut::OtherArrivals);
+        }
+        left_out.extend([LeftOut::OtherFaults, LeftOut::OtherSeeds]);
+        left_out
+    }
+
+    /// Adds the runs that neither pass nor break the protocol.
+    fn add_uncounted_runs(&self, left_out: &mut Vec<LeftOut>) {
         let mut writes = 0;
         let mut unknown = 0;
         let mut no_disk_left = 0;
@@ -142,18 +160,14 @@ impl ExploreResults {
             }
         }
 
-        left_out.extend((writes > 0).then_some(LeftOut::DiskStates(writes)));
-        left_out.extend((unknown > 0).then_some(LeftOut::UnknownVerdicts(unknown)));
-        left_out.extend((no_disk_left > 0).then_some(LeftOut::NoDiskLeft(no_disk_left)));
-        let has_any = |kinds: &[Kind]| kinds.iter().any(|kind| bounds.kinds.contains(kind));
-        if has_any(&[Kind::Crash, Kind::Wipe, Kind::Pause]) {
-            left_out.push(LeftOut::OtherOutages(bounds.lasting));
+        if writes > 0 {
+            left_out.push(LeftOut::DiskStates(writes));
         }
-        if has_any(&[Kind::Delay, Kind::Duplicate]) {
-            left_out.push(LeftOut::OtherArrivals);
+        if unknown > 0 {
+            left_out.push(LeftOut::UnknownVerdicts(unknown));
         }
-
-        left_out.extend([LeftOut::OtherFaults, LeftOut::OtherSeeds]);
-        left_out
+        if no_disk_left > 0 {
+            left_out.push(LeftOut::NoDiskLeft(no_disk_left));
+        }
     }
 }

@@ -13,13 +13,21 @@ use crate::sim::deviations::Deviation;
 pub fn can_crash_in_recovery(protocol: &dyn Protocol, scenario: &Scenario, bounds: &Bounds) -> bool {
     let explorer = Explorer::new(protocol, scenario, Bounds { kinds: vec![Kind::Crash], ..bounds.clone() });
     let mut reruns = protocol.trials(scenario);
-    explorer.roots.iter().any(|root| {
-        let Deviation::Crash(first) = root.deviation else { return false };
+    for root in &explorer.roots {
+        let Deviation::Crash(first) = root.deviation else { continue };
         let restart = first.at + first.lasts;
-        let is_after_restart = |deviation: Deviation| {
-            matches!(deviation, Deviation::Crash(second) if second.node == first.node && second.at >= restart)
-        };
-        restart < explorer.window.end
-            && explorer.candidates(&mut *reruns, &[root.deviation]).iter().any(|next| is_after_restart(next.deviation))
-    })
+        if restart >= explorer.window.end {
+            continue;
+        }
+
+        for next in explorer.candidates(&mut *reruns, &[root.deviation]) {
+            if let Deviation::Crash(second) = next.deviation
+                && second.node == first.node
+                && second.at >= restart
+            {
+                return true;
+            }
+        }
+    }
+    false
 }

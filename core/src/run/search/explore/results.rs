@@ -247,12 +247,15 @@ impl ExploreResults {
     /// The message lists the failing runs, with a test that repeats the first.
     #[track_caller]
     pub fn assert_survived(&self) {
-        let vacuous = self.vacuous_reason().map_or(String::new(), |reason| format!("{reason}\n"));
-        let scenario = self.minimal_failure(Class::Broken).and_then(|(_, failure)| failure.scenario.as_ref());
-        let replay = scenario.map_or_else(String::new, |json| {
+        let vacuous = self.vacuous_reason().map(|reason| format!("{reason}\n")).unwrap_or_default();
+        let mut replay = String::new();
+        if let Some((_, failure)) = self.minimal_failure(Class::Broken)
+            && let Some(json) = &failure.scenario
+        {
             let file = ScenarioText::new(json.clone());
-            format!("\n{}\n{}", file.regression_test("YourNode"), file.save(&[REGRESS, VIEW]))
-        });
+            replay = format!("\n{}\n{}", file.regression_test("YourNode"), file.save(&[REGRESS, VIEW]));
+        }
+
         assert!(self.survived(), "the protocol does not survive all deviations:\n{self}{vacuous}{replay}");
     }
 }
@@ -306,14 +309,14 @@ fn describe_level(level: &Level, no_runs_text: &str) -> String {
         (runs, _) => format!("{} runs", format_thousands(runs)),
     };
 
-    let kinds = level.failures.iter().map(|kind| {
+    let mut kinds = Vec::new();
+    for kind in &level.failures {
         let class = match kind.class {
             Class::NoDiskLeft => " (no disk left)",
             Class::Broken | Class::Unknown => "",
         };
-        format!("{} x {}{class}", format_thousands(kind.count), kind.fingerprint)
-    });
+        kinds.push(format!("{} x {}{class}", format_thousands(kind.count), kind.fingerprint));
+    }
 
-    let kinds: Vec<String> = kinds.collect();
     if kinds.is_empty() { format!("{runs}, none fails") } else { format!("{runs}; {}", kinds.join("; ")) }
 }

@@ -72,7 +72,7 @@ impl Explorer<'_> {
             leaves += leaf_estimate;
         }
 
-        (leaves > 0.0).then(|| Size::About((parent_runs as f64 * leaves / parents) as u64))
+        if leaves > 0.0 { Some(Size::About((parent_runs as f64 * leaves / parents) as u64)) } else { None }
     }
 
     /// Counts the sets that extend `set` by one of `candidates` and then by `depth` further deviations.
@@ -104,9 +104,6 @@ impl Explorer<'_> {
     /// Estimates the numbers of sets with `depth` and with `depth + 1` deviations from one random path
     /// (Knuth's estimator).
     fn sample_path(&self, reruns: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
-        // Maps a random 64-bit word to `0..branches` by multiplying and shifting.
-        let pick_index =
-            |branches: usize, random: u64| ((branches as u128 * u128::from(random)) >> 64) as usize;
         let mut rng = Key::new(sample, "size").stream();
 
         // Multiples of the golden ratio spread consecutive samples evenly over the roots.
@@ -127,4 +124,9 @@ impl Explorer<'_> {
         }
         level_sizes
     }
+}
+
+/// Maps a random 64-bit word to `0..count`, by multiplying and shifting.
+fn pick_index(count: usize, random: u64) -> usize {
+    ((count as u128 * u128::from(random)) >> 64) as usize
 }

@@ -16,16 +16,20 @@ use crate::scenario::{MAX_NODES, Scenario};
 /// A document with other names, such as those of a graph, keeps them. So does one with errors, which are
 /// reported when it is read.
 pub fn with_role_names<'a>(protocol: &dyn Protocol, document: &'a Document) -> Cow<'a, Document> {
-    let find_names = || {
-        let layout = protocol.role_layout(&document.get("protocol")?.ok()?)?;
-        let count: u32 = document.get("nodes")?.ok().filter(|count| *count <= MAX_NODES)?;
-        let written: Vec<String> = document.get("names").unwrap_or(Ok(Vec::new())).ok()?;
-        (written.is_empty() || !parse_roles(&written).is_empty()).then(|| layout.to_names(count))
-    };
-    match find_names() {
+    match find_role_names(protocol, document) {
         Some(names) => Cow::Owned(document.with_values(&[("names".to_owned(), json!(names).to_string())])),
         None => Cow::Borrowed(document),
     }
+}
+
+/// Returns the names that the roles give, unless the document has other names or an error.
+fn find_role_names(protocol: &dyn Protocol, document: &Document) -> Option<Vec<String>> {
+    let layout = protocol.role_layout(&document.get("protocol")?.ok()?)?;
+    let count: u32 = document.get("nodes")?.ok().filter(|count| *count <= MAX_NODES)?;
+    let written: Vec<String> = document.get("names").unwrap_or(Ok(Vec::new())).ok()?;
+
+    let has_other_names = !written.is_empty() && parse_roles(&written).is_empty();
+    if has_other_names { None } else { Some(layout.to_names(count)) }
 }
 
 /// Calls the nodes by the names of their roles for as long as the result lives. Returns `None` if the

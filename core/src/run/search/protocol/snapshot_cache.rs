@@ -51,9 +51,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
         if let Some(latest) = self.latest.take_if(|(taken_at, _)| *taken_at < time) {
             self.earlier = Some(latest);
         }
-
         self.latest = None;
         self.earlier.take_if(|(taken_at, _)| *taken_at > time);
+
         let base = match &self.earlier {
             Some((_, sim)) => sim.snapshot(),
             None => Some(new_sim()),

@@ -135,6 +135,8 @@ fn run_and_judge<N: Node<Workload: Workload>>(
         (Some(observer), Detail::Everything) => HeldEvents::for_observer(&setup.members, &**observer),
         _ => HeldEvents::default(),
     };
+
+    // The counter of bytes passes all events on to the observer of the caller.
     let mut traffic = None;
     let of_caller = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
     let of_run: Option<&mut dyn Observer> = if scenario.measures_bytes() {
@@ -234,8 +236,9 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let TypedRuns { scenario, setup, load, walk_setup, supervision, .. } = self;
         let _names = scenario.show_roles::<N>();
         let walk = walker.share_walk();
-        supervision
-            .follow(move |scenario| *scenario = lock(&walk).to_unfinished_scenario(of::<N>(), scenario));
+        supervision.follow(move |scenario| {
+            *scenario = lock(&walk).to_unfinished_scenario(of::<N>(), scenario);
+        });
 
         let shared = walk_setup.get_or_insert_with(|| WalkSetup::new(scenario, setup.clone()));
         let sim = build_sim(scenario, shared.setup.clone(), supervision).without_digest();

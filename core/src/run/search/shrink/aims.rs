@@ -11,7 +11,7 @@ use crate::base::hash::stable_hash;
 use crate::base::json_type::read_type_of_json;
 use crate::run::search::anchors::{AnchoredRun, run_anchored};
 use crate::run::search::protocol::Protocol;
-use crate::scenario::{ExplicitOperation, Scenario};
+use crate::scenario::Scenario;
 use crate::sim::Observer;
 use crate::sim::script::AnchoredFault;
 use crate::sim::script::driver::lock_driver;
@@ -48,7 +48,7 @@ impl Candidate {
 
         let kept =
             clues.anchors.iter().filter_map(|anchor| renumber(anchor, &self.scenario, smallest, clues));
-        let mut anchors: Vec<_> = kept.into_iter().collect();
+        let mut anchors: Vec<_> = kept.collect();
         if counting == Counting::FromStart {
             for anchor in &mut anchors {
                 anchor.later_count = None;
@@ -73,21 +73,27 @@ impl Candidate {
     }
 }
 
+/// Returns an anchor of `smallest` as it applies to a candidate, which may have fewer requests before it.
+/// Returns `None` if the candidate lacks its fault or its request.
 fn renumber(
     anchor: &AnchoredFault,
     candidate: &Scenario,
     smallest: &Scenario,
     clues: &Clues,
 ) -> Option<AnchoredFault> {
-    candidate.faults.iter().find(|fault| fault.at == anchor.fault)?;
-    let old = smallest.operations.as_ref()?.get(anchor.request?)?;
-    let sent = clues.record.fate_of(anchor.request?)?.sent;
-    let is_same = |new: &&ExplicitOperation| {
-        [old.at, sent].contains(&new.at) && new.client == old.client && new.request == old.request
-    };
+    if !candidate.faults.iter().any(|fault| fault.at == anchor.fault) {
+        return None;
+    }
 
+    // The candidate has the request at its planned time, or at the time when it was sent.
+    let index = anchor.request?;
+    let old = smallest.operations.as_ref()?.get(index)?;
+    let sent = clues.record.fate_of(index)?.sent;
     let operations = candidate.operations.as_deref()?;
-    let new = operations.iter().find(is_same)?;
+    let new = operations.iter().find(|new| {
+        (new.at == old.at || new.at == sent) && new.client == old.client && new.request == old.request
+    })?;
+
     let earlier = operations.iter().filter(|other| other.at < new.at);
     let earlier_count = earlier.filter(|other| read_type_of_json(&other.request.0) == anchor.task).count();
     Some(AnchoredFault { repetition: 1 + earlier_count as u32, ..anchor.clone() })

@@ -58,8 +58,9 @@ impl Clues {
             Clients::Programs => summary.programs.anchors.iter().flatten().map(to_listed).collect(),
             Clients::Simulated => Vec::new(),
         };
-        let Some(evidence) = summary.evidence().filter(|_| summary.verdict == Verdict::Fail) else {
-            return Clues { aimed_hits, anchors, ..Clues::default() };
+        let evidence = match summary.evidence() {
+            Some(evidence) if summary.verdict == Verdict::Fail => evidence,
+            _ => return Clues { aimed_hits, anchors, ..Clues::default() },
         };
 
         let cited = &evidence.operations;
@@ -77,14 +78,14 @@ impl Clues {
         nodes.dedup();
 
         // A check that cites requests runs at the end, as a final request does.
-        let is_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+        let is_check = summary.worst_kind() == Some(ProblemKind::Check);
         let needs_final_requests = cited.iter().any(|operation| operation.is_final || is_check);
         Clues {
             operations,
             operations_of_keys: Vec::new(),
             keys: evidence.keys.clone(),
             nodes,
-            certain_at: (!needs_final_requests).then_some(evidence.certain_at),
+            certain_at: if needs_final_requests { None } else { Some(evidence.certain_at) },
             has_citations: !cited.is_empty(),
             aimed_hits,
             record: RunRecord::default(),
@@ -103,12 +104,13 @@ impl Clues {
 
     /// Looks up the operations that use the keys of the evidence.
     pub(super) fn with_keys(mut self, protocol: &dyn Protocol, scenario: &Scenario) -> Clues {
-        if !self.keys.is_empty() {
-            for (index, operation) in scenario.operations.iter().flatten().enumerate() {
-                let uses_key = || protocol.keys_of(operation).iter().any(|key| self.keys.contains(key));
-                if self.is_cited(index) || uses_key() {
-                    self.operations_of_keys.push(index);
-                }
+        if self.keys.is_empty() {
+            return self;
+        }
+
+        for (index, operation) in scenario.operations.iter().flatten().enumerate() {
+            if self.is_cited(index) || protocol.keys_of(operation).iter().any(|key| self.keys.contains(key)) {
+                self.operations_of_keys.push(index);
             }
         }
         self
@@ -117,30 +119,29 @@ impl Clues {
     /// Predicts the clues of `smaller`, a candidate that was made of `scenario`: the same operations will be
     /// cited.
     pub(super) fn predict(&self, scenario: &Scenario, smaller: &Scenario) -> Clues {
-        let [before, after] = [scenario, smaller].map(|it| it.operations.as_deref().unwrap_or_default());
+        let before = scenario.operations.as_deref().unwrap_or_default();
+        let after = smaller.operations.as_deref().unwrap_or_default();
         if before.len() == after.len() {
             return Clues { played_faults: None, ..self.clone() };
         }
-
-        let is_same = |a: &ExplicitOperation, b: &ExplicitOperation| {
-            (a.at, a.client, a.node) == (b.at, b.client, b.node) && a.request == b.request
-        };
 
         // Both lists have the same order, so one pass finds all that remain.
         let mut operations = Vec::new();
         let mut kept = Vec::new();
         for (index, operation) in before.iter().enumerate() {
-            if after.get(kept.len()).is_some_and(|next| is_same(next, operation)) {
-                operations.extend(self.is_cited(index).then_some(kept.len()));
+            if after.get(kept.len()).is_some_and(|next| is_same_operation(next, operation)) {
+                if self.is_cited(index) {
+                    operations.push(kept.len());
+                }
                 kept.push(index);
             }
         }
 
-        let to_kept = |anchor: &AnchoredFault| AnchoredFault {
-            request: kept.iter().position(|index| Some(*index) == anchor.request),
-            ..anchor.clone()
-        };
-        let anchors = self.anchors.iter().map(to_kept).collect();
+        let mut anchors = self.anchors.clone();
+        for anchor in &mut anchors {
+            anchor.request = kept.iter().position(|index| Some(*index) == anchor.request);
+        }
+
         let record = self.record.select(kept.into_iter());
         Clues {
             operations,
@@ -151,4 +152,8 @@ impl Clues {
             ..self.clone()
         }
     }
+}
+
+fn is_same_operation(a: &ExplicitOperation, b: &ExplicitOperation) -> bool {
+    a.at == b.at && a.client == b.client && a.node == b.node && a.request == b.request
 }

@@ -79,20 +79,32 @@ impl<'a> Controls<'a> {
 
     /// Returns whether a failing candidate meets a control.
     pub(super) fn is_met(&self, control: Control, candidate: Subject<'_>) -> bool {
-        let holds = |subject| self.holds(control, subject);
         match control {
             Control::NeedsFaults | Control::Solvable => {
-                self.known(control, self.original) == Some(false) || holds(candidate) || !holds(self.original)
+                // The run of the original is long, so it is made last, and only if its result is needed.
+                self.known(control, self.original) == Some(false)
+                    || self.holds(control, candidate)
+                    || !self.holds(control, self.original)
             }
-            Control::SameDiskLoss => holds(candidate) == holds(self.original),
-            Control::EnoughLoad if self.symptom.check_of_load.is_none() => true,
-            Control::EnoughLoad if has_faults(candidate.scenario) && holds(candidate) => true,
-            Control::EnoughLoad if self.holds(Control::NeedsFaults, self.original) => {
-                self.keeps_successes(candidate) && !holds(self.original)
-            }
-            // If the failure needs no fault, no run shows how many requests would be enough.
-            Control::EnoughLoad => self.keeps_successes(candidate) || !self.fails_with_least_load(),
+            Control::SameDiskLoss => self.holds(control, candidate) == self.holds(control, self.original),
+            Control::EnoughLoad => self.has_enough_load(candidate),
         }
+    }
+
+    /// Returns whether a failing candidate meets [`Control::EnoughLoad`].
+    fn has_enough_load(&self, candidate: Subject<'_>) -> bool {
+        if self.symptom.check_of_load.is_none() {
+            return true;
+        }
+        if has_faults(candidate.scenario) && self.holds(Control::EnoughLoad, candidate) {
+            return true;
+        }
+        if self.holds(Control::NeedsFaults, self.original) {
+            return self.keeps_successes(candidate) && !self.holds(Control::EnoughLoad, self.original);
+        }
+
+        // If the failure needs no fault, no run shows how many requests would be enough.
+        self.keeps_successes(candidate) || !self.fails_with_least_load()
     }
 
     /// Returns whether as many requests succeed in a candidate as in the original.
@@ -124,9 +136,9 @@ impl<'a> Controls<'a> {
     }
 
     fn run(&self, scenario: &Scenario) -> Summary {
-        let run = || self.symptom.run(self.protocol, scenario);
-        // A signal ends only the runs that are in progress.
-        Some(run()).filter(|summary| !is_interrupted(summary)).unwrap_or_else(run)
+        let summary = self.symptom.run(self.protocol, scenario);
+        // A signal ends only the runs that are in progress, so a second one can complete.
+        if is_interrupted(&summary) { self.symptom.run(self.protocol, scenario) } else { summary }
     }
 
     /// Returns the result of a control if it takes no further run.
@@ -144,6 +156,7 @@ impl<'a> Controls<'a> {
         }
     }
 
+    /// Returns whether a scenario has the property of a control. Runs it unless that is known.
     fn holds(&self, control: Control, subject: Subject<'_>) -> bool {
         if let Some(result) = self.known(control, subject) {
             return result;

@@ -45,7 +45,8 @@ fn list_times(scenario: &Scenario) -> Vec<Time> {
 }
 
 fn is_much_shorter((old, new): (&Fault, &Fault)) -> bool {
-    old.lasts.zip(new.lasts).is_some_and(|(old, new)| new.as_nanos() < old.as_nanos() / LEAST_FACTOR)
+    let (Some(old), Some(new)) = (old.lasts, new.lasts) else { return false };
+    new.as_nanos() < old.as_nanos() / LEAST_FACTOR
 }
 
 #[cfg(test)]

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use super::TINY_SCENARIO;
 use super::aims::Candidate;
 use super::clues::Clues;
 use super::costly_times::without_idle_time;
 use super::earlier::advance_faults;
 use super::episode::{Extent, to_episode};
 use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
+use super::{TINY_SCENARIO, request_count, step_count};
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::sim::fault::{AimedFault, Fault, FaultKind};
@@ -61,18 +61,11 @@ impl Cut {
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
     pub(super) fn apply(self, scenario: &Scenario, clues: &Clues) -> Option<Candidate> {
-        let until_violation = |scenario: Scenario| match clues.certain_at {
-            Some(time) => cut_at(&scenario, round_up(time, 1)),
-            None => scenario,
-        };
-
         // Where many requests remain, new times would change the order of those that are sent at one instant.
         let keeps_few =
             matches!(self, Cut::CitedAndShort | Cut::Cited | Cut::NearFaults(_) | Cut::Episode(_));
-        let retimed = keeps_few.then(|| as_sent(scenario, clues));
-        let start = load_start(scenario);
-        let scenario = retimed.as_ref().unwrap_or(scenario);
-        let part = |end: Time, n: u64| Span::from_millis(end.since(start).as_millis() / n);
+        let scenario = if keeps_few { &as_sent(scenario, clues) } else { scenario };
+
         let cut = match self {
             Cut::Aims => return with_exact_aims(scenario, clues).map(Candidate::from),
             Cut::IdleTime if step_count(scenario) > TINY_SCENARIO => return None,
@@ -87,40 +80,50 @@ impl Cut {
                 let last = cited.operations.iter().flatten().map(|operation| operation.at).max()?;
                 cut_at(&cited, round_up(last + TIME_AFTER_CITED_REQUEST, 1))
             }
-            Cut::CitedAndShort | Cut::Cited => until_violation(with_only(scenario, &clues.operations)),
+            Cut::CitedAndShort | Cut::Cited => until_violation(with_only(scenario, &clues.operations), clues),
             Cut::Keys if clues.operations_of_keys.is_empty() => return None,
-            Cut::Keys => until_violation(with_only(scenario, &clues.operations_of_keys)),
-            Cut::Effective => {
-                let is_kept = |index: &usize| {
-                    clues.is_cited(*index)
-                        || clues.record.fate_of(*index).is_none_or(|fate| fate.may_have_effect)
-                };
-                until_violation(with_only(
-                    scenario,
-                    &(0..request_count(scenario)).filter(is_kept).collect::<Vec<_>>(),
-                ))
-            }
-            Cut::NearFaults(count) => until_violation(near_faults(scenario, clues, count)?),
+            Cut::Keys => until_violation(with_only(scenario, &clues.operations_of_keys), clues),
+            Cut::Effective => until_violation(with_only(scenario, &list_effective(scenario, clues)), clues),
+            Cut::NearFaults(count) => until_violation(near_faults(scenario, clues, count)?, clues),
             Cut::Earlier { count, skipped } => {
                 advance_faults(scenario, &clues.record.structural_steps, count, skipped)?
             }
-            Cut::AtViolation => until_violation(scenario.clone()),
-            Cut::Beginning(n) => {
-                let end = start + part(storm_end(scenario)?, n);
-                // A stopped run has shown that nothing went wrong before.
-                if clues.certain_at.is_some() && !clues.has_citations {
-                    return None;
-                }
-                cut_at(scenario, end)
-            }
-            Cut::End(n) => {
-                let end = storm_end(scenario)?;
-                from_time(scenario, start + Span::from_millis(part(end, n).as_millis() * (n - 1)))?
-            }
+            Cut::AtViolation => until_violation(scenario.clone(), clues),
+            // A stopped run has shown that nothing went wrong before.
+            Cut::Beginning(_) if clues.certain_at.is_some() && !clues.has_citations => return None,
+            Cut::Beginning(n) => cut_at(scenario, time_at_fraction(scenario, 1, n)?),
+            Cut::End(n) => from_time(scenario, time_at_fraction(scenario, n - 1, n)?)?,
         };
 
-        is_gain(scenario, &cut).then(|| cut.into())
+        if is_gain(scenario, &cut) { Some(cut.into()) } else { None }
     }
+}
+
+/// Ends the storm just after the violation, if its time is known.
+fn until_violation(scenario: Scenario, clues: &Clues) -> Scenario {
+    match clues.certain_at {
+        Some(time) => cut_at(&scenario, round_up(time, 1)),
+        None => scenario,
+    }
+}
+
+/// Returns the time after `count` of `total` equal parts of the storm. A part has whole milliseconds.
+fn time_at_fraction(scenario: &Scenario, count: u64, total: u64) -> Option<Time> {
+    let start = load_start(scenario);
+    let part_millis = storm_end(scenario)?.since(start).as_millis() / total;
+    Some(start + Span::from_millis(part_millis * count))
+}
+
+/// Returns the indices of the cited requests, and of those that may have had an effect.
+fn list_effective(scenario: &Scenario, clues: &Clues) -> Vec<usize> {
+    let mut indices = Vec::new();
+    for index in 0..request_count(scenario) {
+        let may_have_effect = clues.record.fate_of(index).is_none_or(|fate| fate.may_have_effect);
+        if may_have_effect || clues.is_cited(index) {
+            indices.push(index);
+        }
+    }
+    indices
 }
 
 /// Returns whether a cut scenario has fewer requests and faults, or is much shorter.
@@ -129,39 +132,32 @@ fn is_gain(scenario: &Scenario, cut: &Scenario) -> bool {
     step_count(cut) < step_count(scenario) || length(cut) < length(scenario) / 4 * 3
 }
 
-fn request_count(scenario: &Scenario) -> usize {
-    scenario.operations.as_ref().map_or(0, Vec::len)
-}
-
-fn step_count(scenario: &Scenario) -> usize {
-    request_count(scenario) + scenario.faults.len() + scenario.deviations.len()
-}
-
 /// Returns the scenario with each request at the time when it was sent.
 /// It then stays there when the one that it waited for is removed.
 fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
     let mut copy = scenario.clone();
     let end = storm_end(scenario).unwrap_or(Time::MAX);
     for (index, operation) in copy.operations.iter_mut().flatten().enumerate() {
-        operation.at = clues
-            .record
-            .fate_of(index)
-            .map(|fate| fate.sent)
-            .filter(|sent| *sent < end)
-            .unwrap_or(operation.at);
+        if let Some(fate) = clues.record.fate_of(index)
+            && fate.sent < end
+        {
+            operation.at = fate.sent;
+        }
     }
     copy
 }
 
+/// Keeps the cited requests, and `count` before and after each beginning and end of a fault.
 /// Returns `None` if that would keep more than half of the requests.
 fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scenario> {
     let operations = scenario.operations.as_deref()?;
     let mut by_time: Vec<_> = (0..operations.len()).collect();
     by_time.sort_by_key(|index| operations[*index].at);
-    let mut kept: BTreeSet<_> = clues.operations.iter().copied().collect();
-    let edges: Vec<_> =
-        scenario.faults.iter().flat_map(|fault| [Some(fault.at), end_of(fault)]).flatten().collect();
 
+    let mut edges: Vec<_> = scenario.faults.iter().map(|fault| fault.at).collect();
+    edges.extend(scenario.faults.iter().filter_map(end_of));
+
+    let mut kept: BTreeSet<_> = clues.operations.iter().copied().collect();
     for edge in &edges {
         let next = by_time.partition_point(|index| operations[*index].at < *edge);
         kept.extend(&by_time[next.saturating_sub(count)..by_time.len().min(next + count)]);
@@ -169,28 +165,33 @@ fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scena
 
     let last = kept.iter().map(|index| operations[*index].at).chain(edges).max()?;
     let cut = with_only(scenario, &kept.into_iter().collect::<Vec<_>>());
-    (2 * request_count(&cut) <= operations.len()).then(|| cut_at(&cut, round_up(last, 1)))
+    if 2 * request_count(&cut) > operations.len() {
+        return None;
+    }
+    Some(cut_at(&cut, round_up(last, 1)))
 }
 
 /// Returns the same run with aimed faults that wait for the first sync or stall, and without those that
 /// waited in vain. `None` if all do so already.
 fn with_exact_aims(scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
-    let counts = |fault: &Fault| matches!(&fault.fault, FaultKind::Aimed(aimed) if aimed.nth > 1);
-    if clues.aimed_hits.is_empty() || !scenario.faults.iter().any(counts) {
+    let skips_events = |fault: &Fault| matches!(&fault.fault, FaultKind::Aimed(aimed) if aimed.nth > 1);
+    if clues.aimed_hits.is_empty() || !scenario.faults.iter().any(skips_events) {
         return None;
     }
 
-    let aim = |(index, fault): (usize, &Fault)| {
-        let FaultKind::Aimed(aimed) = &fault.fault else { return Some(fault.clone()) };
-        let at = clues.aimed_hits.iter().find(|hit| hit.index == index)?.first_from;
-        let lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
-        Some(Fault { at, lasts, fault: FaultKind::Aimed(AimedFault { nth: 1, ..aimed.clone() }) })
-    };
+    let mut faults = Vec::new();
+    for (index, fault) in scenario.faults.iter().enumerate() {
+        let FaultKind::Aimed(aimed) = &fault.fault else {
+            faults.push(fault.clone());
+            continue;
+        };
+        let Some(hit) = clues.aimed_hits.iter().find(|hit| hit.index == index) else { continue };
 
-    Some(Scenario {
-        faults: scenario.faults.iter().enumerate().filter_map(aim).collect(),
-        ..scenario.clone()
-    })
+        let at = hit.first_from;
+        let lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
+        faults.push(Fault { at, lasts, fault: FaultKind::Aimed(AimedFault { nth: 1, ..aimed.clone() }) });
+    }
+    Some(Scenario { faults, ..scenario.clone() })
 }
 
 /// Returns the scenario with only the operations at these indices.

@@ -47,16 +47,21 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
     let mut kept = list_suspects(scenario, clues);
     let suspect_at = kept.iter().map(|index| operations[*index].at).min()?;
     let mut faults = select_faults(scenario, clues, &kept, suspect_at, extent);
-    kept.extend(
-        faults.iter().filter(|fault| fault.at > suspect_at).filter_map(|fault| find_hit(fault, clues)),
-    );
-
+    for fault in &faults {
+        if fault.at > suspect_at
+            && let Some(request) = find_hit(fault, clues)
+        {
+            kept.insert(request);
+        }
+    }
     if extent == Extent::Wide {
         kept.extend(list_sent_before(scenario, suspect_at).into_iter().take(2));
     }
 
     let mut operations: Vec<_> = kept.into_iter().map(|index| operations[index].clone()).collect();
     let first = operations.iter().map(|operation| operation.at).min()?;
+
+    // The episode will move forward by `shift`, so no fault may begin before that.
     let mut shift = first.since(load_start(scenario) + MARGIN);
     for fault in &mut faults {
         let at = fault.at.max(load_start(scenario) + shift);
@@ -64,6 +69,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         fault.at = at;
     }
 
+    // Each request of the warm-up takes one margin from the shift.
     if extent == Extent::Warm {
         let client = operations.iter().find(|operation| operation.at == first)?.client;
         for mut earlier in choose_warm_up(scenario, client, first)? {
@@ -84,12 +90,17 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         return None;
     }
 
+    Some(move_forward(episode, shift))
+}
+
+/// Makes all steps of a candidate, and its anchors, happen earlier by `shift`.
+fn move_forward(episode: Candidate, shift: Span) -> Candidate {
     let advance = |time: Time| Time::ZERO + time.since(Time::ZERO + shift);
     let mut candidate = Candidate { scenario: map_times(&episode.scenario, advance), ..episode };
     for anchor in &mut candidate.anchors {
         anchor.fault = advance(anchor.fault);
     }
-    Some(candidate)
+    candidate
 }
 
 /// Returns the index of the request whose step a fault has hit.
@@ -112,7 +123,9 @@ fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
 
     let Some(certain_at) = clues.certain_at else { return BTreeSet::new() };
     let last = scenario.faults.iter().filter(|fault| fault.at <= certain_at).max_by_key(|fault| fault.at);
-    last.and_then(|fault| find_hit(fault, clues)).or_else(|| find_last_sent(certain_at)).into_iter().collect()
+    let hit = last.and_then(|fault| find_hit(fault, clues));
+    let suspect = hit.or_else(|| find_last_sent(certain_at));
+    suspect.into_iter().collect()
 }
 
 /// Returns the indices of the requests before this time, the latest first.
@@ -134,6 +147,7 @@ fn choose_warm_up(scenario: &Scenario, client: u32, time: Time) -> Option<Vec<Ex
     Some(chosen.map(|index| operations[*index].clone()).collect())
 }
 
+/// Returns the faults of an episode whose first suspected request is sent at `suspect_at`. See [`Extent`].
 fn select_faults(
     scenario: &Scenario,
     clues: &Clues,
@@ -156,12 +170,12 @@ fn select_faults(
     }
 
     if extent == Extent::Wide {
-        selected.extend(
-            later.iter().find(|fault| matches!(fault.fault, FaultKind::Kill(_) | FaultKind::Stop(_))),
-        );
-        selected.extend(later.iter().find(|fault| {
+        let next_kill =
+            later.iter().find(|fault| matches!(fault.fault, FaultKind::Kill(_) | FaultKind::Stop(_)));
+        let next_power_loss = later.iter().find(|fault| {
             matches!(fault.fault, FaultKind::Crash(_) | FaultKind::Wipe(_) | FaultKind::Aimed(_))
-        }));
+        });
+        selected.extend(next_kill.into_iter().chain(next_power_loss));
     }
 
     selected.into_iter().cloned().collect()

@@ -17,13 +17,16 @@ pub(super) fn list_shorter_flows(request: &Raw) -> Vec<Raw> {
 
     let tail: Vec<&RawValue> = serde_json::from_str(tail.get()).unwrap_or_default();
     let first = serde_json::to_string(&fields).expect("the fields are JSON");
-    let shorten = |length: usize| {
-        if length == 0 {
-            return Raw(first.clone());
-        }
-        let kept = serde_json::to_string(&tail[..length]).expect("the requests are JSON");
-        Raw(format!("{},\"then\":{kept}}}", &first[..first.len() - 1]))
-    };
+    let unclosed = &first[..first.len() - 1];
 
-    (0..tail.len()).map(shorten).collect()
+    let mut flows = Vec::new();
+    for length in 0..tail.len() {
+        if length == 0 {
+            flows.push(Raw(first.clone()));
+        } else {
+            let kept = serde_json::to_string(&tail[..length]).expect("the requests are JSON");
+            flows.push(Raw(format!("{unclosed},\"then\":{kept}}}")));
+        }
+    }
+    flows
 }

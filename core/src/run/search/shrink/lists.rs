@@ -5,7 +5,7 @@
 
 use super::clues::Clues;
 use super::solvable::is_connected;
-use super::with_total_topology;
+use super::{request_count, with_total_topology};
 use crate::base::id::{NodeId, NodeSet};
 use crate::scenario::Scenario;
 use crate::scenario::groups::{NodeGroup, nodes_without_clients};
@@ -51,8 +51,9 @@ impl Grain {
     pub(super) fn next_chunk_len(self, chunk_len: usize, list_len: usize) -> Option<usize> {
         let half = chunk_len.min(list_len).div_ceil(2);
         match self {
-            Grain::Coarse => (half > 1 && half >= list_len / 4).then_some(half),
-            Grain::Fine => (chunk_len > 1).then_some(half.max(1)),
+            Grain::Coarse if half > 1 && half >= list_len / 4 => Some(half),
+            Grain::Fine if chunk_len > 1 => Some(half.max(1)),
+            Grain::Coarse | Grain::Fine => None,
         }
     }
 }
@@ -63,10 +64,7 @@ impl List {
         let is_cited: Vec<bool> = match self {
             List::Faults => vec![false; scenario.faults.len()],
             List::Deviations => vec![false; scenario.deviations.len()],
-            List::Operations => {
-                let indices = 0..scenario.operations.as_ref().map_or(0, Vec::len);
-                indices.map(|index| clues.is_cited(index)).collect()
-            }
+            List::Operations => (0..request_count(scenario)).map(|index| clues.is_cited(index)).collect(),
             List::Nodes => {
                 scenario.members().iter().map(|node| clues.nodes.binary_search(&node).is_ok()).collect()
             }
@@ -92,33 +90,42 @@ impl List {
             List::Faults => remove_at(&mut smaller.faults, positions),
             List::Deviations => remove_at(&mut smaller.deviations, positions),
             List::Operations => remove_at(smaller.operations.get_or_insert_default(), positions),
-            List::Nodes => {
-                let present: Vec<NodeId> = scenario.members().iter().collect();
-                if positions.len() == present.len() {
-                    return None;
-                }
-
-                let removed = NodeSet::from_nodes(positions.iter().map(|position| present[*position]));
-                smaller = without_nodes(scenario, &removed);
-                if nodes_without_clients(&smaller).len() == present.len() - positions.len() {
-                    return None;
-                }
-
-                // No node can be expected to pass in a split topology.
-                // A full mesh stays connected whichever nodes are removed.
-                if !is_connected(&smaller) && is_connected(scenario) {
-                    smaller = with_total_topology(&smaller);
-                }
-            }
+            List::Nodes => return without_members(scenario, positions),
         }
         Some(smaller)
     }
 }
 
+/// Removes the members at these positions. Returns `None` if no node with clients is left.
+fn without_members(scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
+    let present: Vec<NodeId> = scenario.members().iter().collect();
+    let remaining_count = present.len() - positions.len();
+    if remaining_count == 0 {
+        return None;
+    }
+
+    let removed = NodeSet::from_nodes(positions.iter().map(|position| present[*position]));
+    let smaller = without_nodes(scenario, &removed);
+    if nodes_without_clients(&smaller).len() == remaining_count {
+        return None;
+    }
+
+    // No node can be expected to pass in a split topology.
+    // A full mesh stays connected whichever nodes are removed.
+    if !is_connected(&smaller) && is_connected(scenario) {
+        return Some(with_total_topology(&smaller));
+    }
+    Some(smaller)
+}
+
 /// Removes the entries at these ascending positions.
 fn remove_at<T>(list: &mut Vec<T>, positions: &[usize]) {
-    let mut indices = 0..;
-    list.retain(|_| indices.next().is_some_and(|index| positions.binary_search(&index).is_err()));
+    let mut index = 0;
+    list.retain(|_| {
+        let is_removed = positions.binary_search(&index).is_ok();
+        index += 1;
+        !is_removed
+    });
 }
 
 /// Marks nodes as absent, and removes their operations and all other references to them.
@@ -156,7 +163,7 @@ pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scen
 /// Returns `nodes` without `removed`, or `None` if no node is left.
 fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
     let remaining = NodeSet::from_nodes(nodes.iter().filter(|node| !removed.contains(*node)));
-    (!remaining.is_empty()).then_some(remaining)
+    if remaining.is_empty() { None } else { Some(remaining) }
 }
 
 /// Removes nodes from a group, or returns `None` if none is left. Clears its request weight, which explicit
@@ -172,17 +179,11 @@ fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup
 /// Removes nodes from a link override. Returns `None` if it would apply to no link.
 fn link_without_nodes(change: &LinkOverride, removed: &NodeSet) -> Option<LinkOverride> {
     // An unset `from` or `to` means all nodes, and stays unset.
-    // The outer `None` means that no node is left in the set.
-    let prune = |nodes: &Option<NodeSet>| match nodes {
-        None => Some(None),
-        Some(nodes) => subtract(nodes, removed).map(Some),
-    };
-
-    let between = match &change.between {
-        None => None,
-        Some([a, b]) => Some([subtract(a, removed)?, subtract(b, removed)?]),
-    };
-    Some(LinkOverride { between, from: prune(&change.from)?, to: prune(&change.to)?, ..change.clone() })
+    let mut change = change.clone();
+    for nodes in change.between.iter_mut().flatten().chain(&mut change.from).chain(&mut change.to) {
+        *nodes = subtract(nodes, removed)?;
+    }
+    Some(change)
 }
 
 /// Removes nodes from a fault. Returns `None` if it would have no effect.

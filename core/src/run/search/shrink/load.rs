@@ -11,7 +11,7 @@ use crate::workload::problem_kind::ProblemKind;
 
 /// Returns whether a run fails by a check that cites none of the load's requests.
 pub fn may_depend_on_load(summary: &Summary) -> bool {
-    let is_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
+    let is_check = summary.worst_kind() == Some(ProblemKind::Check);
     let mut cited = summary.evidence().into_iter().flat_map(|evidence| &evidence.operations);
     summary.verdict == Verdict::Fail && is_check && cited.all(|operation| operation.is_final)
 }

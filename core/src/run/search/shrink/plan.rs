@@ -15,38 +15,39 @@ pub(super) struct ListPass {
     pub(super) grain: Grain,
 }
 
+/// One step of a round.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Step {
+pub(super) enum PlanStep {
     Cut(Cut),
     List(ListPass),
 }
 
-impl Step {
+impl PlanStep {
     /// After the first round, each entry has been found to be needed, so few go together.
     pub(super) fn is_in_every_round(self) -> bool {
         match self {
-            Step::Cut(cut) => !cut.is_guess(),
-            Step::List(pass) => pass.grain == Fine,
+            PlanStep::Cut(cut) => !cut.is_guess(),
+            PlanStep::List(pass) => pass.grain == Fine,
         }
     }
 }
 
-const fn remove(list: List, entries: Entries, grain: Grain) -> Step {
-    Step::List(ListPass { list, entries, grain })
+const fn remove(list: List, entries: Entries, grain: Grain) -> PlanStep {
+    PlanStep::List(ListPass { list, entries, grain })
 }
 
 /// Long ranges go from all lists before short ones go from any, because those take many runs.
-const FOR_RUST_NODES: &[Step] = &[
-    Step::Cut(Cut::Aims),
-    Step::Cut(Cut::CitedAndShort),
-    Step::Cut(Cut::Beginning(16)),
-    Step::Cut(Cut::Cited),
-    Step::Cut(Cut::Keys),
-    Step::Cut(Cut::Beginning(4)),
-    Step::Cut(Cut::AtViolation),
-    Step::Cut(Cut::End(8)),
-    Step::Cut(Cut::End(4)),
-    Step::Cut(Cut::End(2)),
+const FOR_RUST_NODES: &[PlanStep] = &[
+    PlanStep::Cut(Cut::Aims),
+    PlanStep::Cut(Cut::CitedAndShort),
+    PlanStep::Cut(Cut::Beginning(16)),
+    PlanStep::Cut(Cut::Cited),
+    PlanStep::Cut(Cut::Keys),
+    PlanStep::Cut(Cut::Beginning(4)),
+    PlanStep::Cut(Cut::AtViolation),
+    PlanStep::Cut(Cut::End(8)),
+    PlanStep::Cut(Cut::End(4)),
+    PlanStep::Cut(Cut::End(2)),
     remove(Operations, Uncited, Coarse),
     remove(Faults, Uncited, Coarse),
     remove(Deviations, Uncited, Coarse),
@@ -61,41 +62,41 @@ const FOR_RUST_NODES: &[Step] = &[
 
 /// A run of a program takes seconds, so a budget holds only dozens.
 /// The few faults go first, and then tell which requests and times matter.
-const FOR_PROGRAMS: &[Step] = &[
-    Step::Cut(Cut::Aims),
-    Step::Cut(Cut::Episode(Narrow)),
-    Step::Cut(Cut::Episode(Cold)),
-    Step::Cut(Cut::Episode(Warm)),
-    Step::Cut(Cut::Episode(Wide)),
-    Step::Cut(Cut::IdleTime),
-    Step::Cut(Cut::CitedAndShort),
-    Step::Cut(Cut::Beginning(16)),
-    Step::Cut(Cut::Cited),
-    Step::Cut(Cut::NearFaults(2)),
-    Step::Cut(Cut::Keys),
-    Step::Cut(Cut::Beginning(4)),
-    Step::Cut(Cut::Effective),
-    Step::Cut(Cut::AtViolation),
-    Step::Cut(Cut::End(4)),
-    Step::Cut(Cut::Beginning(2)),
-    Step::Cut(Cut::End(2)),
+const FOR_PROGRAMS: &[PlanStep] = &[
+    PlanStep::Cut(Cut::Aims),
+    PlanStep::Cut(Cut::Episode(Narrow)),
+    PlanStep::Cut(Cut::Episode(Cold)),
+    PlanStep::Cut(Cut::Episode(Warm)),
+    PlanStep::Cut(Cut::Episode(Wide)),
+    PlanStep::Cut(Cut::IdleTime),
+    PlanStep::Cut(Cut::CitedAndShort),
+    PlanStep::Cut(Cut::Beginning(16)),
+    PlanStep::Cut(Cut::Cited),
+    PlanStep::Cut(Cut::NearFaults(2)),
+    PlanStep::Cut(Cut::Keys),
+    PlanStep::Cut(Cut::Beginning(4)),
+    PlanStep::Cut(Cut::Effective),
+    PlanStep::Cut(Cut::AtViolation),
+    PlanStep::Cut(Cut::End(4)),
+    PlanStep::Cut(Cut::Beginning(2)),
+    PlanStep::Cut(Cut::End(2)),
     remove(Faults, Uncited, Coarse),
     remove(Faults, Uncited, Fine),
-    Step::Cut(Cut::Episode(Narrow)),
-    Step::Cut(Cut::Episode(Cold)),
-    Step::Cut(Cut::Episode(Warm)),
-    Step::Cut(Cut::Episode(Wide)),
-    Step::Cut(Cut::IdleTime),
-    Step::Cut(Cut::Cited),
-    Step::Cut(Cut::Earlier { count: 1, skipped: 0 }),
-    Step::Cut(Cut::Earlier { count: 2, skipped: 0 }),
-    Step::Cut(Cut::Earlier { count: 1, skipped: 1 }),
-    Step::Cut(Cut::Earlier { count: 2, skipped: 1 }),
-    Step::Cut(Cut::Earlier { count: 3, skipped: 0 }),
-    Step::Cut(Cut::NearFaults(2)),
-    Step::Cut(Cut::Effective),
-    Step::Cut(Cut::NearFaults(8)),
-    Step::Cut(Cut::NearFaults(32)),
+    PlanStep::Cut(Cut::Episode(Narrow)),
+    PlanStep::Cut(Cut::Episode(Cold)),
+    PlanStep::Cut(Cut::Episode(Warm)),
+    PlanStep::Cut(Cut::Episode(Wide)),
+    PlanStep::Cut(Cut::IdleTime),
+    PlanStep::Cut(Cut::Cited),
+    PlanStep::Cut(Cut::Earlier { count: 1, skipped: 0 }),
+    PlanStep::Cut(Cut::Earlier { count: 2, skipped: 0 }),
+    PlanStep::Cut(Cut::Earlier { count: 1, skipped: 1 }),
+    PlanStep::Cut(Cut::Earlier { count: 2, skipped: 1 }),
+    PlanStep::Cut(Cut::Earlier { count: 3, skipped: 0 }),
+    PlanStep::Cut(Cut::NearFaults(2)),
+    PlanStep::Cut(Cut::Effective),
+    PlanStep::Cut(Cut::NearFaults(8)),
+    PlanStep::Cut(Cut::NearFaults(32)),
     remove(Operations, Uncited, Coarse),
     remove(Deviations, Uncited, Coarse),
     remove(Nodes, Uncited, Coarse),
@@ -107,6 +108,6 @@ const FOR_PROGRAMS: &[Step] = &[
     remove(Nodes, Cited, Fine),
 ];
 
-pub(super) fn plan_for(scenario: &Scenario) -> &'static [Step] {
+pub(super) fn plan_for(scenario: &Scenario) -> &'static [PlanStep] {
     if scenario.program.is_some() { FOR_PROGRAMS } else { FOR_RUST_NODES }
 }

@@ -37,10 +37,9 @@ impl Shrinker {
             ShrinkPass::Setting { setting, candidates } => {
                 // The entry of a setting may have been removed.
                 let index = list_settings(&self.smallest).position(|other| other == *setting).unwrap_or(0);
-                (
-                    plan_for(&self.smallest).len() + index,
-                    [candidates.len() + usize::from(!self.is_trimming), 0],
-                )
+                // The proposed candidate is still undecided, unless it does not belong to this pass.
+                let left_count = if self.is_trimming { candidates.len() } else { candidates.len() + 1 };
+                (plan_for(&self.smallest).len() + index, [left_count, 0])
             }
             ShrinkPass::Done => return None,
         };
@@ -50,21 +49,22 @@ impl Shrinker {
     /// Moves a new search to a position.
     pub(super) fn move_to(&mut self, position: SearchPosition) {
         let SearchPosition { pass, place: [length, start], has_progressed, polished } = position;
-        (self.has_progressed, self.polished) = (has_progressed, polished);
-        let settings = pass.checked_sub(plan_for(&self.smallest).len());
-        self.pass =
-            match (settings.and_then(|index| list_settings(&self.smallest).nth(index)), self.pass_from(pass))
-            {
-                (Some(setting), _) => {
-                    let mut candidates = setting.candidates(&self.smallest);
-                    candidates.drain(..candidates.len().saturating_sub(length));
-                    ShrinkPass::Setting { setting, candidates: candidates.into_iter() }
-                }
-                (None, ShrinkPass::List { index, pass, .. }) => {
+        self.has_progressed = has_progressed;
+        self.polished = polished;
+
+        let setting_index = pass.checked_sub(plan_for(&self.smallest).len());
+        if let Some(setting) = setting_index.and_then(|index| list_settings(&self.smallest).nth(index)) {
+            let mut candidates = setting.candidates(&self.smallest);
+            candidates.drain(..candidates.len().saturating_sub(length));
+            self.pass = ShrinkPass::Setting { setting, candidates: candidates.into_iter() };
+        } else {
+            self.pass = match self.pass_from(pass) {
+                ShrinkPass::List { index, pass, .. } => {
                     ShrinkPass::List { index, pass, chunk_len: length.max(1), start }
                 }
-                (None, other) => other,
+                other => other,
             };
+        }
 
         self.propose_after_change();
     }
@@ -74,8 +74,10 @@ impl fmt::Display for SearchPosition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let [length, start] = self.place;
         write!(f, "{}.{length}.{start}.{}", self.pass, u8::from(self.has_progressed))?;
-        self.polished
-            .map_or(Ok(()), |size| write!(f, ".{}.{}", size.entries, size.storm_end.as_nanos() / 1_000_000))
+        if let Some(size) = self.polished {
+            write!(f, ".{}.{}", size.entries, size.storm_end.as_nanos() / 1_000_000)?;
+        }
+        Ok(())
     }
 }
 

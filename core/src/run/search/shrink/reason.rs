@@ -6,7 +6,7 @@ use super::clues::Clues;
 use super::load::may_depend_on_load;
 use super::record::RunRecorder;
 use super::solvable::is_connected;
-use super::without_faults;
+use super::{request_count, without_faults};
 use crate::base::value::Value;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::dead_links;
@@ -18,6 +18,9 @@ use crate::workload::{Metric, Verdict};
 /// A candidate may run this many times as many events as the original run.
 /// The limit stops candidates that never end.
 const MAX_EVENTS_FACTOR: u64 = 4;
+
+/// The events that a candidate may run in addition, so that a short original leaves room.
+const SPARE_EVENTS: u64 = 10_000;
 
 /// Why a scenario fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +53,11 @@ impl Symptom {
             fingerprint: summary.fingerprint(scenario)?,
             has_acknowledgements: has_acknowledged(summary),
             check_of_load: may_depend_on_load(summary).then(|| summary.problems[0].kind.to_string()),
-            max_events: summary.counters.events.saturating_mul(MAX_EVENTS_FACTOR).saturating_add(10_000),
+            max_events: summary
+                .counters
+                .events
+                .saturating_mul(MAX_EVENTS_FACTOR)
+                .saturating_add(SPARE_EVENTS),
         })
     }
 
@@ -68,8 +75,11 @@ impl Symptom {
 
     /// Runs a scenario with the event limit for candidates.
     pub(super) fn run(&self, protocol: &dyn Protocol, scenario: &Scenario) -> Summary {
-        let max_events = scenario.max_events.min(self.max_events);
-        protocol.run_without_digest(&Scenario { max_events, ..scenario.clone() })
+        protocol.run_without_digest(&self.with_event_limit(scenario))
+    }
+
+    fn with_event_limit(&self, scenario: &Scenario) -> Scenario {
+        Scenario { max_events: scenario.max_events.min(self.max_events), ..scenario.clone() }
     }
 
     /// Like [`run`](Symptom::run), and returns the clues of the run. One of an external program is observed,
@@ -82,19 +92,17 @@ impl Symptom {
     ) -> (Summary, Clues) {
         let mut recorder = RunRecorder::default();
         let mut played_faults = None;
-        let limited =
-            || Scenario { max_events: candidate.max_events.min(self.max_events), ..candidate.clone() };
         let summary = if candidate.program.is_none() {
             self.run(protocol, candidate)
         } else if anchors.is_empty() {
-            protocol.run(&limited(), None, Some(&mut recorder))
+            protocol.run(&self.with_event_limit(candidate), None, Some(&mut recorder))
         } else {
-            let run = run_candidate(protocol, &limited(), anchors, &mut recorder);
+            let run = run_candidate(protocol, &self.with_event_limit(candidate), anchors, &mut recorder);
             played_faults = Some(run.scenario.faults);
             run.summary
         };
 
-        let count = candidate.operations.as_ref().map_or(0, Vec::len);
+        let count = request_count(candidate);
         let position = |index| (index < count).then_some(index);
         let mut clues = Clues::from_run(protocol, &summary, position).with_record(recorder.record);
         clues.played_faults = played_faults;
@@ -173,8 +181,10 @@ fn has_no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summ
 
 /// Returns the values that the problems of a run name, or `None` if the run wiped no disk.
 pub(super) fn lost_after_wipes(summary: &Summary) -> Option<Vec<Value>> {
-    let values = summary.problems.iter().filter_map(|problem| problem.value.clone());
-    (summary.counters.wipes > 0).then(|| values.collect())
+    if summary.counters.wipes == 0 {
+        return None;
+    }
+    Some(summary.problems.iter().filter_map(|problem| problem.value.clone()).collect())
 }
 
 fn has_acknowledged(summary: &Summary) -> bool {

@@ -9,6 +9,7 @@ use crate::sim::step::{Clients, Step, StepEvent, StepFinder};
 use crate::sim::{Observer, TraceEvent};
 use crate::workload::ReadOrWrite;
 
+/// What has become of a request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fate {
     /// This is later than planned if the client was busy.

@@ -38,7 +38,9 @@ struct Outline {
 
 impl Rejections {
     pub(super) fn add(&mut self, candidate: &Candidate) {
-        self.0.extend(Outline::of(candidate).map(Arc::new));
+        if let Some(outline) = Outline::of(candidate) {
+            self.0.push(Arc::new(outline));
+        }
     }
 
     /// Returns whether a candidate has the requests and faults of a rejected one, at the same times, and

@@ -15,7 +15,7 @@ use super::reason::{Symptom, lost_after_wipes};
 use super::record::RunRecord;
 use super::solvable::Reference;
 use super::trials::{Failed, FaultFreeVerdicts, Trials, is_interrupted};
-use super::{End, Shrinker};
+use super::{End, Shrinker, request_count};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::thread_pool::run_in_order;
 use crate::base::value::Value;
@@ -127,7 +127,10 @@ impl<'a> Search<'a> {
         let ExplicitScenario { scenario, run_indices, record } = failing;
         let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
-        let record = record.select(run_indices.iter().copied().filter(|_| scenario.program.is_some()));
+        let is_program = scenario.program.is_some();
+        // Only the candidates of programs are observed, so only they have fates to compare.
+        let observed = if is_program { &run_indices[..] } else { &[] };
+        let record = record.select(observed.iter().copied());
         let clues = Clues::from_run(self.protocol, summary, |index| positions.get(&index).copied())
             .with_record(record.clone());
         let roles = self.protocol.role_layout(&scenario.protocol);
@@ -151,7 +154,7 @@ impl<'a> Search<'a> {
             trials: Trials::new(self.protocol, symptom, fault_free, scenario, summary, required_failures),
             controls: Controls::new(self.protocol, symptom, reference, original, fault_free),
             // Compared with a run of an external program, one of the reference costs nothing.
-            strict_controls: scenario.program.is_some().then_some(Control::Solvable).into_iter().collect(),
+            strict_controls: if is_program { vec![Control::Solvable] } else { Vec::new() },
             accepted: vec![Checkpoint { shrinker: shrinker.clone(), lost_after_wipes: lost.clone() }],
             shrinker,
             decided: IndexSet::default(),
@@ -186,7 +189,7 @@ pub(crate) fn shrink_in_test(
     max_candidates: u64,
 ) -> Option<Shrunk> {
     let summary = protocol.run_without_digest(&failing);
-    let run_indices = (0..failing.operations.as_ref().map_or(0, Vec::len)).collect();
+    let run_indices = (0..request_count(&failing)).collect();
     let failing = ExplicitScenario { scenario: failing, run_indices, record: RunRecord::default() };
     Search { max_candidates, ..Search::new(protocol) }.run(&failing, &summary, &mut |_| true).ok()
 }
@@ -265,33 +268,38 @@ impl SearchState<'_> {
                 self.decided.len() as u64 >= self.search.max_candidates && !self.decided.contains(&key);
 
             // Only a known rejection is certain to take no run.
-            if is_spent || (!matches!(outcome, Some(None)) && !keep_going(self.shrinker.smallest())) {
+            let is_known_rejection = matches!(outcome, Some(None));
+            if is_spent || (!is_known_rejection && !keep_going(self.shrinker.smallest())) {
+                return End::Stopped;
+            }
+            if outcome.is_none() && self.run_batch(running, keep_going).is_break() {
                 return End::Stopped;
             }
 
-            let Some(outcome) = outcome else {
-                let batch = self.predict_candidates();
-                if self.shrinker.smallest().program.is_none() {
-                    self.trials.run_all(&batch);
-                } else {
-                    let keyed = batch.into_iter().map(|(key, candidate)| KeyedCandidate(key, candidate));
-                    running.schedule(&keyed.into_iter().collect::<Vec<_>>());
-                    if self.await_run(running, keep_going).is_break() {
-                        return End::Stopped;
-                    }
-                }
-
-                // What has been paid for counts, even if the budget has ended meanwhile.
-                if let Some(outcome) = self.trials.outcome(key) {
-                    self.decide(key, outcome.cloned());
-                }
-
-                continue;
-            };
-
-            self.decide(key, outcome.cloned());
+            // What has been paid for counts, even if the budget has ended meanwhile.
+            if let Some(outcome) = self.trials.outcome(key) {
+                self.decide(key, outcome.cloned());
+            }
         }
         End::FixedPoint
+    }
+
+    /// Runs the current candidate and its probable successors. For programs, waits only for one of the runs.
+    fn run_batch(
+        &mut self,
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> ControlFlow<()> {
+        let batch = self.predict_candidates();
+        if self.shrinker.smallest().program.is_none() {
+            self.trials.run_all(&batch);
+            return ControlFlow::Continue(());
+        }
+
+        let keyed: Vec<_> =
+            batch.into_iter().map(|(key, candidate)| KeyedCandidate(key, candidate)).collect();
+        running.schedule(&keyed);
+        self.await_run(running, keep_going)
     }
 
     /// Waits until the run of any candidate has ended, or until `keep_going` returns `false`.
@@ -316,21 +324,7 @@ impl SearchState<'_> {
     /// Accepts or rejects the current candidate, given what its run has shown.
     fn decide(&mut self, key: u64, outcome: Option<Failed>) {
         let candidate = self.shrinker.candidate().expect("there is a candidate");
-        let failed = outcome.filter(|failed| {
-            let candidate = &as_played(candidate, &failed.clues);
-            let subject = Subject {
-                scenario: candidate,
-                lost_after_wipes: failed.lost_after_wipes.as_deref(),
-                record: &failed.clues.record,
-            };
-
-            // A candidate without faults is its own control, and no later candidate could get them back.
-            let is_strict = |control: &Control| {
-                self.strict_controls.contains(control)
-                    || (*control == Control::NeedsFaults && !has_faults(candidate))
-            };
-            Control::ALL.into_iter().filter(is_strict).all(|control| self.controls.is_met(control, subject))
-        });
+        let failed = outcome.filter(|failed| self.meets_strict_controls(candidate, failed));
 
         if self.decided.insert(key) {
             let length =
@@ -339,12 +333,33 @@ impl SearchState<'_> {
         }
 
         let Some(Failed { clues, lost_after_wipes }) = failed else {
-            return self.shrinker.reject();
+            self.shrinker.reject();
+            return;
         };
 
         let clues = clues.with_keys(self.search.protocol, candidate);
         self.shrinker.accept_with(clues);
         self.accepted.push(Checkpoint { shrinker: self.shrinker.clone(), lost_after_wipes });
+    }
+
+    /// Returns whether a failing candidate meets the controls that cannot wait for the result.
+    fn meets_strict_controls(&self, candidate: &Scenario, failed: &Failed) -> bool {
+        let scenario = &as_played(candidate, &failed.clues);
+        let subject = Subject {
+            scenario,
+            lost_after_wipes: failed.lost_after_wipes.as_deref(),
+            record: &failed.clues.record,
+        };
+
+        for control in Control::ALL {
+            // A candidate without faults is its own control, and no later candidate could get them back.
+            let is_strict = self.strict_controls.contains(&control)
+                || (control == Control::NeedsFaults && !has_faults(scenario));
+            if is_strict && !self.controls.is_met(control, subject) {
+                return false;
+            }
+        }
+        true
     }
 
     /// Returns the current candidate, and those that follow if the decisions go on as they did.
@@ -391,27 +406,9 @@ impl SearchState<'_> {
         let checkpoint = self.accepted.last().expect("the original scenario stays");
         let subject = checkpoint.subject();
         let is_original = self.accepted.len() == 1;
-        let controls = Control::ALL.into_iter().filter(|_| !is_original);
-
-        // The caller checks a program for determinism. If it failed that check, one of two runs has to fail.
-        let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };
-        let tasks: Vec<_> = controls.map(Task::Control).chain((0..run_count).map(Task::Run)).collect();
-        let check = |(): &mut (), task: &Task| match *task {
-            Task::Control(control) => Some(Check::Control(control, self.controls.is_met(control, subject))),
-            Task::Run(index) => Some(Check::Run(Box::new(self.run_in_full(subject.scenario, index)))),
-        };
-
+        let controls = if is_original { &[][..] } else { &Control::ALL };
         let mut runs = Vec::new();
-        let workers = &mut vec![(); self.search.jobs.max(1)];
-        let missed = run_in_order(tasks.iter(), workers, check, |check| match check {
-            Check::Control(control, false) => ControlFlow::Break(control),
-            Check::Control(_, true) => ControlFlow::Continue(()),
-            Check::Run(run) => {
-                runs.push(*run);
-                ControlFlow::Continue(())
-            }
-        });
-
+        let missed = self.run_checks(subject, controls, &mut runs);
         if let Some(control) = missed {
             self.strict_controls.push(control);
             self.return_to(|state, checkpoint| state.controls.is_met(control, checkpoint.subject()));
@@ -427,6 +424,8 @@ impl SearchState<'_> {
         if let Some(run) = runs.into_iter().find(|(run, _)| self.symptom.is_shown_by(subject.scenario, run)) {
             return Ok(Some(run));
         }
+
+        // The failure may have needed the shortened settling of the candidates.
         if is_original || !self.trials.restore_settling(&self.decided) {
             return Err(SearchError::NotDeterministic(digests));
         }
@@ -438,23 +437,57 @@ impl SearchState<'_> {
         Ok(None)
     }
 
+    /// Runs the controls side by side with the full runs, which it adds to `runs`.
+    /// Returns the first control that is missed.
+    fn run_checks(
+        &self,
+        subject: Subject<'_>,
+        controls: &[Control],
+        runs: &mut Vec<Result<FullRun, ScenarioError>>,
+    ) -> Option<Control> {
+        // The caller checks a program for determinism. If it failed that check, one of two runs has to fail.
+        let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };
+        let mut tasks: Vec<_> = controls.iter().copied().map(Task::Control).collect();
+        tasks.extend((0..run_count).map(Task::Run));
+
+        let check = |(): &mut (), task: &Task| match *task {
+            Task::Control(control) => Some(Check::Control(control, self.controls.is_met(control, subject))),
+            Task::Run(index) => Some(Check::Run(Box::new(self.run_in_full(subject.scenario, index)))),
+        };
+        let workers = &mut vec![(); self.search.jobs.max(1)];
+        run_in_order(tasks.iter(), workers, check, |check| match check {
+            Check::Control(control, false) => ControlFlow::Break(control),
+            Check::Control(_, true) => ControlFlow::Continue(()),
+            Check::Run(run) => {
+                runs.push(*run);
+                ControlFlow::Continue(())
+            }
+        })
+    }
+
     /// Runs a scenario as it will be read from its file. `index` counts the runs of this scenario.
     fn run_in_full(&self, scenario: &Scenario, index: usize) -> Result<FullRun, ScenarioError> {
-        let protocol = self.search.protocol;
-        let scenario = read(protocol, "the smaller scenario", &scenario.to_concise_json())?;
-        let run = || {
-            let mut timeline = Timeline::default();
-            timeline.packets = self.search.packet_reader.map(|new_reader| new_reader());
-            let summary = match index {
-                // The second run of a built-in protocol is needed only for its digest.
-                1.. if scenario.program.is_none() => protocol.run(&scenario, None, None),
-                _ => run_with_stories(protocol, &scenario, Some(&mut timeline)),
-            };
-            (summary, timeline)
-        };
+        let scenario = read(self.search.protocol, "the smaller scenario", &scenario.to_concise_json())?;
+        let (summary, timeline) = self.run_with_timeline(&scenario, index);
+        if is_interrupted(&summary) {
+            // A signal ends only the runs that are in progress, so a second one can complete.
+            return Ok(self.run_with_timeline(&scenario, index));
+        }
+        Ok((summary, timeline))
+    }
 
-        // A signal ends only the runs that are in progress.
-        Ok(Some(run()).filter(|(summary, _)| !is_interrupted(summary)).unwrap_or_else(run))
+    fn run_with_timeline(&self, scenario: &Scenario, index: usize) -> FullRun {
+        let protocol = self.search.protocol;
+        let mut timeline = Timeline::default();
+        timeline.packets = self.search.packet_reader.map(|new_reader| new_reader());
+
+        // The second run of a built-in protocol is needed only for its digest.
+        let summary = if index > 0 && scenario.program.is_none() {
+            protocol.run(scenario, None, None)
+        } else {
+            run_with_stories(protocol, scenario, Some(&mut timeline))
+        };
+        (summary, timeline)
     }
 
     /// Goes back to an accepted scenario that is sound, or else to the original.

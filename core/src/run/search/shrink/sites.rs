@@ -6,6 +6,7 @@
 use super::costly_times::{is_worth_a_run, without_idle_time};
 use super::flows::list_shorter_flows;
 use super::lists::{targets_mut, without_references};
+use super::request_count;
 use super::times::{
     MILLISECOND, UNITS_MS, edit_settings, end_of, instants, load_start, min_gap, round_all, round_down,
     round_up, set_storm_end, start_times, storm_end, with_gaps,
@@ -71,34 +72,49 @@ impl Setting {
     /// Returns the next setting to simplify: first those that shorten all later runs, then global ones, each
     /// fault, and each operation.
     pub(super) fn next(self, scenario: &Scenario) -> Option<Setting> {
-        let operation_count = scenario.operations.as_ref().map_or(0, Vec::len);
-        let is_small = operation_count + scenario.faults.len() <= MAX_STEPS_TO_POLISH;
+        match self {
+            Setting::TimeLimit => Some(Setting::Variation),
+            Setting::Variation => Some(Setting::ClusterShape),
+            Setting::ClusterShape => Some(Setting::AllGaps),
+            Setting::AllGaps => Some(Setting::gap_or_later(scenario, 0)),
+            Setting::Gap(index) => Some(Setting::gap_or_later(scenario, index + 1)),
+            Setting::Network => Some(Setting::Disk),
+            Setting::Disk => Some(Setting::AllTimes),
+            Setting::AllTimes => Setting::fault_or_later(scenario, 0),
+            Setting::FaultDuration(index) => Some(Setting::FaultTargets(index)),
+            Setting::FaultTargets(index) => Some(Setting::FaultStart(index)),
+            Setting::FaultStart(index) => Setting::fault_or_later(scenario, index + 1),
+            Setting::Operation(index) => Setting::operation_or_later(scenario, index + 1),
+            Setting::FaultRemoval(index) => Setting::removal(scenario, index + 1),
+        }
+    }
 
+    /// Returns the gap with this index, or else the setting after all gaps.
+    fn gap_or_later(scenario: &Scenario, index: usize) -> Setting {
+        if index + 1 < instants(scenario).len() { Setting::Gap(index) } else { Setting::Network }
+    }
+
+    /// Returns the first setting of the fault with this index, or else the setting after all faults.
+    fn fault_or_later(scenario: &Scenario, index: usize) -> Option<Setting> {
+        if is_small(scenario) && index < scenario.faults.len() {
+            return Some(Setting::FaultDuration(index));
+        }
+        Setting::operation_or_later(scenario, 0)
+    }
+
+    /// Returns the operation with this index, or else the setting after all operations.
+    fn operation_or_later(scenario: &Scenario, index: usize) -> Option<Setting> {
+        if is_small(scenario) && index < request_count(scenario) {
+            return Some(Setting::Operation(index));
+        }
+        Setting::removal(scenario, 0)
+    }
+
+    /// Returns the removal of the fault with this index, if that is worth trying.
+    fn removal(scenario: &Scenario, index: usize) -> Option<Setting> {
         // These many candidates would cost a program more time than all others.
-        let has_removals = is_small && scenario.faults.len() > 1 && scenario.program.is_none();
-        let removal = |i| (has_removals && i < scenario.faults.len()).then_some(Setting::FaultRemoval(i));
-        let operation =
-            |i| if is_small && i < operation_count { Some(Setting::Operation(i)) } else { removal(0) };
-        let fault = |i| {
-            if is_small && i < scenario.faults.len() { Some(Setting::FaultDuration(i)) } else { operation(0) }
-        };
-
-        let gap = |i| if i + 1 < instants(scenario).len() { Setting::Gap(i) } else { Setting::Network };
-        Some(match self {
-            Setting::TimeLimit => Setting::Variation,
-            Setting::Variation => Setting::ClusterShape,
-            Setting::ClusterShape => Setting::AllGaps,
-            Setting::AllGaps => gap(0),
-            Setting::Gap(i) => gap(i + 1),
-            Setting::Network => Setting::Disk,
-            Setting::Disk => Setting::AllTimes,
-            Setting::AllTimes => fault(0)?,
-            Setting::FaultDuration(i) => Setting::FaultTargets(i),
-            Setting::FaultTargets(i) => Setting::FaultStart(i),
-            Setting::FaultStart(i) => fault(i + 1)?,
-            Setting::Operation(i) => operation(i + 1)?,
-            Setting::FaultRemoval(i) => removal(i + 1)?,
-        })
+        let has_removals = is_small(scenario) && scenario.faults.len() > 1 && scenario.program.is_none();
+        if has_removals && index < scenario.faults.len() { Some(Setting::FaultRemoval(index)) } else { None }
     }
 
     /// Returns one scenario for each simpler value of this setting that is worth a run, the simplest first.
@@ -109,159 +125,196 @@ impl Setting {
     }
 
     fn list_simpler(self, scenario: &Scenario) -> Vec<Scenario> {
-        let mut candidates = Vec::new();
-        let start = load_start(scenario);
-        let mut propose = |edit: &dyn Fn(&mut Scenario)| {
-            let mut copy = scenario.clone();
-            edit(&mut copy);
-            candidates.push(copy);
-        };
-
         match self {
-            Setting::Network => {
-                for network in shrink_network(&scenario.network) {
-                    propose(&|copy| copy.network = network.clone());
-                }
-                if scenario.profile != Profile::Ideal {
-                    propose(&|copy| copy.profile = Profile::Ideal);
-                }
-            }
-            Setting::Variation => return crate::run::search::variation::list_simpler(scenario),
-            Setting::Disk if scenario.disk.is_default() => {}
-            Setting::Disk => {
-                propose(&|copy| copy.disk.sync = DiskConfig::default().sync);
-                for latency in shrink_latency(scenario.disk.sync) {
-                    propose(&|copy| copy.disk.sync = latency);
-                }
-            }
-            Setting::ClusterShape => match &scenario.system {
-                None => return shrink_cluster_shape(scenario),
-                Some(system) => {
-                    if system.strict_disk {
-                        propose(&|copy| copy.system.get_or_insert_default().strict_disk = false);
-                    }
-                    for (name, values) in &system.vary {
-                        if let Some(first) =
-                            values.first().filter(|first| system.settings.get(name) != Some(first))
-                        {
-                            propose(&|copy| {
-                                _ = copy
-                                    .system
-                                    .get_or_insert_default()
-                                    .settings
-                                    .insert(name.clone(), first.clone())
-                            });
-                        }
-                    }
-                }
-            },
-            Setting::AllGaps => {
-                let squeezed = |max: Span| {
-                    with_gaps(scenario, |index, length| {
-                        length.min(if max == MILLISECOND { min_gap(scenario, index) } else { max })
-                    })
-                };
-
-                candidates.extend(without_idle_time(scenario));
-                candidates
-                    .extend([MILLISECOND, SHORT_GAP, Span::from_secs(1)].into_iter().filter_map(squeezed));
-            }
-            Setting::Gap(index) => return shrink_gap(scenario, index),
-            Setting::AllTimes => {
-                return UNITS_MS.iter().filter_map(|millis| round_all(scenario, *millis)).collect();
-            }
+            Setting::Network => shrink_network_and_profile(scenario),
+            Setting::Variation => crate::run::search::variation::list_simpler(scenario),
+            Setting::Disk => shrink_disk(scenario),
+            Setting::ClusterShape if scenario.system.is_some() => shrink_system(scenario),
+            Setting::ClusterShape => shrink_cluster_shape(scenario),
+            Setting::AllGaps => shrink_all_gaps(scenario),
+            Setting::Gap(index) => shrink_gap(scenario, index),
+            Setting::AllTimes => UNITS_MS.iter().filter_map(|millis| round_all(scenario, *millis)).collect(),
             // An entry is gone if the scenario was cut at an earlier violation.
             Setting::FaultDuration(index)
             | Setting::FaultTargets(index)
             | Setting::FaultStart(index)
             | Setting::FaultRemoval(index)
-                if index >= scenario.faults.len() => {}
-            Setting::FaultRemoval(index) => return list_removals(scenario, index),
+                if index >= scenario.faults.len() =>
+            {
+                Vec::new()
+            }
+            Setting::FaultRemoval(index) => list_removals(scenario, index),
             Setting::FaultDuration(index) => {
-                if let Some(duration) = scenario.faults[index].lasts.filter(|span| *span != Span::FOREVER) {
-                    for shorter in shorter_spans(duration, MILLISECOND) {
-                        propose(&|copy| copy.faults[index].lasts = Some(shorter));
-                    }
-                }
-                if let FaultKind::Aimed(aimed) = &scenario.faults[index].fault {
-                    if aimed.nth > 1 {
-                        let first = FaultKind::Aimed(AimedFault { nth: 1, ..aimed.clone() });
-                        propose(&|copy| copy.faults[index].fault = first.clone());
-                    }
-                    for down in shorter_spans(aimed.down, MILLISECOND) {
-                        let shorter = FaultKind::Aimed(AimedFault { down, ..aimed.clone() });
-                        propose(&|copy| copy.faults[index].fault = shorter.clone());
-                    }
-                }
+                with_each_fault(scenario, index, shrink_fault_duration(&scenario.faults[index]))
             }
             Setting::FaultTargets(index) => {
-                for kind in shrink_fault_targets(&scenario.faults[index].fault) {
-                    propose(&|copy| copy.faults[index].fault = kind.clone());
-                }
-            }
-            // An earlier start would add stalls.
-            Setting::FaultStart(index) if matches!(scenario.faults[index].fault, FaultKind::Stall(_)) => {
-                for fault in narrow_to_requests(scenario, &scenario.faults[index]) {
-                    propose(&|copy| copy.faults[index] = fault.clone());
-                }
+                let fault = &scenario.faults[index];
+                let kinds = shrink_fault_targets(&fault.fault).into_iter();
+                with_each_fault(scenario, index, kinds.map(|kind| Fault { fault: kind, ..*fault }))
             }
             Setting::FaultStart(index) => {
-                if scenario.faults[index].at > start {
-                    propose(&|copy| copy.faults[index].at = start);
-                }
+                with_each_fault(scenario, index, shrink_fault_start(scenario, &scenario.faults[index]))
             }
-            Setting::Operation(index) => {
-                let operation = scenario.operations.iter().flatten().nth(index);
-                for request in operation.into_iter().flat_map(|it| list_shorter_flows(&it.request)) {
-                    propose(&|copy| copy.operations.get_or_insert_default()[index].request = request.clone());
-                }
-
-                if scenario
-                    .operations
-                    .iter()
-                    .flatten()
-                    .nth(index)
-                    .is_some_and(|operation| operation.at > start)
-                {
-                    propose(&|copy| {
-                        let operations = copy.operations.get_or_insert_default();
-                        operations[index].at = start;
-                        operations.sort_by_key(|operation| operation.at);
-                    });
-                }
-            }
+            Setting::Operation(index) => shrink_operation(scenario, index),
             Setting::TimeLimit => {
-                for end in earlier_storm_ends(scenario) {
-                    propose(&|copy| set_storm_end(copy, end));
-                }
+                let ends = earlier_storm_ends(scenario).into_iter();
+                ends.map(|end| edited(scenario, |copy| set_storm_end(copy, end))).collect()
             }
         }
-        candidates
     }
+}
+
+/// Returns whether a scenario has so few requests and faults that each is simplified.
+fn is_small(scenario: &Scenario) -> bool {
+    request_count(scenario) + scenario.faults.len() <= MAX_STEPS_TO_POLISH
+}
+
+/// Returns a changed copy of a scenario.
+fn edited(scenario: &Scenario, edit: impl FnOnce(&mut Scenario)) -> Scenario {
+    let mut copy = scenario.clone();
+    edit(&mut copy);
+    copy
+}
+
+/// Returns a copy of the scenario for each replacement of the fault with this index.
+fn with_each_fault(
+    scenario: &Scenario,
+    index: usize,
+    replacements: impl IntoIterator<Item = Fault>,
+) -> Vec<Scenario> {
+    replacements.into_iter().map(|fault| edited(scenario, |copy| copy.faults[index] = fault)).collect()
+}
+
+/// Returns copies of the scenario with a simpler network, or with the ideal profile.
+fn shrink_network_and_profile(scenario: &Scenario) -> Vec<Scenario> {
+    let mut candidates = Vec::new();
+    for network in shrink_network(&scenario.network) {
+        candidates.push(Scenario { network, ..scenario.clone() });
+    }
+    if scenario.profile != Profile::Ideal {
+        candidates.push(Scenario { profile: Profile::Ideal, ..scenario.clone() });
+    }
+    candidates
+}
+
+/// Returns copies of the scenario with the default duration of syncs, or with a simpler one.
+fn shrink_disk(scenario: &Scenario) -> Vec<Scenario> {
+    if scenario.disk.is_default() {
+        return Vec::new();
+    }
+
+    let mut durations = vec![DiskConfig::default().sync];
+    durations.extend(shrink_latency(scenario.disk.sync));
+    durations.into_iter().map(|sync| edited(scenario, |copy| copy.disk.sync = sync)).collect()
+}
+
+/// Returns copies of a system without its strict disk, or with the first value of one varied setting.
+fn shrink_system(scenario: &Scenario) -> Vec<Scenario> {
+    let Some(system) = &scenario.system else { return Vec::new() };
+    let mut candidates = Vec::new();
+    if system.strict_disk {
+        candidates.push(edited(scenario, |copy| copy.system.get_or_insert_default().strict_disk = false));
+    }
+
+    for (name, values) in &system.vary {
+        if let Some(first) = values.first()
+            && system.settings.get(name) != Some(first)
+        {
+            let mut copy = scenario.clone();
+            copy.system.get_or_insert_default().settings.insert(name.clone(), first.clone());
+            candidates.push(copy);
+        }
+    }
+    candidates
+}
+
+/// Returns copies of the scenario in which no gap exceeds some length, the shortest first.
+fn shrink_all_gaps(scenario: &Scenario) -> Vec<Scenario> {
+    let candidates = [
+        without_idle_time(scenario),
+        with_gaps(scenario, |index, length| length.min(min_gap(scenario, index))),
+        with_gaps(scenario, |_, length| length.min(SHORT_GAP)),
+        with_gaps(scenario, |_, length| length.min(Span::from_secs(1))),
+    ];
+    candidates.into_iter().flatten().collect()
+}
+
+/// Returns shorter copies of a fault. An aimed fault may also hit sooner, or keep its node down for less time.
+fn shrink_fault_duration(fault: &Fault) -> Vec<Fault> {
+    let mut candidates = Vec::new();
+    if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER) {
+        for shorter in shorter_spans(duration, MILLISECOND) {
+            candidates.push(Fault { lasts: Some(shorter), ..fault.clone() });
+        }
+    }
+
+    if let FaultKind::Aimed(aimed) = &fault.fault {
+        if aimed.nth > 1 {
+            let first = AimedFault { nth: 1, ..aimed.clone() };
+            candidates.push(Fault { fault: FaultKind::Aimed(first), ..*fault });
+        }
+        for down in shorter_spans(aimed.down, MILLISECOND) {
+            let shorter = AimedFault { down, ..aimed.clone() };
+            candidates.push(Fault { fault: FaultKind::Aimed(shorter), ..*fault });
+        }
+    }
+    candidates
+}
+
+/// Returns copies of a fault with a simpler start.
+fn shrink_fault_start(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
+    // An earlier start would add stalls.
+    if matches!(fault.fault, FaultKind::Stall(_)) {
+        return narrow_to_requests(scenario, fault);
+    }
+
+    let start = load_start(scenario);
+    if fault.at > start { vec![Fault { at: start, ..fault.clone() }] } else { Vec::new() }
+}
+
+/// Returns copies of the scenario in which the operation with this index has a shorter flow, or comes first.
+fn shrink_operation(scenario: &Scenario, index: usize) -> Vec<Scenario> {
+    let Some(operation) = scenario.operations.iter().flatten().nth(index) else { return Vec::new() };
+    let mut candidates = Vec::new();
+    for request in list_shorter_flows(&operation.request) {
+        let mut copy = scenario.clone();
+        copy.operations.get_or_insert_default()[index].request = request;
+        candidates.push(copy);
+    }
+
+    let start = load_start(scenario);
+    if operation.at > start {
+        let mut copy = scenario.clone();
+        let operations = copy.operations.get_or_insert_default();
+        operations[index].at = start;
+        operations.sort_by_key(|operation| operation.at);
+        candidates.push(copy);
+    }
+    candidates
 }
 
 /// Returns simpler networks: with default values, without randomness, or with shorter latencies.
 fn shrink_network(network: &NetworkConfig) -> Vec<NetworkConfig> {
-    let mut candidates = Vec::new();
-    let mut add = |candidate: NetworkConfig| candidates.extend((candidate != *network).then_some(candidate));
-    add(NetworkConfig::default());
-    add(NetworkConfig { loss: Chance::NEVER, ..network.clone() });
-    add(NetworkConfig { duplicate: Chance::NEVER, ..network.clone() });
-    add(NetworkConfig { links: Vec::new(), ..network.clone() });
-    add(NetworkConfig { bandwidth: None, ..network.clone() });
-
     let unshared = network.bandwidth.clone().map(|limits| Bandwidth { share: false, ..limits });
-    add(NetworkConfig { bandwidth: unshared, ..network.clone() });
-    add(NetworkConfig { longest: None, ..network.clone() });
-    add(NetworkConfig { order: Order::Any, ..network.clone() });
-    add(NetworkConfig { client_latency: Latency::ZERO, ..network.clone() });
+    let mut candidates = vec![
+        NetworkConfig::default(),
+        NetworkConfig { loss: Chance::NEVER, ..network.clone() },
+        NetworkConfig { duplicate: Chance::NEVER, ..network.clone() },
+        NetworkConfig { links: Vec::new(), ..network.clone() },
+        NetworkConfig { bandwidth: None, ..network.clone() },
+        NetworkConfig { bandwidth: unshared, ..network.clone() },
+        NetworkConfig { longest: None, ..network.clone() },
+        NetworkConfig { order: Order::Any, ..network.clone() },
+        NetworkConfig { client_latency: Latency::ZERO, ..network.clone() },
+    ];
     for latency in shrink_latency(network.latency) {
-        add(NetworkConfig { latency, ..network.clone() });
+        candidates.push(NetworkConfig { latency, ..network.clone() });
+    }
+    for pair_latency in shrink_latency(network.pair_latency) {
+        candidates.push(NetworkConfig { pair_latency, ..network.clone() });
     }
 
-    for pair_latency in shrink_latency(network.pair_latency) {
-        add(NetworkConfig { pair_latency, ..network.clone() });
-    }
+    candidates.retain(|candidate| candidate != network);
     candidates
 }
 
@@ -274,7 +327,9 @@ fn shrink_latency(latency: Latency) -> Vec<Latency> {
         Latency::Lognormal { median, .. } => (median, false),
     };
     let mut spans = shorter_spans(typical, Span::ZERO);
-    spans.extend((!is_constant).then_some(typical));
+    if !is_constant {
+        spans.push(typical);
+    }
     spans.into_iter().map(Latency::Constant).collect()
 }
 
@@ -282,20 +337,9 @@ fn shrink_latency(latency: Latency) -> Vec<Latency> {
 /// or one of its groups.
 fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     let mut candidates = Vec::new();
-    let last_id = scenario.members().iter().last().map_or(0, |node| node.0);
-    if last_id + 1 < scenario.nodes {
-        let absent = NodeSet::from_nodes(scenario.absent.iter().filter(|node| node.0 <= last_id));
-        // Faults and links may name the absent nodes that are cut off here, so these references must go too.
-        let removed = NodeSet::from_nodes((last_id + 1..scenario.nodes).map(NodeId));
-        let names = scenario.names.iter().take(last_id as usize + 1).cloned().collect();
-        candidates.push(Scenario {
-            nodes: last_id + 1,
-            names,
-            absent,
-            ..without_references(scenario, &removed)
-        });
+    if let Some(candidate) = without_trailing_absent_nodes(scenario) {
+        candidates.push(candidate);
     }
-
     if scenario.edges.is_some() {
         candidates.push(Scenario { edges: None, ..scenario.clone() });
     }
@@ -307,17 +351,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     }
 
     for index in 0..scenario.groups.len() {
-        let mut groups = scenario.groups.clone();
-        groups.remove(index);
-
-        // Explicit operations ignore the weights of clients. But the same nodes must be excused from the
-        // final request.
-        for group in &mut groups {
-            group.clients = group.clients.filter(|weight| *weight == 0);
-        }
-
-        let candidate = Scenario { groups, ..scenario.clone() };
-        if nodes_without_clients(&candidate) == nodes_without_clients(scenario) {
+        if let Some(candidate) = without_group(scenario, index) {
             candidates.push(candidate);
         }
     }
@@ -349,11 +383,43 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
     candidates
 }
 
+/// Returns the scenario without the ids after that of its last member, if it has any.
+fn without_trailing_absent_nodes(scenario: &Scenario) -> Option<Scenario> {
+    let nodes = 1 + scenario.members().iter().last().map_or(0, |node| node.0);
+    if nodes >= scenario.nodes {
+        return None;
+    }
+
+    let absent = NodeSet::from_nodes(scenario.absent.iter().filter(|node| node.0 < nodes));
+    let names = scenario.names.iter().take(nodes as usize).cloned().collect();
+    // Faults and links may name the absent nodes that are cut off here, so these references must go too.
+    let removed = NodeSet::from_nodes((nodes..scenario.nodes).map(NodeId));
+    Some(Scenario { nodes, names, absent, ..without_references(scenario, &removed) })
+}
+
+/// Returns the scenario without one group, unless that changes which nodes need not answer the final request.
+fn without_group(scenario: &Scenario, index: usize) -> Option<Scenario> {
+    let mut groups = scenario.groups.clone();
+    groups.remove(index);
+    // Explicit operations ignore the weights of clients. Only a weight of 0 still matters.
+    for group in &mut groups {
+        group.clients = group.clients.filter(|weight| *weight == 0);
+    }
+
+    let candidate = Scenario { groups, ..scenario.clone() };
+    let excuses_same_nodes = nodes_without_clients(&candidate) == nodes_without_clients(scenario);
+    if excuses_same_nodes { Some(candidate) } else { None }
+}
+
 /// Returns shorter durations, the shortest first: the minimum, and about half of a duration that is not short
 /// already.
 fn shorter_spans(length: Span, min: Span) -> Vec<Span> {
-    let half = (length > SHORT_GAP).then(|| round_fraction(length, 2));
-    [min].into_iter().chain(half).filter(|span| *span < length).collect()
+    let mut spans = vec![min];
+    if length > SHORT_GAP {
+        spans.push(round_fraction(length, 2));
+    }
+    spans.retain(|span| *span < length);
+    spans
 }
 
 /// Returns `length / divisor`, rounded down to one significant digit of its milliseconds.
@@ -367,12 +433,11 @@ fn round_fraction(length: Span, divisor: u64) -> Span {
 /// A gap that is a small part of the storm stays.
 fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let instants = instants(scenario);
-    let (Some(&[start, end]), Some(&last)) = (instants.get(index..index + 2), instants.last()) else {
-        return Vec::new();
-    };
+    let Some(&[start, end]) = instants.get(index..index + 2) else { return Vec::new() };
+    let storm_length = instants[instants.len() - 1] - instants[0];
 
     let length = end - start;
-    if length <= SHORT_GAP || length.as_nanos() < (last - instants[0]).as_nanos() / 8 {
+    if length <= SHORT_GAP || length.as_nanos() < storm_length.as_nanos() / 8 {
         return Vec::new();
     }
 
@@ -386,25 +451,33 @@ fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
 fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let mut without = scenario.clone();
     let at = without.faults.remove(index).at;
-    let without_other = |other| {
+
+    // Two faults may go together.
+    let mut candidates = Vec::new();
+    for other in index..without.faults.len() {
         let mut copy = without.clone();
         copy.faults.remove(other);
-        copy
-    };
+        candidates.push(copy);
+    }
 
-    let with_seed = |step| Scenario { seed: scenario.seed.wrapping_add(step), ..without.clone() };
+    // Other random draws, or a shorter gap in its place, may restore the timing.
+    for step in 1..=REMOVAL_TRIES {
+        candidates.push(Scenario { seed: scenario.seed.wrapping_add(step), ..without.clone() });
+    }
+
     let gap = instants(&without).partition_point(|time| *time <= at).saturating_sub(1);
-    let with_shorter_gap = |step| {
-        let shorten =
-            |old: Span| Span::from_nanos(old.as_nanos() / REMOVAL_TRIES * step).max(MILLISECOND).min(old);
-        with_gaps(&without, |index, old| if index == gap { shorten(old) } else { old })
-    };
-
-    let pairs = (index..without.faults.len()).map(without_other);
-    pairs
-        .chain((1..=REMOVAL_TRIES).map(with_seed))
-        .chain((0..REMOVAL_TRIES).filter_map(with_shorter_gap))
-        .collect()
+    for step in 0..REMOVAL_TRIES {
+        let shortened = with_gaps(&without, |index, old| {
+            if index != gap {
+                return old;
+            }
+            Span::from_nanos(old.as_nanos() / REMOVAL_TRIES * step).max(MILLISECOND).min(old)
+        });
+        if let Some(candidate) = shortened {
+            candidates.push(candidate);
+        }
+    }
+    candidates
 }
 
 /// Returns copies of the fault, each with a simpler setting or with one node less.

@@ -58,6 +58,8 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         scenario.explicit_adjacency().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
     let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
     let is_usable = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
+
+    // A depth-first search from the first member.
     let mut reached = vec![false; members.id_count() as usize];
     let mut stack: Vec<NodeId> = members.iter().take(1).collect();
     let mut unreached_count = members.present_count();

@@ -115,11 +115,15 @@ pub(super) fn with_gaps(scenario: &Scenario, new_length: impl Fn(usize, Span) ->
         new.push(new[index] + new_length(index, pair[1] - pair[0]));
     }
 
-    let map = |time: Time| match old.partition_point(|instant| *instant <= time).checked_sub(1) {
-        None => time,
-        Some(index) => new[index] + (time - old[index]),
-    };
-    Some(map_times(scenario, map)).filter(|copy| instants(copy) != old)
+    // A time keeps its distance from the last instant before it.
+    let moved = map_times(scenario, |time| {
+        let earlier_count = old.partition_point(|instant| *instant <= time);
+        match earlier_count.checked_sub(1) {
+            Some(index) => new[index] + (time - old[index]),
+            None => time,
+        }
+    });
+    if instants(&moved) == old { None } else { Some(moved) }
 }
 
 /// Moves every step and the end of the storm to `map(time)`. `map` must keep the order of times.
@@ -162,12 +166,14 @@ pub(super) fn round_all(scenario: &Scenario, unit_millis: u64) -> Option<Scenari
 
     for fault in &mut copy.faults {
         fault.at = rounded(scenario, fault.at, unit_millis);
-        if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER)
-            && let millis @ 1.. = duration.as_millis() / unit_millis * unit_millis
-        {
-            fault.lasts = Some(Span::from_millis(millis));
+        if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER) {
+            let millis = duration.as_millis() / unit_millis * unit_millis;
+            if millis > 0 {
+                fault.lasts = Some(Span::from_millis(millis));
+            }
         }
     }
 
-    (start_times(&copy) != start_times(scenario) || copy.faults != scenario.faults).then_some(copy)
+    let has_changed = start_times(&copy) != start_times(scenario) || copy.faults != scenario.faults;
+    if has_changed { Some(copy) } else { None }
 }

@@ -10,7 +10,7 @@ use super::reason::{Symptom, lost_after_wipes};
 use super::solvable::is_connected;
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::thread_pool::{lock, run_in_order};
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::run::execution::abandonment::has_abandoned_run;
 use crate::run::judging::Summary;
@@ -77,26 +77,7 @@ impl<'a> Trials<'a> {
         summary: &Summary,
         required_failures: usize,
     ) -> Trials<'a> {
-        let has_citations = summary.evidence().is_some_and(|evidence| !evidence.operations.is_empty());
-        let short_settle = if summary.is_only_late(None) && failing.program.is_none() {
-            None
-        } else if has_citations && !summary.stats.final_answers.has_final_request() {
-            // A run goes on until its last request has ended.
-            Some(Span::ZERO)
-        } else if summary.stopped_at_failure() {
-            // In a changed scenario the same event may come somewhat later.
-            let slack = Span::from_millis(summary.ended.as_nanos() / 8_000_000).max(MIN_OVERTIME);
-            Some(summary.ended.since(summary.storm_end) + slack)
-        } else if failing.system.is_some() {
-            // Without final requests a system settles during its checks, and may fail then.
-            None
-        } else {
-            is_independent_of_settling(summary).then_some(Span::ZERO)
-        };
-
-        // The checks of a system judge it when it has settled.
-        let is_of_check = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Check);
-        let short_settle = short_settle.filter(|settle| *settle < failing.settle && !is_of_check);
+        let short_settle = find_short_settle(failing, summary).filter(|settle| *settle < failing.settle);
         let runner = CandidateRunner {
             protocol,
             symptom,
@@ -146,6 +127,7 @@ impl<'a> Trials<'a> {
 
 impl CandidateRunner<'_> {
     /// Returns the outcome of a candidate, or `None` if its run was interrupted or abandoned.
+    /// The outcome is `None` if the candidate does not reproduce the failure.
     pub(super) fn run(&self, key: u64, candidate: &Candidate) -> Option<Option<Failed>> {
         let Candidate { scenario: candidate, anchors } = candidate;
         // A system runs all the same, because later candidates need its probe.
@@ -178,10 +160,34 @@ impl CandidateRunner<'_> {
     }
 }
 
+/// Returns a time to settle that is enough to show the failure, or `None` if it may need the whole time.
+fn find_short_settle(failing: &Scenario, summary: &Summary) -> Option<Span> {
+    // The checks of a system judge it when it has settled.
+    let is_of_check = summary.worst_kind() == Some(ProblemKind::Check);
+    if is_of_check || (summary.is_only_late(None) && failing.program.is_none()) {
+        return None;
+    }
+
+    let has_citations = summary.evidence().is_some_and(|evidence| !evidence.operations.is_empty());
+    if has_citations && !summary.stats.final_answers.has_final_request() {
+        // A run goes on until its last request has ended.
+        return Some(Span::ZERO);
+    }
+
+    if summary.stopped_at_failure() {
+        // In a changed scenario the same event may come somewhat later.
+        let eighth_of_run = Span::from_millis(summary.ended.since(Time::ZERO).as_millis() / 8);
+        return Some(summary.ended.since(summary.storm_end) + eighth_of_run.max(MIN_OVERTIME));
+    }
+
+    // Without final requests a system settles during its checks, and may fail then.
+    if failing.system.is_none() && is_independent_of_settling(summary) { Some(Span::ZERO) } else { None }
+}
+
 /// Returns whether a run has failed regardless of what happens while the cluster settles: the failure stopped
 /// it, or nothing is checked at its end.
 fn is_independent_of_settling(summary: &Summary) -> bool {
-    let is_invariant = summary.problems.first().and_then(ProblemKind::of) == Some(ProblemKind::Invariant);
+    let is_invariant = summary.worst_kind() == Some(ProblemKind::Invariant);
     summary.stopped_at_failure()
         || (summary.verdict == Verdict::Fail
             && !summary.stats.final_answers.has_final_request()

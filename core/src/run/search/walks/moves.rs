@@ -61,7 +61,12 @@ pub(super) struct Targets {
 impl Move {
     /// Returns the faults that these kinds allow among so many nodes.
     pub(super) fn list_allowed(kinds: &[NemesisKind], node_count: usize) -> Vec<Move> {
-        let of_kind = |kind: &NemesisKind| match *kind {
+        let moves = kinds.iter().flat_map(|kind| Move::list_of_kind(*kind));
+        moves.filter(|allowed| node_count > 1 || !allowed.needs_peer()).collect()
+    }
+
+    fn list_of_kind(kind: NemesisKind) -> Vec<Move> {
+        match kind {
             NemesisKind::Partition => vec![Move::Split, Move::Cut, Move::Hold],
             NemesisKind::Flaky => vec![Move::Garble],
             NemesisKind::Slow => vec![Move::Delay],
@@ -73,13 +78,10 @@ impl Move {
             NemesisKind::Pause => vec![Move::Pause, Move::AwaitTimer],
             NemesisKind::Suspend => vec![Move::Suspend],
             NemesisKind::SlowSync => vec![Move::SlowSync],
-            kind @ (NemesisKind::Skew | NemesisKind::Disk) => vec![Move::Drawn(kind)],
+            NemesisKind::Skew | NemesisKind::Disk => vec![Move::Drawn(kind)],
             // The others are for programs, or have a schedule of their own.
             _ => Vec::new(),
-        };
-
-        let moves = kinds.iter().flat_map(of_kind);
-        moves.filter(|allowed| node_count > 1 || !allowed.needs_peer()).collect()
+        }
     }
 
     /// Returns the weights of which a walk draws one for this move.
@@ -124,17 +126,7 @@ impl Move {
         let Targets { node, peer } = targets;
         let own = || NodeSet::from_nodes([node]);
         Some(match self {
-            Move::Split => {
-                let side = match stream.below(4) {
-                    0 | 1 => own(),
-                    2 => walks.select(|other| other == node || other == peer),
-                    _ => walks.select(|other| other == node || stream.below(2) == 0),
-                };
-
-                let rest =
-                    Some(walks.select(|other| !side.contains(other))).filter(|rest| !rest.is_empty())?;
-                FaultKind::Partition(Partition::Groups(vec![Group::Nodes(side), Group::Nodes(rest)]))
-            }
+            Move::Split => draw_split(walks, targets, stream)?,
             Move::Cut => {
                 let [from, to] = draw_links(walks, targets, stream);
                 FaultKind::Cut { from, to }
@@ -159,7 +151,7 @@ impl Move {
                 let latency = Some(to_latency(walks, draw_between(0.3, 3.0, stream)));
                 // A copy that comes much later is a danger of its own.
                 let has_copies = walks.kinds.contains(&NemesisKind::Flaky) && stream.below(2) == 0;
-                let duplicate = has_copies.then_some(Chance::ALWAYS);
+                let duplicate = if has_copies { Some(Chance::ALWAYS) } else { None };
                 FaultKind::Link(LinkOverride { from, to, latency, duplicate, ..LinkOverride::default() })
             }
             Move::Restart(outage) | Move::TakeDown(outage) => to_outage(outage, own()),
@@ -186,25 +178,45 @@ impl Walks {
 
 /// Draws the faults that last for a whole walk.
 pub(super) fn draw_background(walks: &Walks, stream: &mut Stream) -> Vec<FaultKind> {
-    let mut draw_if = |needed: Move, low: f64, high: f64| {
-        let has_fault = walks.moves.contains(&needed) && draw_share(stream) < BACKGROUND_SHARE;
-        has_fault.then(|| draw_between(low, high, stream))
+    let mut links = LinkOverride::default();
+    if has_background(walks, Move::Delay, stream) {
+        links.latency = Some(to_latency(walks, draw_between(0.005, 0.15, stream)));
+    }
+    if has_background(walks, Move::Garble, stream) {
+        links.loss = Chance::new(draw_between(0.05, 0.5, stream));
+    }
+    if has_background(walks, Move::Garble, stream) {
+        links.duplicate = Chance::new(draw_between(0.05, 0.5, stream));
+    }
+
+    let mut faults = Vec::new();
+    if links != LinkOverride::default() {
+        faults.push(FaultKind::Link(links));
+    }
+    if has_background(walks, Move::SlowSync, stream) {
+        faults.push(to_slow_sync(walks, walks.select(|_| true), draw_between(0.01, 0.2, stream)));
+    }
+    faults
+}
+
+/// Draws whether a fault like that of this move lasts for the whole walk. It needs the move to be allowed.
+fn has_background(walks: &Walks, needed: Move, stream: &mut Stream) -> bool {
+    walks.moves.contains(&needed) && draw_share(stream) < BACKGROUND_SHARE
+}
+
+/// Draws a partition whose one side has the node. Returns `None` if that side has all nodes.
+fn draw_split(walks: &Walks, Targets { node, peer }: Targets, stream: &mut Stream) -> Option<FaultKind> {
+    let side = match stream.below(4) {
+        0 | 1 => NodeSet::from_nodes([node]),
+        2 => walks.select(|other| other == node || other == peer),
+        _ => walks.select(|other| other == node || stream.below(2) == 0),
     };
 
-    let links = LinkOverride {
-        latency: draw_if(Move::Delay, 0.005, 0.15).map(|units| to_latency(walks, units)),
-        loss: draw_if(Move::Garble, 0.05, 0.5).and_then(Chance::new),
-        duplicate: draw_if(Move::Garble, 0.05, 0.5).and_then(Chance::new),
-        ..LinkOverride::default()
-    };
-
-    let slow_syncs =
-        draw_if(Move::SlowSync, 0.01, 0.2).map(|units| to_slow_sync(walks, walks.select(|_| true), units));
-    (links != LinkOverride::default())
-        .then_some(FaultKind::Link(links))
-        .into_iter()
-        .chain(slow_syncs)
-        .collect()
+    let rest = walks.select(|other| !side.contains(other));
+    if rest.is_empty() {
+        return None;
+    }
+    Some(FaultKind::Partition(Partition::Groups(vec![Group::Nodes(side), Group::Nodes(rest)])))
 }
 
 /// Draws the senders and the receivers: one link, or all links from or to the node.

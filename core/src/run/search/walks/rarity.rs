@@ -20,10 +20,12 @@ impl Rarity {
             self.counts.push((kind, 0.0));
         }
 
-        self.counts[index].1 += 1.0;
+        let (_, count) = &mut self.counts[index];
+        *count += 1.0;
         self.step_count += 1.0;
 
-        let ratio = (self.step_count / self.counts[index].1).min(MAX_RATIO);
+        // The weight is the inverse frequency of the kind, divided by the mean of these so far.
+        let ratio = (self.step_count / *count).min(MAX_RATIO);
         self.ratio_sum += ratio;
         ratio * self.step_count / self.ratio_sum
     }

@@ -67,20 +67,23 @@ impl FailingWalk {
             && keep_going()
         {
             let is_new = best_count > MANY_FAULTS && stream.below(3) > 0;
-            let key = if is_new { self.key.with(stream.next_word()) } else { best_key };
-            let candidate = if is_new { Vec::new() } else { draw_candidate(&best_turns, stream) };
-            let guide = if is_new {
-                Guide::Rarity { rarity: &mut rarity, max_turns: best_count }
+            let candidate;
+            let (key, guide) = if is_new {
+                let guide = Guide::Rarity { rarity: &mut rarity, max_turns: best_count };
+                (self.key.with(stream.next_word()), guide)
             } else {
-                Guide::Turns(&candidate)
+                candidate = draw_candidate(&best_turns, stream);
+                (best_key, Guide::Turns(&candidate))
             };
+
             let mut walker = Walker::new(&self.walks, key, guide);
             let screening = runs.screen_walk(&mut walker)?;
             event_count += super::START_EVENTS + screening.event_count;
 
             let (walk, turns) = walker.finish();
-            let size = (walk.faults.len(), turns.len());
-            if screening.verdict != Verdict::Fail || size > (best_count, best_turns.len()) {
+            let fault_count = walk.faults.len();
+            let is_larger = (fault_count, turns.len()) > (best_count, best_turns.len());
+            if screening.verdict != Verdict::Fail || is_larger {
                 continue;
             }
 
@@ -92,14 +95,14 @@ impl FailingWalk {
             }
 
             // A walk of the same size is taken, too, because other turns may be needless in it.
-            if size.0 < best_count {
+            if fault_count < best_count {
                 improved_at = event_count;
                 best = Some(scenario);
             }
 
             best_key = key;
             best_turns = turns;
-            best_count = size.0;
+            best_count = fault_count;
         }
         best
     }
@@ -112,7 +115,9 @@ fn draw_candidate(turns: &[Turn], stream: &mut Stream) -> Vec<Turn> {
         return candidate;
     }
 
-    let max_length = (turns.len() as u64 >> stream.below(u64::from(turns.len().ilog2()) + 1)).max(1);
+    // Ranges of each order of magnitude are equally likely.
+    let halvings = stream.below(u64::from(turns.len().ilog2()) + 1);
+    let max_length = (turns.len() as u64 >> halvings).max(1);
     let start = if stream.below(4) == 0 { 0 } else { stream.below(turns.len() as u64) as usize };
     let end = turns.len().min(start + 1 + stream.below(max_length) as usize);
     candidate.drain(start..end);

@@ -170,12 +170,20 @@ impl Course<'_> {
         let mut forced_turn = self.clock + patience;
         for _ in 0..step_count {
             let deadline = next_request.min(forced_turn);
-            let mut to_chance =
-                |step: HandledStep| MAX_TURN_CHANCE.min(turn_chance * rarity.weigh(step.kind));
-            let cue = match self.next_step(deadline, cluster) {
-                _ if self.is_over(cluster) || self.turns.len() >= max_turns => return,
-                Some(step) if draw_share(stream) < to_chance(step) => self.to_cue(step),
-                Some(_) => continue,
+            let step = self.next_step(deadline, cluster);
+            if self.is_over(cluster) || self.turns.len() >= max_turns {
+                return;
+            }
+
+            let cue = match step {
+                Some(step) => {
+                    let chance = MAX_TURN_CHANCE.min(turn_chance * rarity.weigh(step.kind));
+                    let has_turn = draw_share(stream) < chance;
+                    if !has_turn {
+                        continue;
+                    }
+                    self.to_cue(step)
+                }
                 None if deadline == next_request => Cue::Request,
                 None => Cue::Silence,
             };
@@ -202,7 +210,7 @@ impl Course<'_> {
             while let Some(step) = self.next_step(deadline, cluster) {
                 if let Cue::Step { step: awaited, skipped_count } = cue
                     && awaited == step
-                    && self.steps.iter().filter(|earlier| **earlier == step).count() > skipped_count
+                    && self.count_steps(step) > skipped_count
                 {
                     cue = self.to_cue(step);
                     break;
@@ -217,8 +225,8 @@ impl Course<'_> {
         }
 
         // The last fault may need some time to do its harm.
-        let deadline =
-            self.clock + scale(self.walks.unit, draw_share(&mut self.key.with(turns.len() as u64).stream()));
+        let share = draw_share(&mut self.key.with(turns.len() as u64).stream());
+        let deadline = self.clock + scale(self.walks.unit, share);
         while self.next_step(deadline, cluster).is_some() {}
     }
 
@@ -230,12 +238,16 @@ impl Course<'_> {
     fn next_step(&mut self, deadline: Time, cluster: &mut dyn WalkedCluster) -> Option<HandledStep> {
         let deadline = deadline.min(self.walks.period.end);
         let step = cluster.next_step(deadline);
-        self.steps.extend(step);
-        self.leader = step.filter(|step| step.is_multicast).map(|step| step.node).or(self.leader);
-        if step.is_none() && !cluster.is_broken() {
+        if let Some(step) = step {
+            self.steps.push(step);
+            if step.is_multicast {
+                self.leader = Some(step.node);
+            }
+        } else if !cluster.is_broken() {
             self.clock = self.clock.max(deadline);
         }
 
+        // A pause that awaits a timer ends when one fires, or at the deadline.
         let is_awaiting = |fault: &ActiveFault| fault.cause == Some(Move::AwaitTimer);
         if step.is_none_or(|step| step.is_timer) && self.active.iter().any(is_awaiting) {
             let at = self.next_instant(cluster);
@@ -244,8 +256,18 @@ impl Course<'_> {
         step
     }
 
+    /// Returns how often a step has happened since the last turn.
+    fn count_steps(&self, step: HandledStep) -> usize {
+        self.steps.iter().filter(|earlier| **earlier == step).count()
+    }
+
+    /// Returns the node that should get requests, if this walk prefers the leader and knows one.
+    fn preferred_node(&self) -> Option<NodeId> {
+        if self.style.asks_leader { self.leader } else { None }
+    }
+
     fn to_cue(&self, step: HandledStep) -> Cue {
-        Cue::Step { step, skipped_count: self.steps.iter().filter(|earlier| **earlier == step).count() - 1 }
+        Cue::Step { step, skipped_count: self.count_steps(step) - 1 }
     }
 
     /// Returns an instant after all events so far, so that a scenario with its faults has the same order.
@@ -254,6 +276,7 @@ impl Course<'_> {
         self.clock
     }
 
+    /// Ends some active faults, makes one move, and may send requests. All choices are drawn from `key`.
     fn take_turn(&mut self, cue: Cue, key: u64, cluster: &mut dyn WalkedCluster) {
         let at = self.next_instant(cluster);
         self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key });
@@ -262,7 +285,8 @@ impl Course<'_> {
 
         let stream = &mut Key::new(key, "turn").stream();
         if matches!(cue, Cue::Request) {
-            return self.send_request(self.leader.filter(|_| self.style.asks_leader), cluster, stream);
+            self.send_request(self.preferred_node(), cluster, stream);
+            return;
         }
 
         let chosen = stream.pick_one(&self.style.moves);
@@ -290,13 +314,19 @@ impl Course<'_> {
             self.end_faults(end, cluster, &|fault| fault.cause == Some(chosen));
         }
 
-        let burst_size = if chosen == Move::Burst { 1 + stream.below(self.style.burst_size) } else { 0 };
-        for _ in 0..burst_size + u64::from(draw_share(stream) < self.style.request_chance) {
-            let leader = self.leader.filter(|_| self.style.asks_leader);
-            self.send_request(leader.or(Some(targets.node)), cluster, stream);
+        let mut request_count =
+            if chosen == Move::Burst { 1 + stream.below(self.style.burst_size) } else { 0 };
+        if draw_share(stream) < self.style.request_chance {
+            request_count += 1;
+        }
+
+        let node = self.preferred_node().unwrap_or(targets.node);
+        for _ in 0..request_count {
+            self.send_request(Some(node), cluster, stream);
         }
     }
 
+    /// Draws the nodes of a move: mostly the receiver and the sender of its step, in either order.
     fn draw_targets(&self, cue: Cue, stream: &mut Stream) -> Targets {
         let nodes = &self.walks.nodes;
         let random = stream.pick_one(nodes);
@@ -306,6 +336,7 @@ impl Course<'_> {
             _ => (random, random),
         };
 
+        // Any other node may replace the peer.
         let distance = 1 + stream.below(nodes.len().max(2) as u64 - 1) as usize;
         let other = nodes[(nodes.partition_point(|other| *other < node) + distance) % nodes.len()];
         let keeps_peer = stream.below(3) > 0 && peer != node;
@@ -344,18 +375,26 @@ impl Course<'_> {
             return;
         }
 
-        let mut next = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
-        let may_send = |position: &usize| cluster.may_send(self.unsent[*position]);
-        let is_for_node = |position: &usize| Some(drawn[self.unsent[*position]].1) == node;
-        let Some(position) = next.clone().filter(is_for_node).find(may_send).or_else(|| next.find(may_send))
-        else {
-            return;
-        };
+        let Some(position) = self.choose_request(node, cluster) else { return };
 
         // A scenario lists its requests in their order, while faults need not wait for them.
         let at = walk.requests.last().map_or(at, |(last, _)| at.max(*last + INSTANT));
         let index = self.unsent.remove(position);
         walk.requests.push((at, index));
         cluster.send_request(at, index);
+    }
+
+    /// Returns the position in `unsent` of the next request for this node that may be sent, or else of any.
+    fn choose_request(&self, node: Option<NodeId>, cluster: &dyn WalkedCluster) -> Option<usize> {
+        let drawn = cluster.drawn_requests();
+        let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
+        for position in upcoming.clone() {
+            let index = self.unsent[position];
+            let (_, receiver) = drawn[index];
+            if Some(receiver) == node && cluster.may_send(index) {
+                return Some(position);
+            }
+        }
+        upcoming.find(|position| cluster.may_send(self.unsent[*position]))
     }
 }

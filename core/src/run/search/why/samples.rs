@@ -96,7 +96,7 @@ impl ReplayPool {
             }
 
             let outcomes = std::mem::take(&mut queue.outcomes);
-            return (!stop.load(Ordering::Relaxed)).then_some(outcomes);
+            return if stop.load(Ordering::Relaxed) { None } else { Some(outcomes) };
         }
     }
 }
