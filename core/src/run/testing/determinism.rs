@@ -13,7 +13,8 @@ const MAX_REPETITIONS: usize = 5;
 /// Runs a scenario twice. The error describes how the runs differ.
 pub(crate) fn check_scenario(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), String> {
     let _quiet = QuietThread::begin();
-    let [first, second] = [(); 2].map(|()| protocol.run(scenario, None, None).digest);
+    let first = protocol.run(scenario, None, None).digest;
+    let second = protocol.run(scenario, None, None).digest;
     if first == second {
         return Ok(());
     }
@@ -33,15 +34,21 @@ pub(crate) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
 
 /// Repeats a run a few times, and returns both versions of the first event that differs.
 pub fn find_differing_event(run: &dyn Fn(&mut dyn Observer)) -> Option<String> {
-    let transcribe = || {
-        let mut text = Vec::new();
-        run(&mut WithoutLogs(Transcript::new(&mut text, Window::ALL)));
-        String::from_utf8_lossy(&text).into_owned() + "the end of the run"
-    };
-    let first = transcribe();
-    (0..MAX_REPETITIONS).find_map(|_| {
-        let second = transcribe();
-        let (number, (old, new)) = (1..).zip(first.lines().zip(second.lines())).find(|(_, (a, b))| a != b)?;
-        Some(format!("Event {number} was:\n  {old}\nNow it is:\n  {new}"))
-    })
+    let first = transcribe(run);
+    for _ in 0..MAX_REPETITIONS {
+        let second = transcribe(run);
+        for (index, (old, new)) in first.lines().zip(second.lines()).enumerate() {
+            if old != new {
+                return Some(format!("Event {} was:\n  {old}\nNow it is:\n  {new}", index + 1));
+            }
+        }
+    }
+    None
+}
+
+/// Returns a line for each event of a run, and a last one, so that a shorter run differs in some line.
+fn transcribe(run: &dyn Fn(&mut dyn Observer)) -> String {
+    let mut text = Vec::new();
+    run(&mut WithoutLogs(Transcript::new(&mut text, Window::ALL)));
+    String::from_utf8_lossy(&text).into_owned() + "the end of the run"
 }

@@ -69,6 +69,9 @@ use crate::workload::{Verdict, Workload};
 /// If the nemesis reacts, one in this many storms has chains of faults at steps.
 const CHAINED_SHARE: u64 = 3;
 
+/// The share of the load in which chains of faults may happen.
+const CHAIN_PERIOD_SHARE: f64 = 0.75;
+
 /// With walks, one in this many storms is still a long one, because some bugs need many requests.
 const UNWALKED_SHARE: u64 = 3;
 
@@ -207,11 +210,12 @@ impl Strategy for Storms {
         let Storms { template, checks_determinism, has_walks, is_first_storm } = self;
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
-        let (scenario, failing_walk) =
-            match has_walks.then(|| choose_walk(template.protocol, &scenario)).flatten() {
-                Some(chosen) => (chosen.scenario, chosen.failing),
-                None => (with_chained_faults(template.protocol, &scenario).unwrap_or(scenario), None),
-            };
+        let walk = if *has_walks { choose_walk(template.protocol, &scenario) } else { None };
+        let (scenario, failing_walk) = match walk {
+            Some(chosen) => (chosen.scenario, chosen.failing),
+            None => (with_chained_faults(template.protocol, &scenario).unwrap_or(scenario), None),
+        };
+
         let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
         if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
             or_panic(check_scenario(original.protocol, &original.scenario));
@@ -232,10 +236,11 @@ fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWal
     if is_limited || Key::new(scenario.seed, "walked").stream().below(UNWALKED_SHARE) == 0 {
         return None;
     }
+
+    let chosen = Walks::new(scenario)?.search(protocol)?;
     // Few requests of a walk succeed, and tests expect a verdict.
-    let has_verdict =
-        |chosen: &ChosenWalk| protocol.run_for(&chosen.scenario, &[]).verdict != Verdict::Unknown;
-    Walks::new(scenario)?.search(protocol).filter(has_verdict)
+    let verdict = protocol.run_for(&chosen.scenario, &[]).verdict;
+    if verdict == Verdict::Unknown { None } else { Some(chosen) }
 }
 
 /// Returns the scenario with chains of faults at steps in place of its nemesis, for some seeds of one that
@@ -249,7 +254,7 @@ fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<S
     }
 
     let load_start = Time::ZERO + scenario.warmup;
-    let end = load_start + scale(storm_end(scenario)?.since(load_start), 0.75);
+    let end = load_start + scale(storm_end(scenario)?.since(load_start), CHAIN_PERIOD_SHARE);
     let period = (load_start + nemesis.delay).min(end)..end;
     let replicas = scenario.members().iter().collect();
     let scripts = Chains { absences, unit: nemesis.interval, period, replicas }.draw(scenario.seed);

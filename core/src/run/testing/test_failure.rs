@@ -40,9 +40,12 @@ pub(crate) fn describe_failure(
     summary: &Summary,
 ) -> String {
     // Bounds were written for the original run. A smaller one may miss them even after the fix.
-    let bounds = scenario.expect.bounds.clone().into_iter().filter(|_| summary.verdict == Verdict::Pass);
-    let expect = Expect { bounds: bounds.collect(), ..Expect::default() };
+    let mut expect = Expect::default();
+    if summary.verdict == Verdict::Pass {
+        expect.bounds.clone_from(&scenario.expect.bounds);
+    }
     let failing = Scenario { expect, ..scenario.clone() };
+
     let file = ScenarioText::new(failing.to_concise_json());
     let test = file.regression_test(node_type);
     let explanation = explain(protocol, scenario, summary);
@@ -105,9 +108,10 @@ pub(crate) fn describe_verdict(scenario: &Scenario, summary: &Summary) -> String
 pub(crate) fn type_in_code<N: Node>() -> String {
     let test_crate = find_test_crate();
     let mut code = String::new();
-    for part in
-        std::any::type_name::<N>().split_inclusive(|c: char| !c.is_alphanumeric() && !"_:".contains(c))
-    {
+    // Each part is a path with the character that follows it, such as `my_crate::Log<`.
+    let parts =
+        std::any::type_name::<N>().split_inclusive(|c: char| !c.is_alphanumeric() && !"_:".contains(c));
+    for part in parts {
         let name = part.rsplit("::").next().unwrap_or(part);
         let root_and_path = if N::LIST_ROLES.is_some() { part.split_once("::") } else { None };
         code += &match root_and_path {

@@ -63,11 +63,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
         let is_already_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
         let node_has_panicked = self.sim.running_handler().is_some();
-        if *checks_determinism
-            && !is_already_checked
-            && !node_has_panicked
-            && self.replay(None) != self.digest()
-        {
+        if !*checks_determinism || is_already_checked || node_has_panicked {
+            return;
+        }
+
+        if self.replay(None) != self.digest() {
             panic!("{}", self.describe_nondeterminism());
         }
     }

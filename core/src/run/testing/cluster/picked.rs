@@ -66,7 +66,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         if self.fates.is_none() {
             let (sim, log) = self.rebuild_sim();
             assert!(sim.digest() == self.digest(), "{}", self.describe_nondeterminism());
-            (self.sim, self.log) = (sim, log);
+            self.sim = sim;
+            self.log = log;
             self.fates = Some(Fates::default());
         }
 
@@ -98,7 +99,10 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             let mut delays = Vec::new();
             let mut until = due;
             for (other_due, other) in self.identify_in_flight() {
-                if let Some(other) = other.filter(|other| *other != message && other_due <= due) {
+                if let Some(other) = other
+                    && other != message
+                    && other_due <= due
+                {
                     until = until + DELAY_STEP;
                     delays.push((other, Fate::Due(until)));
                 }
@@ -155,14 +159,14 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns the fate of a message that is in flight or held, and panics for any other.
     #[track_caller]
     fn pending_fate(&self, message: Picked) -> Fate {
-        let fate = self.list_fates(message.sent).get(message.copy).copied();
-        let Some(fate) =
-            fate.filter(|fate| matches!(fate, Fate::Held(_)) || self.find_due(message).is_some())
-        else {
-            let Sent { from, to, at, .. } = message.sent;
-            panic!("the message that {from} sent to {to} at {at} is no longer in flight at {}", self.now)
-        };
-        fate
+        if let Some(&fate) = self.list_fates(message.sent).get(message.copy)
+            && (matches!(fate, Fate::Held(_)) || self.find_due(message).is_some())
+        {
+            return fate;
+        }
+
+        let Sent { from, to, at, .. } = message.sent;
+        panic!("the message that {from} sent to {to} at {at} is no longer in flight at {}", self.now)
     }
 
     fn find_due(&self, message: Picked) -> Option<Time> {
@@ -172,22 +176,32 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns the messages in flight in the order of their arrival, each with the time of that.
     fn identify_in_flight(&self) -> Vec<(Time, Option<Picked>)> {
         let mut messages = Vec::new();
+        // The messages of a batch have the same envelope and due time, so only their order tells them apart.
         for batch in self.sim.in_flight().chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)) {
             let (due, envelope, _) = batch[0];
-            let mut copies = Vec::new();
-            for nth in 1..=self.sim.list_deliveries(envelope).len() as u32 {
-                let sent = Sent { from: envelope.src, to: envelope.dst, at: envelope.sent, nth };
-                let fates = self.list_fates(sent).into_iter().enumerate();
-                copies.extend(
-                    fates.filter(|(_, fate)| *fate == Fate::Due(due)).map(|(copy, _)| Picked { sent, copy }),
-                );
-            }
+            let copies = self.list_copies_due(envelope, due);
 
             // In the middle of an instant, the first ones have arrived.
-            let first = copies.len().checked_sub(batch.len());
-            messages.extend((0..batch.len()).map(|index| (due, first.map(|first| copies[first + index]))));
+            let arrived_count = copies.len().checked_sub(batch.len());
+            for index in 0..batch.len() {
+                messages.push((due, arrived_count.map(|count| copies[count + index])));
+            }
         }
         messages
+    }
+
+    /// Returns the copies of all messages with this envelope that arrive at `due`, in the order of sending.
+    fn list_copies_due(&self, envelope: Envelope, due: Time) -> Vec<Picked> {
+        let mut copies = Vec::new();
+        for nth in 1..=self.sim.list_deliveries(envelope).len() as u32 {
+            let sent = Sent { from: envelope.src, to: envelope.dst, at: envelope.sent, nth };
+            for (copy, fate) in self.list_fates(sent).into_iter().enumerate() {
+                if fate == Fate::Due(due) {
+                    copies.push(Picked { sent, copy });
+                }
+            }
+        }
+        copies
     }
 
     /// Returns the fates of the copies of a message. The simulator has the last word on their times.
@@ -214,8 +228,10 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     fn change_fates(&mut self, changes: &[(Picked, Fate)]) {
         let mut changed: Vec<(Sent, Vec<Fate>)> = Vec::new();
         for &(Picked { sent, copy }, fate) in changes {
-            let index = changed.iter().position(|(other, _)| *other == sent);
-            let mut fates = index.map_or_else(|| self.list_fates(sent), |index| changed.remove(index).1);
+            let mut fates = match changed.iter().position(|(other, _)| *other == sent) {
+                Some(index) => changed.remove(index).1,
+                None => self.list_fates(sent),
+            };
             fates.resize(fates.len().max(copy + 1), Fate::Lost);
             fates[copy] = fate;
             changed.push((sent, fates));
@@ -237,7 +253,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             );
         }
 
-        (self.sim, self.log) = (sim, log);
+        self.sim = sim;
+        self.log = log;
         let Fates(all) = self.fates.get_or_insert_default();
         all.retain(|(sent, _)| changed.iter().all(|(other, _)| other != sent));
         all.extend(changed);

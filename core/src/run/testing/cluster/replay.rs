@@ -32,6 +32,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let time_limit = N::Workload::time_limit(&self.scenario.workload_config::<N::Workload>());
         let storm_end = Time::ZERO + self.scenario.warmup + time_limit;
         let end = next_millisecond.max(storm_end);
+
         let mut settings: serde_json::Value =
             serde_json::from_str(&self.scenario.workload.config.0).unwrap_or_default();
         settings["time_limit"] = format!("{}ms", end.as_nanos() / NANOS_PER_MILLI).into();
@@ -64,33 +65,32 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 #[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
 impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
     fn drop(&mut self) {
-        if std::thread::panicking() {
-            let scenario = self.scenario();
-            let now = self.now;
-            let run_failed = self.run_failed.get() || self.sim.running_handler().is_some();
-            let checks_determinism = self.journal.checks_determinism;
-
-            // Replay on another thread. A second panic on the unwinding thread would abort the process.
-            let report = std::thread::scope(|scope| {
-                let build_report = || {
-                    if checks_determinism && let Err(difference) = check_scenario(of::<N>(), &scenario) {
-                        return format!("There is no scenario to replay: {difference}");
-                    }
-
-                    let shrunk =
-                        || shrunk_report(of::<N>(), &type_in_code::<N>(), &scenario, MAX_SHRINK_CANDIDATES);
-                    run_failed
-                        .then(shrunk)
-                        .flatten()
-                        .unwrap_or_else(|| plain_report(of::<N>(), &scenario, now))
-                };
-                scope.spawn(build_report).join().unwrap_or_default()
-            });
-
-            eprintln!("{}{report}", format_last_notes(&self.notes()));
-        } else {
+        if !std::thread::panicking() {
             self.assert_deterministic();
+            return;
         }
+
+        let scenario = self.scenario();
+        let now = self.now;
+        let run_failed = self.run_failed.get() || self.sim.running_handler().is_some();
+        let checks_determinism = self.journal.checks_determinism;
+        let build_report = || {
+            let protocol = of::<N>();
+            if checks_determinism && let Err(difference) = check_scenario(protocol, &scenario) {
+                return format!("There is no scenario to replay: {difference}");
+            }
+            if run_failed
+                && let Some(report) =
+                    shrunk_report(protocol, &type_in_code::<N>(), &scenario, MAX_SHRINK_CANDIDATES)
+            {
+                return report;
+            }
+            plain_report(protocol, &scenario, now)
+        };
+
+        // Replay on another thread. A second panic on the unwinding thread would abort the process.
+        let report = std::thread::scope(|scope| scope.spawn(build_report).join().unwrap_or_default());
+        eprintln!("{}{report}", format_last_notes(&self.notes()));
     }
 }
 
@@ -98,10 +98,12 @@ fn format_last_notes(notes: &[LogLine]) -> String {
     if notes.is_empty() {
         return String::new();
     }
-    let format_note =
-        |note: &LogLine| format!("  {} {}: {}\n", format_seconds(note.at), note.node, note.text);
-    let lines: String = notes[notes.len().saturating_sub(PRINTED_NOTES)..].iter().map(format_note).collect();
-    format!("The last notes of the nodes:\n{lines}")
+
+    let mut text = "The last notes of the nodes:\n".to_owned();
+    for note in &notes[notes.len().saturating_sub(PRINTED_NOTES)..] {
+        text += &format!("  {} {}: {}\n", format_seconds(note.at), note.node, note.text);
+    }
+    text
 }
 
 /// Returns the report of the smallest run that fails for the same reason. `None` if the scenario passes.
