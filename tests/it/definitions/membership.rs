@@ -350,6 +350,28 @@ fn false_alarms_count_only_between_live_nodes() {
     assert_eq!(returned.figures["join_known_max"], 0);
 }
 
+/// The client gets no response, since its request waits longer than its timeout. The wipe begins either
+/// before the request is sent, or after the node has handled it.
+#[test]
+fn a_request_to_leave_that_waits_for_a_killed_node_counts() {
+    for (wiped_at, wiped_for) in [("6s", "15s"), ("25s", "1s")] {
+        let run = Run::new(json!({
+            "name": "queued", "seed": 1, "nodes": 4, "protocol": { "swim": { "suspicion": 1 } },
+            "network": { "latency": { "constant": "5ms" } }, "settle": "30s",
+            "workload": { "membership": { "time_limit": "30s" } },
+            "operations": [{ "at": "8s", "node": "n2", "request": { "type": "leave" } }],
+            "faults": [
+                { "at": "5s", "for": "15s", "fault": { "kill": ["n2"] } },
+                { "at": wiped_at, "for": wiped_for, "fault": { "wipe": ["n2"] } }
+            ]
+        }));
+
+        assert_eq!(run.figures["falls"], 1, "wiped at {wiped_at}: a node that has left does not fail");
+        assert_eq!(run.figures["false_alarms"], 0, "wiped at {wiped_at}: it is right to remove n2");
+        assert_eq!(run.differences(&figures(&run)), Vec::<String>::new(), "wiped at {wiped_at}");
+    }
+}
+
 /// n2 has failed long before clients read the first lists.
 #[cfg(unix)]
 #[test]

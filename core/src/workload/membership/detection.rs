@@ -154,7 +154,7 @@ impl<'a> Detection<'a> {
 
         for absences in liveness.absences_by_node() {
             let timeline = observers.timeline_for(absences[0].node);
-            for &Absence { node, from, to, has_left } in absences {
+            for &Absence { node, from, to, has_left, includes_leave } in absences {
                 // An absence that begins at time 0 is a late join, not a failure.
                 if from > Time::ZERO {
                     let is_measurable = is_measurable_at(node, from);
@@ -187,8 +187,8 @@ impl<'a> Detection<'a> {
                         _ => self.add_delay(Delay::AllKnow, from, delisted_at, is_measurable),
                     }
                 }
-                // The end of the absence is a join.
-                if to < Time::MAX {
+                // The end of the absence is a join. The return of a node that has left is not timed.
+                if to < Time::MAX && !includes_leave {
                     let until = liveness.next_absence(node, to);
                     let listed_at = timeline.first_time(to..until, |counts| counts.listed_by == counts.live);
                     if listed_at.is_some() || until == Time::MAX {

@@ -20,6 +20,8 @@ pub(super) struct Absence {
     pub(super) to: Time,
     /// Whether the node left voluntarily, as opposed to failing.
     pub(super) has_left: bool,
+    /// Whether the node left at any point of the absence, which may have begun with a failure.
+    pub(super) includes_leave: bool,
 }
 
 /// The absences of all nodes.
@@ -38,7 +40,10 @@ fn merge_absences(mut absences: Vec<Absence>) -> Vec<Absence> {
     let mut merged: Vec<Absence> = Vec::new();
     for absence in absences {
         match merged.last_mut().filter(|last| last.node == absence.node && absence.from <= last.to) {
-            Some(last) => last.to = last.to.max(absence.to),
+            Some(last) => {
+                last.to = last.to.max(absence.to);
+                last.includes_leave |= absence.includes_leave;
+            }
             None => merged.push(absence),
         }
     }
@@ -85,7 +90,13 @@ impl NodeLiveness<'_> {
             // A node that hangs forever counts as crashed.
             let is_hang = to == Time::MAX && matches!(kind, "pause" | "suspend");
             if is_hang || matches!(kind, "crash" | "wipe" | "kill" | "new_address" | "join") {
-                absences.extend(nodes.iter().map(|&node| Absence { node, from, to, has_left: false }));
+                absences.extend(nodes.iter().map(|&node| Absence {
+                    node,
+                    from,
+                    to,
+                    has_left: false,
+                    includes_leave: false,
+                }));
             }
         }
 
@@ -97,24 +108,6 @@ impl NodeLiveness<'_> {
             absence.to = log.next_resume(absence.node, absence.to);
         }
 
-        // Returns whether an unanswered leave request never reached its node.
-        let is_request_lost = |node: NodeId, sent_at: Time| {
-            // A node that still lists itself never got the request, unless a disk wipe made it forget.
-            // The list proves nothing either if the log was derived from reads, as for external programs.
-            let is_later_wipe = |fault: &FaultPeriod| {
-                fault.kind == "wipe" && fault.to > sent_at && fault.nodes.contains(&node)
-            };
-            let is_list_conclusive = log.read_times().is_none() && !faults.iter().any(is_later_wipe);
-            if is_list_conclusive && let Some(lists_itself) = lists_itself_at_end(history, node) {
-                return lists_itself;
-            }
-
-            // Assume that the request was lost if the node was down, or went down before it could handle the
-            // request.
-            !outages.is_up(node, sent_at)
-                || log.next_resume(node, sent_at) > outages.next_absence(node, sent_at)
-        };
-
         let mut maybe_left = Vec::new();
         let mut certainly_left = Vec::new();
         for leave in history.iter().filter(|operation| operation.request == Request::Leave) {
@@ -125,7 +118,7 @@ impl NodeLiveness<'_> {
                 Outcome::Fail(_) => false,
                 Outcome::Info(_) | Outcome::Open => {
                     maybe_left.push(node);
-                    !is_request_lost(node, sent_at)
+                    !outages.is_request_lost(node, sent_at, faults, history, log)
                 }
             };
 
@@ -144,12 +137,47 @@ impl NodeLiveness<'_> {
 
             let readmitted_at = returned_at.filter(|_| is_listed_by_others_at_end(history, node));
             let to = readmitted_at.map_or(Time::MAX, |time| log.next_start(node, time).unwrap_or(time));
-            absences.push(Absence { node, from: sent_at, to, has_left });
+            absences.push(Absence { node, from: sent_at, to, has_left, includes_leave: true });
         }
 
         let certainly_left: Listed = certainly_left.into_iter().collect();
         let maybe_left = maybe_left.into_iter().filter(|node| !certainly_left.contains(*node)).collect();
         NodeLiveness { members, absences: merge_absences(absences), maybe_left }
+    }
+
+    /// Returns whether an unanswered request to leave never reached its node.
+    /// `self` must have only the absences that faults have caused.
+    fn is_request_lost(
+        &self,
+        node: NodeId,
+        sent_at: Time,
+        faults: &[FaultPeriod],
+        history: &[EntryOf<Membership>],
+        log: &Log,
+    ) -> bool {
+        let faults_of_node = || faults.iter().filter(|fault| fault.nodes.contains(&node));
+
+        // A node that still lists itself never got the request, unless a later wipe made it forget.
+        // The list proves nothing either if the log was derived from reads, as for external programs.
+        let is_wiped_later = faults_of_node().any(|fault| fault.kind == "wipe" && fault.from > sent_at);
+        let is_list_conclusive = log.read_times().is_none() && !is_wiped_later;
+        if is_list_conclusive && let Some(lists_itself) = lists_itself_at_end(history, node) {
+            return lists_itself;
+        }
+
+        // A node that is down drops requests, but after a kill they wait for its restart.
+        let mut delivered_at = sent_at;
+        if let Some(outage) = self.absence_at(node, sent_at) {
+            let is_killed = faults_of_node()
+                .any(|fault| fault.kind == "kill" && (outage.from..=sent_at).contains(&fault.from));
+            if !is_killed || outage.to == Time::MAX {
+                return true;
+            }
+            delivered_at = outage.to;
+        }
+
+        // A paused node loses its queued requests if it goes down before it resumes.
+        log.next_resume(node, delivered_at) > self.next_absence(node, delivered_at)
     }
 
     /// Returns the absences of each node in order of time. Skips nodes that were never absent.
@@ -162,6 +190,10 @@ impl NodeLiveness<'_> {
         &absences[..absences.partition_point(|absence| absence.node == node)]
     }
 
+    fn absence_at(&self, node: NodeId, time: Time) -> Option<&Absence> {
+        self.absences_of(node).iter().find(|absence| absence.from <= time && time < absence.to)
+    }
+
     /// Returns the first time after `after` at which the node fails or leaves, or [`Time::MAX`].
     pub(super) fn next_absence(&self, node: NodeId, after: Time) -> Time {
         let next = self.absences_of(node).iter().find(|absence| absence.from > after);
@@ -170,8 +202,7 @@ impl NodeLiveness<'_> {
 
     /// Returns whether the node was a live member at this time.
     pub(super) fn is_up(&self, node: NodeId, time: Time) -> bool {
-        self.members.contains(node)
-            && !self.absences_of(node).iter().any(|absence| absence.from <= time && time < absence.to)
+        self.members.contains(node) && self.absence_at(node, time).is_none()
     }
 
     /// Returns the periods in which `node` is live, clipped to `window`.
