@@ -12,7 +12,7 @@ use rumormill::sim::fault::{Fault, FaultKind};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::sweep::{SeedOutcome, Tally, sweep};
 use rumormill::time::{Span, Time};
-use rumormill::workload::FaultClass;
+use rumormill::workload::{FaultClass, Verdict};
 use support::few_or_many;
 
 use crate::built_ins::fault_tolerant_settings;
@@ -161,4 +161,23 @@ fn every_protocol_survives_the_faults_that_its_workload_requires() {
             }
         }
     }
+}
+
+/// With 25 nodes, a suspicion lasts 12 s, which is longer than the default `settle`. In this run, n7 misses
+/// the refutation of n3, removes it 8 s after the last partition, and finds it again after the final reads.
+#[test]
+fn swim_gets_the_time_to_correct_a_late_false_alarm() {
+    let protocols = all();
+    let named = protocols.iter().find(|named| named.name == "swim").unwrap();
+    let case = Case { named, class: FaultClass::Partition, nodes: 25, latency: Span::from_millis(100) };
+    let scenario =
+        Scenario { seed: 47, ..read(named.protocol, "a test's scenario", &case.scenario()).unwrap() };
+
+    let summary = named.protocol.run(&scenario, None, None);
+    assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
+
+    // A `settle` that the user has chosen is a deadline.
+    let hurried = Scenario { settle: Span::from_secs(9), ..scenario };
+    let summary = named.protocol.run(&hurried, None, None);
+    assert_eq!((summary.verdict, summary.problems[0].title()), (Verdict::Fail, "live node not listed"));
 }
