@@ -141,10 +141,13 @@ impl Node for FaultyCounter {
     }
 }
 
+/// The duplicates of positive and negative adds can cancel out by the end. Then only an earlier read is wrong.
+const REPORTS_OF_DUPLICATES: &[&str] = &["the acknowledged adds sum up to", "but no set of the adds"];
+
 impl Liar for FaultyCounter {
     const MISTAKES: &'static [Mistake] = &[
         Mistake::new(REUSES_ITS_SLOT, "reuses its slot after a wipe", &["the acknowledged adds sum up to"]),
-        Mistake::new(COUNTS_DUPLICATES, "counts duplicates", &["the acknowledged adds sum up to"]),
+        Mistake::new(COUNTS_DUPLICATES, "counts duplicates", REPORTS_OF_DUPLICATES),
         Mistake::new(LOSES_ITS_DISK, "loses its disk", &["the acknowledged adds sum up to"]),
         Mistake::new(READS_STALE, "reads stale sums", &["final reads disagree"]),
         Mistake::new(NEVER_ANSWERS, "never answers", &["n3 did not answer its final read"]),
@@ -175,4 +178,22 @@ fn an_add_that_only_a_wiped_disk_held_is_forgiven() {
         }
     }
     assert!(forgiven > 0, "no run lost an add together with its only disk");
+}
+
+#[test]
+fn duplicates_that_cancel_out_are_reported_by_an_earlier_read() {
+    let scenario = serde_json::json!({
+        "name": "cancel", "nodes": 2, "protocol": { "liar": { "lie": COUNTS_DUPLICATES } },
+        "network": { "latency": { "constant": "5ms" }, "duplicate": 1.0 },
+        "workload": { "pn-counter": { "time_limit": "1s" } }, "settle": "2s",
+        "operations": [
+            { "at": "50ms", "node": "n0", "request": { "type": "add", "delta": 1 } },
+            { "at": "100ms", "node": "n1", "request": { "type": "read" } },
+            { "at": "150ms", "node": "n0", "request": { "type": "add", "delta": -1 } }
+        ]
+    });
+
+    let problems = run_text::<FaultyCounter>(&scenario.to_string()).problems;
+    assert_eq!(problems.iter().map(|problem| &*problem.kind).collect::<Vec<_>>(), ["impossible read"]);
+    assert!(FaultyCounter::is_reported(&problems, REPORTS_OF_DUPLICATES), "{problems:?}");
 }
