@@ -150,3 +150,18 @@ impl Liar for FaultyIds {
 }
 
 test_liars!(FaultyEcho, FaultyIds);
+
+/// The load asks for one id. Only the check of recovery asks for a second one, after the crash.
+#[test]
+fn a_problem_that_only_the_check_of_recovery_finds_has_sound_evidence() {
+    let scenario = serde_json::json!({
+        "name": "restart", "nodes": 1, "protocol": { "liar": { "lie": HAS_NO_NONCE } },
+        "workload": { "unique-ids": { "time_limit": "2s" } },
+        "operations": [{ "at": "100ms", "node": "n0", "request": { "type": "generate" } }],
+        "faults": [{ "at": "1s", "for": "100ms", "fault": { "crash": ["n0"] } }]
+    });
+
+    let summary = super::evidence::check_run::<FaultyIds>(&scenario.to_string(), "a restart");
+    let operations = &summary.evidence().expect("the run fails").operations;
+    assert_eq!(operations.iter().map(|operation| operation.is_final).collect::<Vec<_>>(), [false, true]);
+}

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use rumormill::node::Data;
-use rumormill::run::{of, read, summarize};
+use rumormill::run::{Summary, of, read, summarize};
 use rumormill::scenario::Scenario;
 use rumormill::sim::{Counters, Observer, TraceEvent};
 use rumormill::time::Time;
@@ -29,8 +29,18 @@ struct Operations<W: Workload> {
     event_count: u64,
 }
 
-fn downcast<T: Data>(payload: &dyn Payload) -> T {
-    payload.as_any().unwrap().downcast_ref::<T>().unwrap().clone()
+/// Returns a payload with its type. The events of a failed check of recovery are replayed from JSON, so their
+/// payloads must be decoded.
+fn to_typed<T: Data>(payload: &dyn Payload) -> T {
+    match payload.as_any() {
+        Some(typed) => typed.downcast_ref::<T>().unwrap().clone(),
+        None => decode_body(&payload.body()),
+    }
+}
+
+fn decode_body<T: Data>(body: &str) -> T {
+    let json: serde_json::Value = serde_json::from_str(body).unwrap();
+    rumormill::wire::decode(json["type"].as_str().unwrap(), body).unwrap()
 }
 
 impl<W: Workload> Observer for Operations<W> {
@@ -39,7 +49,7 @@ impl<W: Workload> Observer for Operations<W> {
         let index = HistoryIndex { index: self.event_count, at: now };
         let (operation, result) = match *event {
             TraceEvent::Invoke(operation, client, node, request, effect) => {
-                let request = downcast(request);
+                let request = to_typed(request);
                 let phase = Phase::Storm;
                 let outcome = Outcome::Open;
                 let entry = Entry { client, node, request, phase, invoked: index, completed: index, outcome };
@@ -58,7 +68,7 @@ impl<W: Workload> Observer for Operations<W> {
         entry.outcome = match (result, &entry.outcome) {
             // The first response of an operation with several requests is its result.
             (Ok(_), Outcome::Ok(_)) => return,
-            (Ok(response), _) => Outcome::Ok(downcast(response)),
+            (Ok(response), _) => Outcome::Ok(to_typed(response)),
             (Err(Reason::Rejected(error)), _) if error.code.is_definite() => {
                 Outcome::Fail(Reason::Rejected(error))
             }
@@ -71,35 +81,40 @@ impl<W: Workload> Observer for Operations<W> {
 pub(super) fn check<N: Liar>() {
     for mistake in N::MISTAKES {
         for seed in 0..few_or_many(4, 100) {
-            let scenario = read(of::<N>(), "a liar's storm", &N::scenario(mistake.lie, seed)).unwrap();
-            let mut operations = Operations::<N::Workload> { entries: BTreeMap::new(), event_count: 0 };
-            let summary = of::<N>().run(&scenario, None, Some(&mut operations));
-
-            let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-            for problem in &summary.problems {
-                let count = counts.entry(&problem.kind).or_default();
-                *count += 1;
-                if *count > 100 {
-                    continue;
-                }
-
-                let evidence =
-                    summary.evidence_of(problem).unwrap_or_else(|| panic!("no evidence: {problem:?}"));
-                let case = format!("{}, seed {seed}: {problem:?}\n{evidence:#?}", mistake.name);
-                assert!(evidence.certain_at <= summary.ended && !evidence.nodes.is_empty(), "{case}");
-                assert_eq!(evidence.offending.is_none(), problem.kind.starts_with("panic"), "{case}");
-                operations.check_cited(evidence, &case);
-
-                let json = serde_json::to_string(evidence).unwrap();
-                assert_eq!(&serde_json::from_str::<Evidence>(&json).unwrap(), evidence, "{case}");
-                if *count <= REJUDGED_PER_KIND && can_be_rejudged(problem) {
-                    let problems = operations.judge_cited(&scenario, evidence);
-                    let is_found = problems.iter().any(|found| is_same_failure(problem, found));
-                    assert!(is_found, "{case}\nproves only {problems:?}");
-                }
-            }
+            check_run::<N>(&N::scenario(mistake.lie, seed), &format!("{}, seed {seed}", mistake.name));
         }
     }
+}
+
+/// Runs a scenario, and checks the evidence for its problems. `name` says in messages which run it is.
+pub(super) fn check_run<N: Liar>(scenario: &str, name: &str) -> Summary {
+    let scenario = read(of::<N>(), "a liar's storm", scenario).unwrap();
+    let mut operations = Operations::<N::Workload> { entries: BTreeMap::new(), event_count: 0 };
+    let summary = of::<N>().run(&scenario, None, Some(&mut operations));
+
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for problem in &summary.problems {
+        let count = counts.entry(&problem.kind).or_default();
+        *count += 1;
+        if *count > 100 {
+            continue;
+        }
+
+        let evidence = summary.evidence_of(problem).unwrap_or_else(|| panic!("no evidence: {problem:?}"));
+        let case = format!("{name}: {problem:?}\n{evidence:#?}");
+        assert!(evidence.certain_at <= summary.ended && !evidence.nodes.is_empty(), "{case}");
+        assert_eq!(evidence.offending.is_none(), problem.kind.starts_with("panic"), "{case}");
+        operations.check_cited(evidence, &case);
+
+        let json = serde_json::to_string(evidence).unwrap();
+        assert_eq!(&serde_json::from_str::<Evidence>(&json).unwrap(), evidence, "{case}");
+        if *count <= REJUDGED_PER_KIND && can_be_rejudged(problem) {
+            let problems = operations.judge_cited(&scenario, evidence);
+            let is_found = problems.iter().any(|found| is_same_failure(problem, found));
+            assert!(is_found, "{case}\nproves only {problems:?}");
+        }
+    }
+    summary
 }
 
 /// Returns whether operations alone can prove the problem.
@@ -217,9 +232,7 @@ fn check_order(proof: &LinearizabilityProof, case: &str) {
 /// Returns what a register with `value` holds after an operation, or `None` if the operation's response is
 /// impossible.
 fn apply(operation: &CitedOperation, value: &str) -> Option<String> {
-    let body = operation.request.as_ref().unwrap();
-    let tag = body.read::<serde_json::Value>().unwrap()["type"].as_str().unwrap().to_owned();
-    match rumormill::wire::decode(&tag, &body.text()).unwrap() {
+    match decode_body(&operation.request.as_ref().unwrap().text()) {
         lin_kv::Request::Read { .. } => (operation.outcome_text == value).then(|| value.to_owned()),
         lin_kv::Request::Write { value, .. } => Some(value.to_string()),
         lin_kv::Request::Cas { from, .. } if operation.outcome == OutcomeKind::Fail => {
