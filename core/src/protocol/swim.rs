@@ -18,7 +18,7 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{Call, Context, Node, SettingsReview};
-use crate::workload::membership::{Event, Membership, Request, Response};
+use crate::workload::membership::{Event, Listed, Membership, Request, Response};
 
 mod config;
 mod gossip;
@@ -61,6 +61,9 @@ const NO_PROBE: u64 = 0;
 
 /// The incarnation in the table entry of a node that never starts. No update can override it.
 const ABSENT_INCARNATION: u32 = u32::MAX;
+
+/// Number of members, in addition to `repeats`, that a leaving node tells of its departure.
+const EXTRA_DEPARTURE_MESSAGES: usize = 2;
 
 /// A suspicion that has not been refuted.
 #[derive(Clone, Debug)]
@@ -107,9 +110,13 @@ impl Node for Swim {
     fn start(config: &Config, disk: Disk, ctx: &mut Context<'_, Self>) -> Self {
         let disk = Disk { incarnation: disk.incarnation.saturating_add(1), ..disk };
         let knows_all_members = config.seeds.is_none();
-        let mut table = MemberTable::new(ctx.nodes().id_count(), knows_all_members);
-        for absent in (0..ctx.nodes().id_count()).map(NodeId).filter(|node| !ctx.nodes().contains(*node)) {
-            table.set(absent, MemberEntry { status: Status::Left, incarnation: ABSENT_INCARNATION });
+
+        let id_count = ctx.nodes().id_count();
+        let mut table = MemberTable::new(id_count, knows_all_members);
+        for id in (0..id_count).map(NodeId) {
+            if !ctx.nodes().contains(id) {
+                table.set(id, MemberEntry { status: Status::Left, incarnation: ABSENT_INCARNATION });
+            }
         }
 
         let mut node = Swim {
@@ -126,25 +133,28 @@ impl Node for Swim {
             disk,
         };
 
-        if !node.disk.has_left {
-            ctx.emit(Event::Began { everybody: knows_all_members });
-            if node.disk.incarnation > FIRST_INCARNATION || !knows_all_members {
-                node.gossip.add(node.own_update(ctx.me(), Status::Alive));
-            }
-
-            // Add jitter, so that nodes that start together do not all probe at the same time.
-            let delay = ctx.rng().span(Span::ZERO, config.period);
-            ctx.set_timer(Timer::Period, delay);
-            ctx.set_timer(Timer::Reconnect, config.reconnect);
+        if node.disk.has_left {
+            return node;
         }
+
+        ctx.emit(Event::Began { everybody: knows_all_members });
+
+        // The others may have removed a node that restarts, and do not know one that joins through seeds.
+        if node.disk.incarnation > FIRST_INCARNATION || !knows_all_members {
+            node.gossip.add(node.own_update(ctx.me(), Status::Alive));
+        }
+
+        // Add jitter, so that nodes that start together do not all probe at the same time.
+        let delay = ctx.rng().span(Span::ZERO, config.period);
+        ctx.set_timer(Timer::Period, delay);
+        ctx.set_timer(Timer::Reconnect, config.reconnect);
         node
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         match request {
             Request::Members if self.disk.has_left => {
-                let (alive, suspect) = Default::default();
-                ctx.reply(call, Response::MembersOk { alive, suspect });
+                ctx.reply(call, Response::MembersOk { alive: Listed::default(), suspect: Listed::default() });
             }
             Request::Members => {
                 let alive = self.table.alive(ctx.me()).collect();
@@ -152,62 +162,47 @@ impl Node for Swim {
                 ctx.reply(call, Response::MembersOk { alive, suspect });
             }
             Request::Leave => {
-                self.disk.has_left = true;
-                // The receivers gossip the departure to the other members.
-                let departure = self.own_update(ctx.me(), Status::Left);
-                for peer in self.pick_random_members(ctx.config().repeats as usize + 2, None, ctx) {
-                    ctx.send(peer, self.ack_message(NO_PROBE, vec![departure]));
-                }
+                self.leave(ctx);
                 ctx.reply(call, Response::LeaveOk);
             }
         }
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
+        // A node that has left only tells those that still probe it.
         if self.disk.has_left {
             if let Message::Ping { number: seq, .. } = message {
-                ctx.send(from, self.ack_message(seq, vec![self.own_update(ctx.me(), Status::Left)]));
+                let departure = self.own_update(ctx.me(), Status::Left);
+                ctx.send(from, self.ack_message(seq, vec![departure]));
             }
             return;
         }
+
         match message {
             Message::Ping { number: seq, incarnation, news: updates } => {
                 // Read the sender's status before its ping changes it.
-                // Any status but alive goes into the ack, for the sender to refute.
-                let accusation = self.update_about(from).filter(|update| update.status != Status::Alive);
+                let known_state = self.update_about(from);
                 self.handle_gossip(from, incarnation, updates, ctx);
+
+                // Any current status but alive goes into the ack, for the sender to refute.
                 let mut reply_updates = self.take_updates_for(from, ctx);
-                reply_updates.extend(accusation.filter(|update| update.incarnation >= incarnation));
+                if let Some(update) = known_state
+                    && update.status != Status::Alive
+                    && update.incarnation >= incarnation
+                {
+                    reply_updates.push(update);
+                }
                 ctx.send(from, self.ack_message(seq, reply_updates));
             }
             Message::PingFor { number: seq, member, news: updates } => {
                 self.apply_updates(updates, ctx);
-                self.last_probe_seq += 1;
-                self.forwarded.insert(self.last_probe_seq, from, seq);
-                self.ping(member, self.last_probe_seq, ctx);
-
-                if ctx.config().slowdown > 0 {
-                    // Lifeguard: if the member is silent for 80 % of the timeout, tell the requester with a
-                    // `Nack`.
-                    let timeout = Span::from_nanos(ctx.config().ping_timeout().as_nanos() / 5 * 4);
-                    ctx.set_timer(Timer::NoAnswerFor(self.last_probe_seq), timeout);
-                }
+                self.forward_probe(from, seq, member, ctx);
             }
             Message::Ack { number: seq, incarnation, news: updates } => {
                 self.handle_gossip(from, incarnation, updates, ctx);
-                if let Some(ForwardedProbe { requester, requester_seq, .. }) = self.forwarded.remove(seq) {
-                    ctx.cancel_timer(Timer::NoAnswerFor(seq));
-                    let reply_updates = self.take_updates_for(requester, ctx);
-                    ctx.send(requester, self.ack_message(requester_seq, reply_updates));
-                } else if let Some(probe) = self.probe.as_mut().filter(|probe| probe.seq == seq) {
-                    probe.is_answered = true;
-                }
+                self.handle_ack(seq, ctx);
             }
-            Message::Nack { number: seq } => {
-                if let Some(probe) = self.probe.as_mut().filter(|probe| probe.seq == seq) {
-                    probe.missing_nacks = probe.missing_nacks.saturating_sub(1);
-                }
-            }
+            Message::Nack { number: seq } => self.handle_nack(seq),
             Message::State { everybody: assumes_alive, entries, asks: wants_reply } => {
                 self.merge_state(from, assumes_alive, &entries, ctx);
                 if wants_reply {
@@ -221,6 +216,7 @@ impl Node for Swim {
         if self.disk.has_left {
             return;
         }
+
         match timer {
             Timer::Period => self.begin_period(ctx),
             Timer::NoAnswer => self.probe_indirectly(ctx),
@@ -236,7 +232,8 @@ impl Node for Swim {
             }
             Timer::Reconnect => {
                 if !self.table.dead().is_empty() {
-                    self.ping(ctx.rng().pick_one(self.table.dead()), NO_PROBE, ctx);
+                    let removed_member = ctx.rng().pick_one(self.table.dead());
+                    self.ping(removed_member, NO_PROBE, ctx);
                 }
                 ctx.set_timer(Timer::Reconnect, ctx.config().reconnect);
             }
@@ -262,6 +259,17 @@ impl Swim {
         (self.probes_sent, self.probes_unanswered)
     }
 
+    /// Leaves the cluster, and tells a few members, which gossip the departure to the others.
+    fn leave(&mut self, ctx: &mut Context<'_, Self>) {
+        self.disk.has_left = true;
+
+        let departure = self.own_update(ctx.me(), Status::Left);
+        let receiver_count = ctx.config().repeats as usize + EXTRA_DEPARTURE_MESSAGES;
+        for peer in self.pick_random_members(receiver_count, None, ctx) {
+            ctx.send(peer, self.ack_message(NO_PROBE, vec![departure]));
+        }
+    }
+
     fn ack_message(&self, seq: u64, updates: Vec<News>) -> Message {
         Message::Ack { number: seq, incarnation: self.disk.incarnation, news: updates }
     }
@@ -280,14 +288,16 @@ impl Swim {
     /// Returns the updates to piggyback on a message to `to`.
     /// If the setting `warns` is on and `to` is suspected, that update comes first.
     fn take_updates_for(&mut self, to: NodeId, ctx: &Context<'_, Self>) -> Vec<News> {
-        let Config { news: max_updates, warns: warns_suspects, .. } = ctx.config();
-        let repeats = ctx.config().retransmit_limit(self.table.member_count());
-        let mut updates = self.gossip.take(*max_updates as usize, repeats);
-        if *warns_suspects
-            && let Some(suspicion) = self.update_about(to).filter(|update| update.status == Status::Suspect)
+        let config = ctx.config();
+        let retransmit_limit = config.retransmit_limit(self.table.member_count());
+        let mut updates = self.gossip.take(config.news as usize, retransmit_limit);
+
+        if config.warns
+            && let Some(receiver_state) = self.update_about(to)
+            && receiver_state.status == Status::Suspect
             && updates.iter().all(|update| update.node != to)
         {
-            updates.insert(0, News { by: ctx.me(), ..suspicion });
+            updates.insert(0, News { by: ctx.me(), ..receiver_state });
         }
         updates
     }
@@ -302,11 +312,13 @@ impl Swim {
         ctx: &mut Context<'_, Self>,
     ) {
         let was_member = self.table.is_member(from);
+
         let has_left = updates.iter().any(|update| update.node == from && update.status == Status::Left);
         if !has_left {
             self.apply_update(News { node: from, status: Status::Alive, incarnation, by: from }, ctx);
         }
         self.apply_updates(updates, ctx);
+
         if !was_member && self.table.is_member(from) {
             ctx.send(from, self.state_message(ctx.me(), StateRole::Request));
         }
@@ -322,6 +334,7 @@ impl Swim {
     /// Refutes a suspicion of this node by raising its incarnation.
     fn apply_update(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         let News { node, status, incarnation, by: reporter } = update;
+
         // No correct node sends these: there is no such member, or no incarnation that could refute the
         // update.
         if node.0 >= self.table.node_count || incarnation == ABSENT_INCARNATION {
@@ -330,15 +343,13 @@ impl Swim {
 
         if node == ctx.me() {
             if status != Status::Alive && incarnation >= self.disk.incarnation {
-                self.disk.incarnation = incarnation + 1;
-                self.slowness = self.slowness.saturating_add(1).min(ctx.config().slowdown);
-                self.disseminate(self.own_update(node, Status::Alive), ctx);
+                self.refute(incarnation, ctx);
             }
             return;
         }
 
-        let old_entry = self.table.get(node);
         // At the same incarnation, the worse status wins: alive < suspect < dead < left.
+        let old_entry = self.table.get(node);
         let is_stale = old_entry.is_some_and(|old| (incarnation, status) <= (old.incarnation, old.status));
         if is_stale {
             if status == Status::Suspect && old_entry == Some(MemberEntry { status, incarnation }) {
@@ -349,6 +360,7 @@ impl Swim {
 
         self.table.set(node, MemberEntry { status, incarnation });
         Self::emit_status_change(node, old_entry.map(|entry| entry.status), status, ctx);
+
         if status == Status::Suspect {
             self.suspicions.insert(node, Suspicion { since: ctx.now(), accusers: vec![reporter] });
             let timeout = ctx.config().suspicion_timeout(self.table.member_count(), 0);
@@ -360,9 +372,17 @@ impl Swim {
         self.disseminate(update, ctx);
     }
 
+    /// Announces that this node is alive, with a higher incarnation than the one that was accused.
+    fn refute(&mut self, accused_incarnation: u32, ctx: &mut Context<'_, Self>) {
+        self.disk.incarnation = accused_incarnation + 1;
+        // Lifeguard: an accusation suggests that this node is slow.
+        self.slowness = self.slowness.saturating_add(1).min(ctx.config().slowdown);
+        self.disseminate(self.own_update(ctx.me(), Status::Alive), ctx);
+    }
+
     /// Emits the events for a change of a member's status.
     fn emit_status_change(peer: NodeId, old: Option<Status>, new: Status, ctx: &mut Context<'_, Self>) {
-        let was_member = old.is_some_and(|status| status <= Status::Suspect);
+        let was_member = old.is_some_and(Status::is_member);
         match (was_member, new) {
             (false, Status::Alive) => ctx.emit(Event::Joined { peer }),
             (true, Status::Alive) if old == Some(Status::Suspect) => ctx.emit(Event::Refuted { peer }),
@@ -380,7 +400,8 @@ impl Swim {
     /// If piggybacking is disabled, the update's originator sends it directly to all members.
     fn disseminate(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         if ctx.config().news > 0 {
-            return self.gossip.add(update);
+            self.gossip.add(update);
+            return;
         }
 
         let me = ctx.me();
@@ -405,18 +426,24 @@ impl Swim {
         }
 
         accusers.push(accuser);
-        let timeout = ctx.config().suspicion_timeout(self.table.member_count(), accusers.len() as u32 - 1);
+        let confirmations = accusers.len() as u32 - 1;
+        let timeout = ctx.config().suspicion_timeout(self.table.member_count(), confirmations);
         let remaining = (*since + timeout).since(ctx.now());
         ctx.set_timer(Timer::Suspected(node), remaining.max(Span::from_nanos(1)));
+
         self.gossip.add(update);
     }
 
     /// Returns a message with the whole member table, including this node.
     fn state_message(&self, me: NodeId, role: StateRole) -> Message {
-        let entries = self.table.entries().filter(|(_, entry)| entry.incarnation < ABSENT_INCARNATION);
-        let to_update =
-            |(node, MemberEntry { status, incarnation })| News { node, status, incarnation, by: me };
-        let entries = entries.map(to_update).chain([self.own_update(me, Status::Alive)]).collect();
+        let mut entries = Vec::new();
+        for (node, MemberEntry { status, incarnation }) in self.table.entries() {
+            if incarnation != ABSENT_INCARNATION {
+                entries.push(News { node, status, incarnation, by: me });
+            }
+        }
+        entries.push(self.own_update(me, Status::Alive));
+
         Message::State { everybody: self.table.assumes_alive, entries, asks: role == StateRole::Request }
     }
 
@@ -438,6 +465,7 @@ impl Swim {
                 }
             }
         }
+
         for update in entries {
             // A partition may have made the sender declare live members dead.
             // Only suspect them, so that they can refute the suspicion.

@@ -83,35 +83,38 @@ const MAX_SUSPICION_FACTOR: f64 = 6.0;
 /// node itself.
 const UNABLE_TO_CONFIRM: u32 = 3;
 
+/// Number of members that cannot help with a probe: the node itself and the probed member.
+const UNABLE_TO_HELP: u32 = 2;
+
 impl Config {
     pub(super) fn review(&self, review: &mut SettingsReview) {
         review.add_period("period", Some(self.period));
         review.add_period("reconnect", Some(self.reconnect));
+
         if self.ping_timeout() < self.timeout {
             let reason = "it is at most half of `period`, so that helpers have time; write a shorter timeout or a longer period";
             review.add_change("timeout", self.timeout, self.ping_timeout(), reason);
         }
 
         if self.repeats == 0 && self.news > 0 {
-            review.add_change(
-                "repeats",
-                0,
-                "one transmission",
-                "a node sends each piece of news at least once",
-            );
+            let reason = "a node sends each piece of news at least once";
+            review.add_change("repeats", 0, "one transmission", reason);
         }
 
-        review.check_node_count("helpers", self.helpers, Config::default().helpers, 2);
+        review.check_node_count("helpers", self.helpers, Config::default().helpers, UNABLE_TO_HELP);
         review.check_node_count("seeds", self.seeds.unwrap_or(0), 0, 0);
+
         if self.suspicion > 0 {
             review.check_node_count("confirmations", self.confirmations, 0, UNABLE_TO_CONFIRM);
             return;
         }
 
-        for (key, is_set) in [("confirmations", self.confirmations > 0), ("warns", self.warns)] {
-            if is_set {
-                review.add_unused(key, "without `suspicion`, a member is removed at once");
-            }
+        let reason = "without `suspicion`, a member is removed at once";
+        if self.confirmations > 0 {
+            review.add_unused("confirmations", reason);
+        }
+        if self.warns {
+            review.add_unused("warns", reason);
         }
     }
 
@@ -137,7 +140,8 @@ impl Config {
         let max_nanos = min_nanos as f64 * MAX_SUSPICION_FACTOR;
         let progress =
             libm::log(f64::from(confirmations) + 1.0) / libm::log(f64::from(needed_confirmations) + 1.0);
-        Span::from_nanos(((max_nanos - (max_nanos - min_nanos as f64) * progress) as u64).max(min_nanos))
+        let nanos = max_nanos - (max_nanos - min_nanos as f64) * progress;
+        Span::from_nanos((nanos as u64).max(min_nanos))
     }
 
     /// Returns how often each node piggybacks an update in a cluster of this size.
@@ -153,7 +157,8 @@ fn gossip_rounds(members: u32) -> u32 {
     let mut rounds = 1;
     let mut power_of_e = E;
     while power_of_e < f64::from(members) + 1.0 {
-        (rounds, power_of_e) = (rounds + 1, power_of_e * E);
+        rounds += 1;
+        power_of_e *= E;
     }
     rounds
 }

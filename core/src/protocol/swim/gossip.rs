@@ -26,15 +26,23 @@ struct QueuedUpdate {
     times_sent: u32,
 }
 
+impl QueuedUpdate {
+    /// Returns whether no newer update about the same member has replaced this one.
+    fn is_current(&self, seq_by_member: &BTreeMap<NodeId, u64>) -> bool {
+        seq_by_member.get(&self.update.node) == Some(&self.seq)
+    }
+}
+
 impl PiggybackQueue {
     /// Adds an update. It replaces an earlier one about the same member.
     pub(super) fn add(&mut self, update: News) {
         self.last_seq += 1;
         self.seq_by_member.insert(update.node, self.last_seq);
         enqueue(&mut self.queue, QueuedUpdate { update, seq: self.last_seq, times_sent: 0 });
+
         // Compact the queue once more than half of it consists of replaced updates.
         if self.queue.len() > 2 * self.seq_by_member.len() {
-            self.queue.retain(|queued| self.seq_by_member.get(&queued.update.node) == Some(&queued.seq));
+            self.queue.retain(|queued| queued.is_current(&self.seq_by_member));
         }
     }
 
@@ -45,7 +53,7 @@ impl PiggybackQueue {
         while self.batch.len() < max_count
             && let Some(queued) = self.queue.pop_front()
         {
-            if self.seq_by_member.get(&queued.update.node) == Some(&queued.seq) {
+            if queued.is_current(&self.seq_by_member) {
                 self.batch.push(QueuedUpdate { times_sent: queued.times_sent + 1, ..queued });
             }
         }
@@ -65,7 +73,8 @@ impl PiggybackQueue {
 /// Inserts an update so that the queue stays sorted by `times_sent`.
 /// Among equal counts, the new update comes last.
 fn enqueue(queue: &mut VecDeque<QueuedUpdate>, new_entry: QueuedUpdate) {
-    queue.insert(queue.partition_point(|queued| queued.times_sent <= new_entry.times_sent), new_entry);
+    let index = queue.partition_point(|queued| queued.times_sent <= new_entry.times_sent);
+    queue.insert(index, new_entry);
 }
 
 #[cfg(test)]

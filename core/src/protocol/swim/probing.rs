@@ -8,14 +8,17 @@ use crate::base::id::NodeId;
 use crate::base::time::Span;
 use crate::node::Context;
 
+/// Maximum number of unanswered probes that a node remembers for other nodes.
+const MAX_FORWARDED_PROBES: usize = 1_000;
+
 /// The probe of the current period.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Probe {
-    pub(super) seq: u64,
-    pub(super) member: NodeId,
-    pub(super) is_answered: bool,
+    seq: u64,
+    member: NodeId,
+    is_answered: bool,
     /// Lifeguard: number of helpers (nodes asked to probe indirectly) that have not sent a `Nack`.
-    pub(super) missing_nacks: u32,
+    missing_nacks: u32,
 }
 
 /// A pseudorandom permutation of the nodes for round-robin probing.
@@ -42,6 +45,14 @@ impl ProbeRound {
 
         ProbeRound { index, step, remaining: node_count }
     }
+
+    /// Returns the next node of this round. There must be one remaining.
+    fn advance(&mut self, node_count: u32) -> NodeId {
+        self.remaining -= 1;
+        let next_index = u64::from(self.index) + u64::from(self.step);
+        self.index = (next_index % u64::from(node_count)) as u32;
+        NodeId(self.index)
+    }
 }
 
 const fn greatest_common_divisor(a: u32, b: u32) -> u32 {
@@ -53,14 +64,9 @@ impl Swim {
     /// that is still unknown.
     pub(super) fn begin_period(&mut self, ctx: &mut Context<'_, Self>) {
         self.end_probe(ctx);
-        let config = ctx.config();
 
-        // Lifeguard: a node that seems to be slow itself stretches its period and timeout, so that it does
-        // not blame healthy members.
-        let scale =
-            |span: Span| Span::from_nanos(span.as_nanos().saturating_mul(u64::from(self.slowness) + 1));
-        let period = scale(config.period);
-        let timeout = scale(config.ping_timeout());
+        let period = self.stretch(ctx.config().period);
+        let timeout = self.stretch(ctx.config().ping_timeout());
         ctx.set_timer(Timer::Period, period);
 
         if let Some(member) = self.next_member(ctx) {
@@ -71,13 +77,30 @@ impl Swim {
             ctx.set_timer(Timer::NoAnswer, timeout);
         }
 
-        // A new node pings the seed nodes until it knows them all.
-        // Otherwise the cluster could split into groups that never meet.
-        let seeds = ctx.nodes().iter().take(config.seeds.unwrap_or(0) as usize);
-        let unknown_seeds: Vec<NodeId> =
-            seeds.filter(|node| *node != ctx.me() && self.table.get(*node).is_none()).collect();
+        self.ping_unknown_seed(ctx);
+    }
+
+    /// Lifeguard: a node that seems to be slow itself stretches its period and timeout, so that it does not
+    /// blame healthy members.
+    fn stretch(&self, span: Span) -> Span {
+        let factor = u64::from(self.slowness) + 1;
+        Span::from_nanos(span.as_nanos().saturating_mul(factor))
+    }
+
+    /// Pings one of the seed nodes that this node does not know yet.
+    /// Unless it gets to know them all, the cluster could split into groups that never meet.
+    fn ping_unknown_seed(&mut self, ctx: &mut Context<'_, Self>) {
+        let seed_count = ctx.config().seeds.unwrap_or(0) as usize;
+        let mut unknown_seeds = Vec::new();
+        for seed in ctx.nodes().iter().take(seed_count) {
+            if seed != ctx.me() && self.table.get(seed).is_none() {
+                unknown_seeds.push(seed);
+            }
+        }
+
         if !unknown_seeds.is_empty() {
-            self.ping(ctx.rng().pick_one(&unknown_seeds), NO_PROBE, ctx);
+            let seed = ctx.rng().pick_one(&unknown_seeds);
+            self.ping(seed, NO_PROBE, ctx);
         }
     }
 
@@ -86,17 +109,19 @@ impl Swim {
     fn end_probe(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { member, is_answered, missing_nacks, .. }) = self.probe.take() else { return };
         self.probes_sent += 1;
-        self.probes_unanswered += u64::from(!is_answered);
         if is_answered {
             self.slowness = self.slowness.saturating_sub(1);
             return;
         }
+        self.probes_unanswered += 1;
 
         // Lifeguard: helpers that did not even send a `Nack` suggest that this node is the slow one.
         self.slowness = self.slowness.saturating_add(missing_nacks.max(1)).min(ctx.config().slowdown);
-        let Some(entry) = self.table.get(member).filter(|entry| entry.status <= Status::Suspect) else {
+
+        let Some(entry) = self.table.get(member) else { return };
+        if !entry.status.is_member() {
             return;
-        };
+        }
 
         let status = if ctx.config().suspicion == 0 { Status::Dead } else { Status::Suspect };
         self.apply_update(News { node: member, status, incarnation: entry.incarnation, by: ctx.me() }, ctx);
@@ -109,9 +134,52 @@ impl Swim {
         if let Some(probe) = &mut self.probe {
             probe.missing_nacks = helpers.len() as u32;
         }
+
         for helper in helpers {
             let updates = self.take_updates_for(helper, ctx);
             ctx.send(helper, Message::PingFor { number: seq, member, news: updates });
+        }
+    }
+
+    /// Probes `member` on behalf of `requester`.
+    pub(super) fn forward_probe(
+        &mut self,
+        requester: NodeId,
+        requester_seq: u64,
+        member: NodeId,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        self.last_probe_seq += 1;
+        let seq = self.last_probe_seq;
+        self.forwarded.insert(seq, requester, requester_seq);
+        self.ping(member, seq, ctx);
+
+        // Lifeguard: if the member is silent for 80 % of the timeout, tell the requester with a `Nack`.
+        if ctx.config().slowdown > 0 {
+            let timeout = Span::from_nanos(ctx.config().ping_timeout().as_nanos() / 5 * 4);
+            ctx.set_timer(Timer::NoAnswerFor(seq), timeout);
+        }
+    }
+
+    /// Relays the answer to a forwarded probe, or marks this node's own probe as answered.
+    pub(super) fn handle_ack(&mut self, seq: u64, ctx: &mut Context<'_, Self>) {
+        if let Some(ForwardedProbe { requester, requester_seq, .. }) = self.forwarded.remove(seq) {
+            ctx.cancel_timer(Timer::NoAnswerFor(seq));
+            let updates = self.take_updates_for(requester, ctx);
+            ctx.send(requester, self.ack_message(requester_seq, updates));
+        } else if let Some(probe) = &mut self.probe
+            && probe.seq == seq
+        {
+            probe.is_answered = true;
+        }
+    }
+
+    /// Counts a helper's `Nack`, if it belongs to the current probe.
+    pub(super) fn handle_nack(&mut self, seq: u64) {
+        if let Some(probe) = &mut self.probe
+            && probe.seq == seq
+        {
+            probe.missing_nacks = probe.missing_nacks.saturating_sub(1);
         }
     }
 
@@ -132,10 +200,7 @@ impl Swim {
                 self.round = ProbeRound::new(ctx);
             }
 
-            self.round.remaining -= 1;
-            let next_index = u64::from(self.round.index) + u64::from(self.round.step);
-            self.round.index = (next_index % u64::from(node_count)) as u32;
-            let node = NodeId(self.round.index);
+            let node = self.round.advance(node_count);
             if node != ctx.me() && self.table.is_member(node) {
                 return Some(node);
             }
@@ -151,21 +216,24 @@ impl Swim {
         ctx: &mut Context<'_, Self>,
     ) -> Vec<NodeId> {
         let me = ctx.me();
-        let is_eligible = |node: NodeId| node != me && Some(node) != except && self.table.is_member(node);
-        let excludes_member = except.is_some_and(|node| self.table.is_member(node));
-        let eligible_count = self.table.peer_count() as usize - usize::from(excludes_member);
+        let is_excluded = |node: NodeId| node == me || Some(node) == except;
+        let mut eligible_count = self.table.peer_count() as usize;
+        if except.is_some_and(|node| self.table.is_member(node)) {
+            eligible_count -= 1;
+        }
 
         // With few eligible members, shuffling a list of them is faster than rejection sampling.
-        if eligible_count <= 2 * count || eligible_count * 4 < self.table.node_count as usize {
-            let candidates =
-                self.table.members().filter(|node| *node != me && Some(*node) != except).collect();
+        let picks_half = eligible_count <= 2 * count;
+        let is_sparse = eligible_count * 4 < self.table.node_count as usize;
+        if picks_half || is_sparse {
+            let candidates = self.table.members().filter(|node| !is_excluded(*node)).collect();
             return ctx.rng().pick_many(candidates, count);
         }
 
         let mut picked = Vec::new();
         while picked.len() < count {
             let node = NodeId(ctx.rng().below(self.table.node_count.into()) as u32);
-            if is_eligible(node) && !picked.contains(&node) {
+            if !is_excluded(node) && self.table.is_member(node) && !picked.contains(&node) {
                 picked.push(node);
             }
         }
@@ -189,7 +257,6 @@ pub(super) struct ForwardedProbes(VecDeque<ForwardedProbe>);
 impl ForwardedProbes {
     /// Records a forwarded probe. Evicts the oldest probe if there are too many.
     pub(super) fn insert(&mut self, seq: u64, requester: NodeId, requester_seq: u64) {
-        const MAX_FORWARDED_PROBES: usize = 1_000;
         self.0.push_back(ForwardedProbe { seq, requester, requester_seq });
         if self.0.len() > MAX_FORWARDED_PROBES {
             self.0.pop_front();
@@ -207,6 +274,7 @@ impl ForwardedProbes {
     /// Returns the index of probe `seq`.
     /// Searches backwards, since most answers are to the newest probe, and stops at any older probe.
     fn find(&self, seq: u64) -> Option<usize> {
-        self.0.iter().rposition(|probe| probe.seq <= seq).filter(|index| self.0[*index].seq == seq)
+        let index = self.0.iter().rposition(|probe| probe.seq <= seq)?;
+        if self.0[index].seq == seq { Some(index) } else { None }
     }
 }

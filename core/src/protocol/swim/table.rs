@@ -18,6 +18,13 @@ pub enum Status {
     Left,
 }
 
+impl Status {
+    /// Returns whether a node with this status is listed as a member.
+    pub(super) fn is_member(self) -> bool {
+        matches!(self, Status::Alive | Status::Suspect)
+    }
+}
+
 /// A membership update: the state of one member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct News {
@@ -82,9 +89,12 @@ impl MemberTable {
 
     /// Returns the state of a member, or `None` if the node is unknown.
     pub(super) fn get(&self, node: NodeId) -> Option<MemberEntry> {
-        let search = || self.find(node).ok().map(|index| self.entries[index].1);
-        let entry = self.by_id.get(node.index()).copied().unwrap_or_else(search);
-        entry.or(self.assumes_alive.then_some(MemberEntry::INITIAL))
+        let stored = match self.by_id.get(node.index()) {
+            Some(entry) => *entry,
+            None => self.find(node).ok().map(|index| self.entries[index].1),
+        };
+
+        if stored.is_none() && self.assumes_alive { Some(MemberEntry::INITIAL) } else { stored }
     }
 
     /// Returns the index of a node's entry, or else its insertion point, like `binary_search`.
@@ -94,8 +104,11 @@ impl MemberTable {
         let gaps = self.entries.last().map_or(0, |(last, _)| last.index() + 1 - self.entries.len());
         let end = self.entries.len().min(node.index() + 1);
         let start = node.index().saturating_sub(gaps).min(end);
-        let offset = self.entries[start..end].binary_search_by_key(&node, |(node, _)| *node);
-        offset.map(|offset| start + offset).map_err(|offset| start + offset)
+
+        match self.entries[start..end].binary_search_by_key(&node, |(id, _)| *id) {
+            Ok(offset) => Ok(start + offset),
+            Err(offset) => Err(start + offset),
+        }
     }
 
     /// Sets the state of a member, and keeps `dead` and `peer_count` up to date.
@@ -110,10 +123,13 @@ impl MemberTable {
             *slot = Some(entry);
         }
 
-        match (self.dead.binary_search(&node), entry.status == Status::Dead) {
-            (Err(index), true) => self.dead.insert(index, node),
-            (Ok(index), false) => _ = self.dead.remove(index),
-            (Ok(_), true) | (Err(_), false) => {}
+        let is_dead = entry.status == Status::Dead;
+        match self.dead.binary_search(&node) {
+            Err(index) if is_dead => self.dead.insert(index, node),
+            Ok(index) if !is_dead => {
+                self.dead.remove(index);
+            }
+            Ok(_) | Err(_) => {}
         }
 
         match (was_member, self.is_member(node)) {
@@ -125,7 +141,7 @@ impl MemberTable {
 
     /// Returns whether the node is listed as alive or suspected.
     pub(super) fn is_member(&self, node: NodeId) -> bool {
-        self.get(node).is_some_and(|entry| entry.status <= Status::Suspect)
+        self.get(node).is_some_and(|entry| entry.status.is_member())
     }
 
     /// Returns the number of members that are alive or suspected, without this node.
@@ -150,12 +166,15 @@ impl MemberTable {
 
     /// Iterates over the members with the status `Alive`, in ascending order. Always includes `me`.
     pub(super) fn alive(&self, me: NodeId) -> impl Iterator<Item = NodeId> {
+        // Walk through the ids and the sorted entries in step, so that no node needs a lookup.
         let mut entries = self.entries.iter().peekable();
-        let mut is_alive = move |node: NodeId| match entries.next_if(|(other, _)| *other == node) {
-            Some((_, entry)) => entry.status == Status::Alive,
-            None => self.assumes_alive,
-        };
-        (0..self.node_count).map(NodeId).filter(move |node| is_alive(*node) || *node == me)
+        (0..self.node_count).map(NodeId).filter(move |node| {
+            let is_alive = match entries.next_if(|(id, _)| id == node) {
+                Some((_, entry)) => entry.status == Status::Alive,
+                None => self.assumes_alive,
+            };
+            is_alive || *node == me
+        })
     }
 
     pub(super) fn suspected(&self) -> impl Iterator<Item = NodeId> {
