@@ -48,10 +48,17 @@ impl Workload for Membership {
     type Figures = Figures;
 
     fn problem_in(config: &Config, members: &Members) -> Option<(&'static str, String)> {
+        if let Some(problem) = Self::problem(config) {
+            return Some(problem);
+        }
+
         let node_count = members.present_count();
         let max_leaves = node_count - 1;
-        let text = || format!("the cluster has {node_count} nodes, so at most {max_leaves} can leave");
-        Self::problem(config).or_else(|| (config.leaves > max_leaves).then(|| ("leaves", text())))
+        if config.leaves > max_leaves {
+            let text = format!("the cluster has {node_count} nodes, so at most {max_leaves} can leave");
+            return Some(("leaves", text));
+        }
+        None
     }
 
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
@@ -72,11 +79,13 @@ impl Workload for Membership {
 
     fn synopsis(run: &RunFigures<'_>) -> Synopsis {
         let false_alarms = run.count("false_alarms");
+        let mut rows = Vec::new();
+        if false_alarms > 0 {
+            rows.push(("false alarms", false_alarms.to_string()));
+        }
+
         Synopsis {
-            rows: (false_alarms > 0)
-                .then(|| ("false alarms", false_alarms.to_string()))
-                .into_iter()
-                .collect(),
+            rows,
             durations: Some(("all know", "all_know")),
             message_rate: run.metric("msgs_per_node_s").as_f64().map(|rate| (rate, "per node and second")),
             blames_lost_messages: false_alarms > 0,
@@ -89,30 +98,37 @@ impl Workload for Membership {
     }
 
     fn judge(history: &[EntryOf<Self>], log: &Log, context: &RunContext<'_>) -> Judged<Figures> {
+        // External programs emit no events.
+        let log = if log.is_empty() { &Log::from_reads(history) } else { log };
         let faults = context.faults();
-        let log_from_reads = log.is_empty().then(|| Log::from_reads(history));
-        let log = log_from_reads.as_ref().unwrap_or(log);
         let liveness = NodeLiveness::new(&faults, history, log, context.members);
         let Agreement { answer_count, missing_count, ghost_count, problems } =
             agreement::check(history, &liveness, &faults, context);
 
         let mut judged = Judged::new(problems);
         if judged.strict == Verdict::Pass && answer_count == 0 {
-            (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
+            judged.strict = Verdict::Unknown;
+            judged.maelstrom = Verdict::Unknown;
         }
-
         judged.figures = Figures { missing_count, ghost_count };
-        let uncertain = liveness.uncertain_nodes();
-        let omission = (!uncertain.is_empty()).then(|| {
-            format!(
-                "the list of {0}, and whether the others list {0}. A node may or may not be a member if it did not answer a request to \
-                 leave, or was restarted after it",
-                abbreviate_nodes(&uncertain)
-            )
-        });
 
-        Detection::new(log, &liveness, &faults).add_figures(judged, context).with_omission(omission)
+        let detection = Detection::new(log, &liveness, &faults);
+        detection.add_figures(judged, context).with_omission(describe_unchecked_nodes(&liveness))
     }
+}
+
+/// Says which nodes the verdict leaves out because they may or may not be members, if there are any.
+fn describe_unchecked_nodes(liveness: &NodeLiveness<'_>) -> Option<String> {
+    let uncertain = liveness.uncertain_nodes();
+    if uncertain.is_empty() {
+        return None;
+    }
+
+    let names = abbreviate_nodes(&uncertain);
+    Some(format!(
+        "the list of {names}, and whether the others list {names}. A node may or may not be a member if it \
+         did not answer a request to leave, or was restarted after it"
+    ))
 }
 
 #[cfg(test)]

@@ -32,11 +32,15 @@ pub(super) fn check(
     run_context: &RunContext<'_>,
 ) -> Agreement {
     let live: Listed = liveness.survivors().collect();
+    // A fault of links names no nodes.
     let permanent_cuts: Vec<&FaultPeriod> =
         faults.iter().filter(|fault| fault.to == Time::MAX && fault.nodes.is_empty()).collect();
     let components = ConnectedComponents::new(&live, &permanent_cuts);
+
     let mut agreement = Agreement::default();
-    let [mut missing_problems, mut ghost_problems, mut silence_problems] = [const { Vec::new() }; 3];
+    let mut missing_problems = Vec::new();
+    let mut ghost_problems = Vec::new();
+    let mut silence_problems = Vec::new();
 
     for read in history.iter().filter(|read| read.phase == Phase::Final && live.contains(read.node)) {
         let node = read.node;
@@ -49,41 +53,35 @@ pub(super) fn check(
             silence_problems.push(run_context.cite(problem, || Citation::of(read.invoked)));
             continue;
         };
-
         agreement.answer_count += 1;
+
         // Fast path for a correct list.
         if permanent_cuts.is_empty() && *alive == live && suspect.iter().all(|peer| live.contains(peer)) {
             continue;
         }
 
-        let is_listed = |peer| alive.contains(peer) || suspect.contains(peer);
-        let mut missing: Vec<_> = live.iter().collect();
-        missing.retain(|peer| !is_listed(*peer) && components.must_list(node, *peer));
-        let may_list =
-            |peer| liveness.may_have_left(peer) || (live.contains(peer) && components.may_list(node, peer));
-        let mut ghosts: Vec<NodeId> = alive.iter().chain(suspect.iter()).collect();
-        ghosts.retain(|peer| !may_list(*peer));
-        agreement.missing_count += missing.len() as u64;
-        agreement.ghost_count += ghosts.len() as u64;
-
-        let cite = |verb: &str, peers: &[NodeId]| {
-            let citation = Citation::of(read.invoked).noting(format!("{verb} {}", abbreviate_nodes(peers)));
-            citation.with_nodes(peers.iter().copied())
-        };
-
+        let mut missing = Vec::new();
+        for peer in live.iter() {
+            let is_listed = alive.contains(peer) || suspect.contains(peer);
+            if !is_listed && components.must_list(node, peer) {
+                missing.push(peer);
+            }
+        }
         if !missing.is_empty() {
-            let names = abbreviate_nodes(&missing);
-            let pronoun = if missing.len() == 1 { "that node" } else { "them" };
-            let text = format!("{node} does not list {names}, although it can reach {pronoun}");
-            let problem = Problem::new(ProblemKind::LiveNodeMissing, text);
-            missing_problems.push(run_context.cite(problem, || cite("lacks", &missing)));
+            agreement.missing_count += missing.len() as u64;
+            missing_problems.push(report_missing(read, &missing, run_context));
         }
 
+        let mut ghosts = Vec::new();
+        for peer in alive.iter().chain(suspect.iter()) {
+            let is_reachable = live.contains(peer) && components.may_list(node, peer);
+            if !is_reachable && !liveness.may_have_left(peer) {
+                ghosts.push(peer);
+            }
+        }
         if !ghosts.is_empty() {
-            let text =
-                format!("{node} still lists {}, which it cannot reach any more", abbreviate_nodes(&ghosts));
-            let problem = Problem::new(ProblemKind::GhostListed, text);
-            ghost_problems.push(run_context.cite(problem, || cite("lists", &ghosts)));
+            agreement.ghost_count += ghosts.len() as u64;
+            ghost_problems.push(report_ghosts(read, &ghosts, run_context));
         }
     }
 
@@ -93,6 +91,30 @@ pub(super) fn check(
     }
     agreement
 }
+
+/// Returns the problem that a final list lacks these live nodes.
+fn report_missing(read: &EntryOf<Membership>, missing: &[NodeId], run_context: &RunContext<'_>) -> Problem {
+    let names = abbreviate_nodes(missing);
+    let pronoun = if missing.len() == 1 { "that node" } else { "them" };
+    let text = format!("{} does not list {names}, although it can reach {pronoun}", read.node);
+    run_context.cite(Problem::new(ProblemKind::LiveNodeMissing, text), || cite_list(read, "lacks", missing))
+}
+
+/// Returns the problem that a final list has these dead or unreachable nodes.
+fn report_ghosts(read: &EntryOf<Membership>, ghosts: &[NodeId], run_context: &RunContext<'_>) -> Problem {
+    let names = abbreviate_nodes(ghosts);
+    let text = format!("{} still lists {names}, which it cannot reach any more", read.node);
+    run_context.cite(Problem::new(ProblemKind::GhostListed, text), || cite_list(read, "lists", ghosts))
+}
+
+/// Cites a read of a list, with a note such as "lacks n1, n2".
+fn cite_list(read: &EntryOf<Membership>, verb: &str, peers: &[NodeId]) -> Citation {
+    let note = format!("{verb} {}", abbreviate_nodes(peers));
+    Citation::of(read.invoked).noting(note).with_nodes(peers.iter().copied())
+}
+
+/// The component of a node that the search has not reached.
+const UNVISITED: u32 = u32::MAX;
 
 /// Connected components of the live nodes at the end of the run.
 struct ConnectedComponents<'a> {
@@ -104,7 +126,6 @@ struct ConnectedComponents<'a> {
 impl ConnectedComponents<'_> {
     /// Labels the components by depth-first search.
     fn new<'a>(live: &Listed, permanent_cuts: &'a [&'a FaultPeriod]) -> ConnectedComponents<'a> {
-        const UNVISITED: u32 = u32::MAX;
         if permanent_cuts.is_empty() {
             return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
         }
@@ -113,23 +134,25 @@ impl ConnectedComponents<'_> {
         let id_count = nodes.last().map_or(0, |last| last.index() + 1);
         let mut components = ConnectedComponents { permanent_cuts, component_of: vec![UNVISITED; id_count] };
         for (component, start) in (0..).zip(&nodes) {
-            if components.component_of[start.index()] != UNVISITED {
-                continue;
-            }
-
-            components.component_of[start.index()] = component;
-            let mut stack = vec![*start];
-            while let Some(node) = stack.pop() {
-                for peer in &nodes {
-                    let is_unvisited = components.component_of[peer.index()] == UNVISITED;
-                    if is_unvisited && components.is_linked(node, *peer) {
-                        components.component_of[peer.index()] = component;
-                        stack.push(*peer);
-                    }
-                }
+            if components.component_of[start.index()] == UNVISITED {
+                components.label(*start, component, &nodes);
             }
         }
         components
+    }
+
+    /// Assigns `start` to `component`, together with those of `nodes` that it can reach.
+    fn label(&mut self, start: NodeId, component: u32, nodes: &[NodeId]) {
+        self.component_of[start.index()] = component;
+        let mut stack = vec![start];
+        while let Some(node) = stack.pop() {
+            for &peer in nodes {
+                if self.component_of[peer.index()] == UNVISITED && self.is_linked(node, peer) {
+                    self.component_of[peer.index()] = component;
+                    stack.push(peer);
+                }
+            }
+        }
     }
 
     fn is_linked(&self, a: NodeId, b: NodeId) -> bool {

@@ -68,47 +68,44 @@ impl Log {
         if self.read_times.is_some() {
             return from;
         }
-        let resumes = self.resumes.get(node.index()).map_or(&[][..], Vec::as_slice);
-        resumes.get(resumes.partition_point(|time| *time < from)).copied().unwrap_or(Time::MAX)
+
+        let Some(resumes) = self.resumes.get(node.index()) else { return Time::MAX };
+        let next = resumes.partition_point(|time| *time < from);
+        resumes.get(next).copied().unwrap_or(Time::MAX)
     }
 
     /// Returns the first time at or after `from` at which `node` reported that it starts as a member.
     pub(super) fn next_start(&self, node: NodeId, from: Time) -> Option<Time> {
-        let later = &self.events[self.events.partition_point(|(time, ..)| *time < from)..];
-        let start =
-            later.iter().find(|(_, other, event)| *other == node && matches!(event, Event::Began { .. }));
-        start.map(|(time, ..)| *time)
+        let first = self.events.partition_point(|(time, ..)| *time < from);
+        for &(time, emitter, event) in &self.events[first..] {
+            if emitter == node && matches!(event, Event::Began { .. }) {
+                return Some(time);
+            }
+        }
+        None
     }
 
     /// Derives events by diffing the successive member lists that each node returned to clients.
     /// An event gets the time of the first read that shows it, which is later than the real change.
     pub(super) fn from_reads(history: &[EntryOf<Membership>]) -> Log {
-        let mut reads: Vec<(Time, NodeId, &Listed, &Listed)> = Vec::new();
-        let mut first_final_read = Time::MAX;
-        for operation in history {
-            if let Outcome::Ok(Response::MembersOk { alive, suspect }) = &operation.outcome {
-                reads.push((operation.completed.at, operation.node, alive, suspect));
-                if operation.phase == Phase::Final {
-                    first_final_read = first_final_read.min(operation.completed.at);
-                }
-            }
-        }
+        let reads = ListRead::collect(history);
+        let first_final_read = reads.iter().find(|read| read.is_final).map_or(Time::MAX, |read| read.time);
 
-        reads.sort_by_key(|(time, node, ..)| (*time, *node));
         let mut first_reads = IndexMap::default();
         let mut events = Vec::new();
-        let mut last_lists: Vec<Option<[&Listed; 2]>> = Vec::new();
-        for (time, node, alive, suspect) in reads {
-            if let Some(old_lists) = node_slot(&mut last_lists, node).replace([alive, suspect]) {
-                diff_lists(old_lists, [alive, suspect], &mut |event| events.push((time, node, event)));
-                continue;
-            }
-
-            // Treat the first list read from a node as its list at time 0.
-            first_reads.insert(node, time);
-            events.push((Time::ZERO, node, Event::Began { everybody: false }));
-            for peer in alive.iter().chain(suspect.iter()) {
-                events.push((Time::ZERO, node, Event::Joined { peer }));
+        let mut latest_reads: Vec<Option<&ListRead<'_>>> = Vec::new();
+        for read in &reads {
+            let ListRead { time, node, .. } = *read;
+            match node_slot(&mut latest_reads, node).replace(read) {
+                Some(previous) => diff_lists(previous, read, &mut |event| events.push((time, node, event))),
+                None => {
+                    // Treat the first list read from a node as its list at time 0.
+                    first_reads.insert(node, time);
+                    events.push((Time::ZERO, node, Event::Began { everybody: false }));
+                    for peer in read.members() {
+                        events.push((Time::ZERO, node, Event::Joined { peer }));
+                    }
+                }
             }
         }
 
@@ -117,30 +114,57 @@ impl Log {
     }
 }
 
-/// Emits the events that turn a node's old lists of alive and suspect members into its new lists.
-fn diff_lists(
-    [was_alive, was_suspect]: [&Listed; 2],
-    [alive, suspect]: [&Listed; 2],
-    emit: &mut dyn FnMut(Event),
-) {
-    for peer in alive.iter().chain(suspect.iter()) {
-        if !was_alive.contains(peer) && !was_suspect.contains(peer) {
-            emit(Event::Joined { peer });
+/// The member list that a node has returned to a client.
+struct ListRead<'a> {
+    /// When the client got the response.
+    time: Time,
+    node: NodeId,
+    is_final: bool,
+    alive: &'a Listed,
+    suspect: &'a Listed,
+}
+
+impl ListRead<'_> {
+    /// Returns the successful reads of a history, sorted by time and node.
+    fn collect(history: &[EntryOf<Membership>]) -> Vec<ListRead<'_>> {
+        let mut reads = Vec::new();
+        for entry in history {
+            if let Outcome::Ok(Response::MembersOk { alive, suspect }) = &entry.outcome {
+                let is_final = entry.phase == Phase::Final;
+                reads.push(ListRead { time: entry.completed.at, node: entry.node, is_final, alive, suspect });
+            }
         }
+
+        reads.sort_by_key(|read| (read.time, read.node));
+        reads
     }
 
-    for peer in suspect.iter().filter(|peer| !was_suspect.contains(*peer)) {
+    /// Iterates over the alive members, and then over the suspected ones.
+    fn members(&self) -> impl Iterator<Item = NodeId> {
+        self.alive.iter().chain(self.suspect.iter())
+    }
+
+    fn contains(&self, peer: NodeId) -> bool {
+        self.alive.contains(peer) || self.suspect.contains(peer)
+    }
+}
+
+/// Emits the events that turn a node's old list into its new one.
+fn diff_lists(old: &ListRead<'_>, new: &ListRead<'_>, emit: &mut dyn FnMut(Event)) {
+    for peer in new.members().filter(|peer| !old.contains(*peer)) {
+        emit(Event::Joined { peer });
+    }
+
+    for peer in new.suspect.iter().filter(|peer| !old.suspect.contains(*peer)) {
         emit(Event::Suspected { peer });
     }
 
-    for peer in was_suspect.iter().filter(|peer| alive.contains(*peer)) {
+    for peer in old.suspect.iter().filter(|peer| new.alive.contains(*peer)) {
         emit(Event::Refuted { peer });
     }
 
-    for peer in was_alive.iter().chain(was_suspect.iter()) {
-        if !alive.contains(peer) && !suspect.contains(peer) {
-            emit(Event::Removed { peer });
-        }
+    for peer in old.members().filter(|peer| !new.contains(*peer)) {
+        emit(Event::Removed { peer });
     }
 }
 
@@ -194,7 +218,10 @@ impl Beliefs {
                     continue;
                 }
                 Event::Renewed => {
-                    beliefs.needless_renewals += u64::from(!removed.swap_remove(&observer));
+                    let was_removed = removed.swap_remove(&observer);
+                    if !was_removed {
+                        beliefs.needless_renewals += 1;
+                    }
                     continue;
                 }
                 // No figure depends on refutations.
@@ -206,6 +233,7 @@ impl Beliefs {
                     (peer, Belief::Removed)
                 }
             };
+
             if peer != observer {
                 beliefs.changes.entry(peer).or_default().push(BeliefChange { time, observer, belief });
             }

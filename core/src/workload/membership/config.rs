@@ -29,16 +29,19 @@ impl Config {
         let mut stream = key.with(LEAVE_STREAM).stream();
         let mut nodes: Vec<NodeId> = members.iter().collect();
         stream.shuffle(&mut nodes);
-        let third = Span::from_nanos(self.load.time_limit.as_nanos() / 3);
-        let leave = |node: NodeId| Operation {
-            at: Time::ZERO + third + stream.span(Span::ZERO, third),
-            client: ClientId(node.0),
-            node,
-            request: Request::Leave,
-            effect: ReadOrWrite::Changes,
-            phase: Phase::Storm,
-        };
 
-        nodes.into_iter().take(self.leaves as usize).map(leave).collect()
+        let third = Span::from_nanos(self.load.time_limit.as_nanos() / 3);
+        let mut operations = Vec::new();
+        for node in nodes.into_iter().take(self.leaves as usize) {
+            operations.push(Operation {
+                at: Time::ZERO + third + stream.span(Span::ZERO, third),
+                client: ClientId(node.0),
+                node,
+                request: Request::Leave,
+                effect: ReadOrWrite::Changes,
+                phase: Phase::Storm,
+            });
+        }
+        operations
     }
 }

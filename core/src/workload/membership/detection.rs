@@ -2,7 +2,7 @@
 //! are wrong.
 
 use super::beliefs::{Belief, BeliefChange, Beliefs, Log, ReadTimes};
-use super::listing::Observers;
+use super::listing::{ObserverTimeline, Observers};
 use super::liveness::{Absence, NodeLiveness};
 use crate::base::figure::{Figure, Metric, Times, concat};
 use crate::base::id::NodeId;
@@ -34,6 +34,9 @@ macro_rules! quantiles {
         )*]
     };
 }
+
+/// The quantiles that `quantiles!` declares for each duration, in thousandths.
+const QUANTILES_PERMILLE: [usize; 4] = [500, 950, 990, 1_000];
 
 const DELAY_FIGURES: [Figure; 20] = quantiles! {
     "first_suspicion", "the time from a node's failure until an observer begins to suspect it", "failures",
@@ -83,8 +86,8 @@ const OTHER_FIGURES: [Figure; 9] = [
 ];
 
 pub(super) const FIGURES: &[Figure] = &{
-    let all_know_p50 = 8;
-    let all_know_max = 11;
+    let all_know_p50 = Delay::AllKnow as usize * QUANTILES_PERMILLE.len();
+    let all_know_max = all_know_p50 + QUANTILES_PERMILLE.len() - 1;
     let mut delays = DELAY_FIGURES;
     delays[all_know_p50] = delays[all_know_p50].headline();
     delays[all_know_max] = delays[all_know_max].headline();
@@ -142,61 +145,99 @@ impl<'a> Detection<'a> {
     /// Measures how long observers took to notice the start and the end of each absence.
     fn measure_delays(&mut self, beliefs: &Beliefs, liveness: &NodeLiveness<'_>) {
         let observers = Observers::new(beliefs, liveness);
-        let read_times = self.read_times;
-
-        // If the log is derived from reads, a delay is measurable only if every live observer had been read
-        // by `from`.
-        let is_measurable_at = |node: NodeId, from: Time| {
-            let mut observers =
-                liveness.members.iter().filter(|peer| *peer != node && liveness.is_up(*peer, from));
-            read_times.is_none_or(|read_times| observers.all(|observer| read_times.has_read(observer, from)))
-        };
-
         for absences in liveness.absences_by_node() {
             let timeline = observers.timeline_for(absences[0].node);
-            for &Absence { node, from, to, has_left, includes_leave } in absences {
+            for absence in absences {
                 // An absence that begins at time 0 is a late join, not a failure.
-                if from > Time::ZERO {
-                    let is_measurable = is_measurable_at(node, from);
-                    let delisted_at = timeline.first_time(from..to, |counts| counts.listed_by == 0);
-                    if has_left {
-                        // A node may return after a restart before all know that it had left.
-                        if delisted_at.is_some() || to == Time::MAX {
-                            self.add_delay(Delay::LeaveKnown, from, delisted_at, is_measurable);
-                        }
-                        continue;
-                    }
-
-                    self.failures += 1;
-                    let changes = beliefs.changes_about(node).iter().filter(|change| {
-                        (from..to).contains(&change.time) && liveness.is_up(change.observer, change.time)
-                    });
-
-                    for (belief, delay) in
-                        [(Belief::Suspected, Delay::FirstSuspicion), (Belief::Removed, Delay::FirstRemoval)]
-                    {
-                        let matching = changes.clone().filter(|change| change.belief == belief);
-                        let noticed_at = matching.map(|change| change.time).min();
-                        if noticed_at.is_some() || to == Time::MAX {
-                            self.add_delay(delay, from, noticed_at, is_measurable);
-                        }
-                    }
-
-                    match delisted_at {
-                        None if to < Time::MAX => self.unnoticed += 1,
-                        _ => self.add_delay(Delay::AllKnow, from, delisted_at, is_measurable),
+                if absence.from > Time::ZERO {
+                    if absence.has_left {
+                        self.measure_leave(absence, &timeline, liveness);
+                    } else {
+                        self.measure_failure(absence, &timeline, beliefs, liveness);
                     }
                 }
-                // The end of the absence is a join. The return of a node that has left is not timed.
-                if to < Time::MAX && !includes_leave {
-                    let until = liveness.next_absence(node, to);
-                    let listed_at = timeline.first_time(to..until, |counts| counts.listed_by == counts.live);
-                    if listed_at.is_some() || until == Time::MAX {
-                        self.add_delay(Delay::JoinKnown, to, listed_at, is_measurable_at(node, to));
-                    }
+
+                // The return of a node that has left is not timed.
+                if absence.to < Time::MAX && !absence.includes_leave {
+                    self.measure_join(absence.node, absence.to, &timeline, liveness);
                 }
             }
         }
+    }
+
+    /// Measures how long observers still listed a node that has left.
+    fn measure_leave(
+        &mut self,
+        absence: &Absence,
+        timeline: &ObserverTimeline<'_>,
+        liveness: &NodeLiveness<'_>,
+    ) {
+        let Absence { node, from, to, .. } = *absence;
+        let delisted_at = timeline.first_time(from..to, |counts| counts.listed_by == 0);
+
+        // A node may return after a restart before all know that it had left.
+        if delisted_at.is_some() || to == Time::MAX {
+            let is_measurable = self.is_measurable(node, from, liveness);
+            self.add_delay(Delay::LeaveKnown, from, delisted_at, is_measurable);
+        }
+    }
+
+    /// Measures how long it took until a failed node was first suspected, first removed, and removed by all.
+    /// What has not happened by the node's return is left out.
+    fn measure_failure(
+        &mut self,
+        absence: &Absence,
+        timeline: &ObserverTimeline<'_>,
+        beliefs: &Beliefs,
+        liveness: &NodeLiveness<'_>,
+    ) {
+        let Absence { node, from, to, .. } = *absence;
+        let is_permanent = to == Time::MAX;
+        let is_measurable = self.is_measurable(node, from, liveness);
+        self.failures += 1;
+
+        let suspected_at = first_noticed(absence, Belief::Suspected, beliefs, liveness);
+        if suspected_at.is_some() || is_permanent {
+            self.add_delay(Delay::FirstSuspicion, from, suspected_at, is_measurable);
+        }
+
+        let removed_at = first_noticed(absence, Belief::Removed, beliefs, liveness);
+        if removed_at.is_some() || is_permanent {
+            self.add_delay(Delay::FirstRemoval, from, removed_at, is_measurable);
+        }
+
+        let delisted_at = timeline.first_time(from..to, |counts| counts.listed_by == 0);
+        if delisted_at.is_some() || is_permanent {
+            self.add_delay(Delay::AllKnow, from, delisted_at, is_measurable);
+        } else {
+            self.unnoticed += 1;
+        }
+    }
+
+    /// Measures how long it took until all observers listed a node that has started or returned.
+    /// A node that fails again before that is left out.
+    fn measure_join(
+        &mut self,
+        node: NodeId,
+        started_at: Time,
+        timeline: &ObserverTimeline<'_>,
+        liveness: &NodeLiveness<'_>,
+    ) {
+        let live_until = liveness.next_absence(node, started_at);
+        let listed_at = timeline.first_time(started_at..live_until, |counts| counts.listed_by == counts.live);
+        if listed_at.is_some() || live_until == Time::MAX {
+            let is_measurable = self.is_measurable(node, started_at, liveness);
+            self.add_delay(Delay::JoinKnown, started_at, listed_at, is_measurable);
+        }
+    }
+
+    /// Returns whether the log shows what the observers of `node` believed at `time`.
+    /// If it is derived from reads, every live observer must have been read by then.
+    fn is_measurable(&self, node: NodeId, time: Time, liveness: &NodeLiveness<'_>) -> bool {
+        let Some(read_times) = self.read_times else { return true };
+        let mut observers =
+            liveness.members.iter().filter(|peer| *peer != node && liveness.is_up(*peer, time));
+        observers.all(|observer| read_times.has_read(observer, time))
     }
 
     /// Records the delay from `from` to `noticed_at`, which is `None` if observers never noticed. Counts the
@@ -227,20 +268,18 @@ impl<'a> Detection<'a> {
             self.last_change = self.last_change.max(Some(time));
         }
 
-        let are_both_up = || liveness.is_up(observer, time) && liveness.is_up(node, time);
-        let stalls_either = |fault: &FaultPeriod| {
-            matches!(fault.kind, "pause" | "suspend" | "busy")
-                && (fault.from..=fault.to).contains(&time)
-                && (fault.nodes.contains(&observer) || fault.nodes.contains(&node))
-        };
+        if belief == Belief::Joined || !liveness.is_up(observer, time) || !liveness.is_up(node, time) {
+            return;
+        }
 
-        match belief {
-            Belief::Suspected if are_both_up() => self.wrong_suspicions += 1,
-            Belief::Removed if are_both_up() => {
-                self.false_alarms += 1;
-                self.false_alarms_of_healthy += u64::from(!faults.iter().any(stalls_either));
-            }
-            Belief::Joined | Belief::Suspected | Belief::Removed => {}
+        if belief == Belief::Suspected {
+            self.wrong_suspicions += 1;
+            return;
+        }
+
+        self.false_alarms += 1;
+        if !faults.iter().any(|fault| stalls(fault, observer, time) || stalls(fault, node, time)) {
+            self.false_alarms_of_healthy += 1;
         }
     }
 
@@ -253,17 +292,13 @@ impl<'a> Detection<'a> {
             Verdict::Fail => Metric::Never,
             Verdict::Unknown => Metric::None,
         };
+        let message_rate = messages_per_node_second(context);
 
-        let node_seconds =
-            f64::from(context.members.present_count()) * context.ended.since(Time::ZERO).as_secs_f64();
-        let per_node_second = context.messages as f64 / node_seconds;
-        let message_rate = if node_seconds > 0.0 { Metric::Number(per_node_second) } else { Metric::None };
         let names = ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"];
-
-        for (index, figures) in DELAY_FIGURES.chunks(4).enumerate() {
+        for (index, figures) in DELAY_FIGURES.chunks(QUANTILES_PERMILLE.len()).enumerate() {
             let times = Times::new(names[index], self.delays[index].clone());
-            for (figure, permille) in figures.iter().zip(&[500, 950, 990, 1_000]) {
-                judged.metrics.push((figure.name, times.quantile(*permille)));
+            for (figure, permille) in figures.iter().zip(QUANTILES_PERMILLE) {
+                judged.metrics.push((figure.name, times.quantile(permille)));
             }
             judged.times.push(times);
         }
@@ -280,6 +315,7 @@ impl<'a> Detection<'a> {
         ]);
 
         judged.rows = self.rows(&judged.times, agreed_after, message_rate);
+
         // For the `all_know_within_` shares, an unnoticed failure counts as too late.
         // It is added last, to keep it out of the quantiles.
         judged.times[Delay::AllKnow as usize].add_unfinished(self.unnoticed as usize);
@@ -294,25 +330,8 @@ impl<'a> Detection<'a> {
         agreed_after: Metric,
         message_rate: Metric,
     ) -> Vec<(&'static str, String)> {
-        let Detection { unnoticed, unmeasured, false_alarms, false_alarms_of_healthy, .. } = *self;
-        let join_delays = &self.delays[Delay::JoinKnown as usize];
-        let listed_at_start = join_delays.iter().filter(|delay| **delay == Some(Span::ZERO)).count();
-        let mut rows = Vec::new();
-        let titles = ["first suspicion", "first removal", "all know", "leave known", "join known"];
-
-        for (title, times) in titles.into_iter().zip(delays).filter(|(_, times)| times.count() > 0) {
-            if rows.is_empty() {
-                rows.push(header_line());
-            }
-
-            let cells = [500, 950, 990, 999, 1_000].map(|permille| format_cell(times.quantile(permille)));
-            let note = match title {
-                "all know" if unnoticed > 0 => format!("; {unnoticed} more were over before"),
-                "join known" if listed_at_start > 0 => format!("; already listed before: {listed_at_start}"),
-                _ => String::new(),
-            };
-            rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
-        }
+        let Detection { unmeasured, false_alarms, false_alarms_of_healthy, .. } = *self;
+        let mut rows = self.delay_rows(delays);
 
         let mistakes = format!(
             "{false_alarms}, among healthy nodes {false_alarms_of_healthy}; wrong suspicions {}; needless renewals {}",
@@ -337,4 +356,62 @@ impl<'a> Detection<'a> {
         }
         rows
     }
+
+    /// Returns a table with a header and a line for each kind of delay that was measured, or no lines at all.
+    fn delay_rows(&self, delays: &[Times]) -> Vec<(&'static str, String)> {
+        let unnoticed = self.unnoticed;
+        let join_delays = &self.delays[Delay::JoinKnown as usize];
+        let listed_at_start = join_delays.iter().filter(|delay| **delay == Some(Span::ZERO)).count();
+
+        let titles = ["first suspicion", "first removal", "all know", "leave known", "join known"];
+        let mut rows = Vec::new();
+        for (title, times) in titles.into_iter().zip(delays) {
+            if times.count() == 0 {
+                continue;
+            }
+
+            let cells = [500, 950, 990, 999, 1_000].map(|permille| format_cell(times.quantile(permille)));
+            let note = match title {
+                "all know" if unnoticed > 0 => format!("; {unnoticed} more were over before"),
+                "join known" if listed_at_start > 0 => format!("; already listed before: {listed_at_start}"),
+                _ => String::new(),
+            };
+            rows.push((title, format!("{}  ms, {} of them{note}", columns(cells), times.count())));
+        }
+
+        if !rows.is_empty() {
+            rows.insert(0, header_line());
+        }
+        rows
+    }
+}
+
+/// Returns the first time during an absence at which a live observer adopted `belief` about the absent node.
+fn first_noticed(
+    absence: &Absence,
+    belief: Belief,
+    beliefs: &Beliefs,
+    liveness: &NodeLiveness<'_>,
+) -> Option<Time> {
+    beliefs
+        .changes_about(absence.node)
+        .iter()
+        .filter(|change| change.belief == belief && (absence.from..absence.to).contains(&change.time))
+        .filter(|change| liveness.is_up(change.observer, change.time))
+        .map(|change| change.time)
+        .min()
+}
+
+/// Returns whether a fault keeps `node` paused or busy at `time`. The instant of its end counts, too.
+fn stalls(fault: &FaultPeriod, node: NodeId, time: Time) -> bool {
+    (fault.from..=fault.to).contains(&time)
+        && matches!(fault.kind, "pause" | "suspend" | "busy")
+        && fault.nodes.contains(&node)
+}
+
+/// Returns the figure `msgs_per_node_s`. A run without a length has none.
+fn messages_per_node_second(context: &RunContext<'_>) -> Metric {
+    let seconds = context.ended.since(Time::ZERO).as_secs_f64();
+    let node_seconds = f64::from(context.members.present_count()) * seconds;
+    if node_seconds > 0.0 { Metric::Number(context.messages as f64 / node_seconds) } else { Metric::None }
 }

@@ -32,12 +32,13 @@ impl StepFunction {
 
     fn value_at(&self, time: Time) -> i64 {
         let next = self.0.partition_point(|(from, _)| *from <= time);
-        next.checked_sub(1).map_or(0, |last| self.0[last].1)
+        self.0[..next].last().map_or(0, |(_, value)| *value)
     }
 
     /// Returns the time of the first step after `after`, or [`Time::MAX`].
     fn next_change(&self, after: Time) -> Time {
-        self.0.get(self.0.partition_point(|(from, _)| *from <= after)).map_or(Time::MAX, |(from, _)| *from)
+        let next = self.0.partition_point(|(from, _)| *from <= after);
+        self.0.get(next).map_or(Time::MAX, |(from, _)| *from)
     }
 }
 
@@ -58,20 +59,36 @@ impl<'a> Observers<'a> {
             add_while_live(&mut live, 1, liveness, node, Time::ZERO..Time::MAX);
             add_while_list_began_full(&mut with_full_list, 1, beliefs, liveness, node);
         }
-        let [live, with_full_list] = [live, with_full_list].map(StepFunction::from_increments);
-        Observers { beliefs, liveness, live, with_full_list }
+
+        Observers {
+            beliefs,
+            liveness,
+            live: StepFunction::from_increments(live),
+            with_full_list: StepFunction::from_increments(with_full_list),
+        }
     }
 
     /// Returns how many other live nodes have `node` in their member list, as a function of time. It is
     /// stored as corrections to `with_full_list`, one for each time that an observer adds or removes `node`.
     pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
-        let Observers { beliefs, liveness, .. } = *self;
         let mut self_live = Vec::new();
+        add_while_live(&mut self_live, 1, self.liveness, node, Time::ZERO..Time::MAX);
+
+        ObserverTimeline {
+            observers: self,
+            self_live: StepFunction::from_increments(self_live),
+            corrections: self.corrections_for(node),
+        }
+    }
+
+    /// Returns the number of observers that list `node`, minus the baseline `with_full_list`.
+    fn corrections_for(&self, node: NodeId) -> StepFunction {
+        let Observers { beliefs, liveness, .. } = *self;
         let mut corrections = Vec::new();
-        add_while_live(&mut self_live, 1, liveness, node, Time::ZERO..Time::MAX);
 
         // A node does not count as its own observer.
         add_while_list_began_full(&mut corrections, -1, beliefs, liveness, node);
+
         // A correction lasts until the observer changes its belief again or restarts.
         // Go backwards in time to know that next change.
         let mut next_changes = IndexMap::default();
@@ -83,13 +100,17 @@ impl<'a> Observers<'a> {
             let next_change = next_changes.insert(observer, time).unwrap_or(Time::MAX);
             let (last_reset, next_reset) = beliefs.resets_around(observer, time);
             let is_in_baseline = last_reset.is_some_and(|reset| reset.is_full);
-            let correction = i64::from(belief == Belief::Joined) - i64::from(is_in_baseline);
+            let correction = match belief {
+                Belief::Joined if !is_in_baseline => 1,
+                Belief::Removed if is_in_baseline => -1,
+                Belief::Joined | Belief::Suspected | Belief::Removed => 0,
+            };
+
             let period = time..next_change.min(next_reset);
             add_while_live(&mut corrections, correction, liveness, observer, period);
         }
 
-        let [self_live, corrections] = [self_live, corrections].map(StepFunction::from_increments);
-        ObserverTimeline { observers: self, self_live, corrections }
+        StepFunction::from_increments(corrections)
     }
 }
 
@@ -146,13 +167,15 @@ impl ObserverTimeline<'_> {
         let Observers { live, with_full_list, .. } = self.observers;
         let mut time = window.start;
         while time < window.end {
-            let listed_by = with_full_list.value_at(time) + self.corrections.value_at(time);
-            let counts =
-                ObserverCounts { listed_by, live: live.value_at(time) - self.self_live.value_at(time) };
+            let counts = ObserverCounts {
+                listed_by: with_full_list.value_at(time) + self.corrections.value_at(time),
+                live: live.value_at(time) - self.self_live.value_at(time),
+            };
             if counts.live > 0 && condition(counts) {
                 return Some(time);
             }
 
+            // The counts stay the same until one of the functions changes.
             let functions = [live, with_full_list, &self.self_live, &self.corrections];
             time = functions.iter().map(|function| function.next_change(time)).min()?;
         }

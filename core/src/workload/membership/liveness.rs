@@ -39,42 +39,73 @@ fn merge_absences(mut absences: Vec<Absence>) -> Vec<Absence> {
     absences.sort_by_key(|absence| (absence.node, absence.from));
     let mut merged: Vec<Absence> = Vec::new();
     for absence in absences {
-        match merged.last_mut().filter(|last| last.node == absence.node && absence.from <= last.to) {
-            Some(last) => {
-                last.to = last.to.max(absence.to);
-                last.includes_leave |= absence.includes_leave;
-            }
-            None => merged.push(absence),
+        if let Some(last) = merged.last_mut()
+            && last.node == absence.node
+            && absence.from <= last.to
+        {
+            last.to = last.to.max(absence.to);
+            last.includes_leave |= absence.includes_leave;
+        } else {
+            merged.push(absence);
         }
     }
     merged
 }
 
+/// Returns the alive members that an operation has returned, if it is a successful final read.
+fn final_list(entry: &EntryOf<Membership>) -> Option<&Listed> {
+    match &entry.outcome {
+        Outcome::Ok(Response::MembersOk { alive, .. }) if entry.phase == Phase::Final => Some(alive),
+        _ => None,
+    }
+}
+
 /// Returns whether `node` is in its own final list. `None` if the node returned no final list.
 fn lists_itself_at_end(history: &[EntryOf<Membership>], node: NodeId) -> Option<bool> {
-    history.iter().rev().find_map(|read| match &read.outcome {
-        Outcome::Ok(Response::MembersOk { alive, .. }) if read.node == node && read.phase == Phase::Final => {
-            Some(alive.contains(node))
-        }
-        _ => None,
-    })
+    let own_list = history.iter().rev().filter(|entry| entry.node == node).find_map(final_list)?;
+    Some(own_list.contains(node))
 }
 
 /// Returns whether another node has `node` in its final list.
 fn is_listed_by_others_at_end(history: &[EntryOf<Membership>], node: NodeId) -> bool {
-    let mut reads = history.iter().filter(|read| read.phase == Phase::Final && read.node != node);
-    reads.any(|read| matches!(&read.outcome, Outcome::Ok(Response::MembersOk { alive, .. }) if alive.contains(node)))
+    let mut other_lists = history.iter().filter(|entry| entry.node != node).filter_map(final_list);
+    other_lists.any(|list| list.contains(node))
+}
+
+/// Returns whether a fault ends the processes of its nodes.
+fn takes_down(fault: &FaultPeriod) -> bool {
+    matches!(fault.kind, "crash" | "wipe" | "kill" | "new_address")
 }
 
 /// Returns the end of the first outage of `node` that begins at or after `from` and ends with a restart.
 fn next_restart(faults: &[FaultPeriod], node: NodeId, from: Time) -> Option<Time> {
-    let is_restart = |fault: &&FaultPeriod| {
-        matches!(fault.kind, "crash" | "wipe" | "kill" | "new_address")
-            && fault.from >= from
-            && fault.to < Time::MAX
-            && fault.nodes.contains(&node)
-    };
-    faults.iter().filter(is_restart).map(|fault| fault.to).min()
+    faults
+        .iter()
+        .filter(|fault| takes_down(fault) && fault.nodes.contains(&node))
+        .filter(|fault| fault.from >= from && fault.to < Time::MAX)
+        .map(|fault| fault.to)
+        .min()
+}
+
+/// Returns the periods in which faults keep nodes down, or delay their start. They may overlap.
+fn list_outages(faults: &[FaultPeriod]) -> Vec<Absence> {
+    let mut outages = Vec::new();
+    for fault in faults {
+        // A node that hangs forever counts as crashed.
+        let is_hang = fault.to == Time::MAX && matches!(fault.kind, "pause" | "suspend");
+        if is_hang || takes_down(fault) || fault.kind == "join" {
+            for &node in &fault.nodes {
+                outages.push(Absence {
+                    node,
+                    from: fault.from,
+                    to: fault.to,
+                    has_left: false,
+                    includes_leave: false,
+                });
+            }
+        }
+    }
+    outages
 }
 
 impl NodeLiveness<'_> {
@@ -85,23 +116,12 @@ impl NodeLiveness<'_> {
         log: &Log,
         members: &'a Members,
     ) -> NodeLiveness<'a> {
-        let mut absences = Vec::new();
-        for &FaultPeriod { kind, ref nodes, from, to, .. } in faults {
-            // A node that hangs forever counts as crashed.
-            let is_hang = to == Time::MAX && matches!(kind, "pause" | "suspend");
-            if is_hang || matches!(kind, "crash" | "wipe" | "kill" | "new_address" | "join") {
-                absences.extend(nodes.iter().map(|&node| Absence {
-                    node,
-                    from,
-                    to,
-                    has_left: false,
-                    includes_leave: false,
-                }));
-            }
-        }
-
-        let fault_absences = merge_absences(absences.clone());
-        let outages = NodeLiveness { members, absences: fault_absences, maybe_left: Listed::default() };
+        let mut absences = list_outages(faults);
+        let outages = NodeLiveness {
+            members,
+            absences: merge_absences(absences.clone()),
+            maybe_left: Listed::default(),
+        };
 
         // A node that is paused or busy at the end of its outage stays absent until it resumes.
         for absence in absences.iter_mut().filter(|absence| absence.to < Time::MAX) {
@@ -113,31 +133,39 @@ impl NodeLiveness<'_> {
         for leave in history.iter().filter(|operation| operation.request == Request::Leave) {
             let node = leave.node;
             let sent_at = leave.invoked.at;
-            let has_left = match leave.outcome {
+            let is_acknowledged = match leave.outcome {
                 Outcome::Ok(_) => true,
-                Outcome::Fail(_) => false,
-                Outcome::Info(_) | Outcome::Open => {
-                    maybe_left.push(node);
-                    !outages.is_request_lost(node, sent_at, faults, history, log)
-                }
+                Outcome::Info(_) | Outcome::Open => false,
+                Outcome::Fail(_) => continue,
             };
 
-            if !has_left {
+            if !is_acknowledged && outages.is_request_lost(node, sent_at, faults, history, log) {
+                maybe_left.push(node);
                 continue;
             }
 
             // A restarted node shows by its own list whether it remembers that it has left.
-            let restart = next_restart(faults, node, sent_at);
-            let returned_at = restart.filter(|_| lists_itself_at_end(history, node) == Some(true));
-            if returned_at.is_some() {
+            let mut absent_until = Time::MAX;
+            if let Some(restart) = next_restart(faults, node, sent_at)
+                && lists_itself_at_end(history, node) == Some(true)
+            {
                 maybe_left.push(node);
-            } else if matches!(leave.outcome, Outcome::Ok(_)) {
+                if is_listed_by_others_at_end(history, node) {
+                    absent_until = log.next_start(node, restart).unwrap_or(restart);
+                }
+            } else if is_acknowledged {
                 certainly_left.push(node);
+            } else {
+                maybe_left.push(node);
             }
 
-            let readmitted_at = returned_at.filter(|_| is_listed_by_others_at_end(history, node));
-            let to = readmitted_at.map_or(Time::MAX, |time| log.next_start(node, time).unwrap_or(time));
-            absences.push(Absence { node, from: sent_at, to, has_left, includes_leave: true });
+            absences.push(Absence {
+                node,
+                from: sent_at,
+                to: absent_until,
+                has_left: true,
+                includes_leave: true,
+            });
         }
 
         let certainly_left: Listed = certainly_left.into_iter().collect();
@@ -186,8 +214,9 @@ impl NodeLiveness<'_> {
     }
 
     fn absences_of(&self, node: NodeId) -> &[Absence] {
-        let absences = &self.absences[self.absences.partition_point(|absence| absence.node < node)..];
-        &absences[..absences.partition_point(|absence| absence.node == node)]
+        let start = self.absences.partition_point(|absence| absence.node < node);
+        let end = self.absences.partition_point(|absence| absence.node <= node);
+        &self.absences[start..end]
     }
 
     fn absence_at(&self, node: NodeId, time: Time) -> Option<&Absence> {
@@ -213,11 +242,13 @@ impl NodeLiveness<'_> {
         window: Range<Time>,
     ) -> impl Iterator<Item = Range<Time>> {
         let absences = self.absences_of(node);
-        (0..absences.len() + 1).filter_map(move |gap| {
-            let start = absences[..gap].last().map_or(Time::ZERO, |absence| absence.to).max(window.start);
-            let end = absences.get(gap).map_or(Time::MAX, |absence| absence.from).min(window.end);
-            (start < end).then_some(start..end)
-        })
+        // Gap number `i` lies before absence number `i`, and the last gap after all absences.
+        let gaps = (0..=absences.len()).map(move |gap| {
+            let start = absences[..gap].last().map_or(Time::ZERO, |previous| previous.to);
+            let end = absences.get(gap).map_or(Time::MAX, |next| next.from);
+            start.max(window.start)..end.min(window.end)
+        });
+        gaps.filter(|period| !period.is_empty())
     }
 
     /// Returns the nodes that may or may not be members in the end.
@@ -236,7 +267,10 @@ impl NodeLiveness<'_> {
 
     /// Returns the nodes that are certainly live members at the end of the run.
     pub(super) fn survivors(&self) -> impl Iterator<Item = NodeId> {
-        let always_returns = |node| self.absences_of(node).iter().all(|absence| absence.to < Time::MAX);
-        self.members.iter().filter(move |node| !self.may_have_left(*node) && always_returns(*node))
+        self.members.iter().filter(|node| !self.may_have_left(*node) && self.always_returns(*node))
+    }
+
+    fn always_returns(&self, node: NodeId) -> bool {
+        self.absences_of(node).iter().all(|absence| absence.to < Time::MAX)
     }
 }
