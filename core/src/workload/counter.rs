@@ -46,6 +46,7 @@ impl<D: Deltas> Workload for Counter<D> {
                 if stream.below(2) != 0 {
                     return (Request::Read, ReadOrWrite::Reads);
                 }
+
                 let delta = stream.below(10) as i64 - 5;
                 if D::allow(delta) {
                     return (Request::Add { delta }, ReadOrWrite::Changes);
@@ -56,10 +57,11 @@ impl<D: Deltas> Workload for Counter<D> {
 
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
         let has_adds = history.iter().any(|entry| matches!(entry.request, Request::Add { .. }));
-        has_adds.then(|| RecoveryPlan {
-            write: Some(Box::new(|_| Request::Add { delta: 1 })),
-            ..RecoveryPlan::default()
-        })
+        if !has_adds {
+            return None;
+        }
+
+        Some(RecoveryPlan { write: Some(Box::new(|_| Request::Add { delta: 1 })), ..RecoveryPlan::default() })
     }
 
     fn final_request() -> Option<Request> {

@@ -15,7 +15,7 @@ use super::sums::Sums;
 use super::{Request, Response};
 use crate::base::figure::concat;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::time_to_all::{self, PropagationTimes, header_line};
 use crate::workload::validity::{Validity, strict_verdict};
@@ -126,14 +126,13 @@ impl Adds {
                 Outcome::Ok(_) => {
                     adds.acknowledged += 1;
                     adds.sum += i128::from(delta);
+
                     let interval = (op.invoked.at, op.completed.at);
                     let is_lost = ledger.is_lost(op.node, delta, interval, &wipes);
-
                     if is_lost || run_context.is_in_grace(&wipes, op.node, op.completed.at) {
                         adds.forgiven.push(ForgivenAdd { delta, node: op.node });
                     } else if delta != 0 {
-                        adds.to_all.extend(ledger.time_to_all(op.node, delta, interval));
-                        adds.elapsed.extend(ledger.elapsed_to_all(op.node, delta, interval));
+                        adds.record_propagation(op.node, delta, interval, ledger);
                     }
                 }
                 Outcome::Info(_) | Outcome::Open => adds.indeterminate.push(delta),
@@ -143,10 +142,22 @@ impl Adds {
         adds
     }
 
+    /// Records how long an add took to reach all nodes, unless `node` has emitted no event for it.
+    /// `interval` is the add's `(invoked, acknowledged)`.
+    fn record_propagation(&mut self, node: NodeId, delta: i64, interval: (Time, Time), ledger: &Ledger) {
+        if let Some(times) = ledger.time_to_all(node, delta, interval) {
+            self.to_all.push(times);
+        }
+        if let Some(elapsed) = ledger.elapsed_to_all(node, delta, interval) {
+            self.elapsed.push(elapsed);
+        }
+    }
+
     /// Returns the sums that Maelstrom accepts in a final read.
     /// Maelstrom treats rejected adds as indeterminate.
     fn maelstrom_sums(&self) -> Sums {
-        Sums::reachable(self.sum, [&self.indeterminate[..], &self.rejected].concat())
+        let optional = self.indeterminate.iter().chain(&self.rejected);
+        Sums::reachable(self.sum, optional.copied())
     }
 
     /// Returns the sums that the strict verdict accepts in a final read: forgiven adds may be missing.
@@ -184,21 +195,25 @@ impl FinalReads {
         reads.sort();
         reads.dedup();
 
-        let mut by_value = Vec::new();
-        for same_value in reads.chunk_by(|a, b| a.0 == b.0) {
-            let nodes = same_value.iter().map(|(_, node)| *node).collect();
-            by_value.push(FinalValue { value: same_value[0].0, nodes });
+        let mut by_value: Vec<FinalValue> = Vec::new();
+        for &(value, node) in &reads {
+            match by_value.last_mut() {
+                Some(last) if last.value == value => last.nodes.push(node),
+                Some(_) | None => by_value.push(FinalValue { value, nodes: vec![node] }),
+            }
         }
 
-        let has_answered = |node: &NodeId| by_value.iter().any(|read| read.nodes.contains(node));
-        let silent = members.iter().filter(|node| !has_answered(node)).collect();
+        let silent = members.iter().filter(|member| reads.iter().all(|(_, node)| node != member)).collect();
         FinalReads { values, by_value, silent }
     }
 
     /// Formats the values like "3 at n0, 5 at n1".
     fn describe_values(&self) -> String {
-        let describe = |read: &FinalValue| format!("{} at {}", read.value, abbreviate_nodes(&read.nodes));
-        join_truncated(self.by_value.iter().map(describe).collect())
+        let mut texts = Vec::new();
+        for FinalValue { value, nodes } in &self.by_value {
+            texts.push(format!("{value} at {}", abbreviate_nodes(nodes)));
+        }
+        join_truncated(texts)
     }
 
     /// Returns the values of final reads that are not in `sums`, with the nodes that showed them.
@@ -206,6 +221,10 @@ impl FinalReads {
         self.by_value.iter().filter(|final_value| !sums.contains(final_value.value)).cloned().collect()
     }
 }
+
+/// What the judge has not checked if it had to merge ranges of possible sums.
+const INEXACT_SUMS: &str = "whether each read is exactly a sum of adds, because the adds have too many different \
+                            sums. A read between two possible sums may have passed. Add smaller numbers";
 
 /// Judges the history of a counter.
 pub(super) fn judge(
@@ -222,106 +241,111 @@ pub(super) fn judge(
 
     // Maelstrom's checker (pn_counter.clj) passes whenever it finds no error, even if there are no reads.
     let maelstrom = if maelstrom_errors.is_empty() { Verdict::Pass } else { Verdict::Fail };
-    let mut problems = problems(history, (&adds, &reads), &strict_errors, &strict_sums, run_context);
+    let mut maelstrom_reason = None;
+    if maelstrom == Verdict::Fail && strict_errors.is_empty() {
+        maelstrom_reason = Some("it also counts adds whose only disk was lost".to_owned());
+    }
+
+    let mut problems = Vec::new();
+    for error in &strict_errors {
+        problems.push(report_impossible_sum(error, &adds, &strict_sums, history, run_context));
+    }
+    if let Some(problem) = report_disagreement(&reads, adds.sum, history, run_context) {
+        problems.push(problem);
+    }
+    for node in &reads.silent {
+        problems.push(run_context.silence(*node, "read"));
+    }
+
     let load_reads = load_reads::check(history, run_context);
     problems.extend(load_reads.problems);
+    let is_exact = load_reads.is_exact && strict_sums.is_exact();
+    let omission = if is_exact { None } else { Some(INEXACT_SUMS.to_owned()) };
 
-    let omission = (!load_reads.is_exact || !strict_sums.is_exact()).then(|| {
-        "whether each read is exactly a sum of adds, because the adds have too many different sums. A read between two possible sums may \
-         have passed. Add smaller numbers"
-            .to_owned()
-    });
-
-    let maelstrom_reason = (maelstrom == Verdict::Fail && strict_errors.is_empty())
-        .then(|| "it also counts adds whose only disk was lost".to_owned());
     let propagation = PropagationTimes::new(adds.to_all.clone()).with_elapsed(adds.elapsed.iter().copied());
-
     let mut rows = propagation.rows("add");
     if !rows.is_empty() {
         rows.insert(0, header_line());
     }
+    rows.extend(count_rows(&adds, &reads, &strict_sums, run_context));
 
-    rows.append(&mut count_rows(&adds, &reads, &strict_sums, run_context));
     let mut metrics = propagation.metrics();
-    metrics.append(&mut count_metrics(&adds, &reads, &strict_errors));
-    Judged {
-        strict: strict_verdict(problems.len(), adds.acknowledged),
-        maelstrom,
-        problems,
-        metrics,
-        rows,
-        times: propagation.times(),
-        figures: Figures {
-            valid: maelstrom.into(),
-            errors: (!maelstrom_errors.is_empty()).then_some(maelstrom_errors),
-            final_reads: reads.values,
-            acceptable: maelstrom_sums.clamped().collect(),
-            strict: StrictCounterFigures {
-                attempt_count: adds.attempts,
-                acknowledged_count: adds.acknowledged,
-                indeterminate_count: adds.indeterminate.len() as u64,
-                errors: strict_errors,
-                acceptable: strict_sums.clamped().collect(),
-                forgiven: adds.forgiven,
-                silent: reads.silent,
-            },
-        },
-    }
-    .with_omission(omission)
-    .with_maelstrom_reason(maelstrom_reason)
-}
+    metrics.extend(count_metrics(&adds, &reads, &strict_errors));
 
-/// Reports final reads that show an impossible sum, disagree, or were not answered.
-fn problems(
-    history: &[Entry<Request, Response>],
-    (adds, reads): (&Adds, &FinalReads),
-    invalid: &[FinalValue],
-    acceptable: &Sums,
-    run_context: &RunContext<'_>,
-) -> Vec<Problem> {
-    let first_read_of = |value: i64| {
-        let shows_value = |op: &&Entry<_, _>| {
-            op.phase == Phase::Final && op.outcome == Outcome::Ok(Response::ReadOk { value })
-        };
-        history
-            .iter()
-            .filter(shows_value)
-            .min_by_key(|op| op.completed)
-            .expect("a final read shows the value")
+    let strict = strict_verdict(problems.len(), adds.acknowledged);
+    let figures = Figures {
+        valid: maelstrom.into(),
+        errors: if maelstrom_errors.is_empty() { None } else { Some(maelstrom_errors) },
+        final_reads: reads.values,
+        acceptable: maelstrom_sums.clamped().collect(),
+        strict: StrictCounterFigures {
+            attempt_count: adds.attempts,
+            acknowledged_count: adds.acknowledged,
+            indeterminate_count: adds.indeterminate.len() as u64,
+            errors: strict_errors,
+            acceptable: strict_sums.clamped().collect(),
+            forgiven: adds.forgiven,
+            silent: reads.silent,
+        },
     };
 
-    let mut problems = Vec::new();
-    for FinalValue { value, nodes } in invalid {
-        let is_sum_exact = acceptable.clamped().all(|(min, max)| min == max && i128::from(min) == adds.sum);
-        let ranges =
-            if is_sum_exact { String::new() } else { format!("; acceptable: {}", format_ranges(acceptable)) };
-        let text = format!(
-            "the final read of {} shows {value}, but the acknowledged adds sum up to {}{ranges}{}",
-            abbreviate_nodes(nodes),
-            adds.sum,
-            adds.rejected_adds_hint(*value)
-        );
+    let judged = Judged { strict, maelstrom, problems, metrics, rows, times: propagation.times(), figures };
+    judged.with_omission(omission).with_maelstrom_reason(maelstrom_reason)
+}
 
-        problems.push(run_context.cite(Problem::new(ProblemKind::Unacceptable, text), || {
-            let citation = Citation::of(first_read_of(*value).invoked).with_nodes(nodes.iter().copied());
-            with_adds(citation, history.iter())
-        }));
+/// Returns the problem that final reads show a value that is not `acceptable`.
+fn report_impossible_sum(
+    FinalValue { value, nodes }: &FinalValue,
+    adds: &Adds,
+    acceptable: &Sums,
+    history: &[Entry<Request, Response>],
+    run_context: &RunContext<'_>,
+) -> Problem {
+    let names = abbreviate_nodes(nodes);
+    let sum = adds.sum;
+    let mut text =
+        format!("the final read of {names} shows {value}, but the acknowledged adds sum up to {sum}");
+    let is_only_sum_acceptable = acceptable.clamped().all(|(min, max)| min == max && i128::from(min) == sum);
+    if !is_only_sum_acceptable {
+        text += &format!("; acceptable: {}", format_ranges(acceptable));
     }
+    text += adds.rejected_adds_hint(*value);
 
-    if let [lowest, .., highest] = &reads.by_value[..] {
-        let text = format!("final reads disagree: {}", reads.describe_values());
-        problems.push(run_context.cite(Problem::new(ProblemKind::Disagree, text), || {
-            let mut pair = [lowest, highest].map(|read| first_read_of(read.value));
-            // If one of them is exactly the sum, the other one is the offending read.
-            if i128::from(lowest.value) == adds.sum {
-                pair.reverse();
-            }
-            with_adds(Citation::of(pair[0].invoked).with(pair[1].invoked), history.iter())
-        }));
-    }
+    run_context.cite(Problem::new(ProblemKind::Unacceptable, text), || {
+        let read = first_final_read_of(*value, history);
+        let citation = Citation::of(read.invoked).with_nodes(nodes.iter().copied());
+        with_adds(citation, history.iter())
+    })
+}
 
-    problems.extend(reads.silent.iter().map(|node| run_context.silence(*node, "read")));
-    problems
+/// Returns the problem that final reads show different values, if they do.
+fn report_disagreement(
+    reads: &FinalReads,
+    acknowledged_sum: i128,
+    history: &[Entry<Request, Response>],
+    run_context: &RunContext<'_>,
+) -> Option<Problem> {
+    let [lowest, .., highest] = &reads.by_value[..] else { return None };
+
+    // If one of them is exactly the sum, the other one is the offending read.
+    let is_lowest_right = i128::from(lowest.value) == acknowledged_sum;
+    let (offending, other) = if is_lowest_right { (highest, lowest) } else { (lowest, highest) };
+
+    let text = format!("final reads disagree: {}", reads.describe_values());
+    Some(run_context.cite(Problem::new(ProblemKind::Disagree, text), || {
+        let offending_read = first_final_read_of(offending.value, history);
+        let other_read = first_final_read_of(other.value, history);
+        with_adds(Citation::of(offending_read.invoked).with(other_read.invoked), history.iter())
+    }))
+}
+
+/// Returns the final read that was the first to return `value`. There must be one.
+fn first_final_read_of(value: i64, history: &[Entry<Request, Response>]) -> &Entry<Request, Response> {
+    history
+        .iter()
+        .filter(|op| op.phase == Phase::Final && op.outcome == Outcome::Ok(Response::ReadOk { value }))
+        .min_by_key(|op| op.completed)
+        .expect("a final read shows the value")
 }
 
 /// Adds the adds among `operations` to a citation, if they are few.
@@ -336,15 +360,15 @@ pub(super) fn with_adds<'a>(
 }
 
 fn count_metrics(adds: &Adds, reads: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'static str, Metric)> {
-    let count = |count: usize| Metric::Count(count as u64);
+    let unacceptable_count: usize = invalid.iter().map(|error| error.nodes.len()).sum();
     vec![
         ("attempts", Metric::Count(adds.attempts)),
         ("acknowledged", Metric::Count(adds.acknowledged)),
-        ("indeterminate", count(adds.indeterminate.len())),
-        ("forgiven", count(adds.forgiven.len())),
-        ("unacceptable", count(invalid.iter().map(|error| error.nodes.len()).sum())),
-        ("final_values", count(reads.by_value.len())),
-        ("silent", count(reads.silent.len())),
+        ("indeterminate", Metric::Count(adds.indeterminate.len() as u64)),
+        ("forgiven", Metric::Count(adds.forgiven.len() as u64)),
+        ("unacceptable", Metric::Count(unacceptable_count as u64)),
+        ("final_values", Metric::Count(reads.by_value.len() as u64)),
+        ("silent", Metric::Count(reads.silent.len() as u64)),
     ]
 }
 
@@ -372,9 +396,11 @@ fn count_rows(
 
 /// Formats the sums like "3, 5 to 8".
 pub(super) fn format_ranges(sums: &Sums) -> String {
-    let format_range =
-        |(min, max): (i64, i64)| if min == max { min.to_string() } else { format!("{min} to {max}") };
-    join_truncated(sums.clamped().map(format_range).collect())
+    let mut texts = Vec::new();
+    for (min, max) in sums.clamped() {
+        texts.push(if min == max { min.to_string() } else { format!("{min} to {max}") });
+    }
+    join_truncated(texts)
 }
 
 /// Joins the first [`MAX_LISTED_ITEMS`] texts with commas, followed by "N more" for the rest.

@@ -47,14 +47,17 @@ struct AcceptedAdd {
 impl SlotLog {
     /// Returns the adds of `delta` that the slot's owner accepted in `from..=until`.
     fn matching_adds(&self, delta: i64, from: Time, until: Time) -> impl Iterator<Item = &AcceptedAdd> {
-        let later = &self.adds[self.adds.partition_point(|add| add.time < from)..];
-        later.iter().take_while(move |add| add.time <= until).filter(move |add| add.delta == delta)
+        let first = self.adds.partition_point(|add| add.time < from);
+        self.adds[first..]
+            .iter()
+            .take_while(move |add| add.time <= until)
+            .filter(move |add| add.delta == delta)
     }
 
     /// Returns the highest extent (slot version) that any other node had learned by `time`, or 0 if none had.
     fn replicated_extent(&self, time: Time) -> u64 {
         let count = self.replicated.partition_point(|(since, _)| *since <= time);
-        count.checked_sub(1).map_or(0, |last| self.replicated[last].1)
+        self.replicated[..count].last().map_or(0, |(_, extent)| *extent)
     }
 }
 
@@ -119,9 +122,12 @@ impl Ledger {
         if node == slot.node {
             return;
         }
+
         if replicated.last().is_none_or(|(_, max_extent)| *max_extent < extent) {
             replicated.push((time, extent));
         }
+
+        // An add need not reach a node that goes down permanently.
         if self.permanently_down.contains(node) {
             return;
         }
@@ -144,8 +150,9 @@ impl Ledger {
         (invoked, acknowledged): (Time, Time),
     ) -> Option<(Option<Span>, Option<Span>)> {
         let arrivals = self.arrivals(node, delta, (invoked, acknowledged))?;
-        let time_since = |start| arrivals.time_to_all(start, self.survivor_count);
-        Some((time_since(acknowledged), time_since(invoked)))
+        let since_acknowledged = arrivals.time_to_all(acknowledged, self.survivor_count);
+        let since_invoked = arrivals.time_to_all(invoked, self.survivor_count);
+        Some((since_acknowledged, since_invoked))
     }
 
     crate::former_name!(to_all => time_to_all(self: &Self, node: NodeId, delta: i64, interval: (Time, Time)) -> Option<(Option<Span>, Option<Span>)>);
@@ -201,13 +208,17 @@ impl Ledger {
         (from, until): (Time, Time),
         wipes: &DowntimeIndex,
     ) -> bool {
-        self.slot_logs(node).any(|log| {
-            log.matching_adds(delta, from, until).any(|add| {
+        for log in self.slot_logs(node) {
+            for add in log.matching_adds(delta, from, until) {
                 // A wipe at the same instant comes before the add, so search from one nanosecond later.
-                let wiped_at = wipes.next_outage(node, add.time + Span::from_nanos(1));
-                wiped_at.is_some_and(|time| log.replicated_extent(time) < add.extent)
-            })
-        })
+                if let Some(wiped_at) = wipes.next_outage(node, add.time + Span::from_nanos(1))
+                    && log.replicated_extent(wiped_at) < add.extent
+                {
+                    return true;
+                }
+            }
+        }
+        false
     }
 }
 

@@ -18,6 +18,7 @@ pub(super) struct LoadReads {
     pub(super) is_exact: bool,
 }
 
+/// Compares each read of the load with the sums that were possible when it ended.
 pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunContext<'_>) -> LoadReads {
     let mut adds = Vec::new();
     let mut reads = Vec::new();
@@ -35,24 +36,28 @@ pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunConte
 
     adds.sort_unstable();
     reads.sort_by_key(|(read, _)| read.completed.index);
-    let mut adds = adds.into_iter().peekable();
+
+    let mut later_adds = adds.into_iter().peekable();
     let mut sums = Sums::reachable(0, []);
     let mut problems: IndexMap<NodeId, Problem> = IndexMap::default();
     for (read, value) in reads {
-        while let Some((_, delta)) = adds.next_if(|(invoked, _)| *invoked < read.completed.index) {
+        while let Some((_, delta)) = later_adds.next_if(|(invoked, _)| *invoked < read.completed.index) {
             sums.add_optional(delta.into());
         }
-        if !sums.contains(value) {
-            problems.entry(read.node).or_insert_with(|| {
-                run_context.cite(describe(read, value, &sums), || {
-                    let earlier = history.iter().filter(|entry| entry.invoked < read.completed);
-                    with_adds(Citation::of(read.invoked), earlier)
-                })
-            });
+
+        if !sums.contains(value) && !problems.contains_key(&read.node) {
+            let problem = run_context.cite(describe(read, value, &sums), || cite(read, history));
+            problems.insert(read.node, problem);
         }
     }
 
     LoadReads { problems: problems.into_values().collect(), is_exact: sums.is_exact() }
+}
+
+/// Cites a read together with the adds that were requested before it ended.
+fn cite(read: &Entry<Request, Response>, history: &[Entry<Request, Response>]) -> Citation {
+    let earlier = history.iter().filter(|entry| entry.invoked < read.completed);
+    with_adds(Citation::of(read.invoked), earlier)
 }
 
 fn describe(read: &Entry<Request, Response>, value: i64, sums: &Sums) -> Problem {

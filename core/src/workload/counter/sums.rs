@@ -50,8 +50,19 @@ impl Sums {
 
         while self.ranges.len() > MAX_SUM_RANGES {
             self.is_exact = false;
-            self.ranges = self.ranges.chunks(2).map(|pair| (pair[0].0, pair[pair.len() - 1].1)).collect();
+            self.merge_neighbours();
         }
+    }
+
+    /// Halves the number of ranges by closing every other gap.
+    fn merge_neighbours(&mut self) {
+        let mut merged = Vec::with_capacity(self.ranges.len().div_ceil(2));
+        for pair in self.ranges.chunks(2) {
+            let (min, _) = pair[0];
+            let (_, max) = pair[pair.len() - 1];
+            merged.push((min, max));
+        }
+        self.ranges = merged;
     }
 
     /// Returns whether the set contains `value`. Sums outside the range of `i64` saturate.
