@@ -230,6 +230,64 @@ fn a_known_failure_is_still_accepted() {
 }
 
 #[test]
+fn saved_failures_of_a_log_and_of_a_channel_still_fail() {
+    let release = release_named("ce66251f");
+    for (file, problem) in
+        [("saved/replicated-log.json", "node lacks a commit"), ("saved/channel.json", "message out of order")]
+    {
+        let output = release.run_program(&example("odd_nodes"), &format!("regress {file}"));
+        assert_says(&CommandOutput::new(output), 1, &[problem]);
+    }
+}
+
+#[test]
+fn merged_hunts_keep_their_walks_their_known_failures_and_a_thin_pass() {
+    let release = release_named("ce66251f");
+    let merge = |parts: &str, out: &str| {
+        CommandOutput::new(release.run(&format!("merge {parts} --out {out} --json"))).json()
+    };
+
+    let walk = merge("walk-hunt", "walk");
+    assert!(walk["reached"]["walks"] == 1 && walk["failures"][0]["strategy"] == "walks", "{walk}");
+
+    let role = merge("known-role-hunt-1 known-role-hunt-2", "role");
+    assert_eq!(role["known"][0]["role"], "db", "{role}");
+
+    let requests = merge("known-requests-hunt-1 known-requests-hunt-2", "requests");
+    assert_eq!(requests["known"][0]["requests"][0], "PUT /drafts/$ID", "{requests}");
+
+    let thin = merge("thin-hunt-1 thin-hunt-2", "thin");
+    assert!(thin["verdict"] == "pass" && thin["thin"] == true, "{thin}");
+}
+
+#[test]
+fn a_known_failure_is_still_limited_to_its_role_and_its_requests() {
+    if skip_without(&[TRACING, "python3"]) {
+        return;
+    }
+
+    let release = release_named("ce66251f");
+    for (file, fault, entry, other_entry) in [
+        ("system/known-role.toml", "kill", r#"role = "db""#, r#"role = "cache""#),
+        (
+            "system/known-requests.toml",
+            "crash",
+            r#"requests = ["PUT /drafts/$ID"]"#,
+            r#"requests = ["PUT /notes/$ID"]"#,
+        ),
+    ] {
+        let command = format!("test --system {file} --nemesis {fault} --json");
+        let accepted = CommandOutput::new(release.run(&command)).json();
+        assert_eq!(accepted["known_runs"], 1, "{accepted}");
+
+        std::fs::write(release.files.path().join(file), release.read(file).replace(entry, other_entry))
+            .unwrap();
+        let new = CommandOutput::new(release.run(&command)).json();
+        assert_eq!(new["verdict"], "fail", "{new}");
+    }
+}
+
+#[test]
 fn served_nodes_start_with_the_data_that_a_release_has_stored() {
     let mut count = 0;
     for release in releases() {

@@ -613,6 +613,8 @@ class Uses:
         # A list may become longer.
         of, path = (of, path) if "array" not in of else ({"slice": of["array"]["type"]}, f"&{path}")
         of = f"{'&' * ('slice' in of)}{self.library.type(of)}"
+        if qualified := re.match(r"<(.*?) as ", path):
+            of = re.sub(r"\bSelf\b", qualified[1], of)
         if scope[0]:
             self.function(what, scope, [], re.sub(r"&(?!')", "&'static ", of), path)
         else:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes a file of every kind with the program of a release: write.sh PROGRAM DISK_PROGRAM EXAMPLES FOLDER. tests/released/add.sh calls it.
 # DISK_PROGRAM is the program of `new --crate my-node --example consensus`, because no built-in protocol syncs.
-# EXAMPLES is the folder with the programs `bank` and `odd_nodes`, because no built-in protocol has roles or rare paths.
+# EXAMPLES is the folder with the programs `bank` and `odd_nodes`, because no built-in protocol has roles or rare paths, or serves a log or a channel.
 # FOLDER/files stays as it is from then on. FOLDER/opened.tsv says what the release itself made of the files: a command, its exit code, and
 # the digest of the run. tests/it/released_files.rs gives the same commands to today's program.
 # shellcheck disable=SC2086 # Lists of options are split into words on purpose.
@@ -141,6 +141,16 @@ save_of_hunt system-anchors --nemesis crash ${options[system-anchors]}
 program=$examples/bank save_of_hunt roles --set protocol.chain.local_reads=true
 program=$examples/odd_nodes save_of_hunt rare-paths -w echo -p cached-echo --node-count 1 --time-limit 1 \
   --set 'protocol.cached-echo.cache={"size":{"@vary":[8,1]}}'
+# Failures of a replicated log and of a channel.
+program=$examples/odd_nodes save_of_hunt replicated-log -w replicated-log -p fixed-leader --node-count 3 --nemesis partition
+program=$examples/odd_nodes save_of_hunt channel -w channel -p datagrams --nemesis partition --latency 5 --set workload.channel.max_size=100
+# A failing walk: as it was found, and shrunk in a stored hunt.
+walk="hunt -w broadcast -p gossip:anti_entropy=null --node-count 2 --settle 1 --nemesis flaky --seeds 2..3"
+rm -rf failures
+run $walk --budget 0s
+mv failures/*.json saved/walk.json
+run $walk --budget 50runs --out walk-hunt
+grep -q '"strategy": "walks"' walk-hunt/hunt.json
 cat > saved/named-roles.json << 'END'
 {
   "format": 1, "name": "named-roles", "seed": 1, "nodes": 4,
@@ -191,9 +201,13 @@ run run saved/faults.json ${options[faults]} --trace packets.jsonl
 for part in 1 2; do
   run hunt --system system --seeds 0..6 --budget 20runs --shard $part/2 --out system-hunt-$part
   run hunt --system system/known.toml --seeds 0..4 --shard $part/2 --out known-hunt-$part
+  run hunt --system system/known-role.toml --seeds 0..2 --shard $part/2 --out known-role-hunt-$part
+  run hunt --system system/known-requests.toml --seeds 0..2 --shard $part/2 --out known-requests-hunt-$part
+  run hunt --system system --env BUGS=no --seeds 0..2 --shard $part/2 --out thin-hunt-$part
   run hunt -w broadcast -p gossip:anti_entropy=null --node-count 3 --settle 1 --seeds 0..8 --shard $part/2 --out hunt-$part
   run hunt -w lin-kv --node-count 3 --seeds 0..4 --shard $part/2 --out passed-hunt-$part
 done
+grep -q '"thin": true' thin-hunt-1/hunt.json
 # A graph and a matrix: as files beside their scenarios, and copied into saved ones.
 printf 'source,target,latency_ms\nOslo,Rome,21\nRome,Lima,105\nLima,Apia,80\n' > links.csv
 printf 'round trip (ms),east,west\neast,2,70\nwest,72,3\n' > round-trips.csv
@@ -267,8 +281,11 @@ for scenario in *.json; do open run "$scenario"; done
 open run saved/sockets.json $sockets
 for name in server disk command stall log check set transactions http flow system-anchors faults; do open run saved/$name.json ${options[$name]}; done
 open run saved/anchors.json
+open run saved/walk.json
+open merge walk-hunt --out walk-hunt-again
+for file in walk-hunt/failures/*.json; do open regress "$file"; done
 for file in system/*.toml; do open check "$file"; done
-for name in hunt system-hunt passed-hunt known-hunt; do open merge $name-1 $name-2 --out $name; done
+for name in hunt system-hunt passed-hunt known-hunt known-role-hunt known-requests-hunt thin-hunt; do open merge $name-1 $name-2 --out $name; done
 for name in graph matrix; do
   open run saved/$name.json
   open sweep $name.json --seeds 0..2 --out $name

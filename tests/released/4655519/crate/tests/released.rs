@@ -48,6 +48,11 @@ mod api_2b6c9e14;
 mod api_e698f39e;
 #[path = "../../../e698f39e/without_path.rs"]
 mod without_path_e698f39e;
+#[cfg(target_os = "linux")]
+#[path = "../../../ce66251f/api.rs"]
+mod api_ce66251f;
+#[path = "../../../ce66251f/without_path.rs"]
+mod without_path_ce66251f;
 mod node;
 mod own_workload;
 
