@@ -5,16 +5,15 @@
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use super::calibration::calibrate;
-use super::findings::budget::Budget;
 use super::findings::drawable::Drawable;
 use super::findings::shrink::SearchLimits;
 use super::findings::{Examiner, FailedRun};
 use super::known::Sorter;
 use super::plan::Plan;
-use super::runner::{Batch, BatchEnd, Deadlines, StopReason};
+use super::runner::{Batch, BatchEnd, StopReason};
 use super::settings::Settings;
 use super::stored_hunt;
 use crate::base::thread_pool::lock;
@@ -33,18 +32,19 @@ use crate::sim::fault::NemesisKind;
 use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
 
-mod deadline;
 mod journal;
 mod measured_run;
 mod repetition;
 mod stuck_handlers;
+mod time_limits;
 mod tried_steps;
 
-pub(crate) use deadline::{with_grace, with_margin};
 use journal::Journal;
 pub(super) use measured_run::MeasuredRun;
 use repetition::Repetition;
 pub(crate) use stuck_handlers::store_stuck_handler;
+use time_limits::ShrinkingEnds;
+pub(crate) use time_limits::TimeLimits;
 
 /// Everything that a hunt needs.
 pub(crate) struct Hunt<'a> {
@@ -56,12 +56,9 @@ pub(crate) struct Hunt<'a> {
     pub(crate) named_kinds: Vec<NemesisKind>,
     /// Returns the checked scenario of some settings, with the keys that the user replaces.
     pub(crate) load: &'a (dyn Fn(&Settings) -> Result<Scenario, Failure> + Sync),
-    /// The seeds. Their time includes the calibration.
+    /// The seeds. Their time and their deadlines come from `time_limits`.
     pub(crate) batch: Batch<'a>,
-    /// The limit for shrinking: a time that all failures share, or a number of runs for each.
-    pub(crate) budget: Budget,
-    /// When `--for`, `--budget` and their margin have passed, if both are times.
-    pub(crate) deadline: Option<Instant>,
+    pub(crate) time_limits: TimeLimits,
     /// Where the first run of the calibration is logged.
     pub(crate) logs: LogSettings,
     /// The folder in which the result is stored.
@@ -115,7 +112,7 @@ impl Hunt<'_> {
 
         let mut ended = match self.subject.program {
             Some(_) => {
-                let search = || with_deadline(self.find_held_deadline(), || self.search(&journal));
+                let search = || with_deadline(self.time_limits.strict_deadline(), || self.search(&journal));
                 self.interrupt.run_or_abandon(search, abandon)?
             }
             None => stuck_handlers::with_listener(&|finding| lock(&journal).store_with(finding), || {
@@ -127,31 +124,6 @@ impl Hunt<'_> {
             ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());
         }
         Ok(ended)
-    }
-
-    /// Returns the deadline, unless the first runs are completed however long they take.
-    fn find_held_deadline(&self) -> Option<Instant> {
-        self.batch.abandonment?.first_runs.and(self.deadline)
-    }
-
-    /// Returns when the shrinking that begins now must stop, and when all runs of programs must end.
-    ///
-    /// The result of a search takes further runs. `reserve` is about the time that they need.
-    fn choose_ends(&self, reserve: Duration) -> [Option<Instant>; 2] {
-        let Some(budget) = self.budget.to_duration() else { return [None; 2] };
-        let start = now();
-
-        // The first runs may have taken all the time.
-        let extended = self.deadline.map(|deadline| deadline.max(start + with_margin(budget)));
-        let deadline = self.find_held_deadline().or(extended);
-
-        match deadline {
-            Some(deadline) if self.subject.program.is_some() => {
-                let left = deadline.saturating_duration_since(start);
-                [Some(start + budget.min(left - reserve.min(left / 2))), Some(deadline)]
-            }
-            Some(_) | None => [start.checked_add(budget), None],
-        }
     }
 
     pub(super) fn to_sorter(&self) -> Sorter {
@@ -186,8 +158,8 @@ impl Hunt<'_> {
             plan.describe(&mut lock(journal).result);
 
             let mut batch = self.batch.clone();
-            batch.stop.duration =
-                batch.stop.duration.map(|duration| duration.saturating_sub(now() - started_at));
+            batch.stop.duration = self.time_limits.time_left_for_seeds(now());
+            batch.abandonment = Some(self.time_limits.run_deadlines());
             seeds = self.run_seeds(&plan, &batch, journal)?;
         }
 
@@ -238,17 +210,18 @@ impl Hunt<'_> {
 
     /// Shrinks the failures, and stores the result.
     fn finish(&self, journal: &Mutex<Journal<'_>>, seeds: Range<u64>, started_at: Instant) -> EndedHunt {
-        let is_out_of_time =
-            seeds.is_empty() && self.batch.abandonment.is_some_and(Deadlines::is_too_late_for_first_runs);
+        let is_out_of_time = seeds.is_empty() && self.time_limits.is_too_late_for_first_runs(now());
 
         // The calibration and the first seed are about as many runs as the check of a shrunk scenario.
         let first_result_at = lock(journal).first_result_at;
-        let [stop_at, deadline] = self.choose_ends(first_result_at.unwrap_or_else(now) - started_at);
+        let reserve = first_result_at.unwrap_or_else(now) - started_at;
+        let ShrinkingEnds { stop_at, deadline } = self.time_limits.shrinking_ends(now(), reserve);
+
         let examiner = Examiner {
             sorter: self.to_sorter(),
             folder: self.folder,
             built_in: self.built_in,
-            limits: SearchLimits { stop_at, ..SearchLimits::new(self.budget, self.batch.jobs) },
+            limits: SearchLimits { stop_at, ..SearchLimits::new(self.time_limits.budget, self.batch.jobs) },
             progress: self.batch.progress,
             interrupt: self.interrupt,
             format_repeat: &|run: &FailedRun| {

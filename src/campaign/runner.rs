@@ -32,12 +32,6 @@ pub(crate) struct Deadlines {
     pub(crate) later_runs: Option<Instant>,
 }
 
-impl Deadlines {
-    pub(crate) fn is_too_late_for_first_runs(self) -> bool {
-        self.first_runs.is_some_and(|at| now() >= at)
-    }
-}
-
 /// Returns the seeds of `--for` without `--seeds`.
 pub(crate) fn seeds_from(first: u64) -> Range<u64> {
     first.min(u64::MAX - 1)..u64::MAX

@@ -24,10 +24,10 @@ use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
 use crate::campaign::findings::save::EarlyFolder;
-use crate::campaign::hunt::{EndedHunt, Hunt, with_grace, with_margin};
+use crate::campaign::hunt::{EndedHunt, Hunt, TimeLimits};
 use crate::campaign::plan::deal::SEEDS_PER_SHARD;
 use crate::campaign::plan::kinds;
-use crate::campaign::runner::{Batch, Deadlines, is_endless, seeds_from};
+use crate::campaign::runner::{Batch, is_endless, seeds_from};
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::cancellation::with_deadline;
 use crate::interrupt::Interrupt;
@@ -44,14 +44,6 @@ use crate::results::tally::Cause;
 use crate::run::QuietPanics;
 use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;
-use crate::test_mode::extend_in_tests;
-
-/// Real time of a hunt that has no seeds.
-const DEFAULT_DURATION: Duration = Duration::from_secs(300);
-
-/// The shortest `--for` that may end a hunt before its first run.
-/// No program is that quick, so less means one run.
-const MIN_HELD_DURATION: Duration = Duration::from_secs(1);
 
 /// Height of the diagram of the first failure of programs, in lines.
 const DIAGRAM_LINES: usize = 22;
@@ -187,25 +179,13 @@ fn run_hunt(
 
     let _quiet = QuietPanics::begin();
     let interrupt = &Interrupt::install()?;
-    let duration = args.stop.duration.unwrap_or(DEFAULT_DURATION);
-    let mut stop = args.stop;
-    let mut deadlines = Deadlines::default();
-    let mut deadline = None;
-    if is_endless(&seeds) || stop.duration.is_some() {
-        let duration = extend_in_tests(duration);
-        deadlines.later_runs = Some(started_at + with_grace(duration));
-        deadline = args
-            .budget
-            .to_duration()
-            .and_then(|budget| started_at.checked_add(with_margin(duration + budget)));
-
-        // Only a time that the user has chosen may leave a hunt without a result.
-        if subject.program.is_some() && stop.duration.is_some_and(|given| given >= MIN_HELD_DURATION) {
-            deadlines.first_runs = deadlines.later_runs;
-        }
-
-        stop.duration = Some(duration.saturating_sub(now() - started_at));
-    }
+    let time_limits = TimeLimits {
+        started_at,
+        given_duration: args.stop.duration,
+        budget: args.budget,
+        has_endless_seeds: is_endless(&seeds),
+        has_programs: subject.program.is_some(),
+    };
 
     let logs = args.logs.to_settings()?;
     let abandon = |result: &HuntResult| abandon(args, &loaded.scenario.name, result, terminal, interrupt);
@@ -215,13 +195,8 @@ fn run_hunt(
         settings,
         named_kinds,
         load: &|settings| Ok(load(settings)?.scenario),
-        batch: Batch {
-            unit: "runs",
-            abandonment: Some(deadlines),
-            ..stop.to_batch(seeds, args.jobs, interrupt.flag())
-        },
-        budget: args.budget,
-        deadline,
+        batch: Batch { unit: "runs", ..args.stop.to_batch(seeds, args.jobs, interrupt.flag()) },
+        time_limits,
         logs: logs.with_label("no faults", "no-faults"),
         folder: args.out.as_deref(),
         format_repeat: &|seeds| command_for_part(subject, seeds),
@@ -250,8 +225,8 @@ fn run_hunt(
     let is_cut_short = is_out_of_time && result.complete;
     let needed = first_result_at.or(is_cut_short.then(now)).map_or(Duration::ZERO, |at| at - started_at);
 
-    let mut next_duration = duration;
-    if is_cut_short || (stop.duration.is_some() && !duration.is_zero() && needed > with_grace(duration)) {
+    let mut next_duration = time_limits.duration();
+    if is_cut_short || time_limits.is_too_short_for(needed) {
         let seconds = needed.as_secs() + 1;
         next_duration = Duration::from_secs(seconds * FIRST_RESULTS_PER_HUNT);
         let took = if is_cut_short {
@@ -277,7 +252,7 @@ fn run_hunt(
         commands.extend(describe_faults_beyond_maelstrom(&result).map(|text| Row::text("Maelstrom", &text)));
     }
 
-    if stop.duration.is_some()
+    if time_limits.is_timed()
         && let Some(text) = estimate_time_for_steps(&result, now() - started_at)
     {
         commands.push(Row::text("all steps", &text));
@@ -287,7 +262,7 @@ fn run_hunt(
         && !is_cut_short
         && result.complete
         && !result.failures.is_empty()
-        && !stop.fail_fast
+        && !args.stop.fail_fast
     {
         commands
             .push(Row::warning("no faults were tried, because a run without them fails and passes no check"));

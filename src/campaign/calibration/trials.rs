@@ -6,11 +6,11 @@ use crate::base::time::Span;
 use crate::campaign::hunt::{Hunt, MeasuredRun};
 use crate::campaign::plan::event_budget::EventBudget;
 use crate::campaign::plan::planner::separate_steps;
-use crate::campaign::runner::Deadlines;
 use crate::campaign::settings::Settings;
 use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
 use crate::results::pace::{Cost, RequestLog};
+use crate::results::progress::now;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
 
@@ -52,9 +52,9 @@ impl Trial {
     pub(super) fn log(&self, hunt: &Hunt<'_>, settings: &Settings) -> Result<(), Failure> {
         if !hunt.logs.is_empty() {
             let scenario = self.to_scenario(hunt, settings)?;
-            let deadlines = hunt.batch.abandonment.unwrap_or_default();
+            let time_limits = hunt.time_limits;
             let log = || hunt.logs.log_run(hunt.subject.protocol, &scenario);
-            with_abandonment(move || deadlines.is_too_late_for_first_runs(), log);
+            with_abandonment(move || time_limits.is_too_late_for_first_runs(now()), log);
         }
         Ok(())
     }
@@ -105,7 +105,7 @@ impl<'scope, 'env> Trials<'scope, 'env> {
             if let Some(index) = self.ended.iter().position(|(other, _)| other == trial) {
                 return self.ended.swap_remove(index).1;
             }
-            if self.hunt.batch.abandonment.is_some_and(Deadlines::is_too_late_for_first_runs) {
+            if self.hunt.time_limits.is_too_late_for_first_runs(now()) {
                 return Ok(None);
             }
 
