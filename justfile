@@ -5,7 +5,7 @@ export CARGO_INCREMENTAL := "1"
 
 # the stages of the gate that run no test of the program
 check:
-    .ci/run format source clippy docs
+    .ci/run format source clippy features docs
 
 # these jobs or stages of the gate, or all
 gate *STAGES:

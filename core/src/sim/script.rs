@@ -14,6 +14,7 @@ use crate::base::id::{Members, NodeId, by_name};
 use crate::base::time::{Span, Time};
 
 pub(crate) mod aftermath;
+#[cfg(any(test, feature = "proptest"))]
 pub(crate) mod chains;
 pub(crate) mod driver;
 pub(crate) mod effect;
@@ -140,7 +141,7 @@ pub struct Round {
 pub enum Rest {
     /// A fixed time.
     For(Span),
-    /// Until a [`look`] has ended, or without any requests this time. A look also follows the last round.
+    /// Until a look has ended, or without any requests this time. A look also follows the last round.
     /// A system that does not recover gets no further faults, so the checks find it as it was.
     UntilRecovery(Span),
 }

@@ -7,6 +7,7 @@ use std::process::{Command, ExitCode};
 mod bare;
 mod confined;
 mod docs;
+mod features;
 mod lint;
 
 /// The output of a stage that has passed, or the reason why it has failed.
@@ -17,8 +18,9 @@ fn main() -> ExitCode {
         Some("bare") => bare::run_tests(),
         Some("confined") => confined::run_tests(),
         Some("docs") => docs::check_rendered_docs(),
+        Some("features") => features::check_builds(),
         Some("lint") => lint::check_new_files(),
-        _ => Err("usage: .ci/run bare|confined|docs|lint".to_owned()),
+        _ => Err("usage: .ci/run bare|confined|docs|features|lint".to_owned()),
     };
     match outcome {
         Ok(output) => {
