@@ -71,7 +71,7 @@
 //! | you want to | look at |
 //! |---|---|
 //! | control a cluster in a test, step by step | [`cluster`] |
-//! | write a node | [`node`] has the trait and its rules, [`protocol::gossip`] is an example |
+//! | write a node | [`node`] has the trait and its rules, [`protocol::gossip`] is an example, and the [`prelude`] has the usual imports |
 //! | run a node for real, in your own event loop | [`driver`], [`data_folder`]; the small package `rumormill-node` has them, too |
 //! | test a library that you use | [`library`] |
 //! | use Maelstrom's key-value stores from a node | [`service`] |
@@ -166,6 +166,29 @@ pub use rumormill_core::{
 };
 #[doc(hidden)]
 pub use rumormill_core::{hash, stdio, text, topology, watch, why};
+
+/// The names that most nodes, workloads and judges need: `use rumormill::prelude::*`.
+///
+/// Each workload has its own `Request`, `Response` and `Event`, so import those from its module in
+/// [`workload`]. Later versions may add names. Your own items and explicit imports take precedence over them.
+pub mod prelude {
+    #[doc(no_inline)]
+    pub use crate::{
+        Members, NodeId, Value, ValueSet,
+        library::{Opaque, Portable},
+        node::{
+            Ambient, Call, Context, Durability, ErrorCode, Interface, Invariants, Node, Role, Roles, View,
+        },
+        ratio::Chance,
+        rng::{Key, Stream},
+        time::{Span, Time},
+        workload::load::Load,
+        workload::{
+            Citation, EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem, ReadOrWrite,
+            RunContext, Workload,
+        },
+    };
+}
 
 // Each module below shows some items by name, and keeps the other released ones hidden. Rustdoc ignores
 // `doc(hidden)` on the re-exports of another crate, so it would show internals and former names.

@@ -8,6 +8,8 @@ pub mod text;
 pub mod thread_pool;
 pub mod typed;
 
+// Without this attribute, rustdoc links to pages of these modules that `rumormill-node` does not have.
+#[doc(no_inline)]
 pub use rumormill_node::base::{
     bit_set, byte_size, distribution, hash, id, ratio, rng, rounded, time, topology, value,
 };

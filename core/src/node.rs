@@ -8,13 +8,14 @@ pub(crate) mod torn_writes;
 pub(crate) mod unsent;
 
 pub use rumormill_node::node::{
-    Ambient, AmbientValues, Call, Context, Data, Durability, Effect, ErrorCode, EventOf, Holds, Interface,
-    Invariants, LogLine, Node, Rejection, RequestOf, ResponseOf, Role, Roles, View, library, solo,
+    Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Holds,
+    Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles, View,
+    library, solo,
 };
 #[doc(hidden)]
 pub use rumormill_node::node::{
-    ClusterState, EarlierInputs, EffectOf, HandlerEnv, Input, InputOf, Neighbours, Outbox, QueuedEffect,
-    RngScope, Source, dispatch, start, stdio, wire,
+    ClusterState, EarlierInputs, HandlerEnv, Input, InputOf, Outbox, QueuedEffect, RngScope, Source,
+    dispatch, start, stdio, wire,
 };
 pub(crate) use rumormill_node::node::{
     SettingsReview, SyncRequest, Violation, client_hosts, file_operation, kernel, log, program_disks,

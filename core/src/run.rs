@@ -21,15 +21,12 @@ pub use judging::figures::METRICS;
 #[doc(hidden)]
 pub use judging::stats::{Stats, Tallies};
 pub use judging::summary::{Summary, summarize};
-#[doc(hidden)]
 pub use search::explicit::explicit;
 pub use search::explore;
 pub use search::protocol::options::RunOptions;
 #[doc(hidden)]
-pub use search::protocol::{
-    DrawnSchedule, Judgement, Protocol, RepeatedRuns, SnapshotUnsupported, no_disk_left,
-};
-pub use search::protocol::{MAX_TRACED_VALUES, of, read, run_with_stories};
+pub use search::protocol::{DrawnSchedule, Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
+pub use search::protocol::{MAX_TRACED_VALUES, Protocol, of, read, run_with_stories};
 #[doc(hidden)]
 pub use search::{shrink, why};
 pub use testing::assertions::{assert_fixed, assert_seeds_pass};

@@ -1,7 +1,7 @@
 //! The scenario file: its format, strict parsing, validation and writing.
 //!
 //! A scenario names a protocol and a workload. The settings of both stay JSON text here, because this module
-//! does not know their types. [`Scenario::setup`] draws everything that the file leaves open from the seed,
+//! does not know their types. `Scenario::setup` draws everything that the file leaves open from the seed,
 //! so the simulator receives plain data.
 
 use std::collections::BTreeMap;
@@ -33,6 +33,7 @@ pub(crate) mod failure_text;
 pub(crate) mod file;
 mod graph;
 pub mod groups;
+#[doc(hidden)]
 pub mod links;
 mod load_ranges;
 pub(crate) mod names;

@@ -23,9 +23,7 @@ use crate::node::wire::type_of;
 use load::Load;
 use recovery::RecoveryPlan;
 
-#[doc(hidden)]
 pub use crate::base::figure::{Figure, Metric, Times};
-#[doc(hidden)]
 pub use history::{Entry, EntryOf, HistoryIndex, Operation, Outcome, Phase, ReadOrWrite, Reason};
 
 pub mod broadcast;
@@ -44,7 +42,6 @@ mod history;
 pub mod kafka;
 pub mod lin_kv;
 mod linearizability;
-#[doc(hidden)]
 pub mod load;
 pub mod membership;
 pub mod model;
@@ -65,13 +62,11 @@ pub mod validity;
 
 pub use citation::Citation;
 pub use evidence::Evidence;
-#[doc(hidden)]
 pub use fault_class::FaultClass;
 pub use fault_period::{FaultLog, FaultPeriod};
 #[doc(hidden)]
 pub use problem_titles::problem_title;
 pub use run_context::DowntimeIndex;
-#[doc(hidden)]
 pub use run_context::RunContext;
 #[doc(hidden)]
 pub use set::{deliveries, figures as set_figures, full as set_full};

@@ -5,9 +5,59 @@
 //! tools. `rumormill` has the same items under the same paths, and its promise for later versions covers
 //! those paths here, too.
 //!
+//! # Example
+//!
+//! This node answers each request, and keeps the number of its answers through a crash.
+//! [`Solo`](solo::Solo) passes inputs to it, one at a time:
+//!
+//! ```
+//! use rumormill_node::prelude::*;
+//! use rumormill_node::solo::Solo;
+//! use rumormill_node::workload::echo::{Echo, Request, Response};
+//!
+//! struct Echoer {
+//!     answered: u64,
+//! }
+//!
+//! impl Node for Echoer {
+//!     type Workload = Echo;
+//!     type Config = ();
+//!     type Message = ();
+//!     type Timer = ();
+//!     type Durable = u64;
+//!
+//!     fn start(_: &(), answered: u64, _: &mut Context<'_, Self>) -> Self {
+//!         Echoer { answered }
+//!     }
+//!
+//!     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+//!         let Request::Echo { echo } = request;
+//!         self.answered += 1;
+//!         ctx.reply(call, Response::EchoOk { echo });
+//!     }
+//!
+//!     fn on_message(&mut self, _: NodeId, _: (), _: &mut Context<'_, Self>) {}
+//!
+//!     fn on_timer(&mut self, _: (), _: &mut Context<'_, Self>) {}
+//!
+//!     fn durable(&self) -> &u64 {
+//!         &self.answered
+//!     }
+//! }
+//!
+//! // Node 0 of a cluster of one, with seed 7.
+//! let mut solo = Solo::<Echoer>::new((), NodeId(0), 1, 7);
+//! solo.request(Request::Echo { echo: Value::from(42) });
+//! solo.crash_and_restart();
+//! assert_eq!(solo.node().answered, 1);
+//! ```
+//!
+//! # Where to look
+//!
 //! | you want to | look at |
 //! |---|---|
-//! | write a node | [`node`], and [`workload`] for its requests |
+//! | write a node | [`node`], [`workload`] for its requests, and the [`prelude`] |
+//! | wrap a library that you use | [`library`] |
 //! | serve it on stdin and stdout | [`stdio`] |
 //! | run it in your own event loop | [`driver`] |
 //! | keep its state on disk | [`data_folder`] |
@@ -36,6 +86,24 @@ pub use node::{Context, Node, data_folder, driver, library, solo};
 pub use node::{service, stdio, wire};
 /// The crate `rand`, in the version that [`Context::rng`] works with.
 pub use rand;
+
+/// The names that most nodes need: `use rumormill_node::prelude::*`.
+///
+/// Each workload has its own `Request`, `Response` and `Event`, so import those from its module in
+/// [`workload`]. Later versions may add names. Your own items and explicit imports take precedence over them.
+pub mod prelude {
+    #[doc(no_inline)]
+    pub use crate::{
+        Members, NodeId, Value, ValueSet,
+        library::{Opaque, Portable},
+        node::{
+            Ambient, Call, Context, Durability, ErrorCode, Interface, Invariants, Node, Role, Roles, View,
+        },
+        ratio::Chance,
+        rng::{Key, Stream},
+        time::{Span, Time},
+    };
+}
 
 /// Compiles the code example of the README.
 #[cfg(doctest)]

@@ -1,6 +1,6 @@
 //! The interface between a protocol and its host: nodes, their inputs and their effects. Start reading here.
 //!
-//! A node is a state machine without I/O. Each handler gets one [`Input`] and a [`Context`]. Through the
+//! A node is a state machine without I/O. Each handler gets one input and a [`Context`]. Through the
 //! context it requests [`Effect`]s, and the host applies them after the handler has returned. So the same
 //! node runs in the simulator, on stdin and stdout ([`stdio`]), in an event loop of your own ([`driver`]),
 //! and step by step in a test ([`solo`]). This module knows none of these hosts.
@@ -52,13 +52,11 @@ pub mod wire;
 
 pub use ambient::{Ambient, AmbientValues};
 pub use context::Context;
-#[doc(hidden)]
 pub use context::Neighbours;
 pub use durability::Durability;
 #[doc(hidden)]
 pub use durability::SyncRequest;
 pub use effect::Effect;
-#[doc(hidden)]
 pub use effect::EffectOf;
 pub use error::{ErrorCode, Rejection};
 #[doc(hidden)]

@@ -1,5 +1,5 @@
-//! Checks the pages that rustdoc renders for `rumormill`: no link is dead, and each path in the guides, the
-//! template and the examples has a page.
+//! Checks the pages that rustdoc renders for the three libraries: no link is dead, and each path in the
+//! guides, the template and the examples has a page.
 //!
 //! Which items are shown is a matter of the source, which `xtask/gate/tests/source/` checks.
 //! Links to other sites are not followed.
@@ -24,23 +24,36 @@ pub(super) fn check_rendered_docs() -> Outcome {
         std::fs::create_dir_all(folder.join(name)).map_err(|error| error.to_string())?;
     }
 
-    let arguments = ["doc", "--no-deps", "--locked", "--all-features", "--lib", "-p", "rumormill"];
-    output(command("cargo").args(arguments).env("RUSTDOCFLAGS", "-D warnings"))?;
+    let mut cargo = command("cargo");
+    cargo.args(["doc", "--no-deps", "--locked", "--all-features", "--lib"]);
+    cargo.args(["-p", "rumormill", "-p", "rumormill-core", "-p", "rumormill-node"]);
+    output(cargo.env("RUSTDOCFLAGS", "-D warnings"))?;
 
-    let mut pages = Pages::new();
-    read_pages(&folder, Path::new("rumormill"), &mut pages).map_err(|error| error.to_string())?;
-    let mut problems = dead_links(&folder, &pages);
+    // The pages of `rumormill` must be complete by themselves. Those of the core may link to the node's.
+    let outer_pages = read_crates(&folder, &["rumormill"])?;
+    let inner_pages = read_crates(&folder, &INNER_CRATES)?;
+    let mut problems = dead_links(&folder, &outer_pages);
+    problems.extend(dead_links(&folder, &inner_pages));
+
     for file in files(&["README.md", "docs", "template", "examples"])? {
         if file.ends_with(".md") || file.ends_with(".rs") {
             let text =
                 std::fs::read_to_string(root().join(&file)).map_err(|error| format!("{file}: {error}"))?;
-            for path in library_paths(&text).into_iter().filter(|path| !has_page(&pages, path)) {
+            for path in library_paths(&text).into_iter().filter(|path| !has_page(&outer_pages, path)) {
                 problems.insert(format!("{file}: {path} has no page\n"));
             }
         }
     }
 
     if problems.is_empty() { Ok(String::new()) } else { Err(problems.into_iter().collect()) }
+}
+
+fn read_crates(folder: &Path, names: &[&str]) -> Result<Pages, String> {
+    let mut pages = Pages::new();
+    for name in names {
+        read_pages(folder, Path::new(name), &mut pages).map_err(|error| format!("{name}: {error}"))?;
+    }
+    Ok(pages)
 }
 
 fn read_pages(folder: &Path, below: &Path, pages: &mut Pages) -> std::io::Result<()> {
@@ -73,14 +86,11 @@ fn dead_links(folder: &Path, pages: &Pages) -> BTreeSet<String> {
             let target = without_parent_steps(&page.with_file_name(file));
             let is_alive = match pages.get(&target) {
                 Some(text) => anchor.is_empty() || has_id(text, anchor),
-                // The source of another crate is there only if that crate has been rendered, too.
-                None if target.strip_prefix("src").is_ok_and(is_of_inner_crate) => true,
                 None => !is_of_inner_crate(&target) && folder.join(&target).exists(),
             };
 
             if !is_alive {
-                problems
-                    .insert(format!("{}: the link {link} leads to no page of rumormill\n", page.display()));
+                problems.insert(format!("{}: the link {link} leads to no page\n", page.display()));
             }
         }
 

@@ -124,7 +124,7 @@ pub struct Summary {
     /// Virtual time at the end of the run.
     pub ended: Time,
     /// Digest of all events of the run.
-    /// [`Digest::NONE`] if the run was in real time, or if hashing was turned off.
+    /// `Digest::NONE` if the run was in real time, or if hashing was turned off.
     pub digest: Digest,
 }
 

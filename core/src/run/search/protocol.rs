@@ -116,7 +116,7 @@ pub trait Protocol: Sync {
     }
 
     /// Runs and judges the scenario like [`run`](Protocol::run), but may omit the digest, which is then
-    /// [`Digest::NONE`](crate::sim::Digest::NONE). That is faster, because no event is hashed.
+    /// `Digest::NONE`. That is faster, because no event is hashed.
     ///
     /// # Panics
     /// As [`run`](Protocol::run) does.

@@ -14,6 +14,8 @@ const LIST: &str = "tests/public-interface.txt";
 struct Route {
     /// Whether only a signature leads to the item, and no path.
     is_unnamed: bool,
+    /// Whether the path leads through the prelude, which only repeats items of other modules.
+    is_in_prelude: bool,
     is_hidden: bool,
     is_renamed: bool,
     depth: usize,
@@ -51,6 +53,7 @@ fn find_interface(library: &Library) -> Interface {
     let mut interface = Interface::default();
     let start = Route {
         is_unnamed: false,
+        is_in_prelude: false,
         is_hidden: false,
         is_renamed: false,
         depth: 0,
@@ -71,8 +74,14 @@ fn find_interface(library: &Library) -> Interface {
         for (module, binding) in names.into_iter().flatten().filter(|(_, binding)| binding.is_public) {
             let path = format!("{}::{}", route.path, binding.name);
             let is_hidden = route.is_hidden || is_hidden_in(library, item, module, binding);
-            let mut next =
-                Route { is_unnamed: false, is_hidden, is_renamed: false, depth: route.depth + 1, path };
+            let mut next = Route {
+                is_unnamed: false,
+                is_in_prelude: route.path == "rumormill::prelude",
+                is_hidden,
+                is_renamed: false,
+                depth: route.depth + 1,
+                path,
+            };
             let mut targets = library.targets(module, binding);
 
             // Of a private module and a function with its name, only the function is re-exported.
@@ -97,7 +106,14 @@ fn find_interface(library: &Library) -> Interface {
             for id in types_in(library, signature).into_iter().filter(|&id| library.items[id].is_public) {
                 let path = format!("(no path) {}", library.items[id].path.split_once("::").unwrap().1);
                 queue.insert((
-                    Route { is_unnamed: true, is_hidden: true, is_renamed: false, depth: 0, path },
+                    Route {
+                        is_unnamed: true,
+                        is_in_prelude: false,
+                        is_hidden: true,
+                        is_renamed: false,
+                        depth: 0,
+                        path,
+                    },
                     id,
                 ));
             }
@@ -255,6 +271,16 @@ fn the_docs_show_no_former_name_and_no_module_twice() {
         }
     }
     assert!(twins.is_empty(), "hide these with a module in src/lib.rs: {twins:#?}");
+}
+
+#[test]
+fn the_three_preludes_agree() {
+    let names_in = |package: &str| -> BTreeSet<&str> {
+        let bindings = &LIBRARY.scopes[&format!("{package}::prelude")];
+        bindings.iter().map(|binding| binding.name.as_str()).collect()
+    };
+    assert_eq!(names_in("rumormill_core"), names_in("rumormill"));
+    assert!(names_in("rumormill_node").is_subset(&names_in("rumormill")));
 }
 
 #[test]
