@@ -1,9 +1,9 @@
 //! A node of your own, with every command of rumormill: it tells each new value to all its neighbours.
 use std::process::ExitCode;
 
-use rumormill::node::{Call, Context, ErrorCode, Node};
+use rumormill::prelude::*;
 use rumormill::workload::broadcast::{Broadcast, Event, Request, Response};
-use rumormill::{NodeId, Value, ValueSet, cli, protocol};
+use rumormill::{cli, protocol};
 
 #[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -4,13 +4,8 @@
 
 use std::process::ExitCode;
 
-use rumormill::node::{Call, Context, Interface, Node};
-use rumormill::rng::Key;
-use rumormill::time::{Span, Time};
-use rumormill::workload::load::Load;
-use rumormill::workload::{Citation, ReadOrWrite, RunContext, Workload};
-use rumormill::workload::{EntryOf, Figure, Judged, Metric, Operation, Outcome, Phase, Problem};
-use rumormill::{Members, NodeId, cli, protocol};
+use rumormill::prelude::*;
+use rumormill::{cli, protocol};
 use serde::{Deserialize, Serialize};
 
 struct Auction;

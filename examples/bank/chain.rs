@@ -4,9 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use rumormill::NodeId;
-use rumormill::node::{Call, Context, ErrorCode, Invariants, Node};
-use rumormill::time::Span;
+use rumormill::prelude::*;
 use rumormill::workload::model::Linearizable;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

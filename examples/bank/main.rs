@@ -2,8 +2,7 @@
 //!
 //! This file has all that connects the protocol in `chain.rs` with rumormill.
 
-use rumormill::node::{Role, Roles};
-use rumormill::rng::Stream;
+use rumormill::prelude::*;
 use rumormill::workload::model::Model;
 use rumormill::{cli, protocol};
 

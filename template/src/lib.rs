@@ -5,10 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_node::node::{Call, Context, Durability, ErrorCode, Node};
-use rumormill_node::time::Span;
+use rumormill_node::prelude::*;
 use rumormill_node::workload::broadcast::{Broadcast, Event, Request, Response};
-use rumormill_node::{NodeId, Value, ValueSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

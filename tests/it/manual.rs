@@ -43,9 +43,31 @@ fn output_that_varies_must_keep_its_verdict() {
     Session::new("").run_console("$ rumormill run quickstart\nFAIL\n", Comparison::Verdict);
 }
 
+fn unindent(text: &str) -> String {
+    text.lines().map(|line| format!("\n{}", line.trim())).collect()
+}
+
+/// Returns whether a block is one piece of a file, possibly after a paragraph with imports of that file.
+fn is_excerpt(block: &str, file: &str) -> bool {
+    let file = unindent(file);
+    let is_import = |line: &str| line.starts_with("use ") && file.contains(&unindent(line));
+    let code = match block.split_once("\n\n") {
+        Some((imports, code)) if imports.lines().all(is_import) => code,
+        Some(_) | None => block,
+    };
+    file.contains(&unindent(code))
+}
+
+#[test]
+fn an_excerpt_may_begin_with_imports_of_its_file() {
+    let file = "use a::A;\nuse b::B;\n\nfn first() {}\n\nfn second() {}\n";
+    assert!(is_excerpt("use a::A;\n\nfn second() {}\n", file));
+    assert!(!is_excerpt("use c::C;\n\nfn second() {}\n", file));
+    assert!(!is_excerpt("use a::A;\n\nfn third() {}\n", file));
+}
+
 /// Returns why a block of a page is not tested, if it is not. `later` are the blocks after it.
 fn find_gap(page: &str, block: &Block, later: &[Block]) -> Option<&'static str> {
-    let unindent = |text: &str| text.lines().map(|line| format!("\n{}", line.trim())).collect::<String>();
     let has_line =
         |starts: &[&str]| block.text.lines().any(|line| starts.iter().any(|start| line.starts_with(start)));
     let (is_tested, gap) = match &block.kind {
@@ -54,7 +76,7 @@ fn find_gap(page: &str, block: &Block, later: &[Block]) -> Option<&'static str> 
             later.iter().any(|block| matches!(block.kind, Kind::Console(_) | Kind::Script)),
             "no command follows this file",
         ),
-        Kind::Excerpt(path) => (unindent(&read(path)).contains(&unindent(&block.text)), "its file differs"),
+        Kind::Excerpt(path) => (is_excerpt(&block.text, &read(path)), "its file differs"),
         Kind::TestedBy(path) => (read(path).contains(page), "its test does not name this page"),
         Kind::NotRun => (
             page.starts_with("docs/measurements/") || has_line(&UNRUNNABLE_COMMANDS),

@@ -9,10 +9,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_node::node::{Call, Context, Durability, ErrorCode, Invariants, Node, View};
-use rumormill_node::time::Span;
+use rumormill_node::prelude::*;
 use rumormill_node::workload::lin_kv::{LinKv, Request, Response};
-use rumormill_node::{NodeId, Value};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -11,10 +11,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::{Duration, Instant, SystemTime};
 
 use rand_0_8::RngCore as _;
-use rumormill::NodeId;
-use rumormill::library::{Opaque, Portable};
-use rumormill::node::{Ambient, Call, Context, Invariants, Node};
-use rumormill::time::Span;
+use rumormill::prelude::*;
 use rumormill::workload::echo::{Echo, Request, Response};
 use serde::{Deserialize, Serialize};
 

@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use raftbare::{Action, Log, LogPosition, Message, Term};
-use rumormill::NodeId;
-use rumormill::library::Opaque;
-use rumormill::node::{Call, Context, ErrorCode, Node};
-use rumormill::time::Span;
+use rumormill::prelude::*;
 use rumormill::workload::replicated_log::{Proposals, ReplicatedLog, Request};
 
 /// The proposed values, which raftbare leaves to its user.
