@@ -129,13 +129,12 @@ impl Scenario {
     /// The first unknown figure or invalid bound.
     #[doc(hidden)]
     pub fn check_expect(&self, figures: &[Figure], document: &Document) -> Result<(), ScenarioError> {
-        let root = document.root();
-        let keywords = ["verdict", "storm", "digest", "engine"];
-        if let Some(error) = bounds_error(&self.expect.bounds, root.find("expect"), &keywords, figures) {
-            return Err(document.locate_error(error.under_key("expect")));
-        }
-        if let Some(error) = bounds_error(&self.expect.storm, root.find("expect.storm"), &[], figures) {
-            return Err(document.locate_error(error.under_key("expect.storm")));
+        let keywords: &[&str] = &["verdict", "storm", "digest", "engine"];
+        let sections = [("expect", &self.expect.bounds, keywords), ("expect.storm", &self.expect.storm, &[])];
+        for (path, bounds, keywords) in sections {
+            if let Some(error) = bounds_error(bounds, document.root().find(path), keywords, figures) {
+                return Err(document.locate_error(error.under_key(path)));
+            }
         }
         Ok(())
     }

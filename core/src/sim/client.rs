@@ -266,7 +266,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         first_index..self.schedule.len()
     }
 
-    /// Returns a client id above all that are in use.
+    /// Returns a client id above those of the workers and of the latest operation.
     /// It is a multiple of the number of workers, so that each node gets its usual worker.
     fn first_unused_client(&self) -> u32 {
         let of_workers = self.workers.iter().map(|worker| worker.client.0).max().unwrap_or(0);

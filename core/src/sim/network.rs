@@ -115,16 +115,6 @@ impl LinkModel {
         LinkModel { latency, loss, duplicate, fixed_latency }
     }
 
-    /// Returns the model with the settings that `change` has in place of its own.
-    #[inline]
-    fn with_override(self, change: &Override) -> LinkModel {
-        LinkModel::new(
-            change.latency.unwrap_or(self.latency),
-            change.loss.map_or(self.loss, Chance::threshold),
-            change.duplicate.map_or(self.duplicate, Chance::threshold),
-        )
-    }
-
     /// Draws the delivery of a message. The draws have a fixed order: loss, duplication, latency, latency of
     /// the duplicate. So raising the loss probability loses more messages, but never saves one that was lost
     /// before.
@@ -230,7 +220,7 @@ impl Network {
     /// and active faults.
     #[cold]
     fn effective_link(&mut self, src: NodeId, dst: NodeId) -> LinkModel {
-        let LinkModel { mut latency, mut loss, duplicate, .. } = self.base;
+        let LinkModel { mut latency, mut loss, mut duplicate, .. } = self.base;
         if let Some(link) = self.regions.as_ref().and_then(|regions| regions.link(src, dst)) {
             latency = link.latency;
             loss = link.loss.map_or(loss, Chance::threshold);
@@ -239,20 +229,23 @@ impl Network {
             latency = Latency::Constant(span);
         }
 
-        let mut link = LinkModel::new(latency, loss, duplicate);
-
+        let mut apply = |change: &Override| {
+            latency = change.latency.unwrap_or(latency);
+            loss = change.loss.map_or(loss, Chance::threshold);
+            duplicate = change.duplicate.map_or(duplicate, Chance::threshold);
+        };
         for change in &self.static_overrides {
             if change.covers(src, dst) {
-                link = link.with_override(change);
+                apply(change);
             }
         }
         for (fault, change) in &self.overrides {
             if change.covers(src, dst) {
-                link = link.with_override(change);
+                apply(change);
                 self.used_overrides.insert(*fault);
             }
         }
-        link
+        LinkModel::new(latency, loss, duplicate)
     }
 
     /// Returns the fixed latency between two nodes.

@@ -141,7 +141,8 @@ impl Node for FaultyCounter {
     }
 }
 
-/// The duplicates of positive and negative adds can cancel out by the end. Then only an earlier read is wrong.
+/// The duplicates of positive and negative adds can cancel out by the end.
+/// Then only an earlier read is wrong.
 const REPORTS_OF_DUPLICATES: &[&str] = &["the acknowledged adds sum up to", "but no set of the adds"];
 
 impl Liar for FaultyCounter {

@@ -79,7 +79,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         Some(ProcessedEvent::Faults)
     }
 
-    /// Panics in the cases in which [`run`](Sim::run) would stop early.
+    /// Panics on a timer storm, a livelock, or a payload that cannot be serialized.
     #[inline(always)]
     fn assert_can_continue(&mut self) {
         if let Some(storm) = self.timer_storm() {

@@ -36,8 +36,8 @@ fn to_fault_window(storm_length: Span) -> Span {
     Span::from_nanos(storm_length.as_nanos() / 4 * 3)
 }
 
-/// Returns whether a kind takes nodes down. Its faults may then be more frequent and shorter than others:
-/// even a short crash loses state, but a short partition does little.
+/// Returns whether a kind is a plain crash, kill, wipe or stop. Its faults may then be more frequent and
+/// shorter than others: even a short crash loses state, but a short partition does little.
 fn is_outage(kind: NemesisKind) -> bool {
     matches!(kind, NemesisKind::Crash | NemesisKind::Kill | NemesisKind::Wipe | NemesisKind::Stop)
 }

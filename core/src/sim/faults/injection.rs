@@ -157,6 +157,7 @@ impl FaultInjector {
     }
 
     /// Returns whether nothing is left to inject or to record.
+    #[inline]
     fn is_finished(&self) -> bool {
         self.remaining == 0 && self.recorded_range.is_empty() && self.sends.is_none()
     }

@@ -258,7 +258,7 @@ impl Reactor {
     fn respond(&mut self, now: Time, cue: Cue) {
         let RoundPhase::Burst(burst) = &mut self.phase else { return };
         for (index, state) in burst.rules.iter_mut().enumerate() {
-            let rule = state.rule;
+            let rule = &state.rule;
             let has_turn = burst.turn.is_none_or(|turn| turn == index);
             if rule.cue != cue.kind || !has_turn || state.is_busy(now) || burst.faults_left == 0 {
                 continue;

@@ -239,7 +239,8 @@ fn shrink_all_gaps(scenario: &Scenario) -> Vec<Scenario> {
     candidates.into_iter().flatten().collect()
 }
 
-/// Returns shorter copies of a fault. An aimed fault may also hit sooner, or keep its node down for less time.
+/// Returns shorter copies of a fault.
+/// An aimed fault may also hit sooner, or keep its node down for less time.
 fn shrink_fault_duration(fault: &Fault) -> Vec<Fault> {
     let mut candidates = Vec::new();
     if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER) {

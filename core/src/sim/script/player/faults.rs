@@ -76,7 +76,7 @@ impl ScriptFaults {
         latest.step?.request
     }
 
-    /// Records when a look has ended after the faults since the last rest. `None` if there was no look.
+    /// Sets `seen_at` of the faults that have begun since the last rest, and forgets them.
     pub(super) fn mark_seen(&mut self, seen_at: Option<Time>, run: &mut RunState) {
         for index in self.unseen.drain(..) {
             run.fired[index].seen_at = seen_at;
