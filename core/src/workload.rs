@@ -141,6 +141,7 @@ pub trait Workload: Interface {
         config.as_ref().validation_error()
     }
 
+    /// Like `problem`, but an override may also check the settings against the members of the cluster.
     #[doc(hidden)]
     fn problem_in(config: &Self::Config, _members: &Members) -> Option<(&'static str, String)> {
         Self::problem(config)

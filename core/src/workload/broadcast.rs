@@ -32,6 +32,7 @@ impl Workload for Broadcast {
     type Witness = PropagationLog;
     type Figures = Figures;
 
+    /// Draws broadcasts and reads with equal probability. The broadcasts send 0, 1, 2, and so on.
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         let mut next_value = 0;
         load.draw(members, clients, key, |stream| match stream.below(2) {
@@ -60,6 +61,7 @@ impl Workload for Broadcast {
         }
     }
 
+    /// Returns whether a response has the right type for a request.
     /// Overridden for speed: the default compares type names, and `explore` calls this for every operation of
     /// every run.
     fn answers(request: &Request, response: &Response) -> bool {

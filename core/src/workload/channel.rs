@@ -81,11 +81,13 @@ impl Workload for Channel {
         config.load.validation_error()
     }
 
+    /// Draws requests to send messages with the ids 1, 2, and so on, and with random sizes up to `max_size`.
     fn draw(config: &Config, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         let mut id = 0;
         config.load.draw(members, clients, key, |rng| {
             id += 1;
-            // Short messages share a packet, and long ones need several.
+            // Dividing by 1, 4, 16 or 64 gives both short messages, which share a packet, and long ones,
+            // which need several.
             let uniform_size = 1 + rng.below(u64::from(config.max_size));
             let divisor = 4_u64.pow(rng.below(4) as u32);
             let message = Message::new(id, Message::MIN_SIZE.max((uniform_size / divisor) as u32));
@@ -110,6 +112,9 @@ impl Workload for Channel {
         Self::judge_by(&Config::default(), history, events, context)
     }
 
+    /// Checks both directions of every connection by the rules that `config` turns on.
+    /// The verdict is unknown if the nodes are external programs, or if no message arrived and no rule was
+    /// broken.
     fn judge_by(
         config: &Config,
         history: &[Sending],
@@ -121,11 +126,13 @@ impl Workload for Channel {
         let acknowledged = history.iter().filter(|entry| is_accepted(entry)).count();
 
         let mut problems: Vec<_> = flows.iter().filter_map(|flow| flow.violation.clone()).collect();
+        // Messages that never arrived are reported only if no other rule was broken.
         if problems.is_empty() {
             problems.extend(flows.iter().filter_map(|flow| flow.describe_undelivered()));
         }
 
         let mut judged = Judged::new(problems);
+        // Only runs of external programs have a grace period.
         let is_external = context.grace.is_some();
         if is_external {
             let reason = "programs emit no events, so nothing shows what they have received";
@@ -143,7 +150,8 @@ impl Workload for Channel {
     }
 }
 
-/// Returns what a pass leaves out, in words that continue "not checked:".
+/// Returns what the judge could not check in this run, in words that continue "not checked:".
+/// Only the first such gap is named. Returns `None` if there is none.
 fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<'_>) -> Option<String> {
     let disconnection = events.iter().find(|(.., event)| *event == Event::Disconnected);
     if let Some((_, node, _)) = disconnection
@@ -164,7 +172,11 @@ fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<
     None
 }
 
-/// Keeps sending while an old message is stuck, since a quiet end would let a timer fire that traffic resets.
+/// Returns a batch of short messages from each sender whose old message is still missing.
+///
+/// A transport may wrongly reset its retransmission timer whenever it sends. If the load simply stopped, the
+/// timer would fire and hide this bug. The batch is empty if no message is stuck, and the cluster may then
+/// settle.
 fn extend_load(
     config: &Config,
     history: &[Sending],

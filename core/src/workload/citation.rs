@@ -110,6 +110,8 @@ impl Citation {
         Citation { keys: Some(vec![key]), ..self }
     }
 
+    /// Attaches a proof whose own list of operations is still empty.
+    /// `operations` are the invocations from which that list is filled later.
     pub(crate) fn with_proof(self, proof: Proof, operations: Vec<HistoryIndex>) -> Citation {
         Citation { proof: Some((proof, operations)), ..self }
     }
@@ -132,6 +134,7 @@ struct Citations {
 
 impl CitationLog {
     /// Records the citation of a problem. `cite` is not called if enough problems of this kind have one.
+    /// If an equal problem has a citation already, the earlier citation stays.
     pub(crate) fn record(&self, problem: &Problem, cite: impl FnOnce() -> Citation) {
         let count = self.lock().count_by_kind.get(&problem.kind).copied().unwrap_or(0);
         if count >= MAX_CITATIONS_PER_KIND {

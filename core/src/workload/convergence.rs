@@ -43,6 +43,7 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     type Witness = ();
     type Figures = ();
 
+    /// Draws random updates, and a few reads: about `READS_PER_RUN` in a long run.
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request<U>>> {
         let requests_per_read =
             (load.expected_operation_count() as u64 / READS_PER_RUN).max(MIN_REQUESTS_PER_READ);
@@ -75,6 +76,8 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
 
     fn witness(_: &Members) {}
 
+    /// Checks that the nodes answer their final reads, and all with the same state.
+    /// The verdict is unknown instead of pass if even wrong replicas would have agreed in this run.
     fn judge(history: &[EntryOf<Self>], (): &(), context: &RunContext<'_>) -> Judged<()> {
         let mut findings = ReplicaFindings::new(history);
         findings.silent_nodes.retain(|node| !context.fault_log.excuses_silence(*node));
@@ -118,6 +121,7 @@ struct ReplicaFindings<'a, S> {
 }
 
 impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
+    /// Collects the updates, the final states and the nodes without a final answer from a history.
     fn new<U>(history: &'a [Entry<Request<U>, Response<S>>]) -> Self {
         let mut findings = ReplicaFindings {
             acknowledged: Vec::new(),
@@ -148,7 +152,8 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
             }
         }
 
-        // With more clients than nodes, a node gets several final reads.
+        // With more clients than nodes, a node gets several final reads. Keep one read per node and state. A
+        // node is not silent if it answered any of its final reads.
         for reads in findings.final_states.values_mut() {
             reads.sort_unstable();
             reads.dedup_by_key(|(node, _)| *node);
@@ -159,7 +164,7 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
         findings
     }
 
-    /// Returns the problem that the final states differ. It compares the most common state with the rarest.
+    /// Returns a problem if the final states differ. Its text compares the rarest state with the most common.
     fn divergence(&self, context: &RunContext<'_>) -> Option<Problem> {
         if self.final_states.len() < 2 {
             return None;
@@ -170,7 +175,8 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
             groups.push((serde_json::to_value(state).unwrap_or_default(), reads));
         }
 
-        // Of equally common states, the shorter one more likely lacks an update.
+        // Sort the rarest state first. Of equally common states the shorter one comes first, because it more
+        // likely lacks an update.
         groups.sort_by_cached_key(|(state, reads)| (reads.len(), state.to_string().len()));
         let (odd_state, odd_reads) = groups.first()?;
         let (usual_state, usual_reads) = groups.last()?;
@@ -196,7 +202,8 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
         }))
     }
 
-    /// Returns why even wrong replicas would have equal final states in this run, if they would.
+    /// Returns the reason why equal final states prove nothing in this run, such as a lack of updates.
+    /// Returns `None` if the run is a real test of convergence.
     fn why_nothing_is_proved(&self) -> Option<&'static str> {
         let Some(first_update) = self.acknowledged.iter().map(|(_, update)| *update).min() else {
             return Some("no update was acknowledged");
@@ -212,7 +219,9 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
         None
     }
 
-    /// Returns what a pass leaves out, in words that continue "not checked:".
+    /// Returns what the run has not tested, in words that continue "not checked:".
+    /// That is a node that acknowledged none of many updates, or else conflicts, if only one node
+    /// acknowledged updates. Returns `None` if neither is the case.
     fn omission(&self) -> Option<String> {
         let updated: IndexSet<NodeId> = self.acknowledged.iter().map(|(node, _)| *node).collect();
         for (node, count) in &self.unacknowledged_counts {

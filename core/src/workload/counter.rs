@@ -55,6 +55,7 @@ impl<D: Deltas> Workload for Counter<D> {
         })
     }
 
+    /// Returns a plan that adds 1 to the counter, or `None` if the run has no adds.
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
         let has_adds = history.iter().any(|entry| matches!(entry.request, Request::Add { .. }));
         if !has_adds {

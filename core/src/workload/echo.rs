@@ -86,6 +86,9 @@ impl Workload for Echo {
 
     fn witness(_: &Members) {}
 
+    /// Compares each response with its request.
+    /// A different value fails both verdicts, and a rejected request fails only Maelstrom's. Requests without
+    /// a response count in neither.
     fn judge(history: &[EntryOf<Echo>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         let attempts = history.len() as u64;
         let mut acknowledged = 0;

@@ -45,8 +45,9 @@ impl Evidence {
         self.operations.get(self.offending?)
     }
 
-    /// Replaces the position of each operation in the history by its number in traces.
-    /// `numbers` has one for each position.
+    /// Replaces the `index` of every cited operation, including those of the proof, by `numbers[index]`.
+    /// Before the call, `index` is a position in the history. Afterwards it is the operation's number in
+    /// traces.
     pub(crate) fn renumber(&mut self, numbers: &[usize]) {
         let of_proof = self.proof.iter_mut().flat_map(|proof| proof.operations_mut());
         for operation in self.operations.iter_mut().chain(of_proof) {

@@ -31,6 +31,7 @@ impl Workload for GSet {
     type Witness = PropagationLog;
     type Figures = Figures;
 
+    /// Draws adds and reads with equal probability. The added elements are 0, 1, 2, and so on.
     fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
         let mut next_element = 0;
         load.draw(members, clients, key, |stream| match stream.below(2) {

@@ -47,6 +47,7 @@ impl Workload for Membership {
     type Witness = Log;
     type Figures = Figures;
 
+    /// Returns the first invalid setting. Besides the usual checks, at least one node must not leave.
     fn problem_in(config: &Config, members: &Members) -> Option<(&'static str, String)> {
         if let Some(problem) = Self::problem(config) {
             return Some(problem);
@@ -97,8 +98,10 @@ impl Workload for Membership {
         Log::default()
     }
 
+    /// Checks the final member lists, and measures how soon nodes noticed failures, leaves and joins.
+    /// The verdict is unknown instead of pass if no live node returned a final list.
     fn judge(history: &[EntryOf<Self>], log: &Log, context: &RunContext<'_>) -> Judged<Figures> {
-        // External programs emit no events.
+        // External programs emit no events, so derive the events from the lists that clients read.
         let log = if log.is_empty() { &Log::from_reads(history) } else { log };
         let faults = context.faults();
         let liveness = NodeLiveness::new(&faults, history, log, context.members);

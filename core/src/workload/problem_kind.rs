@@ -97,7 +97,7 @@ pub enum Fingerprint<'a> {
 }
 
 impl<'a> Fingerprint<'a> {
-    /// Parses the stored form.
+    /// Parses "bound: FIGURE", "WORKLOAD: unknown, KIND" or "WORKLOAD: KIND". Returns `None` without a ": ".
     pub fn parse(stored: &'a str) -> Option<Fingerprint<'a>> {
         let (workload, rest) = stored.split_once(": ")?;
         Some(match (workload, rest.strip_prefix("unknown, ")) {

@@ -8,6 +8,8 @@ use super::txn::kind::Kind;
 /// Returns the short name of a [kind](super::Problem::kind), such as "not linearizable".
 /// An unknown kind is its own name.
 pub fn problem_title(kind: &str) -> &str {
+    // A kind may carry a detail, as in "invariant: NAME". Only for panics and invariants does the title drop
+    // it.
     let (id, detail) = kind.split_once(": ").unwrap_or((kind, ""));
     if let Some(built_in) = ProblemKind::from_id(id)
         && (detail.is_empty() || matches!(built_in, ProblemKind::Panic | ProblemKind::Invariant))

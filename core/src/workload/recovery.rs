@@ -50,8 +50,9 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
         RecoveryPlan { reads: vec![request], ..RecoveryPlan::default() }
     }
 
-    /// Returns a plan that writes a number above all `written` values.
-    /// If there are none, the run has no writes, and neither has the plan.
+    /// Returns a plan that writes a new number in each attempt, starting above all `written` values.
+    /// `to_request` makes the request that writes a value. If `written` is empty, the plan has no write
+    /// either.
     pub(super) fn writing<'a>(
         written: impl Iterator<Item = &'a Value>,
         to_request: impl Fn(Value) -> Q + 'static,
@@ -62,8 +63,8 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
     }
 }
 
-/// Returns the number with which a value begins, or 0.
-/// A program gets a value with a size as a text that begins with its number.
+/// Returns the number with which a value begins, or 0 if there is none that fits into a `u32`.
+/// If the load sets a `size`, external programs get each value as a string that begins with its number.
 fn to_leading_number(value: &Value) -> u32 {
     if let Some(number) = value.as_index() {
         return u32::try_from(number).unwrap_or(0);

@@ -44,6 +44,7 @@ impl Workload for ReplicatedLog {
         })
     }
 
+    /// Returns a plan that proposes values above all earlier ones, or `None` if nothing was proposed.
     fn recovery_plan(_: &Load, history: &[Proposal]) -> Option<RecoveryPlan<Request, Response>> {
         let highest = history.iter().map(value_of).max()?;
         let write = move |attempt| Request::Propose { value: highest.wrapping_add(1 + attempt as u64) };
@@ -72,8 +73,11 @@ impl Workload for ReplicatedLog {
         Vec::new()
     }
 
+    /// Checks that the nodes agree at each index, commit only proposed values, and catch up after the faults.
+    /// The verdict is unknown instead of pass if no proposal was acknowledged.
     fn judge(history: &[Proposal], events: &Self::Witness, context: &RunContext<'_>) -> Judged<()> {
         let mut log = Log::new(history, context);
+        // Only runs of external programs have a grace period, and programs emit no events.
         let has_events = context.grace.is_none();
 
         // Later violations are usually consequences of the first one.
@@ -122,6 +126,7 @@ fn value_of(proposal: &Proposal) -> u64 {
     value
 }
 
+/// Returns the commit that the response to a proposal claims, or `None` if it was not acknowledged.
 fn to_commit(proposal: &Proposal) -> Option<Commit> {
     let Outcome::Ok(Response::ProposeOk { index }) = proposal.outcome else { return None };
     Some(Commit { at: proposal.completed.at, node: proposal.node, index, value: Some(value_of(proposal)) })
@@ -150,6 +155,9 @@ struct Log<'a> {
 }
 
 impl<'a> Log<'a> {
+    /// Creates an empty log, and indexes the proposals by value.
+    /// If a value was proposed several times, the first proposal that did not fail is kept, or else the last
+    /// one.
     fn new(history: &'a [Proposal], context: &'a RunContext<'a>) -> Log<'a> {
         let mut proposals = BTreeMap::new();
         for proposal in history {
@@ -170,6 +178,7 @@ impl<'a> Log<'a> {
     }
 
     /// Adds a commit. Fails if its index has another entry, or if its value has no valid proposal.
+    /// A proposal is valid if a client sent it no later than the commit, and the node did not reject it.
     fn add(&mut self, commit: Commit) -> Result<(), Problem> {
         let first = *self.entries.entry(commit.index).or_insert(commit);
         let proposal = self.find_proposal(commit).filter(|proposal| proposal.invoked.at <= commit.at);
@@ -196,16 +205,19 @@ impl<'a> Log<'a> {
         self.proposals.get(&commit.value?).copied()
     }
 
-    /// Returns a problem for each node that lacks a value, up to the first one that was committed after the
-    /// run. Nothing is demanded before that, because a follower may notice a gap only at the next entry.
+    /// Returns a problem for each surviving node that has not caught up, naming the first value that it
+    /// lacks.
+    ///
+    /// Nodes must have all values up to the first proposal that was acknowledged in the final phase. Without
+    /// such a proposal nothing is demanded, because a follower may notice a gap only at the next entry.
     fn list_missing_commits(&self, history: &[Proposal], events: &[(Time, NodeId, Event)]) -> Vec<Problem> {
         let mut final_proposals = history.iter().filter(|entry| entry.phase == Phase::Final);
-        let Some(last) = final_proposals.find_map(to_commit) else { return Vec::new() };
+        let Some(final_commit) = final_proposals.find_map(to_commit) else { return Vec::new() };
 
         let progress = NodeProgress::from_events(events);
         let mut problems = Vec::new();
         for node in self.context.survivors().iter() {
-            let mut commits = self.entries.range(..=last.index).map(|(_, commit)| *commit);
+            let mut commits = self.entries.range(..=final_commit.index).map(|(_, commit)| *commit);
             let missing =
                 commits.find(|commit| commit.value.is_some() && !progress.has_entry(node, commit.index));
             if let Some(missing) = missing {
@@ -215,6 +227,8 @@ impl<'a> Log<'a> {
         problems
     }
 
+    /// Returns the problem that `node` lacks an entry. `missing` is the first commit of that entry by any
+    /// node.
     fn describe_missing(&self, node: NodeId, missing: Commit) -> Problem {
         let text = format!(
             "after the faults, {node} has not committed index {}, which has had {} since {}",

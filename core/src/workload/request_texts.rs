@@ -13,7 +13,9 @@ use crate::node::wire::decode;
 /// A workload's [`describe_request`](Workload::describe_request), for a JSON body.
 pub(crate) type DescribeRequest = fn(&str) -> Option<String>;
 
-/// Returns the wording of the built-in workload that reproduces the text of a cited request, if there is one.
+/// Finds the function that described the `cited` requests, so that other requests can be described alike.
+/// Evidence does not name its workload, so this tries the built-in ones, and takes the first that gives the
+/// stored text for some cited request. Returns `None` if none does.
 pub(crate) fn find_wording(cited: &[CitedOperation]) -> Option<DescribeRequest> {
     let wordings: [DescribeRequest; 4] =
         [describe::<LinKv>, describe::<Kafka>, describe::<ListAppend>, describe::<RwRegister>];
@@ -26,6 +28,7 @@ fn reproduces(wording: DescribeRequest, operation: &CitedOperation) -> bool {
     wording(&body.text()).is_some_and(|text| text == operation.request_text)
 }
 
+/// Parses a JSON body as a request of `W`, and describes it. Returns `None` if either step gives nothing.
 fn describe<W: Workload>(body: &str) -> Option<String> {
     #[derive(Deserialize)]
     struct Tagged {

@@ -80,10 +80,10 @@ impl<'a> RunContext<'a> {
         DowntimeIndex::new(&[self.wipes, &self.permanently_down()].concat())
     }
 
-    /// Returns the members except the nodes that went down permanently.
-    /// Only survivors must answer a final read.
+    /// Returns the members that must answer a final read.
     ///
-    /// A node that clients never use is among them only if it has answered.
+    /// This leaves out the nodes that went down permanently. It also leaves out a node that clients never
+    /// use, unless that node has given a final answer.
     pub fn survivors(&self) -> Members {
         let dead_nodes = NodeSet::from_nodes(self.permanently_down().into_iter().map(|(node, _)| node));
         let excused =
@@ -96,8 +96,9 @@ impl<'a> RunContext<'a> {
         self.is_in_grace(&DowntimeIndex::new(self.wipes), node, acknowledged_at)
     }
 
-    /// Returns whether `wipes` has a wipe of `node` within the grace period after `acknowledged_at`, or the
-    /// user forgives a power loss then.
+    /// Returns whether an operation that `node` acknowledged at `acknowledged_at` is allowed to be lost.
+    /// That is so if `wipes` has a disk loss of the node within the grace period after that time, or if the
+    /// user accepts that a power loss takes what was acknowledged then.
     #[doc(hidden)]
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged_at: Time) -> bool {
         if let Some(grace) = self.grace
@@ -112,6 +113,7 @@ impl<'a> RunContext<'a> {
     /// Returns the reason that reports give for forgiving lost operations.
     ///
     /// `clause` ends the sentence "a disk was wiped before any other node ...", for example with "had them".
+    /// It is not used if the run has a grace period: the reason then names that period.
     pub fn forgiveness_reason(&self, clause: &str) -> String {
         match self.grace {
             None => format!("a disk was wiped before any other node {clause}"),

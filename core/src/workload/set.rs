@@ -45,13 +45,14 @@ pub(super) fn synopsis(run: &RunFigures<'_>) -> Synopsis {
     Synopsis { maelstrom_goal: Some(("stable latency", "stable_latency")), ..time_to_all::synopsis(run) }
 }
 
-/// Returns only the strict verdict.
+/// Returns the same strict verdict as `judge`, without computing figures.
 pub(super) fn verdict<W: SetWorkload>(
     history: &[EntryOf<W>],
     log: &PropagationLog,
     context: &RunContext<'_>,
 ) -> Verdict {
     let (adds, reads) = adds_and_reads::<W>(history);
+    // Values that were never acknowledged have rules of their own, which `figures::verdict` does not check.
     if !unacknowledged::problems(unacknowledged::find_values::<W>(history), &reads, log, context).is_empty() {
         return Verdict::Fail;
     }

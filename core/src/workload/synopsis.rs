@@ -43,8 +43,9 @@ impl RunFigures<'_> {
         self.describe_requests(whole, &format!("all answers are {property}"))
     }
 
-    /// Returns the sentence `whole` if all requests succeeded.
-    /// Otherwise counts those that did, and continues with `clause`.
+    /// Returns the sentence that sums up the requests of a run that passes.
+    /// It is `whole` if all requests succeeded. If only some did, it is like "3 of 5 requests succeeded, and
+    /// " followed by `clause`. If none did, it says only that the nodes did nothing wrong.
     pub(super) fn describe_requests(&self, whole: String, clause: &str) -> String {
         match (self.succeeded, self.unsuccessful) {
             (0, _) => "The nodes did nothing wrong".to_owned(),
@@ -93,7 +94,8 @@ impl Synopsis {
         Synopsis { sentence: sentence.into(), ..Synopsis::default() }
     }
 
-    /// Adds what the figures `acknowledged`, `lost` and `forgiven` say.
+    /// Fills in how many acknowledged values were lost or forgiven, from the figures of the run.
+    /// The clause that counts the lost values is set only if there are several.
     pub(super) fn with_losses(self, run: &RunFigures<'_>) -> Synopsis {
         let total = run.count("acknowledged");
         let lost = run.count("lost");

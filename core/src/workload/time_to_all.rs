@@ -78,7 +78,8 @@ pub const IDLE_MESSAGES: &str = "idle_messages";
 /// Name of the figure for [`Idle`] messages per node and second. The summary of a run fills in its value.
 pub const IDLE_RATE: &str = "idle_rate";
 
-/// Says how far the acknowledged values have spread, if that is known.
+/// Sums up how far the acknowledged values have spread, such as "All 20 values reached all 5 nodes".
+/// If no times of arrival are known, it says only that the answers are right.
 pub(super) fn synopsis(run: &RunFigures<'_>) -> Synopsis {
     if run.metric("time_to_all_p50") == Metric::None {
         return Synopsis::new(run.describe_answers("right")).with_losses(run);
@@ -170,6 +171,7 @@ impl Arrivals {
     #[inline]
     pub fn record_arrival(&mut self, time: Time, live_since: Time) {
         self.nodes += 1;
+        // A node that resumed after the value first appeared is kept apart, because its wait starts later.
         if live_since > self.first {
             self.after_resume.push((time, live_since));
         } else {
@@ -280,6 +282,7 @@ impl PropagationTimes {
         let mut metrics = Vec::new();
         let durations = [&self.since_ack, &self.since_request, &self.elapsed];
         for (figures, times) in [TIME_TO_ALL, ASKED_TO_ALL, ELAPSED_TO_ALL].iter().zip(durations) {
+            // The last figure of each group, `_within_`, has no quantile, so `zip` leaves it out.
             for (figure, (permille, _)) in figures.iter().zip(&QUANTILES) {
                 metrics.push((figure.name, quantile(times, *permille)));
             }

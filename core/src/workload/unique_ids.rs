@@ -69,6 +69,9 @@ impl Workload for UniqueIds {
 
     fn witness(_: &Members) {}
 
+    /// Fails the run if clients received an id more than once.
+    /// The strict verdict is unknown if they received no id, and Maelstrom's if its checker cannot sort the
+    /// ids.
     fn judge(history: &[EntryOf<UniqueIds>], (): &(), run_context: &RunContext<'_>) -> Judged<Figures> {
         let receipts_by_id = group_receipts(history);
         let attempts = history.len() as u64;
@@ -155,6 +158,7 @@ fn find_duplicates<'a>(
 }
 
 /// Returns the smallest and the greatest id, and whether all ids are comparable in Jepsen's checker.
+/// The range is `None` if there are no ids.
 fn id_range(receipts_by_id: &IndexMap<&Value, Vec<IdReceipt>>) -> (Option<(Value, Value)>, bool) {
     let mut ids = receipts_by_id.keys().map(|id| (*id, id.read::<Json>().unwrap_or_default()));
     let Some(first) = ids.next() else { return (None, true) };
@@ -221,6 +225,7 @@ fn type_rank(value: &Json) -> u8 {
     }
 }
 
+/// Returns the problem that `id` was given more than once, citing its first two `receipts`.
 fn duplicate_problem(id: &Value, receipts: &[IdReceipt], run_context: &RunContext<'_>) -> Problem {
     let times = if receipts.len() == 2 { "twice".to_owned() } else { format!("{} times", receipts.len()) };
     let first = receipts[0];

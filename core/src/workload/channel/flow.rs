@@ -23,8 +23,9 @@ impl Connection {
     }
 }
 
-/// Returns the connections of a run in order. One ends when a node disconnects or crashes, and the next
-/// begins when all such nodes have connected again.
+/// Returns the connections between the nodes, in order of time.
+/// The first one is open from the start of the run. A connection ends when a node disconnects or crashes, and
+/// the next begins when all such nodes have connected again.
 pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec<Connection> {
     let mut changes = Vec::new();
     for &(at, node, event) in events {
@@ -60,7 +61,8 @@ pub(super) fn list_connections(events: &Events, context: &RunContext<'_>) -> Vec
     connections
 }
 
-/// Returns all flows, with the earlier connections first.
+/// Returns one flow for each connection and receiver, with the earlier connections first.
+/// Each flow has already been checked against `events`, and holds its first violation.
 pub(super) fn list_flows<'a>(
     config: &'a Config,
     history: &'a [Sending],
@@ -99,6 +101,8 @@ pub(super) struct Flow<'a> {
 }
 
 impl<'a> Flow<'a> {
+    /// Creates a flow in which nothing has arrived yet.
+    /// `requests` are all requests to the sending node, including those made during other connections.
     fn new(
         config: &'a Config,
         context: &'a RunContext<'a>,
@@ -142,6 +146,8 @@ impl<'a> Flow<'a> {
     }
 
     /// Checks an event of the receiver, and records the message that arrived.
+    /// Fails if the message is corrupted, was never sent or was rejected. Also fails if it is repeated or out
+    /// of order, unless the settings allow that. Events that report no arrival are ignored.
     fn see(&mut self, at: Time, event: Event) -> Result<(), Problem> {
         if event == Event::Corrupted {
             return Err(self.cite(ProblemKind::Corrupted, at, "bytes that were not sent like this", &[]));
@@ -159,6 +165,7 @@ impl<'a> Flow<'a> {
             let text = format!("message {id}, which {} rejected", entry.node);
             return Err(self.cite(ProblemKind::RejectedButAdded, at, &text, &[entry]));
         }
+        // The remaining rules apply only to messages that were sent during this connection.
         if !self.connection.contains(entry.invoked.at) {
             return Ok(());
         }
@@ -177,23 +184,27 @@ impl<'a> Flow<'a> {
         Ok(())
     }
 
+    /// Records the first arrival of the message of `entry`.
     fn record_arrival(&mut self, at: Time, entry: &'a Sending) {
         self.arrivals.insert(message_of(entry).id, at);
         if self.newest.is_none_or(|newest| newest.invoked < entry.invoked) {
             self.newest = Some(entry);
         }
 
+        // The arrival may have closed a gap, so advance past all accepted messages that have now arrived.
         while self.oldest_missing().is_some_and(|entry| self.arrivals.contains_key(&message_of(entry).id)) {
             self.complete_count += 1;
         }
     }
 
+    /// Returns the first accepted message that has not arrived, in the order of the acknowledgements.
     fn oldest_missing(&self) -> Option<&'a Sending> {
         self.accepted.get(self.complete_count).copied()
     }
 
     /// Checks that an arriving message neither overtakes a missing one, nor has been overtaken.
     fn check_order(&self, at: Time, entry: &'a Sending) -> Result<(), Problem> {
+        // If the channel may lose messages, a missing one may never arrive, so passing it is allowed.
         if self.config.complete
             && let Some(missing) = self.oldest_missing()
         {
@@ -205,7 +216,9 @@ impl<'a> Flow<'a> {
         Ok(())
     }
 
-    /// Fails if `old`, which has not arrived before `new`, was accepted before `new` was sent.
+    /// Checks that `new` was allowed to arrive ahead of `old`.
+    /// Fails if the sender had acknowledged `old` before the client sent `new`. Requests that overlap have no
+    /// order.
     fn check_overtaking(&self, at: Time, old: &Sending, new: &Sending) -> Result<(), Problem> {
         if !is_accepted(old) || old.completed >= new.invoked {
             return Ok(());
@@ -221,14 +234,17 @@ impl<'a> Flow<'a> {
         Err(self.cite(ProblemKind::OutOfOrder, at, &text, &[old, new]))
     }
 
-    /// Returns the problem that the receiver has received `what`.
+    /// Returns a problem with a text such as "n1 received message 3 twice", where `what` follows "received".
+    /// Records the receiver, the time `at` and the requests `entries` as its evidence.
     fn cite(&self, kind: ProblemKind, at: Time, what: &str, entries: &[&Sending]) -> Problem {
         let problem = Problem::new(kind, format!("{} received {what}", self.receiver));
         let invocations = entries.iter().map(|entry| entry.invoked);
         self.context.cite(problem, || Citation::at(at, self.receiver).with_all(invocations))
     }
 
-    /// Returns the oldest message that must still arrive.
+    /// Returns the oldest missing message, if the channel is still obliged to deliver it.
+    /// Returns `None` if the settings allow losses, the connection has ended, the flow already has a
+    /// violation, or some fault lasts forever.
     fn find_undelivered(&self) -> Option<&'a Sending> {
         let oldest = self.oldest_missing()?;
         if !self.config.complete || self.connection.end.is_some() || self.violation.is_some() {
@@ -238,6 +254,7 @@ impl<'a> Flow<'a> {
         if has_healed { Some(oldest) } else { None }
     }
 
+    /// Returns a problem if a message that the channel must deliver has not arrived by the end of the run.
     pub(super) fn describe_undelivered(&self) -> Option<Problem> {
         let entry = self.find_undelivered()?;
         let id = message_of(entry).id;
@@ -247,11 +264,14 @@ impl<'a> Flow<'a> {
         Some(self.context.cite(Problem::new(ProblemKind::Undelivered, text), citation))
     }
 
-    /// Returns the message that was the oldest missing one when the load ended, if it is still missing, and
-    /// if a later one was accepted after the faults. Without that, traffic could hide a missing timer.
+    /// Returns the missing message for whose sake the load must go on, if there is one.
+    ///
+    /// That is the message which was the oldest missing one when the storm ended, as long as it has not
+    /// arrived. It counts only if the sender accepted a later message after all faults had ended.
     pub(super) fn find_stuck(&self) -> Option<&'a Sending> {
         let oldest = self.find_undelivered()?;
         let storm_end = self.context.storm_end;
+        // If an earlier message arrived after the storm, that one was the oldest missing message then.
         let earlier = &self.accepted[..self.complete_count];
         let has_advanced = earlier.iter().any(|entry| self.arrivals[&message_of(entry).id] > storm_end);
         if has_advanced {

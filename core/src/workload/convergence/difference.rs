@@ -17,8 +17,10 @@ pub(super) struct Difference {
 }
 
 impl Difference {
-    /// Shows short states whole, and of long ones the first place at which they differ.
+    /// Describes how the state `odd`, which few nodes have, differs from the `usual` state.
+    /// Short states are shown whole. Of long states, only the first place at which they differ is shown.
     pub(super) fn between(odd: &Json, usual: &Json) -> Difference {
+        // The states differ by their own `==`, but that difference need not show in their JSON.
         let [odd, usual] = if odd == usual {
             [format!("a state that is not `==`, with the same JSON {}", show(Some(odd))), show(Some(usual))]
         } else {
@@ -33,7 +35,10 @@ fn show(value: Option<&Json>) -> String {
     truncate_chars(&text, MAX_WHOLE_CHARS).into_owned()
 }
 
-/// Describes two different values that are at `path` in their states.
+/// Returns a short text for each of two different values, such as `3 at .items[2]`.
+///
+/// `path` says where the values are in their states, and `None` is a value that a state lacks. Long objects,
+/// lists and strings are narrowed down to their first difference.
 fn describe(values: [Option<&Json>; 2], path: &str) -> [String; 2] {
     let is_long = values.iter().flatten().any(|value| value.to_string().chars().count() > MAX_WHOLE_CHARS);
     match values {
@@ -62,8 +67,9 @@ fn at_path(text: String, path: &str) -> String {
     if path.is_empty() { text } else { format!("{text} at {path}") }
 }
 
-/// Names an element that only the longer of two lists has.
-/// In a set, this says more than the first index at which they differ.
+/// Describes two lists by an element that only the longer one has, such as "3 elements with 7".
+/// For a set, this says more than the first index at which the lists differ. Returns `None` if the lists are
+/// equally long, or if there is no such element.
 fn describe_extra_element(lists: [&[Json]; 2]) -> Option<[String; 2]> {
     let [a, b] = lists;
     if a.len() == b.len() {

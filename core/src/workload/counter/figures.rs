@@ -112,6 +112,8 @@ impl Adds {
 
     /// Groups the adds by outcome, and looks up in `ledger` how long each acknowledged add took to reach all
     /// nodes.
+    ///
+    /// An acknowledged add is also listed as forgiven if the loss of a disk or of power excuses its absence.
     fn from_history(
         history: &[Entry<Request, Response>],
         ledger: &Ledger,
@@ -183,6 +185,7 @@ struct FinalReads {
 }
 
 impl FinalReads {
+    /// Collects the answered final reads, and lists the `members` that answered none as silent.
     fn from_history(history: &[Entry<Request, Response>], members: &Members) -> FinalReads {
         let mut reads: Vec<(i64, NodeId)> = Vec::new();
         for op in history.iter().filter(|op| op.phase == Phase::Final) {
@@ -226,7 +229,9 @@ impl FinalReads {
 const INEXACT_SUMS: &str = "whether each read is exactly a sum of adds, because the adds have too many different \
                             sums. A read between two possible sums may have passed. Add smaller numbers";
 
-/// Judges the history of a counter.
+/// Judges the history of a counter, both by Maelstrom's rules and by the strict rules.
+/// Maelstrom checks only that each final read is a possible sum. The strict rules also demand that every
+/// surviving node answers, that the final reads agree, and that the reads during the load are possible.
 pub(super) fn judge(
     history: &[Entry<Request, Response>],
     ledger: &Ledger,
@@ -305,6 +310,7 @@ fn report_impossible_sum(
     let sum = adds.sum;
     let mut text =
         format!("the final read of {names} shows {value}, but the acknowledged adds sum up to {sum}");
+    // The text names `sum` already, so list the acceptable sums only if there are others.
     let is_only_sum_acceptable = acceptable.clamped().all(|(min, max)| min == max && i128::from(min) == sum);
     if !is_only_sum_acceptable {
         text += &format!("; acceptable: {}", format_ranges(acceptable));
@@ -327,7 +333,7 @@ fn report_disagreement(
 ) -> Option<Problem> {
     let [lowest, .., highest] = &reads.by_value[..] else { return None };
 
-    // If one of them is exactly the sum, the other one is the offending read.
+    // Blame the lowest value, unless it is exactly the acknowledged sum. Then blame the highest.
     let is_lowest_right = i128::from(lowest.value) == acknowledged_sum;
     let (offending, other) = if is_lowest_right { (highest, lowest) } else { (lowest, highest) };
 
@@ -348,8 +354,9 @@ fn first_final_read_of(value: i64, history: &[Entry<Request, Response>]) -> &Ent
         .expect("a final read shows the value")
 }
 
-/// Adds the adds among `operations` to a citation, if they are few.
-/// A sum depends on all of them, so a selection would prove nothing.
+/// Extends a citation by all add requests among `operations`.
+/// If there are more than `MAX_LISTED_ITEMS`, none is cited: a sum depends on every add, so a selection would
+/// prove nothing.
 pub(super) fn with_adds<'a>(
     citation: Citation,
     operations: impl Iterator<Item = &'a Entry<Request, Response>>,
@@ -359,6 +366,7 @@ pub(super) fn with_adds<'a>(
     if adds.len() > MAX_LISTED_ITEMS { citation } else { citation.with_all(adds) }
 }
 
+/// Returns the values of `COUNTER_METRICS`. `invalid` holds the final values that are impossible sums.
 fn count_metrics(adds: &Adds, reads: &FinalReads, invalid: &[FinalValue]) -> Vec<(&'static str, Metric)> {
     let unacceptable_count: usize = invalid.iter().map(|error| error.nodes.len()).sum();
     vec![

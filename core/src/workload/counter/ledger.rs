@@ -107,6 +107,7 @@ impl Ledger {
 
     /// Records that the slot's owner accepted an add of `delta`.
     /// `extent` is the slot's new version: its running sum of `|delta|`.
+    /// The owner counts as the first node that the add has reached, unless it goes down permanently.
     pub fn add(&mut self, time: Time, slot: Slot, delta: i64, extent: u64) {
         let mut arrivals = Arrivals::new(time);
         if !self.permanently_down.contains(slot.node) {
@@ -123,6 +124,7 @@ impl Ledger {
             return;
         }
 
+        // Note the time if no node other than the owner had learned this version before.
         if replicated.last().is_none_or(|(_, max_extent)| *max_extent < extent) {
             replicated.push((time, extent));
         }
@@ -132,6 +134,7 @@ impl Ledger {
             return;
         }
 
+        // Count the node for each add that is new to it. `learned` is the number of adds it knew before.
         let learned = learned_counts.entry(node).or_default();
         for add in adds[*learned..].iter_mut().take_while(|add| add.extent <= extent) {
             add.arrivals.record_arrival(time, self.uptimes.live_since(node));

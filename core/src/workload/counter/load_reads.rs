@@ -19,6 +19,8 @@ pub(super) struct LoadReads {
 }
 
 /// Compares each read of the load with the sums that were possible when it ended.
+/// A read may show the sum of any subset of the adds that were requested by then and not rejected. Only the
+/// first impossible read of each node is reported.
 pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunContext<'_>) -> LoadReads {
     let mut adds = Vec::new();
     let mut reads = Vec::new();
@@ -41,6 +43,7 @@ pub(super) fn check(history: &[Entry<Request, Response>], run_context: &RunConte
     let mut sums = Sums::reachable(0, []);
     let mut problems: IndexMap<NodeId, Problem> = IndexMap::default();
     for (read, value) in reads {
+        // The reads are in order of completion, so `sums` needs only the adds since the previous read.
         while let Some((_, delta)) = later_adds.next_if(|(invoked, _)| *invoked < read.completed.index) {
             sums.add_optional(delta.into());
         }
@@ -60,6 +63,7 @@ fn cite(read: &Entry<Request, Response>, history: &[Entry<Request, Response>]) -
     with_adds(Citation::of(read.invoked), earlier)
 }
 
+/// Returns the problem that a read shows `value`, which is not among the possible `sums`.
 fn describe(read: &Entry<Request, Response>, value: i64, sums: &Sums) -> Problem {
     let text = format!(
         "a read of {} at {} shows {value}, but no set of the adds that were requested by then and not rejected has this sum; possible: {}",

@@ -20,7 +20,8 @@ impl Sums {
         Sums::from_deltas(definite, optional.into_iter().collect())
     }
 
-    /// The non-generic body of [`Sums::reachable`].
+    /// Returns every sum of `definite` and a subset of `optional`.
+    /// This is the body of `reachable`, without its type parameter.
     fn from_deltas(definite: i128, mut optional: Vec<i64>) -> Sums {
         // Add small deltas first: their ranges merge, so large deltas have fewer ranges to duplicate.
         optional.sort_by_key(|delta| delta.unsigned_abs());
@@ -31,7 +32,8 @@ impl Sums {
         sums
     }
 
-    /// Replaces the set by its union with a copy shifted by `delta`.
+    /// Extends the set by an add that may or may not have taken effect: {10} and 5 give {10, 15}.
+    /// If that makes too many ranges, gaps between them are closed, and the set is no longer exact.
     pub(super) fn add_optional(&mut self, delta: i128) {
         let mut unmerged = std::mem::take(&mut self.ranges);
         for index in 0..unmerged.len() {

@@ -25,6 +25,9 @@ const MAX_PROBLEMS_PER_KIND: usize = 100;
 
 /// Checks the final member list of each live node. A list must contain all live nodes to which its owner has
 /// an intact link, and must contain no *ghost*: a dead or unreachable node.
+///
+/// A suspected node counts as listed. A node that is reachable only through others, or that may or may not
+/// have left, is allowed in a list but not required.
 pub(super) fn check(
     history: &[EntryOf<Membership>],
     liveness: &NodeLiveness<'_>,
@@ -32,7 +35,7 @@ pub(super) fn check(
     run_context: &RunContext<'_>,
 ) -> Agreement {
     let live: Listed = liveness.survivors().collect();
-    // A fault of links names no nodes.
+    // Find the faults that cut links forever. Faults of links are those that name no nodes.
     let permanent_cuts: Vec<&FaultPeriod> =
         faults.iter().filter(|fault| fault.to == Time::MAX && fault.nodes.is_empty()).collect();
     let components = ConnectedComponents::new(&live, &permanent_cuts);
@@ -124,7 +127,8 @@ struct ConnectedComponents<'a> {
 }
 
 impl ConnectedComponents<'_> {
-    /// Labels the components by depth-first search.
+    /// Groups the `live` nodes into sets that can reach each other despite the permanent cuts.
+    /// Without cuts, the table stays empty, which means that all nodes are connected.
     fn new<'a>(live: &Listed, permanent_cuts: &'a [&'a FaultPeriod]) -> ConnectedComponents<'a> {
         if permanent_cuts.is_empty() {
             return ConnectedComponents { permanent_cuts, component_of: Vec::new() };
@@ -155,6 +159,7 @@ impl ConnectedComponents<'_> {
         }
     }
 
+    /// Returns whether the direct link between two nodes works in both directions at the end of the run.
     fn is_linked(&self, a: NodeId, b: NodeId) -> bool {
         !self.permanent_cuts.iter().any(|fault| fault.cuts(a, b) || fault.cuts(b, a))
     }

@@ -96,7 +96,8 @@ impl Log {
         let mut latest_reads: Vec<Option<&ListRead<'_>>> = Vec::new();
         for read in &reads {
             let ListRead { time, node, .. } = *read;
-            match node_slot(&mut latest_reads, node).replace(read) {
+            let previous_read = node_slot(&mut latest_reads, node).replace(read);
+            match previous_read {
                 Some(previous) => diff_lists(previous, read, &mut |event| events.push((time, node, event))),
                 None => {
                     // Treat the first list read from a node as its list at time 0.
@@ -206,9 +207,11 @@ pub(super) struct Beliefs {
 
 impl Beliefs {
     /// Indexes the events by the node that they are about, and counts needless renewals.
+    /// A renewal is needless if a node takes a new identity although no node has removed it since its last
+    /// start or renewal.
     pub(super) fn from_log(log: &Log) -> Beliefs {
         let mut beliefs = Beliefs::default();
-        // Nodes that another node has removed since their last start.
+        // Nodes that some node has removed since their last start or renewal.
         let mut removed = IndexSet::default();
         for &(time, observer, event) in &log.events {
             let (peer, belief) = match event {
@@ -246,6 +249,7 @@ impl Beliefs {
         self.changes.get(&peer).map_or(&[], Vec::as_slice)
     }
 
+    /// Returns the moments at which `node` started with a fresh member list, in order of time.
     pub(super) fn resets(&self, node: NodeId) -> &[Reset] {
         self.resets.get(node.index()).map_or(&[], Vec::as_slice)
     }

@@ -142,7 +142,8 @@ impl<'a> Detection<'a> {
         detection
     }
 
-    /// Measures how long observers took to notice the start and the end of each absence.
+    /// Measures how long the other live nodes took to notice each failure, leave and join.
+    /// An absence of a node begins with a failure or a leave, and its end counts as a join.
     fn measure_delays(&mut self, beliefs: &Beliefs, liveness: &NodeLiveness<'_>) {
         let observers = Observers::new(beliefs, liveness);
         for absences in liveness.absences_by_node() {
@@ -165,7 +166,8 @@ impl<'a> Detection<'a> {
         }
     }
 
-    /// Measures how long observers still listed a node that has left.
+    /// Records how long the other live nodes still listed a node that has left.
+    /// If they never all removed it, the delay is recorded as never, unless the node came back.
     fn measure_leave(
         &mut self,
         absence: &Absence,
@@ -175,15 +177,17 @@ impl<'a> Detection<'a> {
         let Absence { node, from, to, .. } = *absence;
         let delisted_at = timeline.first_time(from..to, |counts| counts.listed_by == 0);
 
-        // A node may return after a restart before all know that it had left.
+        // A node that returns before all have removed it has no delay to record.
         if delisted_at.is_some() || to == Time::MAX {
             let is_measurable = self.is_measurable(node, from, liveness);
             self.add_delay(Delay::LeaveKnown, from, delisted_at, is_measurable);
         }
     }
 
-    /// Measures how long it took until a failed node was first suspected, first removed, and removed by all.
-    /// What has not happened by the node's return is left out.
+    /// Records how long it took until a failed node was first suspected, first removed, and removed by all.
+    ///
+    /// If the node never returns, a step that did not happen is recorded as never. If it returns, such a step
+    /// is left out, and the failure counts as unnoticed unless all had removed the node.
     fn measure_failure(
         &mut self,
         absence: &Absence,
@@ -254,8 +258,9 @@ impl<'a> Detection<'a> {
         self.read_times.is_some_and(|read_times| read_times.is_final(time))
     }
 
-    /// Counts `change`, an observer's new belief about `node`, if it is a false alarm or a wrong suspicion.
-    /// Also updates `last_change`.
+    /// Counts an observer's new belief about `node` if it is wrong, because both nodes were live.
+    /// Suspecting a live node is a wrong suspicion, and removing it is a false alarm. Also advances
+    /// `last_change`, whether the belief is wrong or not.
     fn count_change(
         &mut self,
         node: NodeId,
@@ -264,11 +269,16 @@ impl<'a> Detection<'a> {
         faults: &[FaultPeriod],
     ) {
         let BeliefChange { time, observer, belief } = *change;
+        // A suspected node stays in the list, so only joins and removals change the list.
         if belief != Belief::Suspected && liveness.is_up_at_end(observer) {
             self.last_change = self.last_change.max(Some(time));
         }
 
-        if belief == Belief::Joined || !liveness.is_up(observer, time) || !liveness.is_up(node, time) {
+        if belief == Belief::Joined {
+            return;
+        }
+        let are_both_live = liveness.is_up(observer, time) && liveness.is_up(node, time);
+        if !are_both_live {
             return;
         }
 
@@ -278,15 +288,19 @@ impl<'a> Detection<'a> {
         }
 
         self.false_alarms += 1;
-        if !faults.iter().any(|fault| stalls(fault, observer, time) || stalls(fault, node, time)) {
+        let is_either_stalled =
+            faults.iter().any(|fault| stalls(fault, observer, time) || stalls(fault, node, time));
+        if !is_either_stalled {
             self.false_alarms_of_healthy += 1;
         }
     }
 
-    /// Fills in `metrics`, `rows` and `times` of `judged`. They must still be empty.
+    /// Returns `judged` with the measured delays and counts as its `metrics`, `rows` and `times`.
+    /// These three fields must still be empty, and the strict verdict must already be set.
     pub(super) fn add_figures<F>(self, mut judged: Judged<F>, context: &RunContext<'_>) -> Judged<F> {
         let last_change = self.last_change.unwrap_or(Time::ZERO);
         let agreed_after = match judged.strict {
+            // A change that only a final read reveals may be much older, so its time is unknown.
             Verdict::Pass if self.is_in_final_reads(last_change) => Metric::None,
             Verdict::Pass => Metric::Span(last_change.since(context.storm_end)),
             Verdict::Fail => Metric::Never,
@@ -294,6 +308,7 @@ impl<'a> Detection<'a> {
         };
         let message_rate = messages_per_node_second(context);
 
+        // `DELAY_FIGURES` has one group of quantiles for each of these names, in the order of `self.delays`.
         let names = ["first_suspicion", "first_detection", "all_know", "leave_known", "join_known"];
         for (index, figures) in DELAY_FIGURES.chunks(QUANTILES_PERMILLE.len()).enumerate() {
             let times = Times::new(names[index], self.delays[index].clone());
@@ -358,6 +373,7 @@ impl<'a> Detection<'a> {
     }
 
     /// Returns a table with a header and a line for each kind of delay that was measured, or no lines at all.
+    /// `delays` has one entry for each variant of `Delay`, in that order.
     fn delay_rows(&self, delays: &[Times]) -> Vec<(&'static str, String)> {
         let unnoticed = self.unnoticed;
         let join_delays = &self.delays[Delay::JoinKnown as usize];

@@ -52,6 +52,7 @@ pub(super) struct Observers<'a> {
 }
 
 impl<'a> Observers<'a> {
+    /// Counts over time how many nodes are live, and how many of those began with all nodes in their lists.
     pub(super) fn new(beliefs: &'a Beliefs, liveness: &'a NodeLiveness<'a>) -> Observers<'a> {
         let mut live = Vec::new();
         let mut with_full_list = Vec::new();
@@ -68,8 +69,7 @@ impl<'a> Observers<'a> {
         }
     }
 
-    /// Returns how many other live nodes have `node` in their member list, as a function of time. It is
-    /// stored as corrections to `with_full_list`, one for each time that an observer adds or removes `node`.
+    /// Returns how many other live nodes have `node` in their member lists, as a function of time.
     pub(super) fn timeline_for(&self, node: NodeId) -> ObserverTimeline<'_> {
         let mut self_live = Vec::new();
         add_while_live(&mut self_live, 1, self.liveness, node, Time::ZERO..Time::MAX);
@@ -81,7 +81,11 @@ impl<'a> Observers<'a> {
         }
     }
 
-    /// Returns the number of observers that list `node`, minus the baseline `with_full_list`.
+    /// Returns, over time, what to add to `with_full_list` to get the number of observers that list `node`.
+    ///
+    /// That baseline assumes that exactly the nodes which began with a full list have `node` in it. So an
+    /// observer counts -1 while it has removed `node` from such a list, and +1 while it has added `node` to
+    /// any other list.
     fn corrections_for(&self, node: NodeId) -> StepFunction {
         let Observers { beliefs, liveness, .. } = *self;
         let mut corrections = Vec::new();
@@ -127,7 +131,8 @@ fn add_while_live(
     }
 }
 
-/// Like [`add_while_live`], but only for the periods that `node` started with all nodes in its member list.
+/// Appends increments that raise a step function by `amount` while `node` is live and began with a full list.
+/// Each start of the node with all nodes in its member list opens such a period, and its next start ends it.
 fn add_while_list_began_full(
     increments: &mut Vec<(Time, i64)>,
     amount: i64,

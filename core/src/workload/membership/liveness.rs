@@ -110,6 +110,7 @@ fn list_outages(faults: &[FaultPeriod]) -> Vec<Absence> {
 
 impl NodeLiveness<'_> {
     /// Derives each node's absences from the faults and from the leave requests that took effect.
+    /// Also finds the nodes of which it is uncertain whether they have left.
     pub(super) fn new<'a>(
         faults: &[FaultPeriod],
         history: &[EntryOf<Membership>],
@@ -117,7 +118,8 @@ impl NodeLiveness<'_> {
         members: &'a Members,
     ) -> NodeLiveness<'a> {
         let mut absences = list_outages(faults);
-        let outages = NodeLiveness {
+        // Liveness by the faults alone, which helps to decide whether a request to leave reached its node.
+        let liveness_by_faults = NodeLiveness {
             members,
             absences: merge_absences(absences.clone()),
             maybe_left: Listed::default(),
@@ -139,12 +141,13 @@ impl NodeLiveness<'_> {
                 Outcome::Fail(_) => continue,
             };
 
-            if !is_acknowledged && outages.is_request_lost(node, sent_at, faults, history, log) {
+            if !is_acknowledged && liveness_by_faults.is_request_lost(node, sent_at, faults, history, log) {
                 maybe_left.push(node);
                 continue;
             }
 
-            // A restarted node shows by its own list whether it remembers that it has left.
+            // A node that restarts and lists itself in the end has forgotten that it left. The others may
+            // admit it again or keep it out, so its absence ends only if one of them lists it, too.
             let mut absent_until = Time::MAX;
             if let Some(restart) = next_restart(faults, node, sent_at)
                 && lists_itself_at_end(history, node) == Some(true)
@@ -168,13 +171,16 @@ impl NodeLiveness<'_> {
             });
         }
 
+        // A node may be asked to leave several times. One certain leave outweighs the uncertain ones.
         let certainly_left: Listed = certainly_left.into_iter().collect();
         let maybe_left = maybe_left.into_iter().filter(|node| !certainly_left.contains(*node)).collect();
         NodeLiveness { members, absences: merge_absences(absences), maybe_left }
     }
 
-    /// Returns whether an unanswered request to leave never reached its node.
-    /// `self` must have only the absences that faults have caused.
+    /// Returns whether an unanswered request to leave, sent at `sent_at`, counts as never having reached
+    /// `node`.
+    /// The node's own final list decides if it can; otherwise the faults do. `self` must have only the
+    /// absences that faults have caused.
     fn is_request_lost(
         &self,
         node: NodeId,
@@ -204,7 +210,8 @@ impl NodeLiveness<'_> {
             delivered_at = outage.to;
         }
 
-        // A paused node loses its queued requests if it goes down before it resumes.
+        // A paused node loses its queued requests if it goes down before it resumes. So the request counts as
+        // lost if the node's next outage comes before its next resume or restart.
         log.next_resume(node, delivered_at) > self.next_absence(node, delivered_at)
     }
 
@@ -270,6 +277,7 @@ impl NodeLiveness<'_> {
         self.members.iter().filter(|node| !self.may_have_left(*node) && self.always_returns(*node))
     }
 
+    /// Returns whether every absence of `node` ends, which is also true if it has none.
     fn always_returns(&self, node: NodeId) -> bool {
         self.absences_of(node).iter().all(|absence| absence.to < Time::MAX)
     }

@@ -120,9 +120,13 @@ impl EventCollector<Event> for PropagationLog {
         self.uptimes.record_up(time, node);
     }
 
+    /// Records that a message or a read shows `value` at `node`, and marks the log as not based on events.
+    /// The first sighting at each surviving node is kept, so that `mark_revealed_by_reads` can tell later
+    /// whether a read was its source.
     fn observe(&mut self, time: Time, node: NodeId, value: &Value) {
         self.basis = Basis::Observed;
-        if !self.record_arrival(time, node, value) || self.is_dead(node) {
+        let is_new = self.record_arrival(time, node, value);
+        if !is_new || self.is_dead(node) {
             return;
         }
         if let Some(index) = self.cached_index(value).or_else(|| self.values.get_index_of(value)) {
@@ -160,7 +164,8 @@ impl PropagationLog {
 
     /// Records a delivery, unless `node` already had the value. `hops` is `None` for a delivery by repair.
     pub fn deliver(&mut self, time: Time, node: NodeId, value: &Value, hops: Option<u32>) {
-        if !self.record_arrival(time, node, value) {
+        let is_new = self.record_arrival(time, node, value);
+        if !is_new {
             return;
         }
         match hops {
@@ -175,6 +180,7 @@ impl PropagationLog {
 
     /// Returns the index of `value` in `values`, inserting it if it is new.
     /// Caches the index if the value is a small integer.
+    /// A new value is recorded as having first appeared at `node` at `time`.
     #[inline(never)]
     fn find_or_insert(&mut self, time: Time, node: NodeId, value: &Value) -> usize {
         let index = match self.values.get_index_of(value) {
@@ -192,17 +198,19 @@ impl PropagationLog {
             && integer < max_cache_len
         {
             self.small_int_index.resize(self.small_int_index.len().max(integer + 1), 0);
+            // The cache stores the index plus 1, because 0 means that the integer is not cached.
             self.small_int_index[integer] = u32::try_from(index + 1).unwrap_or(0);
         }
         index
     }
 
     /// Records that a node has a value. Returns whether the value is new to the node.
-    /// A node that never returns counts in no share or time.
+    /// A node that goes down permanently is marked as a holder, but is left out of all counts and times.
     #[inline(always)]
     fn record_arrival(&mut self, time: Time, node: NodeId, value: &Value) -> bool {
         let index = self.cached_index(value).unwrap_or_else(|| self.find_or_insert(time, node, value));
         let track = &mut self.values[index];
+        // The holders are a bit set with 64 nodes per word, whose first word is stored inline.
         let holders = match node.index() / 64 {
             0 => &mut track.holders,
             word => &mut track.more_holders[word - 1],
@@ -226,6 +234,7 @@ impl PropagationLog {
             track.second_arrival = Some(time);
         }
 
+        // Note the time for each percentage in `SHARES` that the value reaches with this node.
         let holder_count = track.arrivals.nodes;
         while self.thresholds.get(track.shares_reached).is_some_and(|needed| holder_count >= *needed) {
             track.reached_at[track.shares_reached] = Some(time);
@@ -251,10 +260,11 @@ impl PropagationLog {
 
     crate::former_name!(of => track(self: &Self, value: &Value) -> Option<&Track>);
 
-    /// Returns this log with `revealed_by_read` filled in.
+    /// Returns a version of this log that marks the values which a read was the first to show at some node.
     ///
-    /// A read proves that a node has a value, but not since when. So if a read was the first to show a value
-    /// at some node, the time that the value took to spread is unknown.
+    /// A read proves that a node has a value, but not since when. So the time that such a value took to
+    /// spread is unknown. The log is copied only if it has sightings, which means that the nodes emit no
+    /// events.
     pub(crate) fn mark_revealed_by_reads(&self, reads: &[Read<'_>]) -> Cow<'_, PropagationLog> {
         if self.sightings.is_empty() {
             return Cow::Borrowed(self);
@@ -264,6 +274,7 @@ impl PropagationLog {
         completions.sort_unstable();
         let mut log = self.clone();
         for &(time, node, index) in &self.sightings {
+            // A sighting is attributed to a read if a read of that node completed at the same instant.
             if completions.binary_search(&(node, time)).is_ok() {
                 log.revealed_by_read.resize(self.values.len(), None);
                 log.revealed_by_read[index].get_or_insert(time);
@@ -289,6 +300,7 @@ impl PropagationLog {
             && self.values.get_index_of(value).is_some_and(|index| self.revealed_at(index).is_some())
     }
 
+    /// Returns when a read first showed the value at a node at which no message had shown it, if ever.
     fn revealed_at(&self, value_index: usize) -> Option<Time> {
         *self.revealed_by_read.get(value_index)?
     }
@@ -334,7 +346,7 @@ impl PropagationLog {
     }
 
     /// Returns the sorted times in which values reached `SHARES[share]` percent of the nodes.
-    /// Leaves out values that never did.
+    /// Leaves out values that never did. A time that depends on a read is `UNKNOWN`, which sorts last.
     fn finite_times_to(&self, share: usize) -> Vec<Span> {
         let mut times = Vec::new();
         for (index, track) in self.values.values().enumerate() {

@@ -132,6 +132,7 @@ pub(super) fn judge(
     };
     let problems = problems::describe(&set, (adds, reads), &strict, &holdings, run_context);
 
+    // For the figures, mark the values whose times of arrival are unknown because only a read showed them.
     let log = &*log.mark_revealed_by_reads(reads);
     let to_all = propagation_times(&set, &strict, log);
     let set_full = set.set_full();
@@ -140,7 +141,8 @@ pub(super) fn judge(
         .with_maelstrom_reason(reason.map(str::to_owned))
 }
 
-/// Returns how long the acknowledged values took to reach all nodes.
+/// Returns how long the acknowledged values took to reach all nodes, except the forgiven ones.
+/// The result is empty if the log knows nothing about how values spread.
 fn propagation_times(set: &SetHistory<'_>, strict: &Strict, log: &PropagationLog) -> PropagationTimes {
     let mut latencies = Vec::new();
     let mut elapsed = Vec::new();
@@ -194,7 +196,8 @@ pub(in crate::workload) fn build_report(
     }
 }
 
-/// Returns why the set-full checker gives no pass, unless the strict rules find a lost value, too.
+/// Returns an explanation of Maelstrom's verdict, which is that of the set-full checker, if it needs one.
+/// An unknown verdict does, and so does a failure for values that the strict rules do not count as lost.
 fn maelstrom_reason(set_full: &SetFull, strict: &Strict) -> Option<&'static str> {
     match set_full.verdict() {
         Verdict::Unknown => Some("no value is in all reads from some time on"),
@@ -219,6 +222,7 @@ impl SetFindings<'_> {
     /// Returns the values of [`SET_METRICS`].
     fn metrics(&self) -> Vec<(&'static str, Metric)> {
         let SetFindings { set_full, strict, log, .. } = *self;
+        // An empty log of external programs means that the count is unknown, not that it is 0.
         let mut reached_all = Metric::Count(log.reached_all());
         if log.is_unknown() {
             reached_all = self.unless_external(reached_all);
@@ -260,11 +264,14 @@ impl SetFindings<'_> {
         if self.run_context.grace.is_some() { Metric::None } else { metric }
     }
 
-    /// Returns the mean share of the live nodes that have an acknowledged value in the end.
+    /// Returns the share of the acknowledged values that a final read shows, averaged over the answering
+    /// nodes.
+    /// There is no value if nothing was acknowledged, or if no node answered.
     fn reach(&self) -> Metric {
         let SetFindings { set_full, strict, run_context, .. } = *self;
         let survivor_count = run_context.survivors().present_count();
         let answering_count = survivor_count.saturating_sub(strict.silent.len() as u32);
+        // Each answering node should have one copy of each acknowledged value.
         let expected_copies = set_full.acknowledged as f64 * f64::from(answering_count);
         if expected_copies == 0.0 {
             return Metric::None;

@@ -117,6 +117,7 @@ impl<'a> Element<'a> {
         let present = self.last_present?;
         match self.last_absent {
             Some(absent) if absent.index > present.index => None,
+            // The value counts as stable from 1 ns after the start of the last read that lacks it.
             Some(absent) => Some((absent.at + Span::from_nanos(1)).since(known.at)),
             None => Some(Span::ZERO),
         }
@@ -140,6 +141,7 @@ impl<'a> Element<'a> {
         }
         let known = self.known?;
         match self.last_present {
+            // The value counts as lost from 1 ns after the start of the last read that shows it.
             Some(present) => Some((present.at + Span::from_nanos(1)).since(known.at)),
             None => Some(Span::ZERO),
         }
@@ -328,6 +330,7 @@ impl<'a> SetHistory<'a> {
     }
 
     /// Creates one element per distinct added value, then indexes the reads.
+    /// `scan` chooses the algorithm, which does not affect the result. `scope` says how much is indexed.
     fn with_scan(
         scan: ReadScan,
         scope: IndexScope,
@@ -362,6 +365,7 @@ impl<'a> SetHistory<'a> {
         let add_invoked = self.elements.values().map(|element| element.invoked.index);
         let mut matrix = VisibilityMatrix::new(add_invoked.collect(), reads, self.scope);
 
+        // The fast scan handles the reads that extend their node's previous read, and returns the others.
         let unscanned_reads = match scan {
             ReadScan::Incremental => visibility::scan_incrementally(reads, &mut matrix, |value| {
                 self.small_ints.find(&self.elements, value)
@@ -375,6 +379,7 @@ impl<'a> SetHistory<'a> {
             matrix.record_missing(read_id, &reads[read_id]);
         }
 
+        // The strict rules need only the duplicated and invented values, which are complete now.
         if self.scope == IndexScope::StrictRules {
             return;
         }
@@ -412,6 +417,7 @@ impl<'a> SetHistory<'a> {
 
     /// Records that a read shows an invented value. Returns whether the same read has shown it before.
     fn record_invented(&mut self, read_id: usize, node: NodeId, value: &Value) -> bool {
+        // A new entry has `usize::MAX` as its last read, which equals no real read.
         let (_, last_read_id) = self.invented.entry((value.clone(), node)).or_insert((read_id, usize::MAX));
         let is_repeated = *last_read_id == read_id;
         *last_read_id = read_id;
@@ -429,16 +435,20 @@ impl<'a> SetHistory<'a> {
     }
 
     /// Counts a second or later occurrence of `value` within the read `read_id`.
+    /// Keeps, for each value and node, the highest count in any single read.
     fn count_duplicate(&mut self, read_id: usize, node: NodeId, value: &Value) {
         let first_occurrence =
             DuplicateCount { first_read_id: read_id, last_read_id: read_id, in_last_read: 1, max: 1 };
         let counts = self.duplicated.entry((value.clone(), node)).or_insert(first_occurrence);
+        // The first call for a read stands for the second occurrence, so the count restarts at 2.
         counts.in_last_read = if counts.last_read_id == read_id { counts.in_last_read + 1 } else { 2 };
         counts.last_read_id = read_id;
         counts.max = counts.max.max(counts.in_last_read);
     }
 
     /// Returns the figures of Jepsen's set-full checker.
+    /// Each value is stable (reads show it from some time on), lost, or else never read. If only the strict
+    /// rules were indexed, just the counts of attempted and acknowledged values are filled in.
     pub fn set_full(&self) -> SetFull {
         let acknowledged = self.elements.values().filter(|element| element.is_acknowledged()).count() as u64;
         let mut figures =

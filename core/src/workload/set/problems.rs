@@ -23,8 +23,8 @@ pub(super) enum Holdings<'a> {
 }
 
 impl Holdings<'_> {
-    /// `lost` pairs each lost value with the nodes that lack it.
-    /// Returns for each pair how many of these nodes never had the value.
+    /// Returns for each lost value how many of the nodes that lack it never had it.
+    /// `lost` pairs each value with the nodes whose final reads lack it.
     fn count_never_held(&self, lost: &[(Value, Vec<NodeId>)]) -> Vec<usize> {
         match self {
             Holdings::Events(log) => count_never_reached(lost, log),
@@ -32,8 +32,8 @@ impl Holdings<'_> {
         }
     }
 
-    /// Returns the problem kind for a lost value, and a clause about the nodes that lack it.
-    /// `never_held_count` of them never had it.
+    /// Returns the kind of problem for a lost value, and a clause such as "n1 never got it".
+    /// `lacking` are the nodes whose final reads lack the value, and `never_held_count` of them never had it.
     fn explain_loss(&self, never_held_count: usize, lacking: &[NodeId]) -> (ProblemKind, String) {
         let nodes = abbreviate_nodes(lacking);
         let none_held_it = never_held_count == lacking.len();
@@ -75,6 +75,7 @@ fn count_never_shown(lost: &[(Value, Vec<NodeId>)], reads: &[Read<'_>]) -> Vec<u
         }
     }
 
+    // Start with all lacking nodes, and subtract each node when one of its reads first shows the value.
     let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
     let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
     for read in reads {
@@ -93,7 +94,7 @@ fn count_never_shown(lost: &[(Value, Vec<NodeId>)], reads: &[Read<'_>]) -> Vec<u
     counts
 }
 
-/// Describes each violation of the strict rules.
+/// Returns a problem for each lost value, silent node, duplicated value and invented value, in this order.
 pub(super) fn describe(
     set: &SetHistory<'_>,
     (adds, reads): (&[Add<'_>], &[Read<'_>]),
@@ -139,6 +140,7 @@ fn describe_losses(
         return problems;
     }
 
+    // For the hints, group the invented values by the number that they denote: 1, 1.0 and "1" share a key.
     let mut invented_by_number: IndexMap<u64, Vec<&(Value, NodeId)>> = IndexMap::default();
     for invented @ (value, _) in &strict.invented {
         if let Some(number) = value.number() {
@@ -167,7 +169,8 @@ fn describe_losses(
     problems
 }
 
-/// Returns a hint if a node that lacks `value` has invented one that can be confused with it. May be empty.
+/// Returns a hint if a node that lacks `value` shows a similar invented value instead, such as 1.0 for 1.
+/// Otherwise returns an empty string.
 fn lookalike_hint(value: &Value, lacking: &[NodeId], invented: &[&(Value, NodeId)]) -> String {
     for (shown, node) in invented {
         if lacking.contains(node) && shown.is_confusable_with(value) {
@@ -194,14 +197,16 @@ fn cite_loss(
     let citation = citation.with_nodes(lacking.iter().copied());
 
     let mut candidates: Vec<&Read<'_>> = Vec::new();
-    // A value that vanished may be in an earlier read of the same node.
+    // A value that vanished may be in an earlier read of the same node. To bound the cost, try only its last
+    // few reads, and then its first few.
     if kind == ProblemKind::Vanished {
         let is_candidate = |read: &&Read<'_>| read.node == offending.node && read.completed > add.invoked;
         candidates.extend(reads.iter().rev().filter(is_candidate).take(MAX_SEARCHED_READS));
         candidates.extend(reads.iter().filter(is_candidate).take(MAX_SEARCHED_READS));
     }
 
-    // Otherwise, the final read of another node may have it, preferably that of the node that accepted it.
+    // Next, try the final reads of nodes that have the value, preferably of the node that accepted it. A read
+    // that began after the offending one had ended would be left out of the evidence.
     let is_comparable = |read: &Read<'_>| {
         read.invoked.at <= offending.completed.at && lacking.binary_search(&read.node).is_err()
     };

@@ -39,6 +39,8 @@ impl RegionLog {
     }
 
     /// Records that a value reached `node`. `elapsed` is the time since the value reached its first node.
+    /// That time is kept if the value now reaches a majority of the node's region, or all of it. Nodes
+    /// outside all regions are ignored.
     pub(super) fn record_arrival(&mut self, value_index: usize, node: NodeId, elapsed: Span) {
         let Some(region) = self.region_of[node.index()] else { return };
         let region = &mut self.regions[usize::from(region)];

@@ -42,7 +42,9 @@ impl SetHistory<'_> {
     /// Applies the strict rules: finds lost, forgiven, duplicated and invented values, and nodes without a
     /// final read.
     ///
-    /// `first_two` returns the times at which a value reached its first and its second node.
+    /// A value that a final read lacks is forgiven if every node that acknowledged it lost its disk before
+    /// another node had it, or if every acknowledgement is excused by `is_in_grace`. `first_two` returns when
+    /// a value reached its first and its second node, or `None` if that is unknown.
     pub fn strict(
         &self,
         run_context: &RunContext<'_>,
@@ -51,10 +53,10 @@ impl SetHistory<'_> {
         let duplicated = self.duplicated.keys().cloned().collect();
         let invented = self.invented.keys().cloned().collect();
         let mut strict = Strict { duplicated, invented, ..Strict::default() };
-        let lacking = self.check_final_reads(run_context, &mut strict.silent);
+        let lacking_by_element = self.check_final_reads(run_context, &mut strict.silent);
 
         let wipes = run_context.disk_losses();
-        for (element, lacking) in self.elements.values().zip(lacking) {
+        for (element, lacking) in self.elements.values().zip(lacking_by_element) {
             if lacking.is_empty() {
                 continue;
             }
@@ -67,8 +69,9 @@ impl SetHistory<'_> {
         strict
     }
 
-    /// Returns for each acknowledged element the survivors whose final read lacks it, indexed like
-    /// `elements`. Adds the survivors without a final read to `silent`.
+    /// Returns for each element, in the order of `elements`, the surviving nodes whose final read lacks it.
+    /// The list of an element that was never acknowledged is empty. Survivors without a final read are
+    /// appended to `silent` instead.
     fn check_final_reads(&self, run_context: &RunContext<'_>, silent: &mut Vec<NodeId>) -> Vec<Vec<NodeId>> {
         let is_required: Vec<bool> = self.elements.values().map(Element::is_acknowledged).collect();
         let required_count = is_required.iter().filter(|is_required| **is_required).count();
@@ -81,6 +84,7 @@ impl SetHistory<'_> {
                 continue;
             };
 
+            // Assume that the read lacks all required values, then clear those that it shows.
             let mut is_missing = is_required.clone();
             let mut missing_count = required_count;
             for value in final_read.values.iter() {
@@ -152,6 +156,7 @@ fn ack_times(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
 
 /// Returns whether every holder of a value went down before any other node had the value.
 /// `holders` yields each node with the time from which it had the value.
+/// `first_two` says when the value reached its first two nodes; if that is unknown, the result is `false`.
 pub(super) fn is_lost_before_replication(
     mut holders: impl Iterator<Item = (NodeId, Time)>,
     outages: &DowntimeIndex,
@@ -161,6 +166,7 @@ pub(super) fn is_lost_before_replication(
         return false;
     };
     holders.all(|(holder, time)| {
+        // Find when a node other than `holder` first had the value. `None` means never.
         let copied_at = if origin == holder { second_arrival } else { Some(first_arrival) };
         let down_at = outages.next_outage(holder, time);
         down_at.is_some_and(|down_at| copied_at.is_none_or(|copied_at| copied_at > down_at))

@@ -36,6 +36,7 @@ pub(crate) struct Unacknowledged<'a> {
 type UnacknowledgedValues<'a> = IndexMap<&'a Value, Unacknowledged<'a>>;
 
 /// Returns the values that clients tried to add, but that no node acknowledged.
+/// A value has a `rejection` only if every add of it was definitely rejected.
 pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> UnacknowledgedValues<'_> {
     let mut values = UnacknowledgedValues::default();
     let mut indeterminate = Vec::new();
@@ -59,13 +60,15 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
         return values;
     }
 
-    // A rejection proves nothing if another add of the same value may have succeeded.
+    // A rejection proves nothing if another add of the same value may have succeeded. Go backwards, so that
+    // the earliest such add is the one that remains in `add`.
     for (value, invoked) in indeterminate.into_iter().rev() {
         let state = &mut values[value];
         state.rejection = None;
         state.add = Some(invoked);
     }
 
+    // Drop the values of which another add was acknowledged.
     for operation in history {
         if matches!(operation.outcome, Outcome::Ok(_))
             && let Some(value) = W::added_value(&operation.request)
@@ -76,8 +79,9 @@ pub(crate) fn find_values<W: SetWorkload>(history: &[EntryOf<W>]) -> Unacknowled
     values
 }
 
-/// Reports each unacknowledged value that some read shows, if a node had rejected the value or a final read
-/// lacks it.
+/// Returns the problems with values that were never acknowledged, but that some read shows.
+/// Such a value is a problem if a node had rejected it, or if a final read lacks it and its loss is not
+/// forgiven.
 pub(crate) fn problems<'a>(
     mut values: UnacknowledgedValues<'a>,
     reads: &'a [Read<'a>],
@@ -91,11 +95,13 @@ pub(crate) fn problems<'a>(
 
     let final_reads = last_final_reads(reads);
     record_lacking_nodes(&final_reads, run_context, &mut values);
+    // Only rejected or missing values can be problems, so search the reads for these alone.
     values.retain(|_, state| state.rejection.is_some() || !state.lacking.is_empty());
     record_first_reads(reads, &mut values);
 
     let wipes = run_context.disk_losses();
     for (&value, state) in &values {
+        // A value that no read shows is no problem.
         let Some(first_read) = state.first_reads.values().min_by_key(|read| read.completed) else { continue };
         let (kind, text) = match state.rejection {
             Some((node, error)) => {
@@ -142,6 +148,7 @@ impl Unacknowledged<'_> {
                 .with_nodes(self.lacking.iter().copied())
                 .with(first_read.invoked)
         };
+        // In both cases the operation that was cited last is `first_read`, so the note applies to it.
         citation.noting(format!("has {value}")).with_all(self.add)
     }
 }
@@ -173,7 +180,8 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
         return;
     }
 
-    // Successive reads of a node share most blocks, so pointer equality skips the blocks already scanned.
+    // A read stores its values in blocks, and successive reads of a node share all full blocks. Keep each
+    // node's last scanned blocks with the completion of their read, and skip those that recur.
     let mut last_blocks: Vec<Vec<(&[Value], HistoryIndex)>> = Vec::new();
     for read in reads {
         let previous = node_slot(&mut last_blocks, read.node);
@@ -182,7 +190,8 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
                 continue;
             }
 
-            // The last block is a copy. Comparing its start is cheaper than looking up each value again.
+            // A block that is not full is copied for each read. Skip the start that it has in common with its
+            // predecessor, unless this read completed earlier and may thus be the first to show it.
             let new_values = match previous.get(index) {
                 Some((scanned, completed)) if *completed <= read.completed => {
                     block.strip_prefix(*scanned).unwrap_or(block)
@@ -204,6 +213,7 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
     }
 }
 
+/// Says that `read` shows a value although `node` had rejected its add with a definite error.
 fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejection) -> String {
     let reader = read.node;
     let time = format_time(read.invoked.at);
@@ -215,6 +225,7 @@ fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejec
     )
 }
 
+/// Says that `read` showed a value that the final reads of the nodes `lacking` do not have.
 fn describe_vanished(value: &Value, read: &Read<'_>, lacking: &[NodeId]) -> String {
     let reader = read.node;
     let time = format_time(read.invoked.at);

@@ -50,6 +50,8 @@ pub(super) struct Visibility {
 }
 
 impl VisibilityMatrix {
+    /// Creates a matrix in which no read is recorded yet.
+    /// `add_invoked` has, for each element, the history index of the first request to add it.
     pub(super) fn new(add_invoked: Vec<u64>, reads: &[Read<'_>], scope: IndexScope) -> VisibilityMatrix {
         let element_count = add_invoked.len();
         VisibilityMatrix {
@@ -67,6 +69,8 @@ impl VisibilityMatrix {
     /// Returns `true` if the element is a duplicate within this read.
     #[inline]
     pub(super) fn record_present(&mut self, element: usize, read: usize) -> bool {
+        // Keep the first-completed and the latest-invoked read. `last` is a rank plus 1, so that 0 means
+        // none.
         let PresentRanks { first, last } = &mut self.present[element];
         *first = (*first).min(self.by_completion.ranks[read]);
         *last = (*last).max(self.by_invocation.ranks[read] + 1);
@@ -78,11 +82,14 @@ impl VisibilityMatrix {
 
     /// Records which elements the read lacks. Call it after `record_present` for all values of the read.
     /// Ignores elements whose add was invoked after the read completed.
+    /// Does nothing if only the strict rules are checked, which do not need this.
     pub(super) fn record_missing(&mut self, read_id: usize, read: &Read<'_>) {
         if self.scope == IndexScope::StrictRules {
             return;
         }
 
+        // `last_absent` stores a rank plus 1, so that 0 means no read, and `max` keeps the latest-invoked
+        // one.
         let rank = self.by_invocation.ranks[read_id] + 1;
         let completed = read.completed.index;
         let elements = self.last_absent.iter_mut().zip(&self.last_read).zip(&self.add_invoked);
@@ -95,6 +102,7 @@ impl VisibilityMatrix {
 
     /// Returns the first and the last read that show the element, and the last read that lacks it.
     pub(super) fn visibility(&self, element: usize) -> Visibility {
+        // If there is no such read, `first` is out of range, and the others, which are ranks plus 1, are 0.
         let PresentRanks { first, last } = self.present[element];
         Visibility {
             first_present: self.by_completion.read_at(Some(first)),
@@ -148,8 +156,10 @@ struct CachedBlock<'a> {
 }
 
 impl<'a> ElementCache<'a> {
-    /// Returns the element index of each of `values`, one block of a read.
-    /// Calls `look_up` only for values that are not cached.
+    /// Returns the element index of each of `values`, or `None` for a value that is not an element.
+    ///
+    /// `values` is block number `block_index` of a read of `node`. `look_up` is called only where it differs
+    /// from the same block of the node's previous read. The cache then holds the new block.
     pub(super) fn look_up_block(
         &mut self,
         node: NodeId,

@@ -62,8 +62,9 @@ struct GrowingReads<'a> {
 }
 
 impl<'a> GrowingReads<'a> {
-    /// Appends the read if it extends the previous one.
-    /// Otherwise returns `false`, and no more reads may be appended.
+    /// Appends the read if it extends the previous one, and returns whether it did.
+    /// Also notes in `matrix` which elements the read lacks, unless only the strict rules are checked. After
+    /// a result of `false`, no more reads may be appended until `clear` is called.
     fn try_extend(
         &mut self,
         read_id: usize,
@@ -72,7 +73,9 @@ impl<'a> GrowingReads<'a> {
         look_up: impl Fn(&Value) -> Option<usize>,
     ) -> bool {
         let old_len = self.first_reads.len();
-        if !self.record_new_values(read, matrix, look_up) {
+        let is_extension = self.record_new_values(read, matrix, look_up);
+        if !is_extension {
+            // Forget the values that were recorded before the mismatch was found.
             self.first_reads.truncate(old_len);
             return false;
         }
@@ -84,8 +87,12 @@ impl<'a> GrowingReads<'a> {
         true
     }
 
-    /// Records the values that the read shows beyond the previous one.
-    /// Returns `false` if the read does not extend the previous one.
+    /// Records the values that the read shows beyond the previous read, and returns whether it extends that
+    /// read.
+    ///
+    /// It does if it completed no earlier, begins with all values of the previous read, and continues only
+    /// with distinct values that clients had tried to add by then. After `false`, `self` is left partly
+    /// updated.
     fn record_new_values(
         &mut self,
         read: &Read<'a>,
@@ -125,6 +132,7 @@ impl<'a> GrowingReads<'a> {
             }
         }
 
+        // A read with fewer blocks than the previous one has lost values.
         is_in_order && block_count >= self.blocks.len()
     }
 
@@ -132,6 +140,8 @@ impl<'a> GrowingReads<'a> {
     /// `rank` is that read's invocation rank plus 1.
     fn record_missing(&mut self, rank: u32, matrix: &mut VisibilityMatrix) {
         let GrowingReads { add_count, missing, present, completed, .. } = self;
+        // Each element whose add was invoked since the previous read completed counts as missing until a read
+        // shows it.
         while matrix.add_invoked.get(*add_count).is_some_and(|index| index < completed) {
             missing.push(*add_count as u32);
             *add_count += 1;
@@ -163,6 +173,8 @@ impl<'a> GrowingReads<'a> {
         let mut first_rank = u32::MAX;
         let mut last_rank = 0;
         let mut end = self.reads.len();
+        // `position` is that of the first read that shows the element. The reads from `end` on are already
+        // included in both ranks, so each read is visited once.
         for (element, position) in self.first_reads.iter().copied().rev() {
             for read in self.reads[position as usize..end].iter().rev().map(|read| *read as usize) {
                 first_rank = first_rank.min(matrix.by_completion.ranks[read]);
