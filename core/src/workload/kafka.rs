@@ -54,6 +54,7 @@ impl Workload for Kafka {
         draw::draw(config, members, clients, key)
     }
 
+    /// Plans to send a new message to the key of the last send. Returns `None` if the history has no send.
     fn recovery_plan(_: &KafkaConfig, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
         let mut last_key = None;
         let mut messages = Vec::new();

@@ -55,6 +55,8 @@ impl Workload for LinKv {
         groups::draw(load, members, clients, key)
     }
 
+    /// Plans to read every key, and to write a new value to the key of the last request and read it back.
+    /// Returns `None` if the history is empty.
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request, Response>> {
         let keys: IndexSet<&Value> = history.iter().map(|entry| entry.request.key()).collect();
         let written = history.iter().filter_map(|entry| match &entry.request {

@@ -110,11 +110,13 @@ pub(super) enum Linearization {
     GaveUp(usize),
 }
 
-/// Searches for a linearization. It has a budget of `max_steps` steps, of a few hundred bytes each. Progress
-/// refills the budget: completely within [`REMEMBERED_ENDS`] ends.
+/// Searches for a linearization of `ops`.
 ///
-/// The search visits the ends of the operations in time order. To pass an end, it must have placed that
-/// operation in the order.
+/// The search visits the ends of the operations in time order. To pass the end of a definite operation, it
+/// must have placed that operation in the order.
+///
+/// It gives up when its budget of `max_steps` steps is spent; a step takes a few hundred bytes. Each new end
+/// that it reaches refills a part of the budget, and [`REMEMBERED_ENDS`] ends refill all of it.
 pub(super) fn search<O: Object>(object: &O, ops: &[Op<O::Action>], max_steps: u64) -> Linearization {
     search_with_log(object, ops, max_steps, None)
 }
@@ -159,7 +161,8 @@ fn search_with_log<O: Object>(
             log.keep_if_best(&node);
         }
 
-        // A deferred node has been visited before, and still has its detours to try.
+        // Charge the budget, and skip the node if a path that is at least as good has reached its state. A
+        // deferred node is exempt: it has been visited before, and still has its detours to try.
         let mut steps = 1 + object.take_steps() + agenda.take_steps();
         let mut is_new = true;
         if !node.is_deferred {
@@ -192,6 +195,7 @@ fn search_with_log<O: Object>(
         agenda.add(&mut successors);
     }
 
+    // No node is left. That refutes the history only if no node was forgotten before its visit.
     let op = ends[furthest_end].op;
     if is_exhaustive { Linearization::Invalid(op) } else { Linearization::GaveUp(op) }
 }
@@ -236,6 +240,7 @@ impl SearchNode {
         self.has_placed_update(slot) || self.path.placed_reads.contains(slot)
     }
 
+    /// Returns a copy of this node in which the object holds `value`, and which is not deferred.
     fn with_value(&self, value: u32) -> SearchNode {
         let mut next = self.clone();
         next.state.value = value;
@@ -303,7 +308,9 @@ struct OpEvent {
     is_end: bool,
 }
 
-/// Lists the ends. Each operation takes a free slot when it is invoked, and releases the slot when it ends.
+/// Returns the ends of the operations in time order, and the number of slots that they need.
+/// Each operation takes a free slot when it is invoked, and releases the slot when it ends. Operations
+/// without an end are left out. Fails if so many operations overlap that the ends would take too much memory.
 fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<O::Action>, TooConcurrent> {
     let mut events = Vec::with_capacity(2 * ops.len());
     for (index, op) in ops.iter().enumerate() {
@@ -336,7 +343,9 @@ fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<
     Ok((ends, pending.len()))
 }
 
-/// Returns for each slot that of the previous pending operation on its route. Empty if there are no routes.
+/// Returns for each slot the slot of the pending operation that was invoked last before it on the same route.
+/// A route is a group of operations that usually take effect in the order of their invocations. `pending`
+/// maps each slot to an index into `ops`. The result is empty if no pending operation has a route.
 fn link_routes<O: Object>(object: &O, ops: &[Op<O::Action>], pending: &[Option<usize>]) -> Vec<Option<u32>> {
     let mut places = Vec::new();
     for (slot, op) in pending.iter().enumerate() {
@@ -411,6 +420,8 @@ impl<A: Copy + Ord> OpEnd<A> {
     }
 
     /// Pushes the successors of `node` onto the empty `stack`, the most promising on top.
+    /// While the operation that ends here is not placed, there is a successor for each update that can come
+    /// next. One more successor moves on to the next end, if the operation is placed or need not take effect.
     fn push_successors<O: Object<Action = A>>(
         &self,
         object: &O,
@@ -429,7 +440,7 @@ impl<A: Copy + Ord> OpEnd<A> {
         }
 
         // Move on to the next end and free the slot. An indeterminate operation may end without having taken
-        // effect.
+        // effect. A deferred node has already done this at its first visit.
         if !node.is_deferred && (is_placed || self.certainty == Certainty::Indeterminate) {
             let mut next = SearchNode { next_end: node.next_end + 1, ..node };
             next.state.placed_updates.remove(self.slot);
@@ -439,8 +450,13 @@ impl<A: Copy + Ord> OpEnd<A> {
         }
     }
 
-    /// Pushes one successor of `node` for each update that can be linearized next. An update that need never
-    /// take effect is tried only if it changes the value to a [useful](Object::useful_values) one.
+    /// Pushes one successor of `node` for each update that can be linearized next.
+    /// An update that need never take effect is tried only if it changes the value to a
+    /// [useful](Object::useful_values) one.
+    ///
+    /// A *detour* places an update that never completed, or one that overtakes another operation on its
+    /// route. If the agenda defers detours, the first visit of a node leaves them out, and pushes a deferred
+    /// copy of the node that tries them later.
     fn push_placements<O: Object<Action = A>>(
         &self,
         object: &O,
@@ -468,7 +484,9 @@ impl<A: Copy + Ord> OpEnd<A> {
             let PendingUpdate { action, certainty, slot, .. } = **update;
             let Some(value) = object.apply(action, current) else { continue };
 
-            // Of equal updates, try only the one that ends first: the others can still be placed later.
+            // Of equal updates, try only the one that ends first: the others can still be placed later. The
+            // first visit of an agenda that defers detours does not skip, since the earlier update may be a
+            // detour.
             let skips_equals = !O::Agenda::DEFERS_DETOURS || is_detour;
             if skips_equals && unplaced[..index].iter().any(|earlier| earlier.is_equal_to(update)) {
                 continue;
@@ -484,6 +502,7 @@ impl<A: Copy + Ord> OpEnd<A> {
             }
         }
 
+        // Leave the detours, including all updates that never completed, to a second visit.
         if O::Agenda::DEFERS_DETOURS && !node.is_deferred && has_detours {
             stack.push(SearchNode { is_deferred: true, detour_count: node.detour_count + 1, ..node.clone() });
             return;
@@ -500,8 +519,8 @@ impl<A: Copy + Ord> OpEnd<A> {
         }
     }
 
-    /// Returns whether placing `update` would overtake an operation on its route, although it does not end
-    /// here.
+    /// Returns whether placing `update` now would overtake the unplaced operation before it on its route.
+    /// The operation that ends here is never a detour, because it cannot be placed later.
     fn is_detour(&self, update: &PendingUpdate<A>, node: &SearchNode) -> bool {
         update.slot != self.slot && update.previous.is_some_and(|slot| !node.has_placed(slot as usize))
     }

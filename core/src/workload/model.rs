@@ -53,6 +53,7 @@ impl<M: Model> Workload for Linearizable<M> {
         })
     }
 
+    /// Plans some reads and, if the history has an update, a new update that the first of the reads follows.
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<M::Request, M::Response>> {
         let mut plan = RecoveryPlan {
             reads: recovery_reads::<M>(history),
@@ -101,7 +102,8 @@ impl<M: Model> Workload for Linearizable<M> {
     }
 }
 
-/// Returns different reads: the latest ones of the history, and then drawn ones.
+/// Returns up to `MAX_RECOVERY_READS` distinct read requests for the check of recovery.
+/// The latest reads of the history come first, and drawn ones fill the rest.
 fn recovery_reads<M: Model>(history: &[EntryOf<Linearizable<M>>]) -> Vec<M::Request> {
     let latest_first = history.iter().rev().map(|entry| entry.request.clone());
     let mut seen = IndexSet::default();

@@ -14,19 +14,20 @@ pub(super) struct KeyOperations<'a> {
 }
 
 impl<'a> KeyOperations<'a> {
-    /// Cites the operations that show a finding, and the sends of its first two messages.
+    /// Cites the operations that show a finding. The sends of the finding's first two messages are added for
+    /// comparison.
     pub(super) fn cite(&self, finding: &Finding<'a>) -> Citation {
         let Finding { kind, indexes, operation, offset, .. } = finding;
         let index = indexes[0];
         let message = self.log.message(index);
-        let shown = match operation {
+        let offending = match operation {
             Some(operation) => Citation::of(operation.invoked),
             None => Citation::default(),
         };
 
         let citation = match kind {
             LogAnomaly::Invented | LogAnomaly::G1a | LogAnomaly::G1cRealtime => {
-                shown.noting(self.note("has", index)).with_all(message.send.map(|send| send.invoked))
+                offending.noting(self.note("has", index)).with_all(message.send.map(|send| send.invoked))
             }
             LogAnomaly::InconsistentOffsets => {
                 self.cite_placements([(index, *offset), (indexes[1], *offset)])
@@ -39,21 +40,21 @@ impl<'a> KeyOperations<'a> {
             LogAnomaly::LostWrite | LogAnomaly::Unseen => self.cite_loss(index),
             LogAnomaly::NonmonotonicSend => {
                 let sightings = indexes.iter().filter_map(|index| self.first_sighting(*index));
-                let citation = shown.with_all(message.send.map(|send| send.invoked));
+                let citation = offending.with_all(message.send.map(|send| send.invoked));
                 citation.with_all(sightings.map(|operation| operation.invoked))
             }
-            LogAnomaly::IntPollSkip | LogAnomaly::IntNonmonotonicPoll => self.cite_step(shown, indexes),
+            LogAnomaly::IntPollSkip | LogAnomaly::IntNonmonotonicPoll => self.cite_step(offending, indexes),
             LogAnomaly::PollSkip | LogAnomaly::NonmonotonicPoll => {
                 let previous = operation.and_then(|poll| self.previous_poll(poll));
-                self.cite_step(shown, indexes).with_all(previous.map(|poll| poll.invoked))
+                self.cite_step(offending, indexes).with_all(previous.map(|poll| poll.invoked))
             }
         };
 
         self.with_sends(citation, &indexes[..indexes.len().min(2)])
     }
 
-    /// Cites the last final poll of a node whose final polls lack the message at `index`, and a poll that has
-    /// the message.
+    /// Cites `final_poll` as lacking the message at `index`, and another poll that returned the message.
+    /// `final_poll` is the last final poll of a node whose final polls all lack the message.
     pub(super) fn cite_missing(&self, final_poll: &Entry, index: usize) -> Citation {
         let mut citation = Citation::of(final_poll.invoked).noting(self.note("lacks", index));
         if let Some(poll) = self.log.message(index).poll {
@@ -72,8 +73,9 @@ impl<'a> KeyOperations<'a> {
         citation.about_key(key_to_value(self.key))
     }
 
-    /// Cites an operation for each of two `(message index, offset)`.
-    /// The one that ended later is the offending one.
+    /// Cites the operations that show two conflicting placements, each given as `(message index, offset)`.
+    /// The operation that ended later is the offending one. A placement is left out if it has no offset, or
+    /// if no operation shows it.
     fn cite_placements(&self, placements: [(usize, Option<i64>); 2]) -> Citation {
         let mut sightings: Vec<&Entry> = Vec::new();
         for (index, offset) in placements {
@@ -91,7 +93,7 @@ impl<'a> KeyOperations<'a> {
     }
 
     /// Cites the send of a message that was never polled, and the last poll that should have returned it.
-    /// Until the last poll of the run, some client could still have seen the message.
+    /// The citation is empty if the message has no send or no known offset.
     fn cite_loss(&self, index: usize) -> Citation {
         let message = self.log.message(index);
         let (Some(send), Some(&offset)) = (message.send, message.offsets.first()) else {
@@ -102,12 +104,15 @@ impl<'a> KeyOperations<'a> {
             Some(poll) => Citation::of(poll.invoked).noting(self.note("lacks", index)).with(send.invoked),
             None => Citation::of(send.invoked),
         };
+        // The loss is certain only after the last poll of the run, which could still have returned the
+        // message.
         let last_poll_end = self.answered_polls().map(|poll| poll.completed.at).max();
         citation.not_before(last_poll_end.unwrap_or(Time::ZERO))
     }
 
-    /// Returns the last poll that began after `send`, and asked for its `offset`.
-    /// Prefers a poll whose messages reach that offset.
+    /// Returns a poll that should have returned the message that `send` put at `offset`.
+    /// Such a poll was answered, began after `send` had ended, and asked for the key from `offset` or
+    /// earlier. The result is the last one whose messages reach `offset`, or else the last one of all.
     fn find_missing_poll(&self, send: &Entry, offset: i64) -> Option<&'a Entry> {
         let mut last_asking = None;
         for poll in self.answered_polls().rev() {
@@ -129,7 +134,9 @@ impl<'a> KeyOperations<'a> {
         self.history.iter().filter(|operation| polled_messages(operation).is_some())
     }
 
-    /// Adds an operation that shows the first message between the two at `indexes`, which a poll has skipped.
+    /// Adds to `citation` the first message that a poll skipped between the two messages at `indexes`.
+    /// It cites an operation that shows the skipped message, and the message's send. If the log has nothing
+    /// between the two, as when the poll went backwards, `citation` stays unchanged.
     fn cite_step(&self, citation: Citation, indexes: &[usize]) -> Citation {
         let Some(&skipped) = self.log.messages_between(indexes[0], indexes[1]).first() else {
             return citation;
@@ -148,6 +155,7 @@ impl<'a> KeyOperations<'a> {
         })
     }
 
+    /// Returns an operation whose response shows the message at `index` at the first of its known offsets.
     fn first_sighting(&self, index: usize) -> Option<&'a Entry> {
         self.sighting(index, *self.log.message(index).offsets.first()?)
     }
@@ -172,6 +180,7 @@ impl<'a> KeyOperations<'a> {
         messages.iter().any(|(at, shown)| *at == offset && shown == payload)
     }
 
+    /// Returns the messages of this key in the response to `operation`, if it is a poll that was answered.
     fn polled<'e>(&self, operation: &'e Entry) -> Option<&'e Entries> {
         polled_messages(operation)?.get(self.key)
     }

@@ -48,7 +48,8 @@ fn raise_offset(offsets: &mut Offsets, key: &str, min: i64) {
 }
 
 impl Consumers {
-    /// Moves a client past the messages that it has polled. Returns the last polled offset of each key.
+    /// Moves a client past the messages that it has polled, and returns the last polled offset of each key.
+    /// Also raises the known ends of the logs, and counts the client's consecutive empty polls.
     fn advance(&mut self, client: ClientId, msgs: &BTreeMap<String, Entries>) -> Offsets {
         let consumer = self.clients.entry(client).or_default();
         let mut offsets = Offsets::new();
@@ -81,7 +82,8 @@ impl Consumer {
 
 impl ClientSession<Request, Response> for Consumers {
     /// Replaces the offsets of a poll with those that the client should read next.
-    /// Other requests stay unchanged.
+    /// A client that has no keys yet first adopts some: those of the request, or all known keys in the final
+    /// phase. Other requests stay unchanged.
     fn complete(&mut self, client: ClientId, request: Request, phase: Phase) -> Request {
         let Request::Poll { offsets } = request else { return request };
         let consumer = self.clients.entry(client).or_default();
@@ -100,8 +102,9 @@ impl ClientSession<Request, Response> for Consumers {
         Request::Poll { offsets: consumer.next_offsets.clone() }
     }
 
-    /// Updates the client's next offsets from a response.
-    /// After a poll that returned messages, the client goes on to commit their offsets.
+    /// Updates the client's next offsets and the known ends of the logs from a response.
+    /// After a poll that returned messages, the client goes on to commit their offsets. When that commit
+    /// succeeds, the operation ends with the response to the poll.
     fn hear(
         &mut self,
         client: ClientId,
@@ -144,6 +147,7 @@ impl ClientSession<Request, Response> for Consumers {
     /// Returns the delay until the client repeats its final poll, or `None` if the client has read all logs
     /// to the end or gives up.
     fn look_again(&mut self, client: ClientId, now: Time) -> Option<Span> {
+        // The first call for any client starts the timeout of all clients.
         let start = *self.final_phase_start.get_or_insert(now);
         let consumer = self.clients.get(&client)?;
         let is_behind = self.max_offsets.iter().any(|(key, offset)| consumer.is_behind(key, *offset));

@@ -19,6 +19,7 @@ struct Commits {
 }
 
 impl Commits {
+    /// Records an attempt to commit `offset`, keeping the history index of the earliest one.
     fn record_attempt(&mut self, invoked_index: u64, offset: i64) {
         let first_index = self.offsets.entry(offset).or_insert(invoked_index);
         *first_index = invoked_index.min(*first_index);
@@ -26,8 +27,9 @@ impl Commits {
 
     /// Returns whether a client may have committed `offset` before the history index `before_index`.
     ///
-    /// `is_in_log` says whether some message has this offset.
-    /// If none has, no unanswered poll can have committed it.
+    /// Either a known attempt had this offset, or an unanswered poll started at or before it: a poll includes
+    /// a commit of what it returned. The second case needs `is_in_log`, which says that some message has this
+    /// offset.
     fn may_have_committed(&self, offset: i64, before_index: u64, is_in_log: bool) -> bool {
         if self.offsets.get(&offset).is_some_and(|invoked| *invoked < before_index) {
             return true;

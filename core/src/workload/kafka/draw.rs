@@ -164,10 +164,14 @@ impl LogKeyPool {
     }
 
     /// Draws a slot. Slot i has the probability 2^i / (2^slots - 1).
+    /// It is the integer logarithm of a uniform number from 1 to 2^slots - 1; 2^i of these numbers give i.
     fn draw_slot(&self, stream: &mut Stream) -> usize {
         (stream.below((1 << self.slots.len()) - 1) + 1).ilog2() as usize
     }
 
+    /// Draws a change of the client's keys with `assign_chance`, and otherwise a send or a poll in equal
+    /// parts.
+    /// A poll has no offsets yet, because the client fills them in during the run.
     fn draw_request(&mut self, assign_chance: Chance, stream: &mut Stream) -> Request {
         if stream.chance(assign_chance) {
             return self.draw_assign(stream);
@@ -192,7 +196,8 @@ impl LogKeyPool {
         Request::ListCommittedOffsets { keys: keys.into_iter().map(|key| key.to_string()).collect() }
     }
 
-    /// Draws a send to a random key. A key that has reached `max_writes` is replaced by a new one.
+    /// Draws a send to a random key. The messages of each key are the numbers 1, 2, 3 and so on.
+    /// If the drawn key has reached `max_writes`, a new key takes over its slot, and the slot is drawn again.
     fn draw_send(&mut self, stream: &mut Stream) -> Request {
         let slot = loop {
             let slot = self.draw_slot(stream);

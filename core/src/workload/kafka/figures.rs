@@ -76,6 +76,7 @@ impl<'a> StrictFindings<'a> {
             if !is_forgiven {
                 strict.findings.push(finding);
             } else if finding.kind == LogAnomaly::Unseen {
+                // Each `LostWrite` also has an `Unseen` finding, so this counts each message once.
                 strict.forgiven_count += 1;
             }
         }
@@ -127,6 +128,7 @@ struct FinalPolls<'a> {
 }
 
 impl<'a> FinalPolls<'a> {
+    /// Finds the nodes whose final polls lack messages, and the surviving nodes that answered no final poll.
     fn new(history: &'a [Entry], logs: &KeyLogs<'a>, run_context: &RunContext<'_>) -> FinalPolls<'a> {
         let mut polls: Vec<&Entry> =
             history.iter().filter(|op| op.phase == Phase::Final && polled_messages(op).is_some()).collect();
@@ -201,6 +203,7 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
 
     let strict = strict_verdict(problems.len(), counts.acknowledged_count);
     let maelstrom = maelstrom_verdict(&all_findings, &logs, history);
+    // If both verdicts are fail, Maelstrom's needs no reason of its own.
     let both_fail = strict == Verdict::Fail && maelstrom == Verdict::Fail;
     let reason = if both_fail { None } else { maelstrom_reason(&all_findings, &logs, history) };
 
@@ -216,6 +219,7 @@ pub(super) fn judge(history: &[Entry], run_context: &RunContext<'_>) -> Judged<F
     .with_maelstrom_reason(reason)
 }
 
+/// Returns the values of the figures in `METRICS`, by name.
 fn metrics(
     counts: &StrictKafkaFigures,
     findings: &StrictFindings<'_>,

@@ -22,6 +22,8 @@ pub(super) struct Lag<'a> {
 struct HighWatermarks<'a>(IndexMap<&'a str, Vec<(Time, i64)>>);
 
 impl<'a> HighWatermarks<'a> {
+    /// Collects when clients learned of ever higher offsets of each key, from the responses to sends and
+    /// polls.
     fn from_history(history: &'a [Entry]) -> HighWatermarks<'a> {
         let mut watermarks: IndexMap<&str, Vec<(Time, i64)>> = IndexMap::default();
         for op in history {
@@ -61,6 +63,7 @@ pub(super) fn lags(history: &[Entry]) -> Vec<Lag<'_>> {
         let (Request::Poll { offsets }, Some(msgs)) = (&op.request, polled_messages(op)) else { continue };
         for (key, start_offset) in offsets {
             let max_polled = msgs.get(key).and_then(max_offset);
+            // If the poll returned no message of the key, the first one that it lacks is at its start offset.
             let last_seen = max_polled.unwrap_or(start_offset.saturating_sub(1));
             let polled_at = op.invoked.at;
             let lag = match watermarks.time_exceeded(key, last_seen) {

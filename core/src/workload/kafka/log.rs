@@ -123,6 +123,7 @@ impl<'a> KeyLog<'a> {
 
     /// Numbers the used offsets 0, 1, 2, ... (their ranks), and records the lowest and highest rank of each
     /// message.
+    /// If several messages have one offset, the first that was seen there owns the rank.
     fn assign_ranks(&mut self) {
         self.placements.sort_by_key(|(offset, _)| *offset);
         for (rank, same_offset) in self.placements.chunk_by(has_same_offset).enumerate() {
@@ -168,16 +169,19 @@ impl<'a> KeyLog<'a> {
     /// offsets. Returns 1, as for adjacent messages, if the position of either message is unknown.
     pub(super) fn distance(&self, from: usize, to: usize) -> i64 {
         match (self.messages[from].owned_ranks, self.messages[to].owned_ranks) {
-            (Some((_, from)), Some((_, to))) => to as i64 - from as i64,
+            (Some((_, from_rank)), Some((_, to_rank))) => to_rank as i64 - from_rank as i64,
             (None, _) | (_, None) => 1,
         }
     }
 
     /// Returns the indexes of the messages that lie strictly between the messages `from` and `to` in log
     /// order.
+    /// The result is empty if `to` is not after `from`, or if the position of either is unknown.
     pub(super) fn messages_between(&self, from: usize, to: usize) -> &[usize] {
         match (self.messages[from].owned_ranks, self.messages[to].owned_ranks) {
-            (Some((_, from)), Some((_, to))) if from < to => &self.ranked[from + 1..to],
+            (Some((_, from_rank)), Some((_, to_rank))) if from_rank < to_rank => {
+                &self.ranked[from_rank + 1..to_rank]
+            }
             _ => &[],
         }
     }

@@ -91,7 +91,9 @@ pub(super) fn maelstrom_verdict(findings: &[Finding<'_>], logs: &KeyLogs<'_>, hi
     if has_finding || is_graph_empty(history) { Verdict::Fail } else { Verdict::Pass }
 }
 
-/// Returns why Maelstrom gives no pass to a history in which the strict rules may find nothing.
+/// Returns why Maelstrom gives no pass, or `None` if it gives one.
+/// The text is meant for a run that the strict verdict does not fail. It explains the crash of Maelstrom's
+/// checker, the empty graph, or the first finding that Maelstrom counts.
 pub(super) fn maelstrom_reason(
     findings: &[Finding<'_>],
     logs: &KeyLogs<'_>,
@@ -109,9 +111,11 @@ pub(super) fn maelstrom_reason(
         Some(Finding { kind: LogAnomaly::PollSkip, counts_in: CountsIn::Maelstrom, .. }) => {
             "it counts the messages of a failed poll as skipped"
         }
+        // The only other finding that Maelstrom alone counts comes from `mimic_false_positive`.
         Some(Finding { counts_in: CountsIn::Maelstrom, .. }) => {
             "it takes the messages of a key that first appears in the last poll for unseen"
         }
+        // Both verdicts count this finding, so the strict verdict must have forgiven it.
         Some(_) => "it also counts messages whose only disk was lost",
     };
     Some(reason.to_owned())
@@ -143,6 +147,7 @@ impl Figures {
         let valid = maelstrom_verdict(findings, logs, history).into();
         let error = checker_crash_reason(findings, logs);
 
+        // An invented message crashes Maelstrom's checker, so it appears only in `error`.
         let mut findings: Vec<&Finding<'_>> = findings.iter().collect();
         findings
             .retain(|finding| finding.counts_in.includes_maelstrom() && finding.kind != LogAnomaly::Invented);

@@ -54,8 +54,9 @@ impl LogAnomaly {
         (LogAnomaly::IntNonmonotonicPoll, "poll out of order"),
     ];
 
-    /// Returns the name for people of the anomaly with this [name](LogAnomaly::name), unless other workloads
-    /// have it, too.
+    /// Returns the title that reports show for the anomaly called `name`, such as "message lost" for
+    /// "unseen".
+    /// Returns `None` for an unknown name, and for an anomaly that other workloads have, too.
     pub(in crate::workload) fn title_of(name: &str) -> Option<&'static str> {
         LogAnomaly::TITLES.into_iter().find(|(kind, _)| kind.name() == name).map(|(_, title)| title)
     }
@@ -206,6 +207,8 @@ fn check_log<'a>(key: &'a str, log: &KeyLog<'a>, findings: &mut Vec<Finding<'a>>
                 findings.push(Finding::new(LogAnomaly::G1cRealtime, key, vec![index], Some(poll)));
             }
         } else if matches!(send.outcome, Outcome::Ok(_)) {
+            // An acknowledged message that no poll returned is unseen. It is also a lost write if some poll
+            // reached its position in the log.
             let is_passed_by_polls = message.all_ranks.is_some_and(|(_, last)| Some(last) <= max_polled_rank);
             if is_passed_by_polls {
                 findings.push(Finding::new(LogAnomaly::LostWrite, key, vec![index], None));
@@ -237,6 +240,7 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
             (Request::Send { key, msg }, Outcome::Ok(_) | Outcome::Info(_)) => {
                 let log = logs.log(key);
                 let index = log.index_of(msg);
+                // The message becomes the last one sent, and must be after the previous one in the log.
                 if let Some(previous) = client.last_sent.insert(key, index)
                     && log.distance(previous, index) < 1
                 {
@@ -252,6 +256,7 @@ fn check_clients<'a>(history: &'a [Entry], logs: &KeyLogs<'a>, findings: &mut Ve
             }
             (Request::Poll { .. }, Outcome::Ok(_)) => client.check_poll(op, logs, findings),
             (Request::Poll { .. }, Outcome::Fail(_)) => {
+                // The poll may have failed only in its commit, after the client had moved past the messages.
                 client.uncertain_keys = client.last_polled.keys().copied().collect()
             }
             _ => {}
@@ -279,6 +284,8 @@ impl<'a> ClientCursors<'a> {
                 let is_first_in_poll = position == 0;
                 let Some(kind) = classify_step(log.distance(from, index), position) else { continue };
 
+                // The strict verdict allows a skip after a failed poll, which may have returned the skipped
+                // messages. Maelstrom does not check the first message after an empty poll.
                 let is_allowed_by_strict = is_uncertain && kind == LogAnomaly::PollSkip;
                 let is_missed_by_maelstrom = was_empty && is_first_in_poll;
                 let counts_in = match (is_allowed_by_strict, is_missed_by_maelstrom) {
@@ -300,8 +307,10 @@ impl<'a> ClientCursors<'a> {
     }
 }
 
-/// Returns what is wrong if the message at this `position` of a poll is `distance` log positions after the
-/// previous one that the client saw.
+/// Returns the anomaly of a step from one polled message to the next, or `None` if they are adjacent in the
+/// log.
+/// `distance` is the number of log positions that the step moves forward. `position` is the index of the
+/// second message in its poll, so 0 means that the step leads from an earlier poll to this one.
 fn classify_step(distance: i64, position: usize) -> Option<LogAnomaly> {
     match (distance, position) {
         (1, _) => None,

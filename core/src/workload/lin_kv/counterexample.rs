@@ -25,6 +25,7 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     candidates.sort_by_key(|index| std::cmp::Reverse(ops[*index].ended));
     candidates.truncate(contradicting_prefix_len(ops, failing_op, &candidates, end));
 
+    // Move one necessary candidate at a time into `conflict`, until `conflict` alone is contradictory.
     let mut conflict = vec![failing_op];
     while !candidates.is_empty() && !is_contradictory(ops, &conflict, end) {
         // Binary search for the shortest prefix of `candidates` that breaks linearizability.
@@ -47,8 +48,9 @@ pub(super) fn minimal_conflict(ops: &[Op], failing_op: usize) -> Vec<usize> {
     with_writers(ops, conflict)
 }
 
-/// Finds by exponential search the length of a prefix of `candidates` that contradicts the failing operation.
-/// Returns 0 if there is none.
+/// Returns the length of a prefix of `candidates` that, together with `failing_op`, has no linearization up
+/// to the history position `end`.
+/// Tries the lengths 1, 2, 4 and so on, so the prefix need not be the shortest. Returns 0 if it finds none.
 fn contradicting_prefix_len(ops: &[Op], failing_op: usize, candidates: &[usize], end: u64) -> usize {
     let mut len = 0;
     while len < candidates.len() {
@@ -63,6 +65,8 @@ fn contradicting_prefix_len(ops: &[Op], failing_op: usize, candidates: &[usize],
 
 /// Returns whether the history up to position `end` has no linearization, even if only the operations in
 /// `required` must take effect.
+/// The other updates become optional, and the other reads are left out. Returns `false` if the search gives
+/// up.
 fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
     let mut relaxed = Vec::new();
     for (index, op) in ops.iter().enumerate() {
@@ -76,8 +80,9 @@ fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
     matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
 
-/// For each value that an operation in `conflict` read, adds the latest possible writer, unless `conflict`
-/// already has a writer. `conflict` holds indexes into `ops`. The result is sorted by invocation.
+/// Adds to `conflict` a possible writer of each non-null value that its operations read, unless it has one.
+/// Of several writers, takes the one that ended last; a writer without a response counts as the latest.
+/// `conflict` holds indexes into `ops`. The result is sorted by invocation.
 fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {
     for reader in conflict.clone() {
         if ops[reader].action.required_value().is_none_or(|value| value == NULL) {

@@ -38,8 +38,9 @@ pub(super) fn describe_violation(
     run_context.cite(problem, || proof::cite(history, failing_op, &conflict, rejected))
 }
 
-/// Describes a response with a value that was never written.
-/// Also returns the last rejected request to write it.
+/// Describes the response to `failing_op`, which shows a value that was never written.
+/// Also returns the last of the `rejected` updates that tried to write this value and began before the
+/// response, if there is one.
 fn describe_invention<'a>(
     history: &KeyHistory<'_>,
     failing_op: usize,
@@ -85,17 +86,18 @@ fn describe_conflict(history: &KeyHistory<'_>, failing_op: usize, conflict: &[us
     }
 }
 
-/// Describes the last definite operation among `others`, if it ended before the failing one began and left a
-/// value that makes the response impossible.
+/// Describes the response to `failing_op` as contradicting a single earlier operation, as in a stale read.
+/// That operation is the definite one among `others` that ended last. Returns `None` unless it ended before
+/// `failing_op` began, and left a value in the register with which the response is impossible.
 fn describe_direct_conflict(history: &KeyHistory<'_>, failing_op: usize, others: &[usize]) -> Option<String> {
     let ops = &history.ops;
     let definite = others.iter().copied().filter(|op| ops[*op].certainty == Certainty::Definite);
     let last_op = definite.max_by_key(|op| ops[*op].ended)?;
     let last = ops[last_op];
     let failing = ops[failing_op];
-    let value = last.action.written_value().or(last.action.required_value())?;
+    let value_left = last.action.written_value().or(last.action.required_value())?;
     let ended_before = last.ended < Some(failing.invoked);
-    if !ended_before || failing.action.apply(value).is_some() {
+    if !ended_before || failing.action.apply(value_left).is_some() {
         return None;
     }
 
@@ -105,7 +107,7 @@ fn describe_direct_conflict(history: &KeyHistory<'_>, failing_op: usize, others:
     let response = describe_response(history, failing_op, &times.format(failing_end));
     let node = last_entry.node;
     let time = times.format(last_entry.completed.at);
-    let value = history.value(value).to_short_text();
+    let value = history.value(value_left).to_short_text();
 
     Some(if last.action.written_value().is_some() {
         format!("{response}, but {value} had been written at {time}")
@@ -177,6 +179,7 @@ fn describe_response(history: &KeyHistory<'_>, op: usize, time: &str) -> String 
     }
 }
 
+/// Describes an operation and its outcome, like "a write of 3 via n0 succeeded at 1.23 s".
 fn describe_op(entry: &Entry<Request, Response>, time: &str) -> String {
     let text = Value::to_short_text;
     let request = match &entry.request {

@@ -13,8 +13,9 @@ const EXCERPT_ENDS: [usize; 5] = [16, 64, 256, 1_024, 4_096];
 /// Operations in the order of invocation, each with its index in the whole history.
 type Excerpt = Vec<(usize, Op)>;
 
-/// Looks for an excerpt that ends with `last_op` and has no order.
-/// Also returns the position in it of the operation that fits nowhere.
+/// Looks for an excerpt of the history that ends with `last_op` and has no valid order.
+/// Returns the excerpt, and the position in it of the operation that fits nowhere. `None` proves nothing
+/// about the history.
 pub(super) fn find_contradiction(ops: &[Op], last_op: usize, max_steps: u64) -> Option<(Excerpt, usize)> {
     let until = ops[last_op].ended?;
     let mut ends: Vec<u64> = ops.iter().filter_map(|op| op.ended).filter(|ended| *ended <= until).collect();
@@ -23,11 +24,16 @@ pub(super) fn find_contradiction(ops: &[Op], last_op: usize, max_steps: u64) -> 
     if let Some(contradiction) = refute(ops, &ends, until, max_steps, &|excerpt| excerpt) {
         return Some(contradiction);
     }
+    // Try again with only the read of `last_op`, which leaves far fewer orders to search.
     refute(ops, &ends, until, max_steps, &|excerpt| with_one_reader(excerpt, last_op))
 }
 
-/// Searches ever longer excerpts up to `until`, each changed by `relax`, until one has no order.
+/// Searches ever longer excerpts that end at the history position `until`, each changed by `relax`.
 /// `ends` are the sorted ends of the operations up to `until`.
+///
+/// Returns the first excerpt without a valid order, and the position in it of the operation that fits
+/// nowhere. Returns `None` if all have an order, if a search gives up, or if the history is too short for the
+/// next excerpt.
 fn refute(
     ops: &[Op],
     ends: &[u64],
@@ -48,8 +54,9 @@ fn refute(
     None
 }
 
-/// Drops what all operations but one have read.
-/// Many updates without a response can explain reads in too many ways to try them all.
+/// Relaxes an excerpt so that only the operation with the history index `reader` observes the register.
+/// Other read-only operations are removed, and other compare-and-sets become plain writes. This helps because
+/// many updates without a response can explain reads in too many ways to try them all.
 pub(super) fn with_one_reader(mut excerpt: Excerpt, reader: usize) -> Excerpt {
     excerpt.retain(|(index, op)| *index == reader || !op.action.is_read_only());
     for (index, op) in &mut excerpt {
@@ -62,8 +69,10 @@ pub(super) fn with_one_reader(mut excerpt: Excerpt, reader: usize) -> Excerpt {
     excerpt
 }
 
-/// Returns the excerpt between two positions of the history.
-/// Updates that cross one of them become optional, and such reads are left out.
+/// Returns the excerpt between the history positions `after` and `until`.
+/// An operation that lies wholly between them is kept as it is. Of those that lie only partly between them,
+/// updates become optional and reads are left out. Optional writes at the start stand for the earlier
+/// updates.
 pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
     let mut excerpt = Excerpt::new();
     let mut past_updates = Vec::new();
@@ -86,11 +95,13 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
     excerpt
 }
 
-/// Adds an optional write for each value that the excerpt may start with, at the position `start`.
-/// One write stands for all values that no operation of the excerpt compares with.
+/// Adds an optional write for each value that the register may hold at `start`, where the excerpt begins.
+/// `past_updates` are the updates that began before `start`. Values that no operation of the excerpt compares
+/// with are interchangeable, so one write stands for all of them.
 fn add_initial_writes(excerpt: &mut Excerpt, past_updates: &[(usize, &Op)], start: u64) {
     let compared = compared_values(excerpt);
     let mut added = IndexSet::default();
+    // Backwards, so that the latest update of each value is the one that stands for it.
     for &(index, op) in past_updates.iter().rev() {
         let Some(value) = op.action.written_value() else { continue };
         let class = if compared.contains(&value) { Some(value) } else { None };

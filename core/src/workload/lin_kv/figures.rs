@@ -130,7 +130,11 @@ enum KeyCheck {
 }
 
 /// Checks one key, with at most `max_steps` steps in each search.
-/// Returns the strict result and Maelstrom's verdict, and a possible final value if there is one.
+/// Returns the strict result, Maelstrom's verdict, and a possible final value if a search found a valid
+/// order.
+///
+/// The first search includes the *refusals*: the compare-and-sets that a node refused. Only if it finds no
+/// order does a second search leave them out, as Maelstrom does.
 fn check_key(
     history: &KeyHistory<'_>,
     max_steps: u64,
@@ -157,6 +161,7 @@ fn check_key(
     };
     if let Some((ops, op)) = contradiction {
         let excerpt = plain.with_ops(&ops);
+        // An excerpt can only refute the history. Any other verdict must come from the whole history.
         let maelstrom = match maelstrom_verdict(&excerpt, max_steps) {
             Verdict::Fail => Verdict::Fail,
             Verdict::Pass | Verdict::Unknown => maelstrom_verdict(&plain, max_steps),
@@ -171,6 +176,7 @@ fn check_key(
         Linearization::GaveUp(_) => (Verdict::Unknown, None),
     };
 
+    // Prefer a violation that needs no refusal, because it is easier to follow.
     let check = match (without_refusals, with_refusals) {
         (Linearization::Invalid(op), _) => {
             KeyCheck::Impossible(describe_violation(&plain, op, &history.rejected, run_context))
@@ -202,8 +208,9 @@ fn maelstrom_verdict(history: &KeyHistory<'_>, max_steps: u64) -> Verdict {
     }
 }
 
-/// Returns the name of a key in the results: its JSON text.
-/// A string loses its quotes, unless one of `all_texts` then has the same name.
+/// Returns the name of a key in the results: its JSON text, without the quotes if it is a string.
+/// The quotes stay if the name would otherwise be among `all_texts`, the JSON texts of all keys. So the keys
+/// `1` and `"1"` keep different names.
 fn result_name(key: &Value, all_texts: &IndexSet<String>) -> String {
     let text = key.text();
     let unquoted = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
@@ -213,6 +220,7 @@ fn result_name(key: &Value, all_texts: &IndexSet<String>) -> String {
     }
 }
 
+/// Says that the refused compare-and-sets of `keys` were not checked. Returns `None` if `keys` is empty.
 fn describe_unchecked_refusals(keys: &[&Value]) -> Option<String> {
     let first = keys.first()?;
     let count = format_count(keys.len() as u64, "key");
@@ -235,6 +243,7 @@ pub(super) fn judge(history: &[Entry<Request, Response>], run_context: &RunConte
     judge_within(history, MAX_SEARCH_STEPS, run_context)
 }
 
+/// Judges a history like `judge`, with at most `max_steps` steps without progress in each search.
 fn judge_within(
     history: &[Entry<Request, Response>],
     max_steps: u64,
@@ -309,6 +318,7 @@ fn latencies(history: &[Entry<Request, Response>]) -> Times {
 }
 
 impl StrictLinKvFigures {
+    /// Returns the strict verdict. An undecided key makes it unknown, unless another key is not linearizable.
     fn verdict(&self) -> Verdict {
         if self.failures.is_empty() && !self.undecided.is_empty() {
             return Verdict::Unknown;

@@ -45,7 +45,8 @@ pub(super) fn draw(load: &Load, members: &Members, clients: u32, key: Key) -> Ve
     for Operation { at, client, node, request: draws, phase, .. } in drafts {
         // Left-over clients join the last group.
         let group = (client.0 / group_size).min(group_count - 1);
-        // The first half of a group reads, and the second half writes.
+        // The first half of a group reads, and the second half writes. Left-over clients, and those of a run
+        // with too few clients for a group, send all kinds of requests.
         let role = match (client.0 - group * group_size) / members.id_count() {
             _ if clients < group_size => Role::Any,
             0 => Role::Reader,
@@ -83,6 +84,7 @@ impl RequestDraws {
         RequestDraws { request_type, values: [first_value, second_value] }
     }
 
+    /// Returns the request on `key` that these random numbers select for a client with this role.
     fn to_request(&self, role: Role, key: Value) -> Request {
         let [value, to] = self.values.map(Value::from);
         // A writer maps the draw to 3..=5: one third writes, two thirds compare-and-sets.

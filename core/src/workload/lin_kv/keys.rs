@@ -41,7 +41,9 @@ impl<'a> KeyHistory<'a> {
         KeyHistory { key, ops: Vec::new(), entries: Vec::new(), rejected: Vec::new(), values }
     }
 
-    /// Appends the entry as a register operation. Skips operations that neither change nor show the value.
+    /// Appends the entry as a register operation, unless it neither changes nor shows the value.
+    /// A failed write or compare-and-set is also listed in `rejected`. An update without a response gets no
+    /// end, because it may take effect at any later time.
     fn add(&mut self, entry: &'a Entry<Request, Response>) {
         if matches!(entry.outcome, Outcome::Fail(_)) && !matches!(entry.request, Request::Read { .. }) {
             self.rejected.push(entry);
@@ -93,7 +95,9 @@ impl<'a> KeyHistory<'a> {
         history
     }
 
-    /// Returns a history with other operations. Each comes with the index of the one that it stands for.
+    /// Returns a history of the same key that consists of `ops`, such as an excerpt.
+    /// Each operation comes with the index of the operation in this history that it stands for. The result
+    /// has no rejected updates.
     pub(super) fn with_ops(&self, ops: &[(usize, Op)]) -> KeyHistory<'a> {
         KeyHistory {
             key: self.key,

@@ -21,7 +21,8 @@ pub struct RegisterWrite {
 ///
 /// A search that exceeds its budget refutes nothing, so the answer is then `true`.
 pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
-    // One request may make several writes, but the search needs distinct times.
+    // One request may make several writes, but the search needs distinct times. So each history index is
+    // spread over `count` times, one for each write.
     let count = writes.len() as u64;
     let mut ops = Vec::new();
     for (number, write) in (0..).zip(writes) {
@@ -36,6 +37,7 @@ pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
     }
     ops.sort_by_key(|op| op.invoked);
 
+    // Append a read of `value` that begins after all other events.
     let end = ops.iter().map(|op| op.ended.unwrap_or(op.invoked)).max().unwrap_or_default();
     ops.push(Op {
         action: RegisterAction::Read(intern(value)),

@@ -39,8 +39,9 @@ pub(super) fn cite(
     citation.with_all(decisive_rejections(history, failing, rejected))
 }
 
-/// Returns the updates that were rejected after `failing` had ended, if it would have been legal had they
-/// taken effect.
+/// Returns the invocations of the rejected updates without whose rejection `failing` might have been legal.
+/// An update that was still open when `failing` ended could have explained its response. The violation is
+/// then certain only once that update is rejected. Returns at most `MAX_CITED_REJECTIONS`, the latest first.
 fn decisive_rejections(
     history: &KeyHistory<'_>,
     failing: &Entry<Request, Response>,
@@ -51,14 +52,16 @@ fn decisive_rejections(
     late.retain(|entry| entry.invoked < end && end < entry.completed);
     late.sort_by_key(|entry| entry.completed);
 
-    // The number of rejections that must be known is the first index from which on the remaining ones explain
-    // nothing.
+    // The rejections become known one by one, and those from `start` on are still open. Search for the first
+    // `start` at which the open ones can no longer explain the response.
     let starts: Vec<usize> = (0..late.len()).collect();
     let needed_count = starts.partition_point(|start| is_legal_if_open(history, &late[*start..], end));
     late[..needed_count].iter().rev().take(MAX_CITED_REJECTIONS).map(|entry| entry.invoked).collect()
 }
 
-/// Returns whether the history up to `end` may be linearizable if the `rejected` updates are still open then.
+/// Returns whether the history may be linearizable as it was known at the position `end`.
+/// The updates in `rejected` and all other operations that ended after `end` count as still open, except that
+/// other late failures are left out. A search that gives up counts as linearizable.
 fn is_legal_if_open(
     history: &KeyHistory<'_>,
     rejected: &[&Entry<Request, Response>],
@@ -81,7 +84,9 @@ fn is_legal_if_open(
     keys.iter().all(|key| !matches!(search(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
 }
 
-/// Returns the proof without its operations, and their invocations.
+/// Returns the proof that `failing_op` fits nowhere, and the invocations of the operations that it shows.
+/// The proof has the steps of the longest legal order that belong to these operations, and counts the steps
+/// in between as skipped. Its `operations` stay empty, to be filled in later from the invocations.
 fn prove(
     history: &KeyHistory<'_>,
     failing_op: usize,

@@ -76,7 +76,9 @@ pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
     search_pruned(ops, max_steps, None)
 }
 
-/// Like [`search`], but takes the shortcut of [`UniqueValues`] if that gives up.
+/// Searches for a linearization like `search`, and tries once more if that gives up.
+/// The second search is pruned by the values that are written only once. Its result counts only if it finds a
+/// valid order.
 pub(super) fn search_twice(ops: &[Op], max_steps: u64) -> Linearization {
     let plain = search(ops, max_steps);
     let Linearization::GaveUp(_) = plain else { return plain };
@@ -118,13 +120,17 @@ impl Object for Register<'_> {
         action.required_value()
     }
 
+    /// Keeps only the groups that write a value which some operation must read.
+    /// Keeps all if a compare-and-set was refused, because any update may be the reason for that.
     fn prune_unended(ops: &[Op], groups: &mut Vec<UnendedOps<RegisterAction>>) {
         let Some(needs) = last_needs(ops) else { return };
         groups.retain(|group| group.action.written_value().is_some_and(|value| needs.contains_key(&value)));
     }
 
-    /// Returns the values that pending operations must still read, and those that lead to them through
-    /// compare-and-sets. Any value helps an operation that must find another one than the current.
+    /// Returns the values that pending operations must still read, and those that compare-and-sets can turn
+    /// into them.
+    /// Returns `None`, which stands for all values, if a pending refused compare-and-set needs the register
+    /// to hold anything but its current value.
     fn useful_values(choices: &Choices<'_, RegisterAction>) -> Option<Vec<u32>> {
         let Choices { end, node, unplaced, unended } = choices;
         if choices.unplaced_reads().any(|read| read == RegisterAction::Differs(node.state.value)) {

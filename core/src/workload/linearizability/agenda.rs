@@ -78,10 +78,12 @@ impl Agenda for FairAgenda {
     const DEFERS_DETOURS: bool = true;
 
     fn add(&mut self, successors: &mut Vec<SearchNode>) {
+        // Charge the search for the memory of the new nodes.
         for node in &*successors {
             self.steps += (1 + node.path.used_unended.len() / GROUPS_PER_STEP) as u64;
         }
 
+        // Continue with the most promising successor, unless it is deferred. The others wait at their ends.
         self.next = successors.pop_if(|node| !node.is_deferred);
 
         for node in successors.drain(..) {
@@ -95,6 +97,8 @@ impl Agenda for FairAgenda {
         }
     }
 
+    /// Returns the next node of the current path. If the path is stuck, picks a random end with waiting
+    /// nodes, and returns its node with the fewest detours.
     fn take_next(&mut self) -> Option<SearchNode> {
         if self.next.is_some() || self.waiting.is_empty() {
             return self.next.take();

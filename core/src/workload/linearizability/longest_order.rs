@@ -41,6 +41,7 @@ pub(super) struct OrderLog {
 }
 
 impl OrderLog {
+    /// Appends the pending read in `slot` to the order of `node`.
     pub(super) fn add_read(&mut self, node: &mut SearchNode, slot: usize) {
         self.extend(&mut node.order, Placed::Pending { end: node.next_end, slot });
     }
@@ -58,6 +59,8 @@ impl OrderLog {
         }
     }
 
+    /// Remembers the order of `node` if it is the best so far.
+    /// An order is better if it reaches a later end, then if it has fewer detours, and then if it is longer.
     pub(super) fn keep_if_best(&mut self, node: &SearchNode) {
         let rank = (node.next_end, Reverse(node.detour_count));
         if (rank, node.order.length) > (self.best_rank, self.best.length) {
@@ -66,14 +69,17 @@ impl OrderLog {
         }
     }
 
+    /// Appends `placed` to `order`. Orders are linked lists that share their beginnings, so nothing is
+    /// copied.
     fn extend(&mut self, order: &mut Order, placed: Placed) {
         self.links.push((placed, order.last));
         *order = Order { length: order.length + 1, last: Some(self.links.len() - 1) };
     }
 }
 
-/// Returns the longest of the legal orders that get furthest with the fewest detours, as indexes into `ops`.
-/// The search must have ended within its limit.
+/// Returns the legal order that gets furthest through the history, as indexes into `ops`.
+/// Of several, it takes the one with the fewest detours, and then the longest. It repeats the search without
+/// a limit on steps, so an earlier search of `ops` must have ended within its limit.
 pub(in crate::workload) fn longest_order<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Vec<usize> {
     let mut log = OrderLog::default();
     search_with_log(object, ops, u64::MAX, Some(&mut log));
@@ -82,6 +88,7 @@ pub(in crate::workload) fn longest_order<O: Object>(object: &O, ops: &[Op<O::Act
     let Ok((ends, _)) = op_ends(object, ops) else { return Vec::new() };
     let by_invocation: IndexMap<u64, usize> = ops.iter().map(|op| op.invoked).zip(0..).collect();
 
+    // Follow the links of the best order from its last operation back to its first.
     let mut order = Vec::new();
     let mut next_link = best.last;
     while let Some(link) = next_link {
@@ -103,7 +110,7 @@ pub(in crate::workload) fn longest_order<O: Object>(object: &O, ops: &[Op<O::Act
     order
 }
 
-/// Returns the update that `next` has placed in addition to those of its predecessor `node`.
+/// Returns the update that `next` has placed in addition to those of its predecessor `node`, if there is one.
 fn placed_between<A>(
     node: &SearchNode,
     next: &SearchNode,
@@ -115,13 +122,15 @@ fn placed_between<A>(
         return Some(Placed::Pending { end: node.next_end, slot });
     }
 
+    // Otherwise look for a group of updates that never completed, of which `next` has used one more.
     let used = &node.path.used_unended;
     let group = (0..unended.len()).find(|group| next.path.used_unended[*group] > used[*group])?;
     Some(Placed::Unended { invoked: unended[group].invoked[used[group] as usize] })
 }
 
-/// Returns the operations that a proof shows, ascending: the conflict, the end of the order, and the last
-/// ones outside the order.
+/// Returns the indexes of the operations that a proof shows, ascending.
+/// These are `failing_op`, the `conflict`, the last few operations of `order`, and the last few that are not
+/// in `order` although they began before `failing_op` ended.
 pub(in crate::workload) fn select_shown<A>(
     ops: &[Op<A>],
     order: &[usize],

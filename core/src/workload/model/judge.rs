@@ -91,8 +91,9 @@ fn check_keys(history: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>
     split_by_key(history).filter_map(|part| check(&part, start, context)).collect()
 }
 
-/// Returns the history of each key. A request without a key may concern all of them, so it makes the history
-/// one part without keys.
+/// Splits the history into one part for each key.
+/// A request without a key may concern all keys. If there is one, the whole history is a single part, and the
+/// keys of its entries are cleared.
 fn split_by_key<'a>(history: &[ModelEntry<'a>]) -> impl Iterator<Item = Vec<ModelEntry<'a>>> {
     let has_keys = history.iter().all(|entry| entry.key.is_some());
     let mut parts: IndexMap<_, Vec<_>> = IndexMap::default();
@@ -103,7 +104,9 @@ fn split_by_key<'a>(history: &[ModelEntry<'a>]) -> impl Iterator<Item = Vec<Mode
     parts.into_values()
 }
 
-/// Returns a problem unless the operations on one copy of the model are linearizable.
+/// Checks the operations on one copy of the model, and returns `None` if they are linearizable.
+/// Otherwise the problem describes the violation, or says that the search gave up. Before it reports the
+/// latter, it tries a smaller search that can only find a valid order.
 fn check(entries: &[ModelEntry<'_>], start: Start, context: &RunContext<'_>) -> Option<Problem> {
     let history = ModelHistory::new(entries, start);
     match search(&history, &history.ops, MAX_SEARCH_STEPS) {
@@ -134,6 +137,7 @@ fn has_order_without_late_effects(history: &ModelHistory<'_>) -> bool {
     for op in &mut ops {
         op.ended.get_or_insert(op.invoked);
     }
+    // If no operation has changed, the search would only repeat the one that gave up.
     ops != history.ops && matches!(search(history, &ops, MAX_SEARCH_STEPS), Linearization::Valid(_))
 }
 
@@ -141,7 +145,9 @@ fn count_indeterminate(entries: &[ModelEntry<'_>]) -> u64 {
     entries.iter().filter(|entry| entry.is_indeterminate()).count() as u64
 }
 
-/// Returns what a pass leaves out, in words that continue "not checked:".
+/// Returns what a pass leaves out, in words that continue "not checked:", or `None` if it leaves out nothing.
+/// The model judges only responses, so an error that says something about the state is not checked. The text
+/// names the first such error.
 fn describe_omission(history: &[ModelEntry<'_>]) -> Option<String> {
     let about_state =
         [ErrorCode::KeyDoesNotExist, ErrorCode::KeyAlreadyExists, ErrorCode::PreconditionFailed];

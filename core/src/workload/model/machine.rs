@@ -64,6 +64,7 @@ pub(super) trait Machine {
 
     fn describe(&self, state: u32) -> String;
 
+    /// Estimates the size of a state by the number of bytes that it feeds to a hasher.
     fn count_bytes(&self, state: u32) -> u64;
 }
 
@@ -149,6 +150,9 @@ pub(super) struct ModelHistory<'a> {
 }
 
 impl<'a> ModelHistory<'a> {
+    /// Converts the entries that have a response or may have taken effect into operations for the search.
+    /// Entries with an equal request and response share one action, so that the search can treat them as
+    /// interchangeable.
     pub(super) fn new(all: &'a [ModelEntry<'a>], start: Start) -> ModelHistory<'a> {
         let entries: Vec<_> =
             all.iter().filter(|entry| entry.response.is_some() || entry.is_indeterminate()).collect();
@@ -179,6 +183,8 @@ impl Object for ModelHistory<'_> {
     type Action = Action;
     type Agenda = FairAgenda;
 
+    /// Returns the state after `action`, or `None` if the model gives another response in `state`.
+    /// Results are cached. Each new one costs steps of the search, more for a large state.
     fn apply(&self, action: Action, state: u32) -> Option<u32> {
         *self.transitions.borrow_mut().entry((state, action)).or_insert_with(|| {
             let mut machine = self.machine.borrow_mut();
@@ -191,6 +197,8 @@ impl Object for ModelHistory<'_> {
         action.is_read
     }
 
+    /// Returns the node that got the request: a node usually handles requests in the order of their
+    /// invocations.
     fn route_of(&self, op: usize) -> Option<u32> {
         Some(self.entries[op].node.0)
     }

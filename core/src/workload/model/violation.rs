@@ -27,7 +27,8 @@ struct Transition {
     after: u32,
 }
 
-/// Explains why `failing_op` fits nowhere. `all` also has the operations that failed.
+/// Explains why `failing_op` fits nowhere, by what the model would answer after the longest legal order.
+/// `all` has the entries of `history` and also those that it leaves out, such as failed operations.
 pub(super) fn describe_violation(
     history: &ModelHistory<'_>,
     failing_op: usize,
@@ -73,6 +74,7 @@ fn cite_order(history: &ModelHistory<'_>, failing_op: usize, steps: &[Transition
 
     let mut citation = Citation::of(failing.invoked).with_proof(Proof::Linearizability(proof), shown);
     for entry in premises.iter().map(|op| history.entries[*op]) {
+        // An operation that was still open when the failing one ended is cited only for comparison.
         citation = if entry.completed < failing.completed {
             citation.with(entry.invoked)
         } else {
@@ -82,8 +84,9 @@ fn cite_order(history: &ModelHistory<'_>, failing_op: usize, steps: &[Transition
     citation
 }
 
-/// Returns the last updates that changed the model's response to the failing request, or else its state. If
-/// the last of them had not been acknowledged, adds the next operation that was, which may show its effect.
+/// Returns the operations among `steps` that best explain why the response to `failing` is wrong.
+/// These are the last few updates that changed the model's response to the failing request. If none did, they
+/// are the last few that changed the state.
 fn select_premises(history: &ModelHistory<'_>, failing: &ModelEntry<'_>, steps: &[Transition]) -> Vec<usize> {
     let latest_updates = steps.iter().rev().filter(|step| step.before != step.after);
     let relevant = latest_updates.clone().filter(|step| changes_response(history, step, failing));
@@ -92,6 +95,8 @@ fn select_premises(history: &ModelHistory<'_>, failing: &ModelEntry<'_>, steps: 
         premises = latest_updates.take(MAX_CITED_UPDATES).map(|step| step.op).collect();
     }
 
+    // If the latest of these updates was not acknowledged before the failing request began, add the next
+    // operation in the order that was. Its response may show that the update had taken effect.
     let Some(&last_update) = premises.first() else { return premises };
     let mut from_last_update = steps.iter().map(|step| step.op).skip_while(|op| *op != last_update);
     let acknowledged =
@@ -111,14 +116,16 @@ fn changes_response(history: &ModelHistory<'_>, step: &Transition, entry: &Model
         != machine.respond(step.after, entry.request).hashed()
 }
 
-/// Returns the update that was open at `end` and got its outcome last, unless the violation was certain
-/// without such outcomes.
+/// Returns the update whose outcome the violation may have to wait for, or `None` if it was certain at `end`.
+/// `end` is the end of the failing operation. An update that was still open then might have explained the
+/// response. If so, the result is the last of the open updates to succeed or fail.
 fn find_late_outcome<'a>(all: &[ModelEntry<'a>], end: HistoryIndex, start: Start) -> Option<ModelEntry<'a>> {
     let mut known: Vec<_> = all.iter().filter(|entry| entry.invoked < end).cloned().collect();
     let late =
         known.iter().filter(|entry| entry.completed > end && !entry.is_read && !entry.is_indeterminate());
     let last = late.max_by_key(|entry| entry.completed)?.clone();
 
+    // Search the history as it was known at `end`, without the later outcomes.
     for entry in known.iter_mut().filter(|entry| entry.completed > end) {
         entry.response = None;
         entry.failure = None;
@@ -131,7 +138,9 @@ fn find_late_outcome<'a>(all: &[ModelEntry<'a>], end: HistoryIndex, start: Start
     }
 }
 
-/// Returns the proof without its operations, and their invocations.
+/// Returns the proof that `failing_op` fits nowhere, and the invocations of the operations that it shows.
+/// The proof has those of the `steps` that belong to these operations, and counts the steps in between as
+/// skipped. Its `operations` stay empty, to be filled in later from the invocations.
 fn prove(
     history: &ModelHistory<'_>,
     failing_op: usize,

@@ -36,6 +36,9 @@ impl Store for Lists {
         list.contains(value)
     }
 
+    /// Infers the dependencies between transactions, and the anomalies without a cycle, key by key.
+    /// `Rigour::Strict` adds the evidence that Elle leaves out, and needs to know which transactions
+    /// committed.
     fn evidence<'a>(history: &History<'a, Lists>, rigour: Rigour) -> Evidence<'a> {
         let committed = match rigour {
             Rigour::Elle => None,
@@ -113,7 +116,8 @@ struct ExpectedList<'a> {
 }
 
 impl ExpectedList<'_> {
-    /// Returns whether a read may show the list `seen`.
+    /// Returns whether a read may show the list `seen`: it must end with the transaction's own new appends.
+    /// If the transaction has read the key before, the part in front of them must be what it read then.
     fn allows(&self, seen: &[Value]) -> bool {
         let Some(prefix_len) = seen.len().checked_sub(self.appended.len()) else { return false };
         let (seen_prefix, seen_suffix) = seen.split_at(prefix_len);
@@ -172,6 +176,7 @@ struct ListVersions<'a, 'k> {
 }
 
 impl<'a, 'k> ListVersions<'a, 'k> {
+    /// Takes the order of a key's versions from the longest list that was read, and lists the unread appends.
     fn new(
         txns: &'k [Transaction],
         key: &'a Value,
@@ -244,7 +249,8 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
     }
 
-    /// Reports committed appends that follow an element of a failed transaction.
+    /// Reports acknowledged appends that follow an element of a failed transaction.
+    /// Only the first acknowledged append after such an element is reported.
     fn check_dirty_updates(&self, evidence: &mut Evidence<'a>) {
         let mut last_failed_append: Option<(&Value, usize)> = None;
         for value in self.order {
@@ -265,10 +271,11 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
     }
 
-    /// Adds what Elle leaves out: the unread appends, which have some order, and the dependency of a read on
-    /// the newest element of another transaction, if the reader's own elements follow it.
+    /// Adds two kinds of evidence that Elle leaves out.
+    /// `committed` says for each transaction whether it is known to have taken effect.
     fn add_strict_evidence(&self, committed: &[bool], evidence: &mut Evidence<'a>) {
         let writes = &self.accesses.writes;
+        // Committed appends that no read shows still have some order, which the search must find.
         let mut versions = Vec::new();
         for (value, writer) in self.unread.iter().copied() {
             if committed[writer] && writes[value].is_last_write {
@@ -277,6 +284,8 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
         evidence.add_unordered(self.key, versions);
 
+        // A read may end with the reader's own appends. It then depends on the writer of the newest element
+        // that another transaction appended.
         for read in self.accesses.reads.iter().filter(|read| !read.is_first_access) {
             for element in observed_list(read).iter().rev() {
                 if let Some((value, write)) = writes.get_key_value(element)
@@ -292,12 +301,15 @@ impl<'a, 'k> ListVersions<'a, 'k> {
 
     /// Adds the write-write, read-write and write-read dependencies of this key to `evidence`.
     fn add_links(&self, evidence: &mut Evidence<'a>) {
+        // The writer of each element comes before the writer of the next.
         for (index, value) in self.order.iter().enumerate() {
             if let Some(from) = self.writer(value) {
                 self.link_to_next_writer(from, Dependency::Ww, index + 1, evidence);
             }
         }
 
+        // A reader comes before the writer of the first element that it did not see. That element is unknown
+        // if the read ends with one that the longest list lacks.
         for read in &self.accesses.reads {
             let length = match observed_list(read).last() {
                 None => Some(0),
@@ -308,6 +320,7 @@ impl<'a, 'k> ListVersions<'a, 'k> {
             }
         }
 
+        // A reader comes after the writer of the last element that it saw.
         for read in &self.accesses.reads {
             if let Some(last) = observed_list(read).last()
                 && let Some(from) = self.writer(last)
@@ -318,8 +331,10 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         }
     }
 
-    /// Adds an edge from the transaction `from`, which wrote or read the first `length` elements, to the
-    /// writer of the next element. After the last element that was read, each unread one may be the next.
+    /// Adds an edge from the transaction `from` to the writer of the element after the first `length`
+    /// elements.
+    /// `from` wrote the last of these elements, or read them all. If the longest list has no further element,
+    /// every unread append is newer, so each of their writers gets an edge. Failed writers get none.
     fn link_to_next_writer(
         &self,
         from: usize,

@@ -10,6 +10,8 @@ use crate::workload::{Citation, HistoryIndex};
 
 /// Cites the transactions that have an anomaly, and those that show it.
 pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Citation {
+    // The offending transaction is the one that shows the anomaly. If only several together show it, it is
+    // the one that was acknowledged last.
     let (members, offending) = match anomaly.kind {
         // Any two of the updates prove it.
         Kind::LostUpdate => (&anomaly.txns[..2], last_acknowledged(history, &anomaly.txns[..2])),
@@ -49,7 +51,10 @@ pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Cit
     }
 }
 
-/// Returns the transaction behind a witness, unless this type of store does not need the witness.
+/// Returns the transaction that a witness stands for: the named one, the writer of a value, or a reader of
+/// it.
+/// Lists show the order of versions in their reads, so they need no writer, and registers need no reader. The
+/// result is then `None`, as it is if there is no such transaction. A reader among `cited` is preferred.
 fn find_witness<S: Store>(history: &History<'_, S>, witness: &Witness, cited: &[usize]) -> Option<usize> {
     match witness {
         Witness::Txn(txn) => Some(*txn),
@@ -75,7 +80,7 @@ fn invocations<S: Store>(history: &History<'_, S>, txns: &[usize]) -> Vec<Histor
     txns.iter().map(|txn| history.txns[*txn].invoked).collect()
 }
 
-/// Cites the transactions that write `value` to `key`.
+/// Cites the first two transactions that write `value` to `key`.
 pub(super) fn cite_writers<S: Store>(history: &History<'_, S>, key: &Value, value: &Value) -> Citation {
     let write = Step::Write { key: key.clone(), value: value.clone() };
     let writers = history.txns.iter().zip(&history.steps).filter(|(_, steps)| steps.contains(&write));

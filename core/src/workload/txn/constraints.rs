@@ -52,8 +52,9 @@ pub(super) enum EdgeCause {
 }
 
 impl<'a> Constraints<'a> {
-    /// Returns the constraints among `members`, which must be sorted.
-    /// If no order satisfies them, none satisfies the whole.
+    /// Returns the constraints among the transactions `members`, which must be sorted.
+    /// The transactions are renumbered by their positions in `members`. If no order satisfies the result,
+    /// none satisfies the whole.
     pub(super) fn restricted_to(&self, members: &[usize]) -> Constraints<'a> {
         let renumber = |txn: &usize| members.binary_search(txn).ok();
         let mut keys = Vec::new();
@@ -100,16 +101,20 @@ impl<'a> Constraints<'a> {
     }
 
     /// Returns the vertices that a dependency between two transactions connects.
+    /// A transaction's own number is the vertex of its commit. A write or read dependency leads from a commit
+    /// to a begin, and an anti-dependency from a begin to a commit.
     fn endpoints(&self, from: usize, dependency: Dependency, to: usize) -> (usize, usize) {
         match dependency {
+            // Writers of the same key may overlap here, so only their commits are ordered.
             Dependency::Ww if self.isolation == Isolation::Prefix => (from, to),
             Dependency::Ww | Dependency::Wr => (from, self.begin(to)),
             Dependency::Rw => (self.begin(from), to),
         }
     }
 
-    /// Returns the graph of the known edges, or one of its cycles.
-    /// Its order is that of the responses, as far as the edges allow.
+    /// Builds the graph of the edges that hold in every order of the versions, or fails with one of its
+    /// cycles.
+    /// The graph's topological order starts as the order of the responses, as far as the edges allow.
     pub(super) fn known_graph(&self) -> Result<OrderedGraph<EdgeCause>, EdgeCycle<EdgeCause>> {
         let timelines = &self.graph.timelines;
         // Each position on a timeline is a vertex, with edges to its transaction and to the next position.
@@ -153,8 +158,9 @@ impl<'a> Constraints<'a> {
         (&versions[pair.older], &versions[pair.newer])
     }
 
-    /// Returns the edges that `pair` implies: its write dependency, and its anti-dependencies.
-    /// `id` becomes part of their cause.
+    /// Returns the edges that `pair` implies, in two groups that each have one target vertex.
+    /// The first group is the write dependency between the two writers. The second has the anti-dependencies
+    /// from the readers of the older version to the newer writer. `id` becomes part of each edge's cause.
     pub(super) fn edges(&self, pair: VersionPair, id: usize) -> [Vec<Edge<EdgeCause>>; 2] {
         let (older, newer) = self.versions(pair);
         let (from, to) = self.endpoints(older.writer, Dependency::Ww, newer.writer);
@@ -180,10 +186,12 @@ impl<'a> Constraints<'a> {
         agrees(older.writer, Dependency::Ww) && older.readers.iter().all(|txn| agrees(*txn, Dependency::Rw))
     }
 
-    /// Returns how many vertices the edges of `pair` would move, or the cycle that they would close.
+    /// Returns how many vertices the edges of `pair` would move in the order of `graph`, without adding the
+    /// edges.
+    /// Fails with the cycle that they would close. `id` becomes part of the cause of each new edge.
     ///
-    /// The two groups of edges can be tried separately: a cycle through both has a shortcut from the writer's
-    /// begin to its commit.
+    /// The write edge and the anti-dependencies can be tried separately: a cycle through both has a shortcut
+    /// from the newer writer's begin to its commit.
     pub(super) fn probe(
         &self,
         (pair, id): (VersionPair, usize),

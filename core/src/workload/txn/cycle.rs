@@ -26,8 +26,9 @@ pub(super) enum CycleEdge<'a> {
     Order,
 }
 
-/// Returns the cycles in a strongly connected component.
-/// The cycles refer to transactions by their positions in the history.
+/// Returns a shortest cycle of each kind in a strongly connected component, worst kinds first.
+/// A kind is skipped if a cycle that was already found implies it. The cycles refer to transactions by their
+/// positions in the history.
 pub(super) fn find_cycles<'a>(component: &Graph<'a>, ordering: TxnOrdering) -> Vec<Cycle<'a>> {
     let mut cycles: Vec<Cycle<'a>> = Vec::new();
     for (ordering, shape) in Kind::cycles(ordering) {
@@ -86,7 +87,11 @@ struct StateVisit<'a> {
 type CycleSteps<'a> = Vec<(usize, CycleEdge<'a>)>;
 
 impl<'g, 'a> CycleSearch<'g, 'a> {
+    /// Prepares a search for cycles of this shape. Unless `ordering` is `Data`, they may also follow the
+    /// timelines.
     fn new(graph: &'g Graph<'a>, shape: Shape, ordering: TxnOrdering) -> CycleSearch<'g, 'a> {
+        // A cycle starts with the dependency that its shape requires. Its other links may be of any type up
+        // to the maximum, where `Ww < Wr < Rw`.
         let (first_dependency, max_dependency) = match shape {
             Shape::G0 => (Dependency::Ww, Dependency::Ww),
             Shape::G1c => (Dependency::Wr, Dependency::Wr),
@@ -147,6 +152,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
             if let Some(edge) = self.closing_edge(state, link.from) {
                 return self.trace_cycle(state, edge);
             }
+            // A cycle through a successor has at least one more edge, and must still be below the limit.
             if length + 1 < length_limit {
                 self.visit_successors(state, length);
             }
@@ -172,7 +178,8 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
 
     /// Returns whether the last edge of the cycle may leave `state` with this dependency.
     fn may_close_with(&self, state: usize, dependency: Dependency) -> bool {
-        // The closing edge is followed by the cycle's first link, which is an anti-dependency.
+        // If adjacent anti-dependencies are forbidden, the cycle's first link is one, and follows the closing
+        // edge.
         let is_adjacent_rw = self.filter.forbids_adjacent_rw && dependency == Dependency::Rw;
         self.filter.allows(state, dependency) && !is_adjacent_rw
     }
@@ -231,7 +238,8 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
     }
 
     /// Reconstructs the cycle by following parent pointers back from the state `last`.
-    /// `None` if a transaction occurs twice.
+    /// `closing` is the edge from `last` to the cycle's first transaction. Returns `None` if a transaction
+    /// occurs twice.
     fn trace_cycle(&self, last: usize, closing: CycleEdge<'a>) -> Option<CycleSteps<'a>> {
         let mut steps = vec![(self.filter.txn(last), closing)];
         let mut state = last;

@@ -146,7 +146,9 @@ pub(super) fn describe_step(edge: &DependencyEdge) -> String {
     format!("T{} came before T{}: {}", edge.from + 1, edge.to + 1, edge.reason)
 }
 
-/// Returns the edges of a cycle. Each step has the position of its transaction among T1, T2, and so on.
+/// Converts the steps of a cycle into the edges of a proof, each with its reason in words.
+/// A step is a transaction with its edge to the next one. The transaction is given by its position in the
+/// proof, where 0 is T1.
 pub(super) fn to_edges(
     txns: &[Transaction],
     steps: &[(usize, CycleEdge<'_>)],
@@ -175,7 +177,7 @@ pub(super) fn to_edges(
     edges
 }
 
-/// Returns what shows the order of the versions on which the steps of a cycle rely.
+/// Returns the transactions, reads and writes that prove the version orders on which a cycle's steps rely.
 pub(super) fn witnesses(steps: &[(usize, CycleEdge<'_>)]) -> Vec<Witness> {
     let mut witnesses = Vec::new();
     for (_, edge) in steps {
@@ -193,6 +195,8 @@ pub(super) fn witnesses(steps: &[(usize, CycleEdge<'_>)]) -> Vec<Witness> {
             witnesses.push(Witness::Write(link.key.clone(), before.clone()));
         }
 
+        // In a list, a read of the newer element shows the order of both. If no read shows the newer one, a
+        // read of the older one does.
         if link.dependency == Dependency::Ww {
             let shown = match link.before {
                 Some(before) if link.is_unread => before,
@@ -221,6 +225,9 @@ pub(super) fn describe_edge(
     }
 }
 
+/// Explains a dependency between the transactions named `from` and `to`.
+/// Adds how the order of the two versions is known, if that is from other accesses or because no read shows
+/// the newer one.
 fn describe_link(txns: &[Transaction], link: &TxnLink<'_>, from: &str, to: &str, write_verb: &str) -> String {
     let TxnLink { key, before, after, .. } = link;
     let text = match (link.dependency, before) {

@@ -40,6 +40,8 @@ pub(super) struct TimelinePosition {
 
 impl Timelines {
     /// Sorts the transactions `txn_ids` into timelines, and finds the first successor of each transaction.
+    /// A successor was invoked after the transaction was acknowledged, so an unacknowledged one has none. The
+    /// result names transactions by their positions in `txn_ids`. `TxnOrdering::Data` has no timelines.
     fn new(txns: &[Transaction], txn_ids: &[usize], ordering: TxnOrdering) -> Timelines {
         if ordering == TxnOrdering::Data {
             return Timelines::default();
@@ -74,7 +76,8 @@ impl Timelines {
     }
 
     /// Returns the timeline position of the first transaction invoked after `txn` ended.
-    /// `None` if the graph has no timelines.
+    /// The index is the length of the timeline if there is no such transaction. Returns `None` if the graph
+    /// has no timelines.
     pub(super) fn first_successor(&self, txn: usize) -> Option<TimelinePosition> {
         self.successors.get(txn).copied()
     }
@@ -200,6 +203,7 @@ impl<'a> Graph<'a> {
             self.add_timeline_edges(filter, &mut edges);
         }
 
+        // The extra vertices of the timelines follow the states, and are cut from the result.
         let mut components = tarjan_components(&edges);
         components.truncate(state_count);
         components

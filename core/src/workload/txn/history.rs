@@ -83,6 +83,8 @@ pub struct History<'a, S: Store> {
 }
 
 impl<'a, S: Store> History<'a, S> {
+    /// Indexes the transactions of a history.
+    /// An acknowledged transaction has the steps of its response, and any other has those of its request.
     pub(super) fn from_entries(entries: &'a [Entry<Request<S>, Response<S>>]) -> History<'a, S> {
         let mut history =
             History { txns: Vec::new(), steps: Vec::new(), keys: IndexMap::default(), duplicate_write: None };
@@ -104,8 +106,8 @@ impl<'a, S: Store> History<'a, S> {
         history
     }
 
-    /// Adds the writes of transaction `txn` to `keys`.
-    /// Adds its reads only if the transaction was acknowledged.
+    /// Adds the writes of transaction `txn` to `keys`, and its reads if the transaction was acknowledged.
+    /// Also notes the first value that is written to the same key twice.
     fn index_txn(&mut self, txn: usize) {
         let steps = self.steps[txn];
         let status = self.txns[txn].status;

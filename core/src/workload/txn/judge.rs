@@ -60,6 +60,7 @@ const SEARCH_STEPS: u64 = 20_000_000;
 const SEARCH_STEPS_PER_ACCESS: u64 = 1_000;
 
 /// Judges a history against the consistency models in `config`.
+/// The budget of the search for an order grows with the number of reads and writes.
 pub(super) fn judge<S: Store>(
     config: &Config,
     entries: &[Entry<Request<S>, Response<S>>],
@@ -84,12 +85,15 @@ pub(super) fn judge_within<S: Store>(
     let models = &config.consistency_models[..];
     let ordering = model::required_ordering(models);
 
+    // Maelstrom's verdict rests on the findings that Elle sees. The strict verdict also counts those that
+    // Elle misses, and for some stores infers more.
     let findings = find_anomalies::<S>(&history.txns, ordering, S::evidence(&history, Rigour::Elle));
     let elle = findings.seen_by_elle();
     let strict = if S::INFERS_BEYOND_ELLE { strict_findings(&history, models, ordering) } else { findings };
     let mut violations = strict.violations(models);
 
-    // Only a history without another violation needs the search.
+    // Only a history without another violation needs the search. A value that was written twice rules the
+    // search out, because its reads cannot be attributed to one write.
     let mut unchecked = Vec::new();
     let mut found_by_search = None;
     if violations.is_empty() && history.duplicate_write.is_none() {
@@ -147,8 +151,9 @@ fn metrics(txns: &[Transaction], violations: &[&Anomaly], latencies: &Times) -> 
     ]
 }
 
-/// Searches an order of the versions for each model that needs one, and returns an anomaly if there is none.
-/// Otherwise `unchecked` gets what was left out, for each model that is not fully decided.
+/// Searches an order of the versions for each of the strongest `models` that needs one.
+/// If a model allows no order, returns the anomaly and clears `unchecked`. Otherwise returns `None`, and adds
+/// a sentence to `unchecked` for each model that is decided only in part, or whose search gave up.
 fn search_orders<S: Store>(
     history: &History<'_, S>,
     models: &[Model],
@@ -255,7 +260,8 @@ fn elle_verdict<S: Store>(history: &History<'_, S>, elle: &TxnFindings, models: 
 }
 
 /// Returns one problem for each kind of anomaly, which describes its smallest example.
-/// If the worst kind is a cycle, each of its steps follows as a problem of its own.
+/// If the worst kind is a cycle, each of its steps follows as a problem of its own. A value that was written
+/// twice is the last problem. `violations` must be sorted by kind, the worst first.
 fn problems<S: Store>(
     history: &History<'_, S>,
     violations: &[&Anomaly],

@@ -88,11 +88,12 @@ impl Kind {
         orderings.iter().flat_map(|ordering| Shape::ALL.map(|shape| (*ordering, shape)))
     }
 
-    /// Returns the name for people of the kind that is displayed as `name`.
+    /// Returns the title that reports show for the kind called `name`, such as "aborted read" for "G1a".
     pub(in crate::workload) fn title_of(name: &str) -> Option<&'static str> {
         Kind::list_all().find(|kind| kind.to_string() == name).map(Kind::title)
     }
 
+    /// Returns every kind of anomaly. The cycles of data dependencies alone appear twice.
     pub(in crate::workload) fn list_all() -> impl Iterator<Item = Kind> {
         let acyclic = [
             Kind::OtherSteps,
@@ -141,6 +142,8 @@ impl Kind {
     pub fn implies(self, other: Kind) -> bool {
         match (self, other) {
             (Kind::Cycle(ordering, shape), Kind::Cycle(other_ordering, other_shape)) => {
+                // A cycle implies those with a later ordering or shape, but only within its family: G0 and
+                // G1c have no anti-dependency, and the other shapes have one or more.
                 ordering <= other_ordering && shape <= other_shape && shape.has_rw() == other_shape.has_rw()
             }
             (Kind::IncompatibleOrder | Kind::DirtyUpdate, Kind::G1a) => true,

@@ -279,7 +279,7 @@ impl Model {
     }
 }
 
-/// Returns the models that no other one of them implies, each once.
+/// Returns each of `models` once, leaving out those that another of them implies.
 pub(super) fn strongest(models: &[Model]) -> Vec<Model> {
     let mut strongest = Vec::new();
     for model in ALL.into_iter().filter(|model| models.contains(model)) {
@@ -296,6 +296,7 @@ pub(super) fn strongest(models: &[Model]) -> Vec<Model> {
 ///
 /// Real time includes session order, because a client runs one transaction at a time.
 pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
+    // A model requires an ordering if it forbids even a cycle of only writes and that ordering.
     for ordering in [TxnOrdering::Realtime, TxnOrdering::Process] {
         if models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::G0))) {
             return ordering;

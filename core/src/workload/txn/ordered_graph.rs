@@ -45,6 +45,7 @@ impl<C: Copy> OrderedGraph<C> {
     /// Creates a graph from the incoming edges of each vertex, or returns one of its cycles.
     /// The order follows `preferred`, except that the ancestors of a vertex are moved in front of it.
     pub(super) fn new(incoming: Vec<Vec<Edge<C>>>, preferred: &[usize]) -> Result<Self, EdgeCycle<C>> {
+        // The order is a circular linked list. Its head is an extra entry after those of the vertices.
         let head = incoming.len();
         let mut places = vec![Place { label: 0, previous: head, next: head }; head + 1];
         let mut is_visited = vec![false; head];
@@ -72,6 +73,7 @@ impl<C: Copy> OrderedGraph<C> {
                     is_visited[edge.from] = true;
                     stack.push((edge.from, 0));
                 } else if places[edge.from].label == 0 {
+                    // A visited vertex without a label is still on the stack, so this edge closes a cycle.
                     return Err(cycle_on_stack(&incoming, &stack, edge.from));
                 }
             }
@@ -86,8 +88,10 @@ impl<C: Copy> OrderedGraph<C> {
         self.places[vertex].label
     }
 
-    /// Returns the vertices that adding `edges` would move, or a shortest cycle that starts with one of them.
-    /// All must have the same target.
+    /// Returns the vertices that adding `edges` would move in the order, without adding the edges.
+    /// These are the sources of `edges` and their ancestors, as far as they now come after the target. Fails
+    /// with a shortest cycle that the edges would close, which starts with one of them. All edges must have
+    /// the same target.
     pub(super) fn probe(&mut self, edges: &[Edge<C>]) -> Result<Vec<usize>, EdgeCycle<C>> {
         let Some(target) = edges.first().map(|edge| edge.to) else { return Ok(Vec::new()) };
         self.search_id += 1;
@@ -95,10 +99,10 @@ impl<C: Copy> OrderedGraph<C> {
         // Breadth-first search, backwards. A vertex in front of the target cannot be reached from it.
         let mut ancestors = Vec::new();
         let mut expanded = 0;
-        let mut edges = edges;
+        let mut edges_to_follow = edges;
         loop {
-            self.steps += 1 + edges.len() as u64;
-            for edge in edges {
+            self.steps += 1 + edges_to_follow.len() as u64;
+            for edge in edges_to_follow {
                 if edge.from == target {
                     return Err(self.trace_cycle(*edge));
                 }
@@ -111,13 +115,14 @@ impl<C: Copy> OrderedGraph<C> {
             }
 
             let Some(vertex) = ancestors.get(expanded) else { return Ok(ancestors) };
-            edges = &self.incoming[*vertex];
+            edges_to_follow = &self.incoming[*vertex];
             expanded += 1;
         }
     }
 
-    /// Follows the edges of the current search from `first` back to its source.
-    /// The edge that was probed comes first in the result.
+    /// Returns the cycle that the current search has found, starting with the edge that was probed.
+    /// `first` is the edge by which the backward search reached the probed edge's target. From there, the
+    /// edges that the search recorded lead forward to that target again.
     fn trace_cycle(&self, first: Edge<C>) -> EdgeCycle<C> {
         let mut cycle = vec![first];
         let mut vertex = first.to;
@@ -130,14 +135,15 @@ impl<C: Copy> OrderedGraph<C> {
         cycle
     }
 
-    /// Adds `edges`, unless they close a cycle. Returns the vertices that moved.
-    /// All edges must have the same target.
+    /// Adds `edges`, which must all have the same target, and returns the vertices that moved in the order.
+    /// If the edges would close a cycle, fails with that cycle and adds nothing.
     pub(super) fn add(&mut self, edges: &[Edge<C>]) -> Result<Vec<usize>, EdgeCycle<C>> {
         let mut moved = self.probe(edges)?;
         let Some(target) = edges.first().map(|edge| edge.to) else { return Ok(moved) };
         self.incoming[target].extend_from_slice(edges);
         moved.sort_unstable_by_key(|vertex| self.label(*vertex));
 
+        // Move the vertices directly in front of the target, keeping their order among themselves.
         let anchor = self.places[target].previous;
         for vertex in &moved {
             let Place { previous, next, .. } = self.places[*vertex];
@@ -150,7 +156,8 @@ impl<C: Copy> OrderedGraph<C> {
         Ok(moved)
     }
 
-    /// Labels the `count` vertices after `anchor`, and as many more as it takes to leave room between them.
+    /// Gives evenly spaced labels to the `count` vertices that follow `anchor` in the order.
+    /// If there is too little room before the next label, further vertices are relabelled with them.
     fn relabel_after(&mut self, anchor: usize, mut count: u64) {
         let head = self.incoming.len();
         let base = self.label(anchor);

@@ -13,7 +13,9 @@ use crate::workload::{Citation, Entry, Outcome, Phase, Problem};
 
 type TxnEntry<S> = Entry<Request<S>, Response<S>>;
 
-/// Returns transactions that read all written keys, and one that writes the last of them again.
+/// Plans transactions that read all written keys, and one that writes a new value to the last written key.
+/// The plan is empty if the history has no write. If the models accept stale reads, the judge would miss a
+/// lost write, so the plan also looks for one.
 pub(super) fn plan<S: Store>(
     config: &Config,
     history: &[TxnEntry<S>],
@@ -53,7 +55,9 @@ fn writes_of<S: Store>(entry: &TxnEntry<S>) -> impl Iterator<Item = (&Value, &Va
     })
 }
 
-/// Returns the first acknowledged write of the load of which no final read shows a trace.
+/// Returns a problem and its citation for the first lost write, if there is one.
+/// A write is lost if it was acknowledged before the final phase, its key was read in the final phase, and
+/// none of these reads shows a content that can follow the write.
 fn find_lost_write<S: Store>(history: &[TxnEntry<S>]) -> Option<(Problem, Citation)> {
     let mut final_reads: IndexMap<&Value, Vec<_>> = IndexMap::default();
     for entry in history.iter().filter(|entry| entry.phase == Phase::Final) {

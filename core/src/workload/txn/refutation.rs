@@ -89,7 +89,9 @@ fn describe_no_order(labels: &[String]) -> String {
     format!("these transactions fit into no order: {}", labels.join(", "))
 }
 
-/// Removes transactions as long as the rest fit into no order: first halves, at last single ones.
+/// Shrinks `constraints` to fewer transactions that still fit into no order.
+/// Tries to remove blocks of consecutive transactions, and halves the block length down to 1. Removes nothing
+/// more once `EXPLANATION_STEPS` steps are spent.
 fn reduce(mut constraints: Constraints<'_>) -> Constraints<'_> {
     let mut budget = EXPLANATION_STEPS;
     let mut length = constraints.txn_count();
@@ -108,8 +110,9 @@ fn reduce(mut constraints: Constraints<'_>) -> Constraints<'_> {
     constraints
 }
 
-/// Derives the order of all pairs of versions, until a cycle appears.
-/// Returns `None` if that takes too many steps.
+/// Derives the order of pairs of versions, one lemma at a time, until a cycle appears.
+/// A pair gets its order when the reverse order would close a cycle. If both orders of a pair would close
+/// one, the refutation is complete. Returns `None` if it finds no cycle within the limit of steps.
 fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
     let mut lemmas = Vec::new();
     let mut graph = match constraints.known_graph() {
@@ -171,8 +174,10 @@ fn list_version_pairs(constraints: &Constraints<'_>) -> Option<Vec<VersionPair>>
     Some(pairs)
 }
 
-/// Completes a refutation with a pair that closes the cycle `forward`, and whose reverse closes `backward`.
-/// The worse cycle rules its order out. The other one is what the store probably did.
+/// Completes a refutation with a pair of versions that closes a cycle in either order.
+/// `forward` is the cycle of `pair`, and `backward` that of its reverse. The worse cycle becomes the last
+/// lemma's reason against its order. The milder one is what the store probably did, so it becomes the
+/// refutation's cycle.
 fn conclude(
     constraints: &Constraints<'_>,
     mut lemmas: Vec<Lemma>,
@@ -194,7 +199,8 @@ fn conclude(
 }
 
 impl Refutation {
-    /// Returns the mildest kind among the cycles that are used, and a sentence for each lemma that is used.
+    /// Returns the kind of the refutation, and a sentence for each lemma that its cycle needs.
+    /// The refutation proves only that one of its cycles occurred, so its kind is the mildest among them.
     fn describe_lemmas(&self, constraints: &Constraints<'_>, write_verb: &str) -> (CycleKind, Vec<String>) {
         let last_steps = steps_of(constraints, &self.lemmas, None, &self.cycle);
         let mut kind = kind_of(constraints, &last_steps);
@@ -211,6 +217,7 @@ impl Refutation {
             );
 
             let Some(cycle) = otherwise else {
+                // The cycle of the other order was not derived, so it may be of any forbidden kind.
                 kind = mildest_kind(constraints);
                 lines.push(format!("suppose that {claim}; the other order ends in a cycle, too"));
                 continue;
@@ -219,6 +226,8 @@ impl Refutation {
             let steps = steps_of(constraints, &self.lemmas[..id], Some(pair.reversed()), cycle);
             kind = milder(kind, kind_of(constraints, &steps));
 
+            // The cycle starts with an edge of the reverse order: from the writer of the newer version, or
+            // from one of its readers, to the writer of the older one.
             let (source_txn, _) = steps[0];
             let source = txn_name(source_txn);
             let role =
@@ -259,7 +268,9 @@ fn describe_way_back(constraints: &Constraints<'_>, steps: &[CycleStep<'_>], wri
 }
 
 /// Translates a cycle of vertices into one of transactions.
-/// An edge that belongs to none of the `lemmas` belongs to `tried`.
+/// Edges within a transaction and from positions on timelines are dropped. An edge that comes from an order
+/// of two versions carries the index of its lemma. If `lemmas` has no such index, the edge belongs to
+/// `tried`, the pair that was being probed.
 fn steps_of<'a>(
     constraints: &Constraints<'a>,
     lemmas: &[Lemma],
@@ -286,7 +297,9 @@ fn steps_of<'a>(
     steps
 }
 
-/// Classifies a cycle.
+/// Returns the ordering and the shape of a cycle.
+/// The shape follows from the number of anti-dependencies, and from whether two are adjacent. The ordering is
+/// `Data` unless the cycle has an edge of a timeline.
 fn kind_of(constraints: &Constraints<'_>, steps: &[CycleStep<'_>]) -> CycleKind {
     // `None` stands for an edge of a timeline.
     let mut dependencies = Vec::new();
@@ -312,7 +325,7 @@ fn kind_of(constraints: &Constraints<'_>, steps: &[CycleStep<'_>]) -> CycleKind 
     (ordering, shape)
 }
 
-/// Returns the worst kind that is at most as bad as both.
+/// Returns the milder of the two orderings, with the milder of the two shapes. Milder ones sort later.
 fn milder((ordering, shape): CycleKind, (other_ordering, other_shape): CycleKind) -> CycleKind {
     (ordering.max(other_ordering), shape.max(other_shape))
 }

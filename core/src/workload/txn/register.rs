@@ -198,8 +198,9 @@ impl<'a> RegisterVersions<'a, '_> {
         readers
     }
 
-    /// Imitates Elle: if a transaction read the version that it wrote later, that version counts as its own
-    /// successor.
+    /// Imitates Elle for a transaction that read a version before it wrote that same version.
+    /// The version then counts as its own successor, so each of its readers gets an anti-dependency to its
+    /// writer.
     fn link_future_reads(&self, readers: &ReadersByVersion<'a>, evidence: &mut Evidence<'a>) {
         for (value, writer) in self.versions() {
             let readers = readers.of(Some(value));
@@ -300,6 +301,8 @@ impl<'a> RegisterVersions<'a, '_> {
 
     /// Returns whether `read` counts as a read of the store's state, as opposed to the transaction's own
     /// write.
+    /// A transaction's first access to the key always counts. Elle counts no later read; the strict rules
+    /// count those that do not show a write of the same transaction.
     fn is_external(&self, read: &KeyRead<'a, Registers>) -> bool {
         if read.is_first_access {
             return true;
@@ -383,7 +386,9 @@ impl<'a> RegisterVersions<'a, '_> {
         installed.map(|(value, write)| (*value, write.txn))
     }
 
-    /// Maps each version to the version that its writer had read.
+    /// Maps each version to the version that its writer had read, and to that writer.
+    /// The read must be the writer's first access to the key, and show another value than null or the written
+    /// one. Only acknowledged writers count.
     fn predecessors(&self) -> Predecessors<'a> {
         let mut first_read_by_txn: IndexMap<usize, &Value> = IndexMap::default();
         for read in self.first_reads() {
@@ -404,7 +409,8 @@ impl<'a> RegisterVersions<'a, '_> {
         predecessors
     }
 
-    /// Reports a cycle of versions, each of which is followed by its predecessor.
+    /// Reports versions that form a cycle because each was written after a read of another.
+    /// `cycle` lists them from newer to older: the writer of each version had read the next one in the list.
     fn report_predecessor_cycle(
         &self,
         cycle: &[&'a Value],

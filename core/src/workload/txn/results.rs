@@ -72,6 +72,7 @@ struct TxnExample<S: Store> {
 }
 
 impl<S: Store> Figures<S> {
+    /// Creates the results from Maelstrom's verdict, the findings that Elle sees, and the strict violations.
     pub(super) fn new(
         history: &History<'_, S>,
         maelstrom: Verdict,
@@ -90,6 +91,8 @@ impl<S: Store> Figures<S> {
 }
 
 impl<S: Store> ElleFigures<S> {
+    /// Arranges the findings that Elle sees in the format of its results.
+    /// The examples are only those that `models` forbid, but the violated models follow from all findings.
     fn new(history: &History<'_, S>, models: &[Model], elle: &TxnFindings) -> ElleFigures<S> {
         let forbidden = elle.forbidden(models);
         let anomalies = examples(history, &forbidden, &|anomaly| name_in_elle(anomaly, &elle.anomalies));

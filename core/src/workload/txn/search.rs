@@ -21,6 +21,8 @@ pub(super) enum NoOrder {
 }
 
 /// Searches an order that satisfies `constraints`. Subtracts the steps that it took from `budget`.
+/// It first adds only the version orders that are forced, and then guesses the rest. If the known edges alone
+/// form a cycle, the transactions of that cycle are the proof that there is no order.
 pub(super) fn find_order(constraints: &Constraints<'_>, budget: &mut u64) -> Result<(), NoOrder> {
     let graph = match constraints.known_graph() {
         Ok(graph) => graph,
@@ -78,6 +80,8 @@ struct Search<'c, 'a> {
 }
 
 impl<'c, 'a> Search<'c, 'a> {
+    /// Prepares a search of at most `budget` steps, and indexes the keys that each transaction reads or
+    /// writes.
     fn new(constraints: &'c Constraints<'a>, graph: OrderedGraph<EdgeCause>, budget: u64) -> Self {
         let mut keys_by_txn = vec![Vec::new(); constraints.txn_count()];
         for (key, known) in constraints.keys.iter().enumerate() {
@@ -100,8 +104,10 @@ impl<'c, 'a> Search<'c, 'a> {
         }
     }
 
-    /// Checks all keys until their order no longer changes.
-    /// It is enough to check versions that are neighbours in the order.
+    /// Orders the pairs of versions for which the graph's current order satisfies neither direction.
+    /// Checks all keys, and checks a key again when one of its transactions moves. It is enough to check
+    /// versions whose writers are neighbours in the order. `Mode::Infer` leaves a pair open if both
+    /// directions are possible.
     fn repair(&mut self, mode: Mode) -> Result<(), NoOrder> {
         let constraints = self.constraints;
         for key in 0..constraints.keys.len() {
@@ -128,13 +134,15 @@ impl<'c, 'a> Search<'c, 'a> {
         Ok(())
     }
 
+    /// Counts `steps`, and fails if the budget is exceeded.
     fn spend(&mut self, steps: usize) -> Result<(), NoOrder> {
         self.graph.steps += steps as u64;
         if self.graph.steps > self.budget { Err(NoOrder::Undecided) } else { Ok(()) }
     }
 
-    /// Orders the two versions of `pair`.
-    /// If both orders are possible, guesses the one that moves fewer transactions.
+    /// Decides the order of the two versions of `pair`, and adds its edges to the graph.
+    /// If one order would close a cycle, takes the other. If both are possible, `Mode::Infer` does nothing,
+    /// and `Mode::Guess` takes the one that moves fewer vertices.
     fn choose(&mut self, pair: VersionPair, mode: Mode) -> Result<(), NoOrder> {
         let id = self.choices.len();
         let (pair, basis) = match self.constraints.probe((pair, id), &mut self.graph) {
@@ -154,6 +162,7 @@ impl<'c, 'a> Search<'c, 'a> {
     }
 
     /// Adds the edges of a recorded choice, and reverses guesses for as long as the edges close a cycle.
+    /// Fails if a cycle rests on no guess, which proves that there is no order, or if the budget runs out.
     fn apply_choice(&mut self, id: usize) -> Result<(), NoOrder> {
         let mut pending = vec![id];
         while let Some(id) = pending.pop() {
@@ -163,6 +172,7 @@ impl<'c, 'a> Search<'c, 'a> {
             }
 
             let Err(cycle) = self.add_edges(id) else { continue };
+            // The edges are added in two groups, and the first may already be in the graph.
             self.remove_edges(id);
 
             // Reverse the latest guess that the cycle rests on.
@@ -184,7 +194,9 @@ impl<'c, 'a> Search<'c, 'a> {
         Ok(())
     }
 
-    /// Returns what `cycle` rests on, apart from a choice that is not recorded yet.
+    /// Returns what `cycle` rests on: its transactions, the choices that added its edges, and their guesses.
+    /// The edges of a choice that is only being probed contribute no choice. The work counts as steps of the
+    /// search.
     fn basis_of(&mut self, cycle: &[Edge<EdgeCause>]) -> Basis {
         let mut basis = Basis::default();
         for edge in cycle {
@@ -203,6 +215,7 @@ impl<'c, 'a> Search<'c, 'a> {
     }
 
     /// Records a choice without adding its edges, and returns its number.
+    /// The choice becomes a dependent of each guess in `basis`, and its key is queued for another check.
     fn record(&mut self, pair: VersionPair, basis: Basis) -> usize {
         // Choices are kept until the end. Their price in steps limits the memory of a search.
         const STEPS_PER_CHOICE: u64 = 100;

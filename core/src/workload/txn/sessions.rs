@@ -21,8 +21,9 @@ pub(super) struct VersionUse<'a> {
 /// Returns the pairs of versions that a client accessed consecutively.
 /// The `uses` of one transaction must be in the order of its steps.
 pub(super) fn session_pairs<'a>(txns: &[Transaction], mut uses: Vec<VersionUse<'a>>) -> Vec<OrderedPair<'a>> {
-    let txn = |version: &VersionUse<'_>| &txns[version.txn];
-    uses.sort_by_key(|version| (txn(version).client, version.txn));
+    let txn = |access: &VersionUse<'_>| &txns[access.txn];
+    uses.sort_by_key(|access| (txn(access).client, access.txn));
+
     let mut pairs = Vec::new();
     for client_uses in uses.chunk_by(|a, b| txn(a).client == txn(b).client) {
         // The older access of a pair must be acknowledged: an unanswered transaction may take effect after
@@ -61,6 +62,7 @@ pub(super) fn find_cycle<'a>(pairs: &[OrderedPair<'a>]) -> Option<Vec<OrderedPai
         let mut on_path: IndexMap<&Value, usize> = IndexMap::default();
         on_path.insert(start, 0);
         while let Some((version, next_edge)) = on_path.last_mut() {
+            // A version that is fully explored leads to no cycle, so its edges are not followed again.
             let next = successors.get(*version).and_then(|pairs| pairs.get(*next_edge));
             let next = if explored.contains(*version) { None } else { next };
             let Some(pair) = next else {

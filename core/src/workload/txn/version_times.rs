@@ -68,6 +68,7 @@ impl<'a> VersionTimes<'a> {
     }
 
     /// Pairs this version with `newer`, naming the two transactions that prove their order.
+    /// Returns `None` if no access to this version was acknowledged.
     fn pair_with_newer(&self, newer: &VersionTimes<'a>) -> Option<OrderedPair<'a>> {
         let proof = OrderProof { earlier_txn: self.first_ended?.txn, later_txn: newer.last_began.txn };
         Some(OrderedPair { older: self.value, newer: newer.value, newer_writer: newer.writer, proof })
@@ -75,8 +76,10 @@ impl<'a> VersionTimes<'a> {
 }
 
 /// Returns a cycle of two versions, each older than the other in real time, if there is one.
-/// Every longer cycle contains such a pair.
+/// Every longer cycle contains such a pair. Reorders `versions`.
 pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Option<[OrderedPair<'a>; 2]> {
+    // Sort by earliest completion, so that the versions that are older than a given one form a prefix.
+    // Versions without a completion go last: they are older than none, so they are in no cycle.
     versions.sort_by_key(|version| (version.first_ended.is_none(), version.first_ended));
     let ended_count = versions.partition_point(|version| version.first_ended.is_some());
 
@@ -102,6 +105,7 @@ pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Optio
 }
 
 /// Returns the pairs of versions that real time orders, omitting pairs that follow by transitivity.
+/// Sorts `versions` by their latest invocation, so that those newer than a given one form a suffix.
 pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<OrderedPair<'a>> {
     versions.sort_by_key(|version| version.last_began);
     let mut pairs = Vec::new();
@@ -111,15 +115,15 @@ pub(super) fn ordered_pairs<'a>(versions: &mut [VersionTimes<'a>]) -> Vec<Ordere
 
         // Stop at the first version that is also newer than one already paired with `older`.
         // From there on, transitivity gives the order.
-        let mut first_newer_end: Option<TxnTime> = None;
+        let mut earliest_paired_end: Option<TxnTime> = None;
         for newer in versions[first_newer..].iter().filter(|newer| newer.value != older.value) {
-            if first_newer_end.is_some_and(|end| newer.last_began.time > end.time) {
+            if earliest_paired_end.is_some_and(|paired_end| newer.last_began.time > paired_end.time) {
                 break;
             }
             if let Some(pair) = older.pair_with_newer(newer) {
                 pairs.push(pair);
             }
-            first_newer_end = earliest(first_newer_end, newer.first_ended);
+            earliest_paired_end = earliest(earliest_paired_end, newer.first_ended);
         }
     }
     pairs

@@ -31,7 +31,9 @@ pub(super) fn last_needs(ops: &[Op]) -> Option<IndexMap<u32, u64>> {
         }
     }
 
-    // Backwards, because a value is nearly always written before it is replaced. One round is then enough.
+    // A compare-and-set without a response needs `from` for as long as `to` is needed, so propagate the needs
+    // until nothing changes. Going backwards usually does it in one round, because a value is nearly always
+    // written before it is replaced.
     let mut has_changed = true;
     while has_changed {
         has_changed = false;
@@ -47,14 +49,15 @@ pub(super) fn last_needs(ops: &[Op]) -> Option<IndexMap<u32, u64>> {
     Some(needs)
 }
 
-/// Returns the history [`with_deadlines`] if that is worth a copy.
+/// Returns `with_deadlines(ops)` if more than `MAX_FEW_UNENDED` operations have no end, and otherwise `ops`.
 pub(super) fn with_deadlines_if_many(ops: &[Op]) -> Cow<'_, [Op]> {
     let unended_count = ops.iter().filter(|op| op.ended.is_none()).count();
     if unended_count > MAX_FEW_UNENDED { with_deadlines(ops).into() } else { ops.into() }
 }
 
-/// Returns an equivalent history, in which an update without a response ends when its value is last needed,
-/// if no other one writes it.
+/// Returns an equivalent history in which updates without a response have an end, where possible.
+/// If such an update is the only writer of its value, it ends with the last operation that must read the
+/// value, since a later effect would explain nothing. It still need not take effect.
 pub(super) fn with_deadlines(ops: &[Op]) -> Vec<Op> {
     let mut ops = ops.to_vec();
     let Some(needs) = last_needs(&ops) else { return ops };

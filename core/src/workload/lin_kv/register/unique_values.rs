@@ -22,7 +22,9 @@ pub(super) fn count_writers(ops: &[Op]) -> IndexMap<u32, u32> {
 }
 
 impl UniqueValues {
-    /// Returns `None` if no operation reads such a value, apart from the initial one.
+    /// Finds the values that are written only once, each with the last invocation of a definite operation
+    /// that reads it.
+    /// Returns `None` if there is no such value apart from the initial one.
     pub(super) fn find(ops: &[Op]) -> Option<UniqueValues> {
         let writer_counts = count_writers(ops);
         let mut last_readers = IndexMap::<u32, u64>::default();
@@ -41,17 +43,20 @@ impl UniqueValues {
         Some(UniqueValues(last_readers))
     }
 
-    /// Returns whether `next` has replaced the value `previous` although an operation that is not placed must
-    /// still read it.
+    /// Returns whether `next` has replaced the value `previous` although an operation must still read it.
+    /// If `previous` is written only once, it cannot come back, so `next` leads to no valid order. For other
+    /// values the answer is `false`.
     pub(super) fn is_replaced_early(&self, previous: u32, next: &SearchNode, end: &OpEnd) -> bool {
         if next.state.value == previous {
             return false;
         }
         let Some(last_reader) = self.0.get(&previous) else { return false };
+        // A reader of the value has not even been invoked yet.
         if *last_reader > end.time {
             return true;
         }
 
+        // A pending compare-and-set may need the value, too. Pending reads of it are already placed.
         end.updates.iter().any(|update| {
             update.certainty == Certainty::Definite
                 && update.action.required_value() == Some(previous)
