@@ -34,10 +34,10 @@ pub struct AnchoredRun {
     pub(crate) driver: SharedDriver,
 }
 
-/// Returns the anchors of an explicit scenario's faults.
+/// Returns the anchors of an explicit scenario's faults: the steps of nodes after which the faults begin.
 ///
-/// A failing run of programs has `recorded` them. Nodes in Rust are faster without a log of their steps, so
-/// they run once more.
+/// A failing run of programs has `recorded` its anchors; without them, the result for programs is empty.
+/// Nodes in Rust normally keep no log of their steps, so the scenario is run once more with such a log.
 pub fn find_anchors(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -61,7 +61,10 @@ pub fn find_anchors(
     anchors
 }
 
-/// Runs an explicit scenario. Each fault that one of `aims` names waits for the step next to it.
+/// Runs an explicit scenario in which some faults wait for a step instead of their time.
+///
+/// Each of `aims` pairs a saved fault with the step to wait for. A fault is identified by its time, and an
+/// aim is ignored if the scenario has no fault at that time.
 pub fn run_anchored(
     protocol: &dyn Protocol,
     scenario: &Scenario,

@@ -26,14 +26,17 @@ pub(crate) fn explicit_schedule(protocol: &dyn Protocol, scenario: &Scenario) ->
     recorder.run_and_finish(protocol, scenario)
 }
 
-/// Like [`explicit_schedule`], for a scenario whose faults do not react. Requests stay with their clients.
+/// Lists the operations and faults of a scenario as they are drawn, without running it.
+///
+/// The faults must not react to the run. Each request keeps its scheduled client and time.
 pub(crate) fn explicit_without_run(protocol: &dyn Protocol, scenario: &Scenario) -> Scenario {
     let mut recorder = ExplicitRecorder::new(protocol, scenario);
+    // With this policy no request moves, so `finish` uses the drawn operations.
     recorder.schedule.when_busy = WhenBusy::StandIn;
     recorder.finish(scenario, None).scenario
 }
 
-/// Returns the scenario to show an observer.
+/// Returns the scenario to show an observer: faults that react are replaced by those that fired in the run.
 /// A fault that reacts may be cut short, so only after a run is it known how long each lasts.
 pub fn with_fired_faults<'a>(scenario: &'a Scenario, summary: &Summary) -> Cow<'a, Scenario> {
     if scenario.reacts() {
@@ -54,8 +57,9 @@ pub struct ExplicitScenario {
     pub(crate) record: RunRecord,
 }
 
-/// Gives the listed requests of a scenario the times and clients that they had in a run, and sorts them.
-/// Returns the earlier index of each.
+/// Gives the listed requests of a scenario the times, clients and nodes that they had in a run.
+///
+/// Then sorts the requests by time, and returns for each the index that it had before sorting.
 pub fn move_requests(scenario: &mut Scenario, moved: &[MovedRequest]) -> Vec<usize> {
     let Some(operations) = &mut scenario.operations else { return Vec::new() };
     for &MovedRequest { index, at, client, node } in moved {
@@ -103,8 +107,8 @@ impl ExplicitRecorder {
         self.reacts || self.draws_rare_paths || self.moves_requests()
     }
 
-    /// If a free client takes over the request of a busy one, only a run shows which client sends each
-    /// request, and when.
+    /// Returns whether a free client takes over the request of a busy one.
+    /// Then only a run shows which client sends each request, and when.
     fn moves_requests(&self) -> bool {
         matches!(self.schedule.when_busy, WhenBusy::NextFree | WhenBusy::AnyFree)
     }
@@ -153,15 +157,19 @@ impl Observer for ExplicitRecorder {
         false
     }
 
+    /// Records each request of the load when it is first sent, if requests can move to other clients.
+    /// Passes every event on to the recorder of the run.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(index, ClientId(client), node, request, _) = *event
             && self.moves_requests()
             // Final reads have higher indices.
             && index < self.schedule.operations.len()
+            // A request has a fate once it has been sent.
             && self.run.record.fate_of(index).is_none()
         {
-            // A stateless client is recorded as the one that it replaced, with the scheduled form of its
-            // request: the sent form may be padded for an external program.
+            // A client without state is recorded as the one that it replaced: if 5 run at a time, client 7
+            // becomes client 2. Its request keeps the scheduled form, because the sent form may be padded for
+            // an external program.
             let (client, request) = match self.schedule.turns {
                 Some(count) => (client % count, self.schedule.operations[index].request.clone()),
                 None => (client, Raw(request.body())),

@@ -188,6 +188,7 @@ pub fn explore_while(
         }
     }
 
+    // Give each kind of failure a scenario file that replays its first run.
     for failure in results.0.values_mut().flat_map(|level| &mut level.failures) {
         let deviations = failure.first.clone();
         failure.scenario = Some(Scenario { deviations, ..scenario.clone() }.to_concise_json());
@@ -281,6 +282,8 @@ impl<'a> Explorer<'a> {
     }
 
     /// Runs every set that consists of `search.chosen`, `next` and `remaining` more deviations.
+    /// Skips the sets that belong to the other half of the parts.
+    ///
     /// `all_change_state` says whether every deviation in `search.chosen` targets a change of durable state.
     fn run_extensions(
         &self,
@@ -289,8 +292,11 @@ impl<'a> Explorer<'a> {
         remaining: u32,
         all_change_state: bool,
     ) {
+        // In any order but `Lineage`, all runs belong to the second half.
         let all_change_state =
             all_change_state && next.changes_state && self.bounds.first == SearchOrder::Lineage;
+        // One deviation that changes no state rules out the first half at once. The second half is ruled out
+        // only when the set is complete, because such a deviation may still be added.
         let belongs_to_other_half =
             if search.only_state_changes { !all_change_state } else { all_change_state && remaining == 0 };
         let was_stopped = !search.results.is_complete();
@@ -303,8 +309,8 @@ impl<'a> Explorer<'a> {
             self.run_and_judge(search);
         } else {
             let reruns = search.reruns.get_or_insert_with(|| self.protocol.trials(self.scenario));
-            for next in self.candidates(&mut **reruns, &search.chosen) {
-                self.run_extensions(search, next, remaining - 1, all_change_state);
+            for child in self.candidates(&mut **reruns, &search.chosen) {
+                self.run_extensions(search, child, remaining - 1, all_change_state);
             }
         }
 
@@ -318,6 +324,7 @@ impl<'a> Explorer<'a> {
     }
 
     /// Runs the scenario with the deviations in `search.chosen`, and adds the result to `search.results`.
+    /// If the caller wants to stop, only marks the results as incomplete.
     fn run_and_judge(&self, search: &mut PartSearch<'a, '_>) {
         if !(search.keep_going)() {
             search.results.mark_incomplete();
@@ -338,6 +345,8 @@ impl<'a> Explorer<'a> {
         } else if let Some(fingerprint) = &judgement.fails {
             (self.classify(judgement, chosen), fingerprint.as_str())
         } else if last_disk_event == Some(DiskEvent::Write { state: MAX_CRASH_STATES }) {
+            // The run passes, but a crash state with this number means that the write may have more states
+            // than are tried.
             (Class::Unknown, TOO_MANY_STATES)
         } else {
             return None;

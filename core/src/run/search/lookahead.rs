@@ -46,7 +46,8 @@ pub fn with_lookahead<'env, I, T, R>(
 }
 
 impl<'env, I: Clone + PartialEq + Send + 'env, T: Send + 'env> Lookahead<'_, 'env, I, T> {
-    /// Abandons the runs that are not `wanted`, and starts the first wanted ones for which there is a job.
+    /// Abandons the runs that are not `wanted`, and starts wanted ones, in order, until `jobs` are running.
+    /// An abandoned run counts as running until `poll` has returned it.
     pub fn schedule(&mut self, wanted: &[I]) {
         for (input, is_unwanted) in &self.running {
             if !wanted.contains(input) {
@@ -61,6 +62,9 @@ impl<'env, I: Clone + PartialEq + Send + 'env, T: Send + 'env> Lookahead<'_, 'en
         }
     }
 
+    /// Starts the run of an input on a new thread, which sends the result to `poll`.
+    ///
+    /// If no thread can be spawned, the input is left for a later `schedule`, or is run on this thread.
     fn start(&mut self, input: &I) {
         let is_unwanted = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_unwanted);
@@ -68,8 +72,9 @@ impl<'env, I: Clone + PartialEq + Send + 'env, T: Send + 'env> Lookahead<'_, 'en
         let sender = self.sender.clone();
         let own_input = input.clone();
         let work = move || {
-            let run = || with_abandonment(move || flag.load(Ordering::Relaxed), || run(&own_input));
-            let result = catch_unwind(AssertUnwindSafe(run));
+            let run_until_abandoned =
+                || with_abandonment(move || flag.load(Ordering::Relaxed), || run(&own_input));
+            let result = catch_unwind(AssertUnwindSafe(run_until_abandoned));
             // The search may have ended.
             _ = sender.send((own_input, result));
         };
@@ -86,7 +91,8 @@ impl<'env, I: Clone + PartialEq + Send + 'env, T: Send + 'env> Lookahead<'_, 'en
         self.running.push((input.clone(), is_unwanted));
     }
 
-    /// Waits briefly for a run to end. Returns its input, and its result unless it was abandoned.
+    /// Waits briefly for a run to end, and returns `None` if none does.
+    /// Otherwise returns the input of that run, and its result unless it was abandoned.
     ///
     /// # Panics
     /// If that run has panicked.

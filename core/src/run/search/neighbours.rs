@@ -42,11 +42,12 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
     protocol.run(scenario, None, Some(timeline))
 }
 
-/// Gives the timeline of a failing run those of its neighbours.
+/// Adds the events of a similar run that passes, a neighbour, to the timeline of a failing run.
 /// This usually takes one run, and at most three.
 ///
-/// The neighbour is the scenario without faults. If that fails, it also lacks the last cited request.
-/// If a server has logged much at a restart, one more run shows what it logs at a harmless one.
+/// The neighbour is the scenario without faults. If that fails or is the failing scenario itself, the last
+/// request that the evidence cites is removed, too. If a server has logged much at a restart, one more run
+/// shows what it logs at a harmless restart.
 pub fn add_neighbours(
     protocol: &dyn Protocol,
     scenario: &Scenario,
@@ -66,9 +67,9 @@ pub fn add_neighbours(
     let has_faults =
         !summary.faults.is_empty() || !failing.deviations.is_empty() || calm.network != failing.network;
     let shorter = without_last_cited(&calm, summary);
-    let calm = if has_faults { Some(calm) } else { None };
+    let distinct_calm = if has_faults { Some(calm) } else { None };
 
-    for neighbour in calm.into_iter().chain(shorter) {
+    for neighbour in distinct_calm.into_iter().chain(shorter) {
         let Some((storm_end, events)) = run_if_passing(protocol, &neighbour, timeline) else { continue };
         timeline.set_passing_run(events);
         add_harmless_restarts(protocol, neighbour, storm_end, timeline);
@@ -76,7 +77,10 @@ pub fn add_neighbours(
     }
 }
 
-/// Shows the timeline what its talkative servers log if they restart at the end of a `passing` scenario.
+/// Tells the timeline what servers log at a restart that does no harm.
+///
+/// The servers that logged much at a restart of the failing run are killed briefly, just before `storm_end`
+/// of the `passing` scenario. The events of that run are used only if it still passes.
 fn add_harmless_restarts(
     protocol: &dyn Protocol,
     passing: Scenario,
@@ -108,7 +112,8 @@ fn run_if_passing(
     if summary.verdict == Verdict::Pass { Some((summary.storm_end, events)) } else { None }
 }
 
-/// Returns the scenario without the last listed request that the evidence cites, if it lists few.
+/// Returns the scenario without the last of its listed requests that the evidence of the failure cites.
+/// Returns `None` if none is cited, or if the scenario lists more than `MAX_LISTED_REQUESTS`.
 fn without_last_cited(scenario: &Scenario, summary: &Summary) -> Option<Scenario> {
     let listed = scenario.operations.as_ref().filter(|listed| listed.len() <= MAX_LISTED_REQUESTS)?;
     let last = summary.evidence()?.operations.iter().rfind(|cited| cited.index < listed.len())?;

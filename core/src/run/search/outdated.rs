@@ -11,6 +11,7 @@ use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, Scenario};
 
 /// Returns a rare path that the scenario switches on, and about which no node has asked in its run.
+/// External programs are not checked.
 pub fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<String> {
     if scenario.program.is_some() {
         return None;
@@ -23,7 +24,8 @@ pub fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<Strin
     listed.into_keys().next()
 }
 
-/// Returns a setting in the document that the protocol rejects as unknown, or ignores.
+/// Returns the path of a setting in the document that the protocol rejects as unknown, or ignores.
+/// Returns `None` if there is none, or if the document has another error.
 pub fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
     let choice: Choice = document.get("protocol")?.ok()?;
     let seed = document.get("seed").and_then(Result::ok).unwrap_or_default();
@@ -50,13 +52,15 @@ pub fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Opt
         if fill_defaults(protocol, &choice.name, &changed, nodes, &workload)
             .is_ok_and(|other| other == filled)
         {
+            // The pointer "/a/b" becomes the path "a.b".
             return Some(pointer[1..].replace('/', "."));
         }
     }
     None
 }
 
-/// Returns the settings of the protocol `name` as it writes them back, with its defaults.
+/// Returns the settings of the protocol `name` with its defaults filled in.
+/// The protocol reads them as part of a minimal scenario, and writes them back.
 fn fill_defaults(
     protocol: &dyn Protocol,
     name: &str,

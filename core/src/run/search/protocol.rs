@@ -137,8 +137,10 @@ pub trait Protocol: Sync {
         self.run_with(scenario, options)
     }
 
-    /// Like [`run_for`](Protocol::run_for) with the figures that the scenario has bounds for, and with an
-    /// observer. That may miss the events of a failed check of recovery.
+    /// Runs the scenario with the additions of a search, and computes only as much as its verdict needs.
+    ///
+    /// The summary may lack the digest, and also the figures unless the scenario has bounds on any. The
+    /// observer may miss the events of a failed check of recovery.
     #[doc(hidden)]
     fn run_steered_for_verdict(
         &self,
@@ -220,6 +222,7 @@ pub fn run_with_stories(
 ) -> Summary {
     let _names = role_names::show_role_names(protocol, scenario);
     let summary = match observer {
+        // Only a first run shows how long reacting faults last. The observer sees a second that lists them.
         Some(observer) if scenario.reacts() => {
             let summary = protocol.run(scenario, None, None);
             protocol.run(&with_fired_faults(scenario, &summary), None, Some(observer));

@@ -192,7 +192,7 @@ impl Shrinker {
         self.accept_with(Clues::default());
     }
 
-    /// Accepts the candidate, whose run has given these clues.
+    /// Makes the candidate the smallest scenario, and proposes the next one. `clues` come from its run.
     fn accept_with(&mut self, clues: Clues) {
         let candidate = self.candidate.take().expect("there is a candidate");
         self.smallest = aims::as_played(&candidate.scenario, &clues);
@@ -214,7 +214,8 @@ impl Shrinker {
 
     /// Proposes the first candidate for a new smallest scenario.
     fn propose_after_change(&mut self) {
-        // The violation may now come earlier. Then all later candidates are shorter if the rest goes at once.
+        // The violation may now come earlier. So first try to drop everything after it, which shortens all
+        // later candidates. If that cut gains nothing, `propose` goes on with the current pass.
         self.candidate = Cut::AtViolation.apply(&self.smallest, &self.clues);
         self.is_trimming = self.candidate.is_some();
         self.propose();
@@ -228,7 +229,9 @@ impl Shrinker {
         let candidate = self.candidate.take().expect("there is no candidate to reject");
         self.rejections.add(&candidate);
         self.decided_count += 1;
-        if !std::mem::take(&mut self.is_trimming) {
+        // A candidate that only trims the scenario does not belong to the pass, so the pass stays in place.
+        let was_trimming = std::mem::take(&mut self.is_trimming);
+        if !was_trimming {
             self.skip();
         }
         self.propose();
@@ -248,6 +251,7 @@ impl Shrinker {
         while self.candidate.is_none() {
             match &mut self.pass {
                 &mut ShrinkPass::Cut(_, cut) => self.propose_or_skip(cut.apply(&self.smallest, &self.clues)),
+                // Remove the next range. At the end of the list, start over with shorter ranges, if any.
                 ShrinkPass::List { pass, chunk_len, start, .. } => {
                     let ListPass { list, entries, grain } = *pass;
                     let positions = list.positions(&self.smallest, &self.clues, entries);
@@ -263,6 +267,7 @@ impl Shrinker {
                     }
                 }
                 ShrinkPass::Setting { candidates, .. } => match candidates.next().map(Candidate::from) {
+                    // Skip a candidate that is only a shorter or rounded form of a rejected one.
                     Some(candidate) if self.rejections.has_covered(&candidate, Gain::Settings) => {}
                     Some(candidate) => self.candidate = Some(candidate),
                     None => self.next_pass(),
@@ -272,7 +277,10 @@ impl Shrinker {
         }
     }
 
-    /// Proposes the candidate of a cut or a range, or moves on if there is none that is worth a run.
+    /// Proposes the candidate of a cut or a range, with anchors for its faults.
+    ///
+    /// Moves on instead if there is no candidate, if it leaves a role without a node, or if nearly the same
+    /// one has been rejected.
     fn propose_or_skip(&mut self, candidate: Option<Candidate>) {
         if let Some(candidate) = candidate
             && candidate.scenario.has_all_roles(self.roles.as_ref())
@@ -293,6 +301,7 @@ impl Shrinker {
             ShrinkPass::Cut(index, _) | ShrinkPass::List { index, .. } => self.pass_from(index + 1),
             ShrinkPass::Setting { setting, .. } => match self.setting_after(setting) {
                 Some(next) => self.setting_pass(next),
+                // The round is over. The next one begins with the flag cleared.
                 None if std::mem::take(&mut self.has_progressed) => self.pass_from(0),
                 None => ShrinkPass::Done,
             },
@@ -300,7 +309,9 @@ impl Shrinker {
         };
     }
 
-    /// Returns the first step of the plan from this index on that is due, or else the first pass over a
+    /// Returns the pass for the first step of the plan, from `first_index` on, that this round includes.
+    ///
+    /// The first round includes all steps, and later rounds only some. After the plan comes the first
     /// setting.
     fn pass_from(&self, first_index: usize) -> ShrinkPass {
         let mut steps = plan_for(&self.smallest).iter().copied().enumerate().skip(first_index);
@@ -318,8 +329,10 @@ impl Shrinker {
         ShrinkPass::Setting { setting, candidates: setting.candidates(&self.smallest).into_iter() }
     }
 
-    /// Returns the next setting of this round.
-    /// Most settings are tried again only after the scenario has shrunk much.
+    /// Returns the next setting of this round, or `None` if the round is over.
+    ///
+    /// The settings after `LAST_OF_EVERY_ROUND` are tried in the first round, and later only if the scenario
+    /// has shrunk much since their last try. `polished` is set to its size at each try.
     fn setting_after(&mut self, setting: Setting) -> Option<Setting> {
         if setting == Setting::LAST_OF_EVERY_ROUND {
             let size = Size::of(&self.smallest);

@@ -11,8 +11,10 @@ use crate::scenario::Scenario;
 /// Number of runs with other random draws that an alternative must pass in a Rust test.
 const REDRAWN_RUNS: u64 = 50;
 
-/// Returns the candidates of the shrinker: without a path, with an earlier value of a setting, or with a path
-/// of probability 1. Its first uses no longer depend on the times of requests, so these can shrink.
+/// Returns the shrinker's candidates with simpler varied settings and rare paths.
+///
+/// Each switches one rare path off, gives one setting a value that is listed before its drawn value, or makes
+/// one rare path certain. A certain path no longer depends on the times of requests, so these can shrink.
 pub(crate) fn list_simpler(scenario: &Scenario) -> Vec<Scenario> {
     let paths = scenario.protocol.list_rare_paths();
     let mut candidates: Vec<_> =
@@ -51,9 +53,11 @@ pub fn list_alternatives(scenario: &Scenario) -> Vec<Alternatives> {
     all
 }
 
-/// Names each setting and rare path with an alternative that avoids a failure, also with other random draws.
+/// Names the varied settings and rare paths that a failure needs.
 ///
-/// Any change shifts the timing. So nothing is named if other draws alone always avoid the failure.
+/// One is needed if some alternative to it avoids the failure, both with the original random draws and with
+/// all of `REDRAWN_RUNS` others. Any change shifts the timing, so nothing is named if other draws alone
+/// always avoid the failure.
 pub(crate) fn list_needed_variation(
     protocol: &dyn Protocol,
     scenario: &Scenario,

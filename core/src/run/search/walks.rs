@@ -88,8 +88,10 @@ pub struct ChosenWalk {
 }
 
 impl Walks {
-    /// Returns the walks that replace the nemesis of a scenario, and keep to its kinds and its delay.
-    /// `None` if they can use none of its kinds, or have no time.
+    /// Prepares walks that replace the nemesis of a scenario, with its kinds of faults and its initial delay.
+    ///
+    /// Returns `None` if the scenario has no nemesis, if walks can use none of its kinds, or if the load
+    /// leaves no time for faults.
     pub fn new(scenario: &Scenario) -> Option<Walks> {
         let nemesis = scenario.nemesis.as_ref()?;
         let nodes: Vec<_> = scenario.members().iter().collect();
@@ -115,8 +117,10 @@ impl Walks {
         })
     }
 
-    /// Makes the batch of the scenario's seed. Returns `None` if the protocol cannot be walked, or if no walk
-    /// has a verdict.
+    /// Runs one batch of walks, drawn from the scenario's seed, until one fails or its events are used up.
+    ///
+    /// Returns the failing walk, or else the last passing walk that has faults. Returns `None` if there is
+    /// neither, or if the protocol does not support walks.
     pub fn search(&self, protocol: &dyn Protocol) -> Option<ChosenWalk> {
         let mut runs = protocol.trials(&self.scenario);
         let mut rarity = Rarity::default();
@@ -135,6 +139,7 @@ impl Walks {
             match screening.verdict {
                 Verdict::Pass if !walk.faults.is_empty() => passing = Some(walk),
                 Verdict::Pass | Verdict::Unknown => {}
+                // The screening settles only briefly, so a whole run must confirm the failure.
                 Verdict::Fail => {
                     let scenario = walk.to_scenario(protocol, &self.scenario);
                     let summary = protocol.run_for(&scenario, &[]);
@@ -157,6 +162,7 @@ impl Walk {
     pub(crate) fn to_scenario(&self, protocol: &dyn Protocol, base: &Scenario) -> Scenario {
         let mut scenario = explicit_without_run(protocol, base);
         scenario.faults.extend_from_slice(&self.faults);
+        // Listed requests stay as they are. Of drawn ones, the walk has sent only some, at its own times.
         if base.operations.is_none() {
             let drawn = scenario.operations.take().unwrap_or_default();
             let to_operation =
@@ -166,8 +172,8 @@ impl Walk {
         scenario
     }
 
-    /// Like [`to_scenario`](Walk::to_scenario), for a walk whose handler does not return.
-    /// A read of the screening may be the cause.
+    /// Returns the scenario of a walk that has stopped in a handler that does not return.
+    /// It includes the reads that the screening has sent during the storm, as one may be the cause.
     pub(crate) fn to_unfinished_scenario(&self, protocol: &dyn Protocol, base: &Scenario) -> Scenario {
         let mut scenario = self.to_scenario(protocol, base);
         let end = storm_end(base).unwrap_or(Time::ZERO);

@@ -178,6 +178,7 @@ fn derive_seeds(seed: u64, from: Time) -> impl Iterator<Item = u64> {
 }
 
 /// Measures the failure rate on a grid of instants, then bisects the interval in which it rises most.
+/// Returns `None` as soon as `measure` does, which means that the search was stopped.
 fn search(
     instants: &Instants,
     budget: SearchBudget,
@@ -194,6 +195,7 @@ fn search(
     let mut points: Vec<IndexedPoint> = Vec::new();
     for index in list_grid_indices(instants, grid) {
         points.push(measure_at(index)?);
+        // If the run fails with nearly any seed from the start, later instants need not be measured.
         if fails_anyway(points[0].point) {
             break;
         }
@@ -235,8 +237,8 @@ fn list_grid_indices(instants: &Instants, grid: u32) -> Vec<usize> {
     indices
 }
 
-/// Returns whether few runs pass although every random decision is replaced.
-/// Any step of the curve would then be noise.
+/// Returns whether over three quarters of the reruns fail although every random decision is replaced.
+/// Any step of the curve would then be noise. Also returns `true` if there are no reruns.
 fn fails_anyway(start: Point) -> bool {
     4 * u64::from(start.same) > 3 * u64::from(start.samples) || start.samples == 0
 }
@@ -249,7 +251,8 @@ fn rise_between(earlier: IndexedPoint, later: IndexedPoint) -> u32 {
 /// Finds the neighbouring points between which failures rise most, and bisects that interval while one half
 /// still has 50 % of `total_rise`.
 ///
-/// `points` gets the newly measured ones. Returns `None` if the search was stopped.
+/// If no interval has that much to begin with, the rise is gradual. Newly measured points are appended to
+/// `points`. Returns `None` if the search was stopped.
 fn bisect_steepest_step(
     points: &mut Vec<IndexedPoint>,
     total_rise: u32,
@@ -286,8 +289,10 @@ fn bisect_steepest_step(
     }
 }
 
-/// Returns the period in which failure becomes likely. Over all `points` the number of failing samples grows
-/// by `rise`; the period covers the middle half of that growth.
+/// Returns the period in which failure becomes likely, given that failing samples grow by `rise` in all.
+///
+/// The period ends at the first point that has three quarters of the rise. It begins at the last earlier
+/// point that has at most one quarter.
 fn gradual_range(points: &[IndexedPoint], rise: u32) -> PointOfNoReturn {
     let first = points[0];
     let high = points.iter().find(|later| 4 * rise_between(first, **later) >= 3 * rise);

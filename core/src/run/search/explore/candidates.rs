@@ -70,7 +70,8 @@ fn add_message_deviations(
     }
 }
 
-/// Adds the outages of one kind that can begin at an input, given the one `before` that input.
+/// Adds the outages of one kind that can begin just before or just after an input of a node.
+/// `before` is the outage that begins just before the input.
 fn add_outages(kind: Kind, before: NodeOutage, add: &mut impl FnMut(Deviation)) {
     let input = before.when.input;
     let after = NodeOutage { when: When { side: Side::After, input }, ..before };
@@ -104,6 +105,7 @@ fn delayed_arrival_times(points: &[InjectionPoint]) -> Vec<Option<Time>> {
     let mut delayed_arrivals = vec![None; points.len()];
     let mut ungrouped = &messages[..];
     while let Some(&first) = ungrouped.first() {
+        // The group grows while the next message is sent no later than its last message arrives.
         let mut last_to_arrive = first;
         let mut group_len = 1;
         while let Some(&next) = ungrouped.get(group_len)

@@ -146,7 +146,7 @@ impl ExploreResults {
         left_out
     }
 
-    /// Adds the runs that neither pass nor break the protocol.
+    /// Adds to `left_out` the numbers of runs that neither pass nor break the protocol, one entry per reason.
     fn add_uncounted_runs(&self, left_out: &mut Vec<LeftOut>) {
         let mut writes = 0;
         let mut unknown = 0;

@@ -278,7 +278,9 @@ impl fmt::Display for OfShard<'_> {
 
 impl ExploreResults {
     /// Writes one line for each number of deviations, then the smallest failures.
-    /// `pass_label` begins the lines without a broken run.
+    ///
+    /// `pass_label` begins the line of a level that is complete and has no broken run. `no_runs_text`
+    /// describes a complete level without runs.
     fn write(&self, f: &mut fmt::Formatter<'_>, pass_label: &str, no_runs_text: &str) -> fmt::Result {
         for (deviations, level) in &self.0 {
             let label = match (level.failing(Class::Broken), level.cut_off) {

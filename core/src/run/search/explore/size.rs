@@ -48,7 +48,8 @@ impl Explorer<'_> {
     /// Returns the number of runs with this number of deviations.
     /// `parent_runs` is the number of runs with one deviation less.
     ///
-    /// Returns `None` if `keep_going` returns `false` before there is a result.
+    /// Returns `None` if `keep_going` returns `false` before there is a result, or if no sampled path reaches
+    /// this number of deviations.
     ///
     /// # Panics
     /// Panics as [`Protocol::run`](crate::run::Protocol::run) does.
@@ -64,6 +65,8 @@ impl Explorer<'_> {
             return count.map(Size::Exactly);
         }
 
+        // Random paths estimate the numbers of runs with one deviation less (parents) and with all (leaves).
+        // The ratio of the two then scales `parent_runs`, which is exact.
         let mut parents = 0.0;
         let mut leaves = 0.0;
         for sample in (0..SAMPLED_PATHS).take_while(|_| keep_going()) {
@@ -76,6 +79,7 @@ impl Explorer<'_> {
     }
 
     /// Counts the sets that extend `set` by one of `candidates` and then by `depth` further deviations.
+    /// Returns `None` once `keep_going` returns `false`.
     fn count_sets(
         &self,
         reruns: &mut dyn RepeatedRuns,
@@ -101,8 +105,10 @@ impl Explorer<'_> {
         Some(count)
     }
 
-    /// Estimates the numbers of sets with `depth` and with `depth + 1` deviations from one random path
-    /// (Knuth's estimator).
+    /// Estimates the numbers of sets with `depth` and with `depth + 1` deviations from one random path.
+    ///
+    /// Knuth's estimator assumes that all sets of a level have as many children as the one on the path. With
+    /// 10 roots and 4 children of the chosen root, it estimates 40 sets of two deviations.
     fn sample_path(&self, reruns: &mut dyn RepeatedRuns, sample: u64, depth: u32) -> [f64; 2] {
         let mut rng = Key::new(sample, "size").stream();
 

@@ -88,10 +88,12 @@ impl Judgement {
     }
 }
 
-/// Reruns the scenario, and returns whether disk wipes destroyed every durable copy of each of `values`. No
-/// protocol can prevent this. For a counter, `values` is empty, and the result says whether wipes destroyed
-/// every copy of at least one increment. Other judges of stored data name no values either, so there it says
-/// whether all disks of the cluster, or of a role that it relies on, were lost before the failure.
+/// Reruns the scenario, and returns whether disk wipes destroyed data that no protocol could have kept.
+///
+/// That is so if they destroyed every durable copy of each of `values`. Some judges name no values. For a
+/// counter, it is then enough that every copy of one increment was destroyed. For other stored data, all
+/// disks of the cluster, or of a role that it relies on, must have been lost before the failure, and that
+/// loss must be able to explain every problem.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut copies = DurableCopies::new(values);
     let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();
@@ -107,6 +109,8 @@ pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Valu
 }
 
 /// Returns the sets of nodes that may have the only copies of some data.
+///
+/// These are the whole cluster and each role with a quorum, without the nodes that have no disk.
 fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>> {
     let members = scenario.members();
     let all: Vec<_> = (0..scenario.nodes).map(NodeId).filter(|node| members.contains(*node)).collect();
@@ -121,7 +125,8 @@ fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>>
     stores
 }
 
-/// Returns whether a correct store has this problem once its data is gone. It would not panic, for example.
+/// Returns whether the loss of all data can cause this problem even in a correct store.
+/// A read that is behind is such a problem, and a panic is not.
 fn may_be_lost_data(problem: &Problem) -> bool {
     use ProblemKind::{
         Behind, ConflictingCommit, InventedCommit, MissingCommit, NoOrder, NonmonotonicPoll, PollSkip,

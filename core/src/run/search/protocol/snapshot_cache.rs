@@ -30,6 +30,9 @@ impl<N: Node, W> Default for SnapshotCache<N, W> {
 
 impl<N: Node, W: EventCollector<EventOf<N>>> SnapshotCache<N, W> {
     /// Returns a copy of the cluster just before `time`. `new_sim` creates a cluster that has not started.
+    ///
+    /// Unless a snapshot of that time is cached, simulates from an earlier snapshot or from the start, and
+    /// caches the result. If that fails, this and all later times are refused from then on.
     pub(crate) fn snapshot_before(
         &mut self,
         time: Time,

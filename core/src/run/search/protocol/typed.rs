@@ -56,6 +56,7 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
 
     fn drawn(&self, scenario: &Scenario) -> DrawnSchedule {
         let Setup { operations, faults, when_busy, memory, workers, .. } = scenario.setup::<N>();
+        // `memory` returns the state of a client, if clients have any.
         let turns = if memory().is_some() { None } else { Some(workers) };
         DrawnSchedule { operations: explicit_operations(&operations), faults, when_busy, turns }
     }
@@ -107,6 +108,7 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
     }
 }
 
+/// Creates the supervision of a scenario's runs, and tells it how to repeat a run with this node type.
 fn supervise<N: Node<Workload: Workload>>(scenario: &Scenario) -> Supervision {
     Supervision::of_scenario(scenario, |scenario, reseed, observer| {
         of::<N>().run(scenario, reseed, Some(observer));
@@ -123,6 +125,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
 ) -> Summary {
     let _names = scenario.show_roles::<N>();
     let supervision = supervise::<N>(scenario);
+    // To repeat this run, the supervision needs its deviations, its reseeding and the driver's faults.
     supervision.vary(&setup.deviations, setup.reseed);
     if let Some(driver) = driver.clone() {
         supervision.follow(move |scenario| {
@@ -138,12 +141,12 @@ fn run_and_judge<N: Node<Workload: Workload>>(
 
     // The counter of bytes passes all events on to the observer of the caller.
     let mut traffic = None;
-    let of_caller = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
-    let of_run: Option<&mut dyn Observer> = if scenario.measures_bytes() {
-        let counter = Traffic::new(scenario.nodes, setup.network.regions.clone(), of_caller);
+    let caller_observer = observer.as_mut().map(|observer| &mut **observer as &mut dyn Observer);
+    let run_observer: Option<&mut dyn Observer> = if scenario.measures_bytes() {
+        let counter = Traffic::new(scenario.nodes, setup.network.regions.clone(), caller_observer);
         Some(traffic.insert(counter.with_value_sizes(setup.value_sizes)))
     } else {
-        of_caller.map(|observer| observer as &mut dyn Observer)
+        caller_observer.map(|observer| observer as &mut dyn Observer)
     };
 
     let plan = RunPlan::from_setup(&setup);
@@ -153,7 +156,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     if !detail.has_digest() {
         sim = sim.without_digest();
     }
-    if let Some(observer) = of_run {
+    if let Some(observer) = run_observer {
         sim = sim.with_observer(observer);
     }
 
@@ -190,6 +193,7 @@ impl<N: Node<Workload: Workload>> TypedRuns<'_, N> {
         Setup { deviations: deviations.to_vec(), ..self.setup.clone() }
     }
 
+    /// Builds the simulator for a rerun, without a digest, and tells the supervision its deviations.
     fn start(&self, setup: Setup<N>) -> JudgedSim<'static, N> {
         self.supervision.vary(&setup.deviations, None);
         let sim = build_sim(&self.scenario, setup, &self.supervision);
@@ -219,6 +223,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
             Outcome::Verdict(Verdict::Pass) => {
                 Judgement { missed: cluster.missed_count, ..Judgement::PASSES }
             }
+            // A bare verdict does not say what is wrong, so the run is repeated for its summary.
             Outcome::Verdict(_) => self.judge_in_full(self.setup_with(deviations)),
             Outcome::Summary(summary, _) => Judgement::from_summary(&summary, &self.scenario),
         }
@@ -235,6 +240,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
     fn screen_walk(&mut self, walker: &mut Walker<'_>) -> Option<Screening> {
         let TypedRuns { scenario, setup, load, walk_setup, supervision, .. } = self;
         let _names = scenario.show_roles::<N>();
+        // If a handler does not return, the supervision needs the walk so far as a plain scenario.
         let walk = walker.share_walk();
         supervision.follow(move |scenario| {
             *scenario = lock(&walk).to_unfinished_scenario(of::<N>(), scenario);
@@ -267,6 +273,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let outcome = pipeline::judge(&mut cluster, scenario, Need::Verdict);
         Ok(match outcome {
             Outcome::Verdict(Verdict::Pass) => None,
+            // A bare verdict has no fingerprint, so the run is repeated from its start for a summary.
             Outcome::Verdict(_) => {
                 self.judge_in_full(Setup { reseed: Some(reseed), ..self.setup.clone() }).fails
             }

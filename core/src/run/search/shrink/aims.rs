@@ -39,8 +39,8 @@ impl From<Scenario> for Candidate {
 }
 
 impl Candidate {
-    /// Gives it the anchors of those faults of `smallest` that it has kept together with their requests.
-    /// One that has its anchors already stays as it is.
+    /// Copies to the candidate each anchor of `smallest` whose fault and request the candidate still has.
+    /// A candidate that has anchors already is returned unchanged.
     pub(super) fn with_anchors(self, smallest: &Scenario, clues: &Clues, counting: Counting) -> Candidate {
         if !self.anchors.is_empty() {
             return self;
@@ -49,6 +49,7 @@ impl Candidate {
         let kept =
             clues.anchors.iter().filter_map(|anchor| renumber(anchor, &self.scenario, smallest, clues));
         let mut anchors: Vec<_> = kept.collect();
+        // An anchor counts from the end of its request only if it has a `later_count`.
         if counting == Counting::FromStart {
             for anchor in &mut anchors {
                 anchor.later_count = None;
@@ -62,7 +63,8 @@ impl Candidate {
         self.anchors.iter().any(|anchor| anchor.later_count.is_some())
     }
 
-    /// Identifies it among the candidates of one search. Without anchors, it has the key of its scenario.
+    /// Returns a hash that identifies the candidate within one search.
+    /// Without anchors, that is the key of its scenario.
     pub(super) fn to_key(&self) -> u64 {
         let key = key_of(&self.scenario);
         if self.anchors.is_empty() {
@@ -73,8 +75,10 @@ impl Candidate {
     }
 }
 
-/// Returns an anchor of `smallest` as it applies to a candidate, which may have fewer requests before it.
-/// Returns `None` if the candidate lacks its fault or its request.
+/// Adapts an anchor of `smallest` to a candidate, which may have fewer requests before the anchor's request.
+///
+/// An anchor in the fifth write becomes one in the second write if three earlier writes were removed. Returns
+/// `None` if the candidate lacks the anchor's fault or request.
 fn renumber(
     anchor: &AnchoredFault,
     candidate: &Scenario,
@@ -101,8 +105,9 @@ fn renumber(
 
 /// Runs a candidate of the shrinker, whose faults wait for the steps of these anchors.
 ///
-/// If an anchor counts from the end of its request, a run without the faults first shows which step that is.
-/// If both counts name the same steps, an earlier candidate has tried them, so that first run is the result.
+/// If an anchor counts from the end of its request, a probe run without the anchored faults first shows which
+/// step that is. The probe itself is returned if it was interrupted, or if it finds the same steps as
+/// counting from the start, because an earlier candidate has tried those.
 pub(super) fn run_candidate(
     protocol: &dyn Protocol,
     candidate: &Scenario,
@@ -131,7 +136,7 @@ pub(super) fn run_candidate(
     run_anchored(protocol, candidate, &aims, observer)
 }
 
-/// Returns the plain scenario that a candidate stands for, given the clues of its run.
+/// Returns a candidate with the faults that its run really had, which differ if they waited for steps.
 pub(super) fn as_played(candidate: &Scenario, clues: &Clues) -> Scenario {
     let mut plain = candidate.clone();
     if let Some(faults) = &clues.played_faults {

@@ -41,8 +41,10 @@ pub(super) struct Clues {
 }
 
 impl Clues {
-    /// Reads the evidence of a run.
-    /// `position` returns where the scenario lists the operation with an index of that run, if it does.
+    /// Extracts the clues from the summary of a run.
+    ///
+    /// `position` maps the index of an operation in the run to its index in the scenario, or to `None` if the
+    /// scenario does not list it. Without evidence of a failure, the clues only say what the faults have hit.
     pub(super) fn from_run(
         protocol: &dyn Protocol,
         summary: &Summary,
@@ -102,7 +104,8 @@ impl Clues {
         Clues { record, ..self }
     }
 
-    /// Looks up the operations that use the keys of the evidence.
+    /// Fills `operations_of_keys` with the operations that are cited or use a key of the evidence.
+    /// Leaves it empty if the evidence names no key.
     pub(super) fn with_keys(mut self, protocol: &dyn Protocol, scenario: &Scenario) -> Clues {
         if self.keys.is_empty() {
             return self;
@@ -116,8 +119,8 @@ impl Clues {
         self
     }
 
-    /// Predicts the clues of `smaller`, a candidate that was made of `scenario`: the same operations will be
-    /// cited.
+    /// Predicts the clues of `smaller`, a candidate that was made from `scenario`, without running it.
+    /// Assumes that the same operations will be cited, and adjusts their indices for the removed ones.
     pub(super) fn predict(&self, scenario: &Scenario, smaller: &Scenario) -> Clues {
         let before = scenario.operations.as_deref().unwrap_or_default();
         let after = smaller.operations.as_deref().unwrap_or_default();
@@ -125,7 +128,8 @@ impl Clues {
             return Clues { played_faults: None, ..self.clone() };
         }
 
-        // Both lists have the same order, so one pass finds all that remain.
+        // Both lists have the same order, so one pass finds the operations that remain. `kept` maps each new
+        // index to the old one, so `kept.len()` is the new index of the next match.
         let mut operations = Vec::new();
         let mut kept = Vec::new();
         for (index, operation) in before.iter().enumerate() {

@@ -78,6 +78,9 @@ impl<'a> Controls<'a> {
     }
 
     /// Returns whether a failing candidate meets a control.
+    ///
+    /// The candidate must need its faults, or be solvable, only if the same holds for the original scenario.
+    /// On the loss of disks, the two must agree.
     pub(super) fn is_met(&self, control: Control, candidate: Subject<'_>) -> bool {
         match control {
             Control::NeedsFaults | Control::Solvable => {
@@ -91,19 +94,26 @@ impl<'a> Controls<'a> {
         }
     }
 
-    /// Returns whether a failing candidate meets [`Control::EnoughLoad`].
+    /// Returns whether a failing candidate has enough successful requests for its failure to count.
+    ///
+    /// A check that expects the result of the whole load also fails a correct system if requests are missing.
+    /// A failure that does not come from such a check always counts.
     fn has_enough_load(&self, candidate: Subject<'_>) -> bool {
         if self.symptom.check_of_load.is_none() {
             return true;
         }
+        // The successful requests alone satisfy the check, so the faults cause the failure.
         if has_faults(candidate.scenario) && self.holds(Control::EnoughLoad, candidate) {
             return true;
         }
+        // The candidate may fail only for lack of requests. That is excused if the original misses this
+        // control, too, and has no more successful requests.
         if self.holds(Control::NeedsFaults, self.original) {
             return self.keeps_successes(candidate) && !self.holds(Control::EnoughLoad, self.original);
         }
 
-        // If the failure needs no fault, no run shows how many requests would be enough.
+        // If the failure needs no fault, no run shows how many requests would be enough. So successful
+        // requests may go only if a lack of requests does not cause the same failure.
         self.keeps_successes(candidate) || !self.fails_with_least_load()
     }
 
@@ -112,8 +122,10 @@ impl<'a> Controls<'a> {
         candidate.record.list_successes().len() >= self.original.record.list_successes().len()
     }
 
-    /// Returns whether the original fails without any request, and has its symptom then or with only one.
-    /// The first request may create what a check reads.
+    /// Returns whether a mere lack of requests causes the symptom of the original scenario.
+    ///
+    /// The scenario is run without faults and requests. The check must fail then, and the symptom must show
+    /// in that run or in one with only the first successful request, which may create what the check reads.
     fn fails_with_least_load(&self) -> bool {
         *self.fails_with_least_load.get_or_init(|| {
             let original = self.original.scenario;
@@ -141,7 +153,7 @@ impl<'a> Controls<'a> {
         if is_interrupted(&summary) { self.symptom.run(self.protocol, scenario) } else { summary }
     }
 
-    /// Returns the result of a control if it takes no further run.
+    /// Returns the result of `holds` if it is evident or cached, and `None` if it takes a run.
     fn known(&self, control: Control, subject: Subject<'_>) -> Option<bool> {
         match control {
             Control::NeedsFaults if !has_faults(subject.scenario) => Some(false),
@@ -156,7 +168,8 @@ impl<'a> Controls<'a> {
         }
     }
 
-    /// Returns whether a scenario has the property of a control. Runs it unless that is known.
+    /// Returns whether a scenario itself has the property of a control, regardless of the original.
+    /// Makes the run that this takes unless the result is known, and caches the result.
     fn holds(&self, control: Control, subject: Subject<'_>) -> bool {
         if let Some(result) = self.known(control, subject) {
             return result;
@@ -167,6 +180,7 @@ impl<'a> Controls<'a> {
             Control::NeedsFaults => {
                 let fault_free = without_faults(scenario);
                 let passes = self.symptom.is_absent_from(&fault_free, &self.run(&fault_free));
+                // This result has a cache of its own, which the runs of candidates share.
                 lock(self.fault_free).insert(key_of(&fault_free), passes);
                 return passes;
             }

@@ -24,6 +24,9 @@ pub(super) fn without_idle_time(scenario: &Scenario) -> Option<Scenario> {
 }
 
 /// Returns whether a candidate with the same requests and faults is worth its run.
+///
+/// Only the candidates of a system are ever skipped, because each costs a boot: those whose largest gain in
+/// time is from 1 ms up to `LEAST_SHIFT`, unless a fault becomes much shorter.
 pub(super) fn is_worth_a_run(scenario: &Scenario, candidate: &Scenario) -> bool {
     if scenario.system.is_none() {
         return true;

@@ -61,7 +61,8 @@ impl Cut {
 
     /// Returns the cut scenario, or `None` if the cut does not apply or gains too little.
     pub(super) fn apply(self, scenario: &Scenario, clues: &Clues) -> Option<Candidate> {
-        // Where many requests remain, new times would change the order of those that are sent at one instant.
+        // Cuts that keep few requests give them the times at which they were sent. Where many requests
+        // remain, new times would change the order of those that are sent at one instant.
         let keeps_few =
             matches!(self, Cut::CitedAndShort | Cut::Cited | Cut::NearFaults(_) | Cut::Episode(_));
         let scenario = if keeps_few { &as_sent(scenario, clues) } else { scenario };
@@ -75,6 +76,7 @@ impl Cut {
             }
             Cut::CitedAndShort | Cut::Cited if !clues.has_citations => return None,
             _ if self.is_guess() && step_count(scenario) < MIN_STEPS_TO_GUESS => return None,
+            // The time of the violation is unknown, so the storm ends a while after the last cited request.
             Cut::CitedAndShort if clues.certain_at.is_none() => {
                 let cited = with_only(scenario, &clues.operations);
                 let last = cited.operations.iter().flatten().map(|operation| operation.at).max()?;
@@ -89,7 +91,7 @@ impl Cut {
                 advance_faults(scenario, &clues.record.structural_steps, count, skipped)?
             }
             Cut::AtViolation => until_violation(scenario.clone(), clues),
-            // A stopped run has shown that nothing went wrong before.
+            // A violation with a time but no cited request stopped the run, so nothing went wrong earlier.
             Cut::Beginning(_) if clues.certain_at.is_some() && !clues.has_citations => return None,
             Cut::Beginning(n) => cut_at(scenario, time_at_fraction(scenario, 1, n)?),
             Cut::End(n) => from_time(scenario, time_at_fraction(scenario, n - 1, n)?)?,
@@ -132,8 +134,10 @@ fn is_gain(scenario: &Scenario, cut: &Scenario) -> bool {
     step_count(cut) < step_count(scenario) || length(cut) < length(scenario) / 4 * 3
 }
 
-/// Returns the scenario with each request at the time when it was sent.
-/// It then stays there when the one that it waited for is removed.
+/// Returns the scenario with each request at the time when it was sent, if that was during the storm.
+///
+/// A request is sent late if its client is busy. With this time, it stays in place when the client's earlier
+/// request is removed.
 fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
     let mut copy = scenario.clone();
     let end = storm_end(scenario).unwrap_or(Time::MAX);
@@ -147,8 +151,10 @@ fn as_sent(scenario: &Scenario, clues: &Clues) -> Scenario {
     copy
 }
 
-/// Keeps the cited requests, and `count` before and after each beginning and end of a fault.
-/// Returns `None` if that would keep more than half of the requests.
+/// Keeps the cited requests, and `count` requests before and after each beginning and end of a fault.
+///
+/// The storm ends just after the last of these requests and times. Returns `None` if more than half of the
+/// requests would remain.
 fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scenario> {
     let operations = scenario.operations.as_deref()?;
     let mut by_time: Vec<_> = (0..operations.len()).collect();
@@ -171,8 +177,10 @@ fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scena
     Some(cut_at(&cut, round_up(last, 1)))
 }
 
-/// Returns the same run with aimed faults that wait for the first sync or stall, and without those that
-/// waited in vain. `None` if all do so already.
+/// Rewrites each aimed fault so that it begins just before the sync or stall that it hit, and hits the first.
+///
+/// The run stays the same. Aimed faults that hit nothing are dropped. Returns `None` if no aimed fault has
+/// hit, or if all wait for their first event already.
 fn with_exact_aims(scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
     let skips_events = |fault: &Fault| matches!(&fault.fault, FaultKind::Aimed(aimed) if aimed.nth > 1);
     if clues.aimed_hits.is_empty() || !scenario.faults.iter().any(skips_events) {
@@ -188,6 +196,7 @@ fn with_exact_aims(scenario: &Scenario, clues: &Clues) -> Option<Scenario> {
         let Some(hit) = clues.aimed_hits.iter().find(|hit| hit.index == index) else { continue };
 
         let at = hit.first_from;
+        // The fault still ends at the same time.
         let lasts = end_of(fault).map(|end| end.since(at)).or(fault.lasts);
         faults.push(Fault { at, lasts, fault: FaultKind::Aimed(AimedFault { nth: 1, ..aimed.clone() }) });
     }
@@ -209,5 +218,6 @@ fn from_time(scenario: &Scenario, from: Time) -> Option<Scenario> {
     rest.deviations.retain(|deviation| deviation.injection_point().at >= from);
     rest.faults.retain(|fault| end_of(fault).is_none_or(|end| end > from));
     let instants = instants(&rest);
+    // Each gap keeps only its part after `from`, so earlier gaps shrink to zero.
     with_gaps(&rest, |index, _| instants[index + 1].since(instants[index].max(from)))
 }

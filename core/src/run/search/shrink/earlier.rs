@@ -10,11 +10,14 @@ use crate::scenario::Scenario;
 use crate::sim::step::Step;
 use crate::sim::step::log::MAX_DELAY;
 
-/// Moves the last `count` faults from the one of `steps` that they follow to the first with its name, after
-/// `skipped` others with that name.
+/// Moves the last `count` faults to an earlier occurrence of the step that triggers them.
 ///
-/// The requests and faults before it stay, so the run gets there as it did.
-/// Returns `None` if there are no two such steps.
+/// The trigger is the last of `steps` before these faults, such as a rename in a node's third compaction.
+/// With `skipped` = 0, the faults move to the same rename in its first compaction; with 1, in its second.
+/// Requests and faults before that step stay, so the run reaches it as before. Other faults are dropped, and
+/// the storm ends earlier by as much as the faults move.
+///
+/// Returns `None` if no step comes shortly before the faults, or if it has no such earlier occurrence.
 pub(super) fn advance_faults(
     scenario: &Scenario,
     steps: &[Step],
@@ -27,16 +30,17 @@ pub(super) fn advance_faults(
     let start = moved.first()?.at;
 
     let mut earlier = steps.iter().filter(|step| (load_start(scenario)..=start).contains(&step.at));
-    let old = earlier.next_back().filter(|step| start.since(step.at) <= MAX_DELAY)?;
-    let new = earlier.filter(|other| other.node == old.node && other.has_name_of(old)).nth(skipped)?;
+    let trigger = earlier.next_back().filter(|step| start.since(step.at) <= MAX_DELAY)?;
+    let target =
+        earlier.filter(|other| other.node == trigger.node && other.has_name_of(trigger)).nth(skipped)?;
 
-    let advance = |time: Time| new.at + time.since(old.at);
-    kept.retain(|fault| fault.at < new.at);
+    let advance = |time: Time| target.at + time.since(trigger.at);
+    kept.retain(|fault| fault.at < target.at);
     for mut fault in moved {
         fault.at = advance(fault.at);
         kept.push(fault);
     }
 
-    let end = advance(storm_end(scenario)?.max(old.at));
+    let end = advance(storm_end(scenario)?.max(trigger.at));
     Some(cut_at(&Scenario { faults: kept, ..scenario.clone() }, end))
 }

@@ -34,10 +34,10 @@ pub(super) enum Extent {
     Wide,
 }
 
-/// Returns the part of a scenario that probably causes its failure, at the start of a run.
+/// Returns the requests and faults that probably cause a failure, moved to the start of the load.
 ///
-/// Returns `None` if the scenario has no system, or no request is suspected.
-/// Its requests must have the times at which they were sent.
+/// The requests of `scenario` must have the times at which they were sent. Returns `None` if it has no
+/// system, has deviations or no suspected request, or if `extent` does not apply to it.
 pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Candidate> {
     if scenario.system.is_none() || !scenario.deviations.is_empty() {
         return None;
@@ -47,6 +47,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
     let mut kept = list_suspects(scenario, clues);
     let suspect_at = kept.iter().map(|index| operations[*index].at).min()?;
     let mut faults = select_faults(scenario, clues, &kept, suspect_at, extent);
+    // A fault that begins after the first suspect needs the request whose step it has hit.
     for fault in &faults {
         if fault.at > suspect_at
             && let Some(request) = find_hit(fault, clues)
@@ -61,7 +62,8 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
     let mut operations: Vec<_> = kept.into_iter().map(|index| operations[index].clone()).collect();
     let first = operations.iter().map(|operation| operation.at).min()?;
 
-    // The episode will move forward by `shift`, so no fault may begin before that.
+    // The episode will move earlier by `shift`, so that at most one margin precedes its first request. A
+    // fault that would then begin before the load begins with the load instead, and keeps its end.
     let mut shift = first.since(load_start(scenario) + MARGIN);
     for fault in &mut faults {
         let at = fault.at.max(load_start(scenario) + shift);
@@ -69,7 +71,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         fault.at = at;
     }
 
-    // Each request of the warm-up takes one margin from the shift.
+    // The earlier requests go in front, one margin apart. Each takes that margin from the shift.
     if extent == Extent::Warm {
         let client = operations.iter().find(|operation| operation.at == first)?.client;
         for mut earlier in choose_warm_up(scenario, client, first)? {
@@ -86,6 +88,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
 
     let counting = if extent == Extent::Cold { Counting::FromEnd } else { Counting::FromStart };
     let episode = Candidate::from(episode).with_anchors(scenario, clues, counting);
+    // Without an anchor that counts from the end, this is the same candidate as the narrow one.
     if extent == Extent::Cold && !episode.is_counted_from_end() {
         return None;
     }
@@ -108,8 +111,11 @@ fn find_hit(fault: &Fault, clues: &Clues) -> Option<usize> {
     clues.anchors.iter().find(|anchor| anchor.fault == fault.at)?.request
 }
 
-/// Returns the indices of the cited requests. Without any, returns the request that each of a few faults has
-/// hit, or else the one that the last fault before the violation has hit.
+/// Returns the indices of the requests that probably cause the failure.
+///
+/// These are the cited requests, if there are any. Otherwise, with few faults, each fault points to one
+/// request: the one that it hit, or else the last one before it. In other cases the suspect is the request
+/// that the last fault before the violation hit, or else the last request before the violation.
 fn list_suspects(scenario: &Scenario, clues: &Clues) -> BTreeSet<usize> {
     if !clues.operations.is_empty() {
         return clues.operations.iter().copied().collect();
@@ -136,8 +142,10 @@ fn list_sent_before(scenario: &Scenario, time: Time) -> Vec<usize> {
     indices
 }
 
-/// Returns the last request of this client before a time, and the last one of another client, the later
-/// first. `None` if the client has none.
+/// Returns up to two requests before `time` that can open connections for an episode, the later one first.
+///
+/// They are the last request of `client` and the last one of any other client. Returns `None` if `client` has
+/// sent none.
 fn choose_warm_up(scenario: &Scenario, client: u32, time: Time) -> Option<Vec<ExplicitOperation>> {
     let operations = scenario.operations.as_deref()?;
     let earlier = list_sent_before(scenario, time);
@@ -147,7 +155,10 @@ fn choose_warm_up(scenario: &Scenario, client: u32, time: Time) -> Option<Vec<Ex
     Some(chosen.map(|index| operations[*index].clone()).collect())
 }
 
-/// Returns the faults of an episode whose first suspected request is sent at `suspect_at`. See [`Extent`].
+/// Returns the faults of an episode whose first suspected request is sent at `suspect_at`.
+///
+/// These are the faults that are active while a suspect is in flight. If none of them begins after
+/// `suspect_at`, the next fault is added. A wide episode also gets the next kill and the next loss of power.
 fn select_faults(
     scenario: &Scenario,
     clues: &Clues,

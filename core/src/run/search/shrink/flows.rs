@@ -7,7 +7,10 @@ use serde_json::value::RawValue;
 use crate::base::hash::IndexMap;
 use crate::scenario::document::Raw;
 
-/// Returns the request without each of its tails, the shortest flow first.
+/// Returns the request with each shorter prefix of its `then` list, the shortest first.
+///
+/// For `then: [b, c]`, these are the request without `then`, and with `then: [b]`. The result is empty unless
+/// the request has both `http` and `then`.
 pub(super) fn list_shorter_flows(request: &Raw) -> Vec<Raw> {
     let mut fields: IndexMap<String, &RawValue> = serde_json::from_str(&request.0).unwrap_or_default();
     let Some(tail) = fields.shift_remove("then") else { return Vec::new() };
@@ -17,6 +20,7 @@ pub(super) fn list_shorter_flows(request: &Raw) -> Vec<Raw> {
 
     let tail: Vec<&RawValue> = serde_json::from_str(tail.get()).unwrap_or_default();
     let first = serde_json::to_string(&fields).expect("the fields are JSON");
+    // Without its closing brace, the object can take `then` as its last field.
     let unclosed = &first[..first.len() - 1];
 
     let mut flows = Vec::new();

@@ -47,7 +47,10 @@ impl Grain {
         }
     }
 
-    /// Returns the length with which the list is gone through again, or `None` if the pass is over.
+    /// Returns the length of the ranges for the next sweep over the list, or `None` if the pass is over.
+    ///
+    /// The length is halved. A coarse pass ends at quarters of the list, and leaves single entries to the
+    /// fine pass.
     pub(super) fn next_chunk_len(self, chunk_len: usize, list_len: usize) -> Option<usize> {
         let half = chunk_len.min(list_len).div_ceil(2);
         match self {
@@ -59,7 +62,8 @@ impl Grain {
 }
 
 impl List {
-    /// Returns the positions of these entries in the list.
+    /// Returns the positions of the cited or of the uncited entries in the list, ascending.
+    /// Faults and deviations are never cited. Of the nodes of a system, only optional ones are returned.
     pub(super) fn positions(self, scenario: &Scenario, clues: &Clues, entries: Entries) -> Vec<usize> {
         let is_cited: Vec<bool> = match self {
             List::Faults => vec![false; scenario.faults.len()],
@@ -96,7 +100,8 @@ impl List {
     }
 }
 
-/// Removes the members at these positions. Returns `None` if no node with clients is left.
+/// Removes the members at these positions, and switches to a full mesh if that splits the topology.
+/// Returns `None` if no node with clients is left.
 fn without_members(scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
     let present: Vec<NodeId> = scenario.members().iter().collect();
     let remaining_count = present.len() - positions.len();
@@ -140,8 +145,8 @@ fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     smaller
 }
 
-/// Removes these nodes from all faults, deviations, groups and link overrides.
-/// Entries that then name no node are dropped.
+/// Removes these nodes from all regions, edges, link overrides, groups, faults and deviations.
+/// Entries that then name no node are dropped, and so is every deviation that names a removed node.
 pub(super) fn without_references(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     let mut smaller = scenario.clone();
     smaller.regions = scenario.regions.as_ref().and_then(|regions| regions.without(removed));
@@ -166,8 +171,10 @@ fn subtract(nodes: &NodeSet, removed: &NodeSet) -> Option<NodeSet> {
     if remaining.is_empty() { None } else { Some(remaining) }
 }
 
-/// Removes nodes from a group, or returns `None` if none is left. Clears its request weight, which explicit
-/// operations ignore, unless it is 0, which excuses the nodes from the final request.
+/// Removes nodes from a group, or returns `None` if none is left.
+///
+/// Also clears the group's weight in `clients`, which explicit operations ignore. A weight of 0 stays,
+/// because it excuses the nodes from the final request.
 fn group_without_nodes(group: &NodeGroup, removed: &NodeSet) -> Option<NodeGroup> {
     let nodes = match &group.nodes {
         Some(Group::Nodes(nodes)) => Some(Group::Nodes(subtract(nodes, removed)?)),
@@ -204,6 +211,7 @@ fn fault_without_nodes(fault: &Fault, removed: &NodeSet) -> Option<Fault> {
         FaultKind::Partition(Partition::Ring { ring }) => *ring = prune(ring)?,
         FaultKind::Partition(Partition::Drawn(_)) => unreachable!("a scenario to be shrunk draws nothing"),
         FaultKind::Link(change) => *change = link_without_nodes(change, removed)?,
+        // A fault that also hits the connections of clients has an effect without any peer.
         FaultKind::Reset(tcp) | FaultKind::Split(tcp) | FaultKind::SilentDrop(tcp) if tcp.clients => {
             tcp.nodes = prune(&tcp.nodes)?;
             tcp.peers = tcp.peers.as_ref().and_then(prune);

@@ -23,7 +23,10 @@ pub(super) enum PlanStep {
 }
 
 impl PlanStep {
-    /// After the first round, each entry has been found to be needed, so few go together.
+    /// Returns whether the step is repeated after the first round.
+    ///
+    /// Guesses and long ranges are not: by then each entry has been found to be needed, so it is unlikely
+    /// that many can go at once.
     pub(super) fn is_in_every_round(self) -> bool {
         match self {
             PlanStep::Cut(cut) => !cut.is_guess(),

@@ -29,13 +29,13 @@ fn list_settings(scenario: &Scenario) -> impl Iterator<Item = Setting> {
 }
 
 impl Shrinker {
-    /// Returns `None` at the fixed point.
+    /// Returns where the search is, or `None` at the fixed point.
     pub(super) fn position(&self) -> Option<SearchPosition> {
         let (pass, place) = match &self.pass {
             ShrinkPass::Cut(index, _) => (*index, [0, 0]),
             ShrinkPass::List { index, chunk_len, start, .. } => (*index, [*chunk_len, *start]),
             ShrinkPass::Setting { setting, candidates } => {
-                // The entry of a setting may have been removed.
+                // If the setting belongs to an entry that has been removed, resume at the first setting.
                 let index = list_settings(&self.smallest).position(|other| other == *setting).unwrap_or(0);
                 // The proposed candidate is still undecided, unless it does not belong to this pass.
                 let left_count = if self.is_trimming { candidates.len() } else { candidates.len() + 1 };
@@ -46,12 +46,14 @@ impl Shrinker {
         Some(SearchPosition { pass, place, has_progressed: self.has_progressed, polished: self.polished })
     }
 
-    /// Moves a new search to a position.
+    /// Moves a new search to the position at which an earlier one stopped, and proposes a candidate there.
     pub(super) fn move_to(&mut self, position: SearchPosition) {
         let SearchPosition { pass, place: [length, start], has_progressed, polished } = position;
         self.has_progressed = has_progressed;
         self.polished = polished;
 
+        // Passes beyond the plan are settings. For a setting, `length` is the number of untried candidates,
+        // which are the last ones. For a list, it is the length of the range.
         let setting_index = pass.checked_sub(plan_for(&self.smallest).len());
         if let Some(setting) = setting_index.and_then(|index| list_settings(&self.smallest).nth(index)) {
             let mut candidates = setting.candidates(&self.smallest);
@@ -84,6 +86,7 @@ impl fmt::Display for SearchPosition {
 impl FromStr for SearchPosition {
     type Err = &'static str;
 
+    /// Parses `pass.length.start.progress`, which may be followed by `.entries.millis` for `polished`.
     fn from_str(text: &str) -> Result<SearchPosition, Self::Err> {
         const ADVICE: &str = "copy the position from the row `continue` of a search that has stopped";
         let numbers: Vec<u32> =

@@ -47,7 +47,7 @@ pub(super) struct Symptom {
 }
 
 impl Symptom {
-    /// Returns `None` if the run passes.
+    /// Returns the symptom of a run, or `None` if the run passes.
     pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Option<Symptom> {
         Some(Symptom {
             fingerprint: summary.fingerprint(scenario)?,
@@ -61,13 +61,14 @@ impl Symptom {
         })
     }
 
+    /// Returns whether a run fails with the same fingerprint, and acknowledges a request if the original did.
     pub(super) fn is_shown_by(&self, candidate: &Scenario, summary: &Summary) -> bool {
         summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
             && (!self.has_acknowledgements || has_acknowledged(summary))
     }
 
-    /// Returns whether a run without faults shows that the failure needs them. Another check of a system may
-    /// fail in that run.
+    /// Returns whether a run lacks this failure: it passes, or it is a system that fails in another way.
+    /// For a run without faults, this shows that the failure needs them.
     pub(super) fn is_absent_from(&self, scenario: &Scenario, summary: &Summary) -> bool {
         let Some(fingerprint) = summary.fingerprint(scenario) else { return true };
         scenario.system.is_some() && summary.verdict == Verdict::Fail && fingerprint != self.fingerprint
@@ -82,8 +83,10 @@ impl Symptom {
         Scenario { max_events: scenario.max_events.min(self.max_events), ..scenario.clone() }
     }
 
-    /// Like [`run`](Symptom::run), and returns the clues of the run. One of an external program is observed,
-    /// which costs it little. Faults with anchors wait for their steps.
+    /// Runs a candidate with the event limit, and returns its summary and its clues.
+    ///
+    /// Only the run of an external program is recorded, which costs it little. In such a run, the faults with
+    /// `anchors` wait for their steps.
     pub(super) fn run_with_clues(
         &self,
         protocol: &dyn Protocol,
@@ -103,6 +106,7 @@ impl Symptom {
         };
 
         let count = request_count(candidate);
+        // Final requests have higher indices, and the scenario does not list them.
         let position = |index| (index < count).then_some(index);
         let mut clues = Clues::from_run(protocol, &summary, position).with_record(recorder.record);
         clues.played_faults = played_faults;

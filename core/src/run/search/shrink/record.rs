@@ -37,7 +37,7 @@ pub(crate) struct RunRecorder {
 }
 
 impl RunRecord {
-    /// Returns `None` if the request was not sent, or the run was not observed.
+    /// Returns what has become of a request, or `None` if it was not sent or the run was not observed.
     pub(crate) fn fate_of(&self, operation: usize) -> Option<Fate> {
         *self.fates.get(operation)?
     }
@@ -54,6 +54,7 @@ impl RunRecord {
         RunRecord { fates, structural_steps: self.structural_steps.clone() }
     }
 
+    /// Updates the fate of a request when it is first sent, gets a response, or times out.
     fn note_fate(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Response(operation, ..) | TraceEvent::TimedOut(operation, ..) = *event
             && let Some(Some(fate)) = self.fates.get_mut(operation)
@@ -71,6 +72,7 @@ impl RunRecord {
                     has_succeeded: false,
                 });
             }
+            // A definite error means that the request had no effect.
             TraceEvent::Response(operation, _, _, Err(error)) if error.code.is_definite() => {
                 if let Some(Some(fate)) = self.fates.get_mut(operation) {
                     fate.may_have_effect = false;

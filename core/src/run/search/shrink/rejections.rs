@@ -43,14 +43,15 @@ impl Rejections {
         }
     }
 
-    /// Returns whether a candidate has the requests and faults of a rejected one, at the same times, and
-    /// gives none of them more time.
+    /// Returns whether a candidate is only a shorter or rounded form of a rejected one, and so needs no run.
+    /// That is never so for a scenario without a system.
     pub(super) fn has_covered(&self, candidate: &Candidate, gain: Gain) -> bool {
         Outline::of(candidate).is_some_and(|new| self.0.iter().any(|rejected| new.is_within(rejected, gain)))
     }
 }
 
 impl Outline {
+    /// Splits a candidate into its times and a key of everything else.
     /// Returns `None` unless the candidate has a system, a time limit, and a request or a fault.
     fn of(candidate: &Candidate) -> Option<Outline> {
         let Candidate { scenario, anchors } = candidate;
@@ -59,6 +60,7 @@ impl Outline {
         let first = *starts.iter().min()?;
         let last = *starts.iter().max()?;
 
+        // A fault may have to meet a timer, so with faults the absolute times matter.
         let origin = if scenario.faults.is_empty() { first } else { Time::ZERO };
         let to_timeless = |anchor: &AnchoredFault| AnchoredFault { fault: Time::ZERO, ..anchor.clone() };
         let timeless = Candidate {
@@ -74,9 +76,13 @@ impl Outline {
         })
     }
 
-    /// Returns whether it is a shorter or rounded form of a rejected candidate.
+    /// Returns whether this candidate is a shorter or rounded form of a `rejected` one.
+    ///
+    /// Both must have the same entries, which begin at the same times apart from rounding, and this one must
+    /// have no more idle time around them. Its faults may be shorter for `Gain::Settings`; for
+    /// `Gain::Entries` they may only be rounded down.
     fn is_within(&self, rejected: &Outline, gain: Gain) -> bool {
-        // The end of the storm is rounded up.
+        // A margin may be a millisecond wider, because the end of the storm is rounded up.
         let is_no_wider = |(new, old): (&Span, &Span)| *new <= *old + MILLISECOND;
         let is_no_longer = |(new, old): (&Span, &Span)| match gain {
             Gain::Entries => new <= old && is_rounded((new, old)),

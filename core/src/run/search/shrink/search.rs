@@ -126,6 +126,7 @@ impl<'a> Search<'a> {
     ) -> Result<Shrunk, SearchError> {
         let ExplicitScenario { scenario, run_indices, record } = failing;
         let symptom = &Symptom::of(scenario, summary).ok_or(SearchError::NoFailure)?;
+        // The evidence names operations by their indices in the run. This maps them to those in the scenario.
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
         let is_program = scenario.program.is_some();
         // Only the candidates of programs are observed, so only they have fates to compare.
@@ -161,6 +162,7 @@ impl<'a> Search<'a> {
             streak: Streak { is_accepting: true, length: 0 },
         };
 
+        // A result that fails its checks sends the search back to an earlier scenario.
         loop {
             let end = state.advance(keep_going);
             if let Some((summary, timeline)) = state.check_result()? {
@@ -256,6 +258,8 @@ impl SearchState<'_> {
         with_lookahead(self.search.jobs, &run, |mut running| self.advance_with(&mut running, keep_going))
     }
 
+    /// Accepts or rejects one candidate after another, and runs those whose outcome is not yet known.
+    /// Stops early at `max_candidates`, or when `keep_going` returns `false`.
     fn advance_with(
         &mut self,
         running: &mut RunningCandidates<'_, '_>,
@@ -267,7 +271,8 @@ impl SearchState<'_> {
             let is_spent =
                 self.decided.len() as u64 >= self.search.max_candidates && !self.decided.contains(&key);
 
-            // Only a known rejection is certain to take no run.
+            // A known rejection takes no run, so `keep_going` is not asked. A known failure may still need
+            // runs of its controls.
             let is_known_rejection = matches!(outcome, Some(None));
             if is_spent || (!is_known_rejection && !keep_going(self.shrinker.smallest())) {
                 return End::Stopped;
@@ -276,7 +281,8 @@ impl SearchState<'_> {
                 return End::Stopped;
             }
 
-            // What has been paid for counts, even if the budget has ended meanwhile.
+            // A finished run counts even if the time is up by now. If the run that ended was another
+            // candidate's, the loop comes back to this one.
             if let Some(outcome) = self.trials.outcome(key) {
                 self.decide(key, outcome.cloned());
             }
@@ -285,6 +291,7 @@ impl SearchState<'_> {
     }
 
     /// Runs the current candidate and its probable successors. For programs, waits only for one of the runs.
+    /// Returns `Break` if `keep_going` stops that wait.
     fn run_batch(
         &mut self,
         running: &mut RunningCandidates<'_, '_>,
@@ -302,7 +309,8 @@ impl SearchState<'_> {
         self.await_run(running, keep_going)
     }
 
-    /// Waits until the run of any candidate has ended, or until `keep_going` returns `false`.
+    /// Waits until the run of any candidate has ended, and stores its outcome if the run was complete.
+    /// Returns `Break` if `keep_going` returns `false` first.
     fn await_run(
         &mut self,
         running: &mut RunningCandidates<'_, '_>,
@@ -321,12 +329,14 @@ impl SearchState<'_> {
         }
     }
 
-    /// Accepts or rejects the current candidate, given what its run has shown.
+    /// Accepts the current candidate if its run has reproduced the failure and it meets the strict controls.
+    /// Otherwise rejects it. `outcome` is `None` if the run has not reproduced the failure.
     fn decide(&mut self, key: u64, outcome: Option<Failed>) {
         let candidate = self.shrinker.candidate().expect("there is a candidate");
         let failed = outcome.filter(|failed| self.meets_strict_controls(candidate, failed));
 
-        if self.decided.insert(key) {
+        let is_first_decision = self.decided.insert(key);
+        if is_first_decision {
             let length =
                 if self.streak.is_accepting == failed.is_some() { self.streak.length + 1 } else { 1 };
             self.streak = Streak { is_accepting: failed.is_some(), length };
@@ -352,7 +362,8 @@ impl SearchState<'_> {
         };
 
         for control in Control::ALL {
-            // A candidate without faults is its own control, and no later candidate could get them back.
+            // `NeedsFaults` is checked at once for a candidate without faults. Its own run is the control,
+            // and no later candidate could get the faults back.
             let is_strict = self.strict_controls.contains(&control)
                 || (control == Control::NeedsFaults && !has_faults(scenario));
             if is_strict && !self.controls.is_met(control, subject) {
@@ -362,10 +373,10 @@ impl SearchState<'_> {
         true
     }
 
-    /// Returns the current candidate, and those that follow if the decisions go on as they did.
+    /// Returns the next candidates that need a run, with their keys, if decisions go on as they did.
     ///
-    /// A batch looks no further ahead than the streak is long.
-    /// Filling all threads would waste most runs, since a wrong prediction voids the rest.
+    /// A batch looks no further ahead than the streak of equal decisions is long, plus a head start for
+    /// programs. Filling all threads would waste most runs, since a wrong prediction voids the rest.
     fn predict_candidates(&self) -> Vec<(u64, Candidate)> {
         let is_program = self.shrinker.smallest().program.is_some();
         let head_start = if is_program { PROGRAM_HEAD_START } else { 0 };
@@ -400,8 +411,11 @@ impl SearchState<'_> {
         batch
     }
 
-    /// Runs the smallest scenario in full, side by side with its controls. Returns its summary if all is
-    /// well. Otherwise returns to an earlier scenario, from which the search goes on more carefully.
+    /// Runs the smallest scenario in full, side by side with its controls, and returns that run.
+    ///
+    /// If a control is missed or the failure does not show, goes back to an earlier scenario and returns
+    /// `None`. The search then goes on with that control for each candidate, or with the whole time to
+    /// settle. Returns an error if the scenario cannot be read back, or if its runs are not deterministic.
     fn check_result(&mut self) -> Result<Option<FullRun>, SearchError> {
         let checkpoint = self.accepted.last().expect("the original scenario stays");
         let subject = checkpoint.subject();
@@ -417,6 +431,7 @@ impl SearchState<'_> {
 
         let runs: Vec<FullRun> =
             runs.into_iter().collect::<Result<_, _>>().map_err(SearchError::Unreadable)?;
+        // Two runs of nodes in Rust must be identical. A program may have made only one run.
         let digests = [runs[0].0.digest, runs[runs.len() - 1].0.digest];
         if digests[0] != digests[1] && subject.scenario.program.is_none() {
             return Err(SearchError::NotDeterministic(digests));
@@ -425,8 +440,10 @@ impl SearchState<'_> {
             return Ok(Some(run));
         }
 
-        // The failure may have needed the shortened settling of the candidates.
-        if is_original || !self.trials.restore_settling(&self.decided) {
+        // The failure may have needed the shortened settling of the candidates, so try again with the whole
+        // time. If no run was shortened, only nondeterminism explains the difference.
+        let can_retry = !is_original && self.trials.restore_settling(&self.decided);
+        if !can_retry {
             return Err(SearchError::NotDeterministic(digests));
         }
 
@@ -445,7 +462,8 @@ impl SearchState<'_> {
         controls: &[Control],
         runs: &mut Vec<Result<FullRun, ScenarioError>>,
     ) -> Option<Control> {
-        // The caller checks a program for determinism. If it failed that check, one of two runs has to fail.
+        // Nodes in Rust run twice, to compare digests. A program runs once if the caller has found it
+        // repeatable, and otherwise gets two chances to fail.
         let run_count = if subject.scenario.program.is_some() && self.search.is_repeatable { 1 } else { 2 };
         let mut tasks: Vec<_> = controls.iter().copied().map(Task::Control).collect();
         tasks.extend((0..run_count).map(Task::Run));
@@ -490,8 +508,8 @@ impl SearchState<'_> {
         (summary, timeline)
     }
 
-    /// Goes back to an accepted scenario that is sound, or else to the original.
-    /// The steps double, because earlier scenarios cost more to check.
+    /// Resets the shrinker to an earlier accepted scenario that `is_sound`, or else to the original.
+    /// It goes back by 1, 2, 4 and so on, because earlier scenarios cost more to check.
     fn return_to(&mut self, is_sound: impl Fn(&Self, &Checkpoint) -> bool) {
         for step in (0..).map(|exponent| 1_usize << exponent) {
             self.accepted.truncate(self.accepted.len().saturating_sub(step).max(1));

@@ -262,7 +262,8 @@ fn shrink_fault_duration(fault: &Fault) -> Vec<Fault> {
     candidates
 }
 
-/// Returns copies of a fault with a simpler start.
+/// Returns a copy of the fault that begins with the load, unless it begins that early already.
+/// A stall is instead narrowed to the times of requests.
 fn shrink_fault_start(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
     // An earlier start would add stalls.
     if matches!(fault.fault, FaultKind::Stall(_)) {
@@ -370,6 +371,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         candidates.push(copy);
     }
 
+    // Let each node have one client, with the same number as the node.
     let with_client_of_node =
         |operation: &ExplicitOperation| ExplicitOperation { client: operation.node.0, ..operation.clone() };
     let operations = scenario.operations.as_deref().unwrap_or_default();
@@ -447,8 +449,10 @@ fn shrink_gap(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     [min, round_fraction(length, 8), round_fraction(length, 2)].into_iter().filter_map(with_length).collect()
 }
 
-/// Returns copies of the scenario without a fault that cannot go alone.
-/// Often it only decides which node wins an election, or when.
+/// Returns copies of the scenario without the fault at `index`, each with one more change to make up for it.
+///
+/// Removing the fault alone has lost the failure. Often the fault only decides which node wins an election,
+/// or when, and another change can have the same effect.
 fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
     let mut without = scenario.clone();
     let at = without.faults.remove(index).at;
@@ -466,10 +470,11 @@ fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
         candidates.push(Scenario { seed: scenario.seed.wrapping_add(step), ..without.clone() });
     }
 
+    // Try evenly spaced lengths for the gap in which the fault began.
     let gap = instants(&without).partition_point(|time| *time <= at).saturating_sub(1);
     for step in 0..REMOVAL_TRIES {
-        let shortened = with_gaps(&without, |index, old| {
-            if index != gap {
+        let shortened = with_gaps(&without, |gap_index, old| {
+            if gap_index != gap {
                 return old;
             }
             Span::from_nanos(old.as_nanos() / REMOVAL_TRIES * step).max(MILLISECOND).min(old)
@@ -501,8 +506,10 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
     candidates
 }
 
-/// Returns copies of a fault that begin with the millisecond of a request, or end with it, the shortest
-/// first.
+/// Returns shorter copies of a fault that begin or end at a request, the shortest first.
+///
+/// Each request during the fault gives two copies: one from the millisecond of the request to the old end,
+/// and one from the old start to the end of that millisecond.
 fn narrow_to_requests(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
     let Some(end) = end_of(fault).or(storm_end(scenario)) else { return Vec::new() };
     let requests = scenario.operations.iter().flatten().map(|operation| operation.at);
@@ -511,6 +518,7 @@ fn narrow_to_requests(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
         periods.extend([(round_down(time, 1), end), (fault.at, round_up(time, 1))]);
     }
 
+    // Rounding may have moved a start before the old one, or left a period as long as before.
     periods.retain(|(from, until)| *from >= fault.at && until.since(*from) < end.since(fault.at));
     periods.sort_by_key(|(from, until)| (until.since(*from), *from));
     periods.dedup();

@@ -64,7 +64,8 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
     let mut stack: Vec<NodeId> = members.iter().take(1).collect();
     let mut unreached_count = members.present_count();
     while let Some(node) = stack.pop() {
-        if std::mem::replace(&mut reached[node.index()], true) {
+        let was_reached = std::mem::replace(&mut reached[node.index()], true);
+        if was_reached {
             continue;
         }
 
@@ -79,8 +80,8 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
         match neighbours.neighbours_of(node) {
             None if dead.is_empty() => return true,
             None => {
-                for node in members.iter() {
-                    visit(node);
+                for peer in members.iter() {
+                    visit(peer);
                 }
             }
             Some(peers) => {

@@ -40,7 +40,7 @@ pub(super) fn cut_at(scenario: &Scenario, end: Time) -> Scenario {
     let mut cut = scenario.clone();
     cut.operations.get_or_insert_default().retain(|operation| operation.at < end);
 
-    // A node that joins later is missing until then.
+    // A later join stays, because it keeps its node out of the cluster until then.
     cut.faults.retain(|fault| fault.at < end || matches!(fault.fault, FaultKind::Join(_)));
     cut.deviations.retain(|deviation| deviation.injection_point().at < end);
     if storm_end(scenario).is_some_and(|storm_end| end < storm_end) {
@@ -97,7 +97,8 @@ pub(super) fn instants(scenario: &Scenario) -> Vec<Time> {
 }
 
 /// Returns the shortest length of the gap with this index.
-/// Steps stay apart, but the first one may come at once.
+///
+/// That is 1 ms, so that steps stay apart. The first gap may vanish if no step is at the start of the load.
 pub(super) fn min_gap(scenario: &Scenario, index: usize) -> Span {
     if index == 0 && !start_times(scenario).contains(&load_start(scenario)) {
         Span::ZERO
@@ -145,6 +146,7 @@ pub(super) fn map_times(scenario: &Scenario, map: impl Fn(Time) -> Time) -> Scen
     }
 
     if let Some(end) = storm_end(scenario) {
+        // The end is rounded up to a millisecond. The storm keeps at least 1 ms, and never grows.
         let new_end = Time::from_nanos(map(end).as_nanos().next_multiple_of(MILLISECOND.as_nanos()));
         set_storm_end(&mut copy, new_end.max(load_start(scenario) + MILLISECOND).min(end));
     }
@@ -156,8 +158,8 @@ fn rounded(scenario: &Scenario, time: Time, unit_millis: u64) -> Time {
     round_down(time, unit_millis).max(load_start(scenario).min(time))
 }
 
-/// Rounds the times of operations and faults down to multiples of `unit_millis`.
-/// Returns `None` if nothing changes.
+/// Rounds the times of operations and faults, and the lengths of faults, down to multiples of `unit_millis`.
+/// A length that would become zero stays. Returns `None` if nothing changes.
 pub(super) fn round_all(scenario: &Scenario, unit_millis: u64) -> Option<Scenario> {
     let mut copy = scenario.clone();
     for operation in copy.operations.iter_mut().flatten() {

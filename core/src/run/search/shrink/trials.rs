@@ -90,10 +90,10 @@ impl<'a> Trials<'a> {
         Trials { runner, outcomes: IndexMap::default() }
     }
 
-    /// From now on, runs candidates with their whole time to settle.
-    /// Returns `false` if they were already run so.
+    /// Lets all further candidates run with their whole time to settle. Returns `false` if they already did.
     ///
-    /// Only the rejections that are `decided` stay, since which others are known depends on the threads.
+    /// Outcomes of the shortened runs are forgotten, except for the rejections whose keys are in `decided`.
+    /// Which other candidates have been run ahead depends on the number of threads.
     pub(super) fn restore_settling(&mut self, decided: &IndexSet<u64>) -> bool {
         let was_short = self.runner.short_settle.take().is_some();
         if was_short {
@@ -103,6 +103,7 @@ impl<'a> Trials<'a> {
     }
 
     /// Returns the outcome of a candidate, or `None` if it has not been tried.
+    /// `Some(None)` means that the candidate has not reproduced the failure.
     pub(super) fn outcome(&self, key: u64) -> Option<Option<&Failed>> {
         self.outcomes.get(&key).map(Option::as_ref)
     }
@@ -126,31 +127,36 @@ impl<'a> Trials<'a> {
 }
 
 impl CandidateRunner<'_> {
-    /// Returns the outcome of a candidate, or `None` if its run was interrupted or abandoned.
-    /// The outcome is `None` if the candidate does not reproduce the failure.
+    /// Runs a candidate up to `required_failures` times, and returns what the last run has shown if all fail.
+    ///
+    /// Returns `Some(None)` if the candidate does not reproduce the failure or splits the topology, and
+    /// `None` if a run was interrupted or abandoned.
     pub(super) fn run(&self, key: u64, candidate: &Candidate) -> Option<Option<Failed>> {
-        let Candidate { scenario: candidate, anchors } = candidate;
-        // A system runs all the same, because later candidates need its probe.
+        let Candidate { scenario, anchors } = candidate;
+        // A scenario that has passed as the fault-free control of another needs no run. A system runs all the
+        // same, because later candidates need its probe.
         let has_passed_as_control =
-            candidate.system.is_none() && lock(self.fault_free).get(&key) == Some(&true);
-        if has_passed_as_control || (self.is_connected && !is_connected(candidate)) {
+            scenario.system.is_none() && lock(self.fault_free).get(&key) == Some(&true);
+        if has_passed_as_control || (self.is_connected && !is_connected(scenario)) {
             return Some(None);
         }
 
-        let shortened = self.short_settle.map(|settle| Scenario { settle, ..candidate.clone() });
+        let shortened = self.short_settle.map(|settle| Scenario { settle, ..scenario.clone() });
         let mut failed = None;
         for _ in 0..self.required_failures {
             let (summary, clues) =
-                self.symptom.run_with_clues(self.protocol, shortened.as_ref().unwrap_or(candidate), anchors);
+                self.symptom.run_with_clues(self.protocol, shortened.as_ref().unwrap_or(scenario), anchors);
             if is_interrupted(&summary) || has_abandoned_run() {
                 return None;
             }
-            if shortened.is_none() && !has_faults(candidate) {
-                lock(self.fault_free).insert(key, self.symptom.is_absent_from(candidate, &summary));
+            // A full run without faults can later serve as the control of other candidates.
+            if shortened.is_none() && !has_faults(scenario) {
+                lock(self.fault_free).insert(key, self.symptom.is_absent_from(scenario, &summary));
             }
 
+            // After a shortened settling, a failure counts only if more time could not have cured it.
             let has_settled_enough = shortened.is_none() || is_independent_of_settling(&summary);
-            if !has_settled_enough || !self.symptom.is_shown_by(candidate, &summary) {
+            if !has_settled_enough || !self.symptom.is_shown_by(scenario, &summary) {
                 return Some(None);
             }
 
@@ -162,13 +168,15 @@ impl CandidateRunner<'_> {
 
 /// Returns a time to settle that is enough to show the failure, or `None` if it may need the whole time.
 fn find_short_settle(failing: &Scenario, summary: &Summary) -> Option<Span> {
-    // The checks of a system judge it when it has settled.
+    // The checks of a system judge it when it has settled. A failure of nodes in Rust that more time may cure
+    // needs the whole settling, too.
     let is_of_check = summary.worst_kind() == Some(ProblemKind::Check);
     if is_of_check || (summary.is_only_late(None) && failing.program.is_none()) {
         return None;
     }
 
     let has_citations = summary.evidence().is_some_and(|evidence| !evidence.operations.is_empty());
+    // The evidence cites requests of the load, and no final request waits for the cluster to settle.
     if has_citations && !summary.stats.final_answers.has_final_request() {
         // A run goes on until its last request has ended.
         return Some(Span::ZERO);
@@ -184,8 +192,10 @@ fn find_short_settle(failing: &Scenario, summary: &Summary) -> Option<Span> {
     if failing.system.is_none() && is_independent_of_settling(summary) { Some(Span::ZERO) } else { None }
 }
 
-/// Returns whether a run has failed regardless of what happens while the cluster settles: the failure stopped
-/// it, or nothing is checked at its end.
+/// Returns whether a run has failed regardless of what happens while the cluster settles.
+///
+/// That is so if the failure stopped the run, or if nothing that is checked at the end can be its cause:
+/// there is no final request, and the worst problem is not an invariant.
 fn is_independent_of_settling(summary: &Summary) -> bool {
     let is_invariant = summary.worst_kind() == Some(ProblemKind::Invariant);
     summary.stopped_at_failure()

@@ -90,6 +90,8 @@ struct WalkRun<'a, 'w, N: Node<Workload: Workload>> {
 }
 
 impl<N: Node<Workload: Workload>> WalkSetup<N> {
+    /// Splits the operations of a setup into listed ones, which stay, drawn ones and final reads.
+    /// Each walk sends the drawn requests and the final reads at times of its own.
     pub(crate) fn new(scenario: &Scenario, mut setup: Setup<N>) -> WalkSetup<N> {
         let operations = &mut setup.operations;
         let final_reads = operations.split_off(operations.partition_point(|next| next.phase == Phase::Storm));
@@ -132,6 +134,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
 }
 
 impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
+    /// Lets the walker take all its turns, then pauses and reads the nodes for the first time.
     fn settle(&mut self) {
         self.stepped.cluster.sim.start_nodes();
         self.faults_end = self.walker.run(&mut self.stepped);
@@ -151,6 +154,7 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
         true
     }
 
+    /// Judges the walk by its invariants, by whether the latest reads were served, and by its history.
     fn screen(&mut self) -> Verdict {
         if self.stepped.is_broken || !self.stepped.has_served(self.reads.clone()) {
             return Verdict::Fail;
@@ -160,7 +164,8 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
             return Verdict::Fail;
         }
 
-        // Earlier final reads came too soon.
+        // The final reads of earlier pauses came too soon, so the judge must not see them. They are removed
+        // from the back, which keeps the remaining indices valid.
         let sim = &cluster.sim;
         let mut history = Cow::Borrowed(sim.history());
         for index in (0..self.first_entry).rev() {
@@ -186,7 +191,8 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
 }
 
 impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
-    /// Runs for the current pause, but not beyond the scenario's time to settle. Then reads the nodes.
+    /// Runs for the current pause, but not beyond the scenario's time to settle.
+    /// Then sends the reads and waits for their responses, unless the cluster is broken.
     fn pause_and_read(&mut self) {
         let stepped = &mut self.stepped;
         let Setup { end, timeout, memory, .. } = stepped.shared.setup;
@@ -199,10 +205,12 @@ impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
         self.first_entry = stepped.cluster.sim.history().len();
         let at = self.read_at.max(stepped.now()) + Span::from_nanos(1);
         self.reads = stepped.send_reads(at, &self.walker.share_walk());
+        // Clients with state read only once, so all their operations may finish.
         if memory().is_some() {
             while stepped.cluster.sim.has_unfinished_operations() && stepped.next_event(FAR_FUTURE) {}
         }
 
+        // The last reads get the whole timeout. Earlier ones get only one more pause, and can be repeated.
         let deadline = self.read_at + if self.read_at == end { timeout } else { self.pause };
         for index in self.reads.clone() {
             while !stepped.has_ended(index) && stepped.next_event(deadline) {}
@@ -211,7 +219,8 @@ impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
 }
 
 impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
-    /// Sends the final request, or else the reads of the check of recovery. Returns their indices.
+    /// Sends the final requests at `at`, or the reads of the check of recovery if the workload has none.
+    /// Also records them in `walk`, and returns their indices among the operations.
     fn send_reads(&mut self, at: Time, walk: &Mutex<Walk>) -> Range<usize> {
         let WalkSetup { setup, final_reads, excused, .. } = self.shared;
         let first = self.cluster.sim.operations().len();
@@ -237,7 +246,10 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
         first..self.cluster.sim.operations().len()
     }
 
-    /// Returns whether all nodes have served the final request, or any node another read.
+    /// Returns whether enough of these reads were served.
+    ///
+    /// A final request must be served by every node that is not excused. Of the reads of the check of
+    /// recovery, one is enough.
     fn has_served(&self, mut reads: Range<usize>) -> bool {
         if self.shared.final_reads.is_empty() {
             return reads.is_empty() || reads.any(|index| self.is_served(index));
@@ -304,6 +316,7 @@ impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
         &self.shared.drawn_requests
     }
 
+    /// Returns whether the request's client is idle. In the ideal profile, any request may be sent.
     fn may_send(&self, index: usize) -> bool {
         if self.shared.setup.profile == Profile::Ideal {
             return true;

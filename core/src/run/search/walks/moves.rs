@@ -59,7 +59,7 @@ pub(super) struct Targets {
 }
 
 impl Move {
-    /// Returns the faults that these kinds allow among so many nodes.
+    /// Returns the moves that these kinds of faults allow in a cluster of `node_count` nodes.
     pub(super) fn list_allowed(kinds: &[NemesisKind], node_count: usize) -> Vec<Move> {
         let moves = kinds.iter().flat_map(|kind| Move::list_of_kind(*kind));
         moves.filter(|allowed| node_count > 1 || !allowed.needs_peer()).collect()
@@ -84,7 +84,7 @@ impl Move {
         }
     }
 
-    /// Returns the weights of which a walk draws one for this move.
+    /// Returns the possible weights of this move. Each walk picks one of them, and 0 leaves the move out.
     pub(super) fn list_weights(self) -> &'static [usize] {
         match self {
             // Most bugs of replication need these.
@@ -199,12 +199,14 @@ pub(super) fn draw_background(walks: &Walks, stream: &mut Stream) -> Vec<FaultKi
     faults
 }
 
-/// Draws whether a fault like that of this move lasts for the whole walk. It needs the move to be allowed.
+/// Draws whether a fault like that of the move `needed` lasts for the whole walk.
+/// Returns `false` if the scenario does not allow that move.
 fn has_background(walks: &Walks, needed: Move, stream: &mut Stream) -> bool {
     walks.moves.contains(&needed) && draw_share(stream) < BACKGROUND_SHARE
 }
 
-/// Draws a partition whose one side has the node. Returns `None` if that side has all nodes.
+/// Draws a partition that separates `node` from the rest: alone, with its peer, or with random nodes.
+/// Returns `None` if no node is left for the other side.
 fn draw_split(walks: &Walks, Targets { node, peer }: Targets, stream: &mut Stream) -> Option<FaultKind> {
     let side = match stream.below(4) {
         0 | 1 => NodeSet::from_nodes([node]),
@@ -229,8 +231,8 @@ fn draw_links(walks: &Walks, Targets { node, peer }: Targets, stream: &mut Strea
     }
 }
 
-/// Returns a latency of up to so many units. It is bounded, so that no message arrives while the nodes
-/// settle.
+/// Returns a uniform latency of up to `units` times the walks' unit of time.
+/// It is capped, so that no delayed message arrives while the nodes settle.
 fn to_latency(walks: &Walks, units: f64) -> Latency {
     let max = scale(walks.unit, units).min(walks.max_latency);
     Latency::Uniform { min: scale(max, 0.01), max }

@@ -13,7 +13,7 @@ pub(super) struct Rarity {
 }
 
 impl Rarity {
-    /// Counts a step. Returns its weight, which is 1 on average.
+    /// Counts a step of this kind, and returns its weight: the rarer the kind, the higher, and 1 on average.
     pub(super) fn weigh(&mut self, kind: u64) -> f64 {
         let index = self.counts.iter().position(|(known, _)| *known == kind).unwrap_or(self.counts.len());
         if index == self.counts.len() {

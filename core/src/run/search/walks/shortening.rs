@@ -36,7 +36,7 @@ pub struct FailingWalk {
 }
 
 impl FailingWalk {
-    /// Returns `None` if the run of the walk's scenario passes.
+    /// Records a walk and the failure of its whole run, or returns `None` if that run passes.
     pub(super) fn new(
         walks: &Walks,
         key: Key,
@@ -50,10 +50,14 @@ impl FailingWalk {
     }
 
     /// Returns the scenario of a walk with fewer faults that fails for the same reason, if it finds one.
-    /// It stops early if `keep_going` returns false.
+    ///
+    /// It tries random variations of the best walk so far, and also new walks while that has many faults. It
+    /// stops when few faults are left, when many events have brought no gain, or when `keep_going` returns
+    /// `false`.
     pub fn shorten(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<Scenario> {
         let base = &self.walks.scenario;
         let mut runs = protocol.trials(base);
+        // A walker uses the streams 1 and 2 of this key.
         let stream = &mut self.key.with(3).stream();
         let mut rarity = Rarity::default();
         let mut best_key = self.key;

@@ -60,7 +60,10 @@ impl Style {
     }
 }
 
-/// Leaves out about half of the moves, so that one which repairs or hides a damage is often missing.
+/// Draws a weight for each allowed move, and returns a list that repeats each move that often.
+///
+/// About half of the moves get the weight 0, so that a move which repairs or hides damage is often missing.
+/// The draw is repeated until at least one fault remains. Bursts of requests are then added in the same way.
 fn draw_moves(allowed: &[Move], stream: &mut Stream) -> Vec<Move> {
     let mut moves = Vec::new();
     while moves.is_empty() {

@@ -119,7 +119,7 @@ impl<'a> Walker<'a> {
         Arc::clone(&self.course.walk)
     }
 
-    /// Takes all turns, and then ends all faults. Returns the time of that.
+    /// Takes all turns, and then ends all faults. Returns the time at which they end.
     pub(super) fn run(&mut self, cluster: &mut dyn WalkedCluster) -> Time {
         let course = &mut self.course;
         course.begin(cluster);
@@ -138,7 +138,7 @@ impl<'a> Walker<'a> {
 }
 
 impl Course<'_> {
-    /// Runs the cluster until faults may begin, and begins those that last for the whole walk.
+    /// Sends only requests until faults may begin, then begins the faults that last for the whole walk.
     fn begin(&mut self, cluster: &mut dyn WalkedCluster) {
         let stream = &mut self.key.with(1).stream();
         // The walks of a batch share their requests, so half of them begin further on in the list.
@@ -163,6 +163,10 @@ impl Course<'_> {
         }
     }
 
+    /// Runs the cluster and takes turns at random, up to `max_turns` and the style's number of steps.
+    ///
+    /// A turn follows a step with a probability that grows with the step's rarity. A turn is also forced if
+    /// none has been taken for about `patience`. Requests have turns of their own, at random intervals.
     fn draw_turns(&mut self, rarity: &mut Rarity, max_turns: usize, cluster: &mut dyn WalkedCluster) {
         let Style { step_count, turn_chance, request_gap, patience, .. } = self.style;
         let stream = &mut self.key.with(2).stream();
@@ -197,12 +201,13 @@ impl Course<'_> {
         }
     }
 
-    /// Takes each turn after the step that it has followed. If that does not come, it is taken a little
-    /// later.
+    /// Repeats the turns of an earlier walk, each after the same step or the same wait as before.
+    /// If the step of a turn does not come, the turn is taken at a deadline instead.
     fn repeat_turns(&mut self, turns: &[Turn], cluster: &mut dyn WalkedCluster) {
         for turn in turns {
             let mut cue = turn.cue;
             let mut deadline = self.last_turn + turn.wait;
+            // Without some earlier turns the step may come later, so it gets more than twice its old wait.
             if matches!(cue, Cue::Step { .. }) {
                 deadline = deadline + turn.wait + scale(self.walks.unit, 0.3);
             }
@@ -234,7 +239,10 @@ impl Course<'_> {
         cluster.is_broken() || self.clock >= self.walks.period.end
     }
 
-    /// Returns the next step, or `None` if the deadline or the end of the period comes first.
+    /// Returns the next step, or `None` at the deadline or the end of the period, or for a broken cluster.
+    ///
+    /// Records the step, and takes a node that multicasts for the leader. Without a step, the clock advances
+    /// to the deadline.
     fn next_step(&mut self, deadline: Time, cluster: &mut dyn WalkedCluster) -> Option<HandledStep> {
         let deadline = deadline.min(self.walks.period.end);
         let step = cluster.next_step(deadline);
@@ -266,17 +274,20 @@ impl Course<'_> {
         if self.style.asks_leader { self.leader } else { None }
     }
 
+    /// Returns the cue for a turn after `step`, which must be the step that was recorded last.
     fn to_cue(&self, step: HandledStep) -> Cue {
         Cue::Step { step, skipped_count: self.count_steps(step) - 1 }
     }
 
-    /// Returns an instant after all events so far, so that a scenario with its faults has the same order.
+    /// Advances the clock to an instant after all events so far, and returns it.
+    /// A fault at that instant then follows the same events when the walk is repeated as a scenario.
     fn next_instant(&mut self, cluster: &dyn WalkedCluster) -> Time {
         self.clock = self.clock.max(cluster.now()) + INSTANT;
         self.clock
     }
 
     /// Ends some active faults, makes one move, and may send requests. All choices are drawn from `key`.
+    /// With `Cue::Request`, the turn only sends one request. Every turn is recorded for later repeats.
     fn take_turn(&mut self, cue: Cue, key: u64, cluster: &mut dyn WalkedCluster) {
         let at = self.next_instant(cluster);
         self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key });
@@ -336,13 +347,16 @@ impl Course<'_> {
             _ => (random, random),
         };
 
-        // Any other node may replace the peer.
+        // `other` is a random node other than `node`, if there is one. It replaces the peer one time in
+        // three, and whenever the peer is `node` itself.
         let distance = 1 + stream.below(nodes.len().max(2) as u64 - 1) as usize;
-        let other = nodes[(nodes.partition_point(|other| *other < node) + distance) % nodes.len()];
+        let other = nodes[(nodes.partition_point(|id| *id < node) + distance) % nodes.len()];
         let keeps_peer = stream.below(3) > 0 && peer != node;
         Targets { node, peer: if keeps_peer { peer } else { other } }
     }
 
+    /// Schedules a fault, and records it as active and as part of the walk.
+    /// `cause` and `key` are the move and the key of its turn. A fault for the whole walk has no cause.
     fn begin_fault(
         &mut self,
         at: Time,
@@ -365,26 +379,29 @@ impl Course<'_> {
         }
     }
 
-    /// Sends one of the next requests, to this node if any is for it.
-    /// A walk is never ahead of the scenario's own load, so its rate is at most that.
+    /// Sends one of the next drawn requests, preferably one for `node`.
+    /// Sends nothing if the walk would get ahead of the scenario's own load, or if no client is free.
     fn send_request(&mut self, node: Option<NodeId>, cluster: &mut dyn WalkedCluster, stream: &mut Stream) {
         let at = self.clock + Span::from_nanos(1 + stream.below(MAX_REQUEST_JITTER_NANOS));
         let drawn = cluster.drawn_requests();
         let mut walk = lock(&self.walk);
+        // The walk may send its nth request only once the scenario's nth request is due.
         if drawn.get(walk.requests.len()).is_none_or(|(due, _)| *due > at) {
             return;
         }
 
         let Some(position) = self.choose_request(node, cluster) else { return };
 
-        // A scenario lists its requests in their order, while faults need not wait for them.
+        // A scenario lists its requests in order of time, so this one must follow the last. The clock stays,
+        // because faults need not wait for requests.
         let at = walk.requests.last().map_or(at, |(last, _)| at.max(*last + INSTANT));
         let index = self.unsent.remove(position);
         walk.requests.push((at, index));
         cluster.send_request(at, index);
     }
 
-    /// Returns the position in `unsent` of the next request for this node that may be sent, or else of any.
+    /// Returns the position in `unsent` of the next request that may be sent, preferably one for `node`.
+    /// Only the next `REQUEST_LOOKAHEAD` requests count, and these are at the end of `unsent`.
     fn choose_request(&self, node: Option<NodeId>, cluster: &dyn WalkedCluster) -> Option<usize> {
         let drawn = cluster.drawn_requests();
         let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
