@@ -62,14 +62,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 }
 
 impl super::faults::FaultSchedule {
-    /// Counts this activity of a node, and schedules the outage of the oldest fault whose turn has come.
-    /// That fault ends when the outage begins.
+    /// Counts a sync or stall of `node` that lasts from `now` to `due`, and fires an aimed fault if one has
+    /// waited for it.
+    ///
+    /// Firing schedules the crash or kill (the outage), and ends the aimed fault when that outage begins. At
+    /// most one fault fires, the oldest, and none after the storm.
     fn trigger(&mut self, node: NodeId, activity: Activity, now: Time, due: Time) {
         let Some((waiting, aimed)) = self.count_activity(node, activity, now) else { return };
         if now >= self.storm_end {
             return;
         }
 
+        // Record the hit. A fault that began halfway between the previous activity and this one would hit
+        // this one first, which lets the shrinker replace `nth` by 1.
         let WaitingFault { index, since, .. } = waiting;
         let halfway = Time::from_nanos(since.as_nanos().midpoint(now.as_nanos() + 1));
         self.hits.push(AimedHit { index, first_from: halfway.min(now) });
@@ -90,8 +95,8 @@ impl super::faults::FaultSchedule {
         }
     }
 
-    /// Counts an activity for each fault that waits for it.
-    /// Returns the oldest fault whose turn has come, as it was before this count.
+    /// Counts a sync or stall of `node` for each aimed fault that waits for one.
+    /// Returns the oldest fault that has now seen its `nth` activity, in its state before this count.
     fn count_activity(
         &mut self,
         node: NodeId,

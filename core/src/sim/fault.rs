@@ -181,8 +181,10 @@ pub struct Busy {
 }
 
 impl Fault {
-    /// Returns the (start, end) of the fault. A permanent fault ends at [`Time::MAX`].
-    /// A `Join` lasts from time 0 until its nodes join.
+    /// Returns the (start, end) of the fault.
+    ///
+    /// A permanent fault ends at [`Time::MAX`], and any other at `storm_end` at the latest. The period of a
+    /// `Join` is the time in which its nodes are absent: from time 0 until they join.
     pub fn period(&self, storm_end: Time) -> (Time, Time) {
         if matches!(self.fault, FaultKind::Join(_)) {
             return (Time::ZERO, self.at);
@@ -241,16 +243,18 @@ impl Fault {
         matches!(self.fault, FaultKind::Partition(_) | FaultKind::Cut { .. })
     }
 
-    /// Returns the nodes that the fault takes down or pauses forever. `None` for `Busy`, whose nodes still
-    /// answer, and for `Join`, whose nodes are not members until they join.
+    /// Returns the nodes that the fault takes down or pauses forever, or `None` if it does neither.
+    /// `Busy` does not count, because its nodes still answer. Nor does `Join`, because its nodes are not
+    /// members until they join.
     pub fn permanently_down(&self) -> Option<&NodeSet> {
         let stops_nodes = !matches!(self.fault, FaultKind::Busy(_) | FaultKind::Join(_));
         if stops_nodes && self.lasts == Some(Span::FOREVER) { self.hosts() } else { None }
     }
 
-    /// Returns the nodes that the fault takes down, pauses, slows or starts late. `None` for faults of links,
-    /// clocks, disks, threads and clients, for an aimed fault, which adds a fault of its own, and for a stop,
-    /// whose hosts stay up.
+    /// Returns the nodes that the fault takes down, pauses, slows or starts late.
+    ///
+    /// Returns `None` for all other faults, such as those of links, clocks, disks, threads and clients. That
+    /// includes an aimed fault, which adds a separate crash or kill, and a stop, whose hosts stay up.
     pub fn hosts(&self) -> Option<&NodeSet> {
         // This is the only one of the `program_fault`s that takes hosts down.
         if let FaultKind::NewAddress(new) = &self.fault {

@@ -36,19 +36,21 @@ pub struct ListedFaults {
     pub untouched: Vec<usize>,
 }
 
-/// Returns the first `planned_count` faults of a run and those of its reactor.
-/// Deviations and aimed faults add others.
+/// Returns the first `planned_count` faults of a run, followed by those that its reactor or scripts have
+/// added.
+/// The faults that deviations and aimed faults have added are left out, because a replay adds them again.
 pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> ListedFaults {
     list_scheduled(&sim.faults, &sim.network, planned_count)
 }
 
+/// Returns the first `planned_count` faults of the schedule and its reactions, with what each has affected.
 fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: usize) -> ListedFaults {
     let mut indices: Vec<usize> = (0..planned_count).collect();
     indices.extend(&schedule.from_reactor);
 
     let mut untouched = untouched_faults(schedule, network);
     if !schedule.from_reactor.is_empty() {
-        // The list leaves out some faults of the schedule, so later ones have other indices in it.
+        // Convert indices in the schedule to positions in the list, which leaves out some faults.
         untouched = (0..indices.len())
             .filter(|position| untouched.binary_search(&indices[*position]).is_ok())
             .collect();
@@ -61,7 +63,8 @@ fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: us
     }
 }
 
-/// Returns the cluster with a reactor, if there is one. A snapshot does not have it.
+/// Returns the cluster with `reactor` attached, or unchanged for `None`. Snapshots do not include the
+/// reactor.
 pub fn with_reactor<N: Node, W>(mut sim: Sim<'_, N, W>, reactor: Option<Reactor>) -> Sim<'_, N, W> {
     if let Some(reactor) = reactor {
         sim.observer.get_or_insert_with(AttachedObserver::default).reactor = Some(Box::new(reactor));
@@ -80,6 +83,7 @@ pub fn with_driver<N: Node, W>(mut sim: Sim<'_, N, W>, driver: Option<SharedDriv
 }
 
 impl AttachedObserver<'_> {
+    /// Returns when the driver or the reactor next wants to act, or `Time::MAX`.
     #[inline(never)]
     fn next_reaction(&self) -> Time {
         let mut due = Time::MAX;
@@ -92,7 +96,8 @@ impl AttachedObserver<'_> {
         due
     }
 
-    /// Schedules a fault that is due, or returns a request that is.
+    /// Lets the reactor act if it is due at `at`, and otherwise the driver.
+    /// A fault that results is added to `schedule`. A request that the driver sends early is returned.
     fn react(&mut self, at: Time, schedule: &mut FaultSchedule) -> Option<MovedRequest> {
         if let Some(reactor) = &mut self.reactor
             && reactor.due() == at
@@ -114,7 +119,7 @@ impl AttachedObserver<'_> {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Returns when the reactor next wants to act, or [`Time::MAX`].
+    /// Returns when the reactor or the driver next wants to act, or [`Time::MAX`].
     #[inline(always)]
     pub(super) fn next_reaction(&self) -> Time {
         if !self.bounds.reacts {
@@ -123,7 +128,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.observer.as_ref().map_or(Time::MAX, AttachedObserver::next_reaction)
     }
 
-    /// Lets the reactor schedule what it wants for `at`, before the clock gets there.
+    /// Lets the reactor or the driver schedule a fault or a request for `at`, before the clock gets there.
+    /// Requests are moved only if the nodes are external.
     pub(super) fn react(&mut self, at: Time) {
         if let Some(observer) = &mut self.observer
             && let Some(moved) = observer.react(at, &mut self.faults)
@@ -136,7 +142,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 }
 
 impl FaultSchedule {
-    /// Appends a fault of the reactor. Returns its index.
+    /// Appends and schedules a fault of the reactor or of a script. Returns its index.
     fn add_reaction(&mut self, fault: Fault) -> usize {
         let (begin, end) = fault.period(self.storm_end);
         let index = self.push(fault);
@@ -146,7 +152,8 @@ impl FaultSchedule {
         index
     }
 
-    /// Lets a fault that has begun before `at` end then, unless it ends earlier.
+    /// Shortens the fault with the index `fault`, so that it ends at `at`.
+    /// Does nothing unless the fault begins before `at` and would end after it.
     fn end_reaction(&mut self, fault: usize, at: Time) {
         let (begin, end) = self.all[fault].period(self.storm_end);
         if begin < at && at < end {

@@ -181,15 +181,19 @@ impl AnchoredFault {
         Anchor { task: self.task.clone(), repetition: Some(self.repetition), step, number: self.number }
     }
 
-    /// Returns whether a scenario still has its node, and a fault at its time that can follow a step.
+    /// Returns whether this anchor still applies to a scenario with these faults and members.
+    /// The anchor's node must be a member, and the first fault at its time must be one that can follow a
+    /// step.
     pub fn is_valid_for(&self, faults: &[Fault], members: &Members) -> bool {
         let fault = faults.iter().find(|fault| fault.at == self.fault);
         fault.is_some_and(can_be_anchored) && members.contains(self.node)
     }
 
-    /// Returns the script that fires the fault at a step of the same task, before `end`.
+    /// Returns a script that fires `fault` once, when the step that `anchor` names occurs before `end`.
+    /// `anchor` is either the saved step, or names another step of the same task by its position.
     pub(crate) fn to_script(&self, fault: &Fault, anchor: Anchor, end: Time) -> Script {
-        // After another step than the saved one, the saved delay would skip some of those that follow.
+        // The saved delay fits only the saved step. After a step that is named by position, it would carry
+        // the fault past the steps that follow.
         let delay = if anchor.step.is_some() { self.delay } else { Span::ZERO };
         let effect = Effect::Given { fault: FaultKind::clone(&fault.fault), stand_in: self.node };
         let line = Line {
@@ -210,7 +214,7 @@ impl AnchoredFault {
     }
 }
 
-/// Returns a multiple of a time that is not zero.
+/// Returns `span` multiplied by `factor`, but at least one `TICK`.
 pub fn scale(span: Span, factor: f64) -> Span {
     Span::from_nanos((span.as_nanos() as f64 * factor) as u64).max(TICK)
 }

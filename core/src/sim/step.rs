@@ -250,7 +250,8 @@ impl StepFinder {
         format!("{} #{}", self.kind_of(step), step.number)
     }
 
-    /// Returns the step that this event is, if it is one.
+    /// Follows an event of the run, and returns the step that this event is, if it is one.
+    /// Events that are not steps may still change the task to which later steps belong.
     pub fn see(&mut self, now: Time, event: &TraceEvent<'_>) -> Option<Step> {
         match *event {
             TraceEvent::Invoke(index, client, node, request, effect) => {
@@ -270,6 +271,7 @@ impl StepFinder {
                 let hosts = [PacketHost::Node(envelope.src), PacketHost::Node(envelope.dst)];
                 self.see_arrival(now, hosts, envelope.sent, body)
             }
+            // Packets at time 0 are those that servers have exchanged during their boot.
             TraceEvent::Packet { src, dst, sent, body } if now > Time::ZERO => {
                 self.see_arrival(now, [src, dst], sent, body)
             }
@@ -280,6 +282,7 @@ impl StepFinder {
                 let repetition = self.find_cause(now, node)?;
                 self.add_step(now, node, repetition, StepEvent::Input, format_args!("hears from a service"))
             }
+            // Only a restart is a task; the first start is not. The node's unfinished syncs never end.
             TraceEvent::Start(node, 1..) => {
                 self.nodes.entry(node).or_default().syncs.clear();
                 let role = self.roles.name_of(node).to_owned();
@@ -296,6 +299,7 @@ impl StepFinder {
                 self.add_step(now, node, cause?, StepEvent::SyncBegins, format_args!("begins a sync"))
             }
             TraceEvent::Synced { node, .. } => {
+                // The end of a sync, and what the node does next, belong to the task that began the sync.
                 let cause = self.nodes.get_mut(&node)?.syncs.pop_front()?;
                 self.note_input(now, node, cause);
                 self.add_step(now, node, cause?, StepEvent::SyncEnds, format_args!("ends a sync"))
@@ -325,6 +329,7 @@ impl StepFinder {
         self.latest_of_client.insert(client, repetition);
     }
 
+    /// Records that `node` gets the request with this index. Returns the step, if the clients are simulated.
     fn see_request(&mut self, now: Time, node: NodeId, index: usize) -> Option<Step> {
         let cause = self.open_requests.get(&index).copied();
         self.note_input(now, node, cause);
@@ -336,12 +341,14 @@ impl StepFinder {
         self.add_step(now, node, cause?, StepEvent::Input, format_args!("gets the request"))
     }
 
+    /// Closes the request with this index, and returns the step of its successful response.
     fn see_success(&mut self, now: Time, node: NodeId, index: usize) -> Option<Step> {
         let repetition = self.open_requests.swap_remove(&index)?;
         let sent = self.repetition_mut(repetition)?.began_at;
         self.add_step(now, node, repetition, StepEvent::Response(sent), format_args!("has answered"))
     }
 
+    /// Begins a repetition of the task that is named after a timer, and returns its first step.
     fn see_timer(&mut self, now: Time, node: NodeId, timer: &dyn fmt::Debug) -> Option<Step> {
         // The name of a timer is the first word of its debug output, without its fields.
         let text = format!("{timer:?}");
@@ -354,6 +361,7 @@ impl StepFinder {
         self.add_step(now, node, cause?, StepEvent::Input, format_args!("wakes up"))
     }
 
+    /// Returns the step of a file operation, or `None` if the operation changes nothing.
     fn see_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) -> Option<Step> {
         let verb = match operation.call {
             FileCall::Create => "creates",
@@ -371,6 +379,10 @@ impl StepFinder {
         self.add_step(now, node, repetition, StepEvent::Change(operation.call), format_args!("{verb} a file"))
     }
 
+    /// Follows a message or a packet that arrives, and returns its step.
+    ///
+    /// The arrival belongs to the task for which it was sent, and so does the receiver's work in this
+    /// instant. Packets without data are not steps, except for the one that opens a connection.
     fn see_arrival(
         &mut self,
         now: Time,
@@ -379,16 +391,20 @@ impl StepFinder {
         body: &dyn Payload,
     ) -> Option<Step> {
         let name = read_type(body);
+        // The type of a packet is "protocol:port". Any other type is that of a message.
         let transport = match name.split_once(':').map(|(protocol, _port)| protocol) {
             Some("tcp") => Some(Transport::Segment),
             Some("udp") => Some(Transport::Datagram),
             Some("tcp_open") => Some(Transport::Handshake),
             Some("tcp_ack" | "tcp_keepalive") => return None,
-            // These have no data, but programs go on when they arrive.
+            // These packets are not steps, but they pass their task on, because programs go on when they
+            // arrive.
             Some("tcp_accept" | "tcp_close" | "tcp_reset" | "udp_refused") => None,
             Some(_) | None => Some(Transport::Message),
         };
 
+        // Traffic with a client belongs to that client's latest request, and traffic between nodes to what
+        // the sender was working on.
         let cause = match (src, dst) {
             (PacketHost::Client(client), _) | (_, PacketHost::Client(client)) => {
                 self.latest_of_client.get(&client).copied()
@@ -401,6 +417,7 @@ impl StepFinder {
             _ => None,
         };
 
+        // The node of the step is the receiver, or the sender if the receiver is not a node.
         let node = match (src, dst) {
             (_, PacketHost::Node(receiver)) => {
                 self.note_input(now, receiver, cause);
@@ -421,6 +438,8 @@ impl StepFinder {
         self.add_step(now, node, cause?, event, format_args!("{verb} from {sender}"))
     }
 
+    /// Begins a repetition of a restart or an action on `node`, and returns its first step. `task` is its
+    /// name.
     fn begin_maintenance(&mut self, now: Time, node: NodeId, task: fmt::Arguments<'_>) -> Option<Step> {
         let cause = self.begin_repetition(now, TaskClass::Maintenance(node), task);
         self.nodes.entry(node).or_default().maintenance = cause;
@@ -428,7 +447,8 @@ impl StepFinder {
         self.add_step(now, node, cause?, StepEvent::Input, format_args!("begins"))
     }
 
-    /// Records that what a node does in this instant belongs to a repetition.
+    /// Records that what `node` does in this instant belongs to the repetition `cause`.
+    /// If that is an open request, it also becomes the node's latest request.
     fn note_input(&mut self, now: Time, node: NodeId, cause: Cause) {
         let is_request = self.find_open_request(cause).is_some();
         let work = self.nodes.entry(node).or_default();
@@ -438,22 +458,24 @@ impl StepFinder {
         }
     }
 
-    /// Returns the repetition to which the work of a node in an instant belongs.
+    /// Returns the repetition to which the work of `node` in the instant `at` belongs, and records the
+    /// answer.
     ///
-    /// The timers of programs have no events. So work without an input goes on with what the node has just
-    /// done, or else with a recent restart or action, or else with an open request. Otherwise it begins a
-    /// task.
+    /// If the node had an input in that instant, the work belongs to the input's repetition. Otherwise the
+    /// cause is inferred, because the timers of programs have no events. The first of these applies: what the
+    /// node has just done, its recent restart or action, its latest request if that is still open, or a new
+    /// repetition of the task "timers of ROLE".
     fn find_cause(&mut self, at: Time, node: NodeId) -> Cause {
         let work = self.nodes.entry(node).or_default();
         if let Some(cause) = work.causes.find(at) {
             return cause;
         }
 
-        let interrupted = work.causes.find_before(at, MAX_INTERRUPTION);
+        let just_before = work.causes.find_before(at, MAX_INTERRUPTION);
         let latest_request = work.request;
         let maintenance = work.maintenance;
 
-        let cause = if let Some(cause) = interrupted {
+        let cause = if let Some(cause) = just_before {
             cause
         } else if self.is_recent_maintenance(maintenance, at) {
             maintenance
@@ -486,7 +508,8 @@ impl StepFinder {
         self.repetitions.get_mut(repetition.checked_sub(self.forgotten_count)?)
     }
 
-    /// Begins a repetition of a task.
+    /// Begins a repetition of the task `name`, and returns its index. The oldest repetition may be forgotten.
+    /// Returns `None` if the task is new and there are already `MAX_NAMES` tasks.
     fn begin_repetition(&mut self, now: Time, class: TaskClass, name: fmt::Arguments<'_>) -> Cause {
         self.name.clear();
         _ = self.name.write_fmt(name);
@@ -516,12 +539,15 @@ impl StepFinder {
         Some(self.forgotten_count + self.repetitions.len() - 1)
     }
 
-    /// Adds a step to a repetition. In its name, `words` follow the role of the node or client that acts.
+    /// Adds a step to the repetition with this index, and returns the step.
+    ///
+    /// The step's kind is the role of the node or client that acts, followed by `words`, as in "db begins a
+    /// sync". Returns `None` if the repetition has been forgotten, or a limit on steps or kinds is reached.
     fn add_step(
         &mut self,
         at: Time,
         node: NodeId,
-        repetition: usize,
+        repetition_index: usize,
         event: StepEvent,
         words: fmt::Arguments<'_>,
     ) -> Option<Step> {
@@ -529,10 +555,11 @@ impl StepFinder {
             if let StepEvent::Arrival(arrival) = event { arrival.dst } else { PacketHost::Node(node) };
         let kind = self.intern_kind(actor, words)?;
 
-        let found = self.repetition_mut(repetition)?;
+        let found = self.repetition_mut(repetition_index)?;
         if found.position >= MAX_STEPS {
             return None;
         }
+        // Consecutive steps of one actor in one instant share a position, because no fault can separate them.
         if found.latest != Some((at, actor)) {
             found.latest = Some((at, actor));
             found.position += 1;
@@ -540,6 +567,8 @@ impl StepFinder {
         let number = found.count(kind);
         let Repetition { task, class, number: repetition, position, request, .. } = *found;
 
+        // Count the repetitions of the task that have this kind of step. The step is rare if few of them do,
+        // or if the task itself seldom runs.
         let frequency = self.frequencies.entry((task, kind)).or_default();
         if number == 1 {
             *frequency += 1;
@@ -564,7 +593,8 @@ impl StepFinder {
         Some(kind)
     }
 
-    /// Returns whether a task is not a request, and has had few of all repetitions so far.
+    /// Returns whether a task accounts for at most one in `RARITY` of all repetitions so far.
+    /// A request never counts as rare.
     fn is_rare_task(&self, task: usize, class: TaskClass) -> bool {
         let all_count = self.forgotten_count + self.repetitions.len();
         !matches!(class, TaskClass::Request(_))
@@ -584,6 +614,7 @@ impl Repetition {
     }
 }
 
+/// Returns the type of a message or a request: the name that it declares, or else the type in its JSON body.
 fn read_type(payload: &dyn Payload) -> std::borrow::Cow<'static, str> {
     match payload.type_name() {
         Some(name) => name.into(),

@@ -45,7 +45,8 @@ pub(super) enum Cycle {
 }
 
 impl NemesisKind {
-    /// Returns `None` for the kinds that have other schedules.
+    /// Returns what this kind does in each cycle of a fault and a gap, or `None` if it is not drawn in
+    /// cycles.
     pub(super) fn cycle(self) -> Option<Cycle> {
         use NemesisKind::*;
         Some(match self {
@@ -65,13 +66,13 @@ impl NemesisKind {
         })
     }
 
-    /// Returns whether its faults affect only nodes that sync.
+    /// Returns whether the faults of this kind affect only nodes that sync.
     pub(crate) fn needs_syncs(self) -> bool {
         self == NemesisKind::Disk
             || matches!(self.cycle(), Some(Cycle::SlowSyncs | Cycle::Aimed(_, Activity::Sync)))
     }
 
-    /// Returns whether its faults affect only traced programs.
+    /// Returns whether the faults of this kind affect only traced programs.
     pub(crate) fn needs_threads(self) -> bool {
         matches!(self.cycle(), Some(Cycle::Stalls | Cycle::Aimed(_, Activity::Stall)))
     }
@@ -96,12 +97,14 @@ impl NemesisKind {
             FaultKind::Link(_) => self == NemesisKind::Flaky,
             FaultKind::PauseClients(_) => self == NemesisKind::PauseClients,
             program_fault!() => self == ProgramFault::of(fault).kind,
+            // Any other fault is drawn by the kind that has the same name, if there is one.
             _ => self.name() == fault.name(),
         }
     }
 }
 
 impl Cycle {
+    /// Returns whether this cycle draws faults like this one, as its main fault.
     fn can_draw(self, fault: &FaultKind) -> bool {
         match fault {
             FaultKind::Crash(_) => self == Cycle::AllDown(Outage::Crash),
@@ -113,7 +116,9 @@ impl Cycle {
         }
     }
 
-    /// Draws the faults within `window`. `interval` is the mean length of a fault, and of the gap after it.
+    /// Draws the faults within `window`.
+    /// `interval` is the mean length of a fault, and of the gap after it. It is shortened if fewer than
+    /// `MIN_CYCLES` cycles would fit into the window.
     pub(super) fn draw(
         self,
         interval: Span,
@@ -122,6 +127,7 @@ impl Cycle {
         stream: &mut Stream,
     ) -> Vec<Fault> {
         let mean_nanos = interval.as_nanos().min(window.as_nanos() / (2 * MIN_CYCLES)).max(1);
+        // A cycle is a fault and a gap, so its mean length is twice `mean_nanos`.
         let max_wait = Span::from_nanos(2 * mean_nanos * MAX_WAITING_CYCLES);
         let end = Time::ZERO + window;
 
@@ -175,7 +181,8 @@ struct CycleTimes {
     max_wait: Span,
 }
 
-/// Draws an aimed fault, and the stalls that it waits for, if it waits for one.
+/// Draws a crash or kill that waits for a sync or a stall, as `during` says.
+/// If it waits for a stall, the result also has the fault that makes the same nodes stall.
 fn draw_aimed(
     outage: Outage,
     during: Activity,
@@ -190,11 +197,13 @@ fn draw_aimed(
     let mut faults = Vec::new();
     if during == Activity::Stall {
         let stalls = draw_stalls(nodes.clone(), stream);
+        // The range counts system calls, of which only one in `one_in` stalls, but `nth` counts stalls.
         range = range.div_ceil(stalls.one_in.into());
         faults.push(Fault { at, lasts: Some(lasts), fault: FaultKind::Stall(stalls) });
     }
 
     let nth = 1 + stream.below(range) as u32;
+    // The nodes stay down for at most the length of the cycle's gap.
     let down = shorten(gap, stream);
     let aimed = AimedFault { fault: outage, nodes, during, nth, down };
     faults.push(Fault { at, lasts: Some(max_wait), fault: FaultKind::Aimed(aimed) });

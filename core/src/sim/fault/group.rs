@@ -42,7 +42,9 @@ pub enum FaultGroup {
 }
 
 impl FaultGroup {
-    /// Returns the group with this name in `[[known]]`: that of one of its kinds, or its own name in JSON.
+    /// Returns the group that a key in a system file's `[[known]]` names, or `None` if it names none.
+    /// The key is the name of a kind in the group, such as "crash-all", or the group's own name in JSON, such
+    /// as "bad_links". Hyphens and underscores are interchangeable.
     pub fn from_key(key: &str) -> Option<FaultGroup> {
         let kind_name = key.replace('_', "-");
         if let Some(row) = KindRow::all().iter().find(|row| row.name == kind_name) {
@@ -53,7 +55,8 @@ impl FaultGroup {
         FaultGroup::deserialize(StrDeserializer::<Error>::new(&json_name)).ok()
     }
 
-    /// Returns the name by which reports call it in `[[known]]`: that of its first kind.
+    /// Returns the key by which reports name this group for `[[known]]`.
+    /// That is the name of the group's first kind, in the order of `NemesisKind`.
     pub fn key(self) -> &'static str {
         let rows = KindRow::all().iter().filter(|row| row.group == Some(self));
         rows.min_by_key(|row| row.kind).expect("each group has a kind").name
@@ -75,7 +78,8 @@ impl FaultGroup {
         KindRow::of_fault(fault).group.expect("the kind of a fault has a group")
     }
 
-    /// Like [`of`](FaultGroup::of), but tells long outages from short ones.
+    /// Returns the group of a fault, where a cut, kill or pause of `LONG_OUTAGE` or more is a long outage.
+    /// A fault without a duration does not count as long.
     pub fn with_length(fault: &Fault) -> FaultGroup {
         match FaultGroup::of(&fault.fault) {
             FaultGroup::Cut | FaultGroup::Kill | FaultGroup::Pause if fault.lasts >= Some(LONG_OUTAGE) => {

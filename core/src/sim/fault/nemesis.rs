@@ -194,6 +194,7 @@ impl Nemesis {
 
     /// Returns the approximate number of faults in a run, without those of the kind "churn".
     pub fn expected_fault_count(&self, time_limit: Span) -> f64 {
+        // Each kind alternates between a fault and a gap, which both last `interval` on average.
         self.kinds.len() as f64 * time_limit.as_secs_f64() / (2.0 * self.interval.as_secs_f64())
     }
 
@@ -243,7 +244,8 @@ impl Nemesis {
         faults.map(|fault| Fault { at: fault.at + self.delay, ..fault }).collect()
     }
 
-    /// Draws the faults as if there were no delay.
+    /// Draws the faults of a run as if `delay` were zero, sorted by time.
+    /// If this seed uses "reactive", these are only the background faults; the others arise during the run.
     pub(super) fn draw_from_zero(
         &self,
         seed: u64,
@@ -269,8 +271,8 @@ impl Nemesis {
             faults = draw_shared_schedule(process_kinds, self.max_delay(), end, members, &mut stream);
         }
         for &kind in &self.kinds {
-            let is_drawn = shares_schedule && process_kinds.contains(&kind);
-            if !is_drawn {
+            let is_on_shared_schedule = shares_schedule && process_kinds.contains(&kind);
+            if !is_on_shared_schedule {
                 faults.extend(self.draw_own_schedule(kind, seed, time_limit, members, profile));
             }
         }
@@ -319,6 +321,8 @@ impl Nemesis {
     }
 
     /// Draws faults of one kind until `end`, with a gap after each.
+    /// The first fault begins at a random time, except that in the profile "maelstrom" partitions, kills and
+    /// suspensions begin at once.
     fn draw_alternating(
         &self,
         kind: NemesisKind,
@@ -330,7 +334,7 @@ impl Nemesis {
         let min_delay = Span::from_nanos(1);
         let max_delay = self.max_delay();
 
-        // It is drawn even if it is not used, so that later draws are the same in each profile.
+        // The random start is drawn even if it is not used, so that later draws are the same in each profile.
         let random_start = Time::ZERO + stream.span(min_delay, max_delay);
         let mut at = match (profile, kind) {
             (Profile::Maelstrom, NemesisKind::Partition) => Time::ZERO,
@@ -368,15 +372,15 @@ fn draw_shared_schedule(
     let mut active = [None; 2];
     let mut at = Time::from_nanos(1);
     while at < end {
-        let kind = stream.below(2) as usize;
-        match active[kind].take() {
+        let kind_index = stream.below(2) as usize;
+        match active[kind_index].take() {
             Some(index) => {
                 let fault: &mut Fault = &mut faults[index];
                 fault.lasts = Some(at.since(fault.at));
             }
             None => {
-                active[kind] = Some(faults.len());
-                faults.push(Fault { at, lasts: None, fault: draw_kind(kinds[kind], members, stream) });
+                active[kind_index] = Some(faults.len());
+                faults.push(Fault { at, lasts: None, fault: draw_kind(kinds[kind_index], members, stream) });
             }
         }
 
@@ -385,8 +389,8 @@ fn draw_shared_schedule(
     faults
 }
 
-/// Draws the nodes whose processes are killed or stopped, like the node specs in Jepsen's
-/// `nemesis/combined.clj`.
+/// Draws the nodes that a fault hits, like the node specs in Jepsen's `nemesis/combined.clj`.
+/// The result is a random number of nodes, one node, fewer than a third, a minority, a majority, or all.
 pub(super) fn draw_targets(members: &Members, stream: &mut Stream) -> NodeSet {
     let count = u64::from(members.id_count());
     let majority = count / 2 + 1;
@@ -407,12 +411,15 @@ fn draw_nodes(members: &Members, stream: &mut Stream, draw_size: impl Fn(&mut St
     NodeSet::from_nodes(nodes)
 }
 
-/// Returns a random set of at least one node, and otherwise at most `max`.
+/// Returns a random set of 1 to `max` nodes. It has one node even if `max` is 0.
 fn draw_up_to(max: u64, members: &Members, stream: &mut Stream) -> NodeSet {
     draw_nodes(members, stream, |stream| 1 + stream.below(max.max(1)))
 }
 
 /// Draws one fault of this kind: the nodes that it affects, and its parameters.
+///
+/// # Panics
+/// If the kind has a schedule that draws its faults itself, such as "churn" or "crash-all".
 pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Stream) -> FaultKind {
     let third = u64::from(members.id_count()) / 3;
     let all_links = LinkOverride::default();
@@ -421,18 +428,18 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         NemesisKind::Partition => {
             use DrawnPartition::{Bridge, Halves, IsolateOne, MinorityThird, Ring};
             // With up to two nodes, `MinorityThird` and `Ring` would cut no link.
-            let kinds: &[DrawnPartition] = match members.id_count() {
+            let shapes: &[DrawnPartition] = match members.id_count() {
                 ..=2 => &[Halves, IsolateOne, Bridge],
                 _ => &[Halves, Ring, IsolateOne, MinorityThird, Bridge],
             };
-            let kind = stream.pick_one(kinds);
-            FaultKind::Partition(draw_partition(kind, members, stream))
+            let shape = stream.pick_one(shapes);
+            FaultKind::Partition(draw_partition(shape, members, stream))
         }
         NemesisKind::Crash => FaultKind::Crash(draw_up_to(third, members, stream)),
         NemesisKind::Wipe => FaultKind::Wipe(draw_up_to(1, members, stream)),
         NemesisKind::Pause => FaultKind::Pause(draw_up_to(third, members, stream)),
         NemesisKind::PauseClients => FaultKind::PauseClients(draw_up_to(third, members, stream)),
-        // Only the system file knows its actions, and their nodes.
+        // This is a placeholder. `FaultScope` later fills in an action of the system file, and its node.
         NemesisKind::Action => FaultKind::Action(Action::new("", NodeSet::default())),
         NemesisKind::Reset | NemesisKind::SilentDrop | NemesisKind::NewAddress | NemesisKind::KillChild => {
             draw_settings(kind, draw_up_to(1, members, stream), stream)

@@ -165,8 +165,9 @@ impl<'de> Deserialize<'de> for Partition {
     }
 }
 
-/// Draws a partition.
-/// Absent nodes are included, so removing a node from the cluster does not move other nodes to another group.
+/// Draws the nodes of a partition of this kind.
+/// All ids take part, even those that are not members, so removing a node from the cluster does not move
+/// other nodes to another group.
 pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &mut Stream) -> Partition {
     let mut shuffled: Vec<NodeId> = (0..members.id_count()).map(NodeId).collect();
     stream.shuffle(&mut shuffled);
@@ -192,6 +193,7 @@ pub(super) fn draw_partition(kind: DrawnPartition, members: &Members, stream: &m
 
 /// Returns the partition that separates the first `size` nodes from the rest. With 0, it separates none.
 fn split_off(nodes: &[NodeId], size: usize) -> Partition {
+    // A group must name a node, so to separate none, the first group takes all of them.
     let side = if size == 0 { nodes } else { &nodes[..size] };
     Partition::Groups(vec![to_sorted_group(side), Group::Rest])
 }
@@ -203,9 +205,10 @@ fn to_sorted_group(nodes: &[NodeId]) -> Group {
 }
 
 /// Returns the cut between groups, in a cluster with `id_count` ids.
+/// A node that no group names belongs to the group "rest", or to no group if there is no such group.
 fn cut_groups(groups: &[Group], id_count: u32) -> Cut {
-    let rest = groups.iter().position(|group| *group == Group::Rest).map(|index| index as u32);
-    let mut group_of = vec![rest; id_count as usize];
+    let rest_index = groups.iter().position(|group| *group == Group::Rest).map(|index| index as u32);
+    let mut group_of = vec![rest_index; id_count as usize];
     for (index, group) in groups.iter().enumerate() {
         let Group::Nodes(nodes) = group else { continue };
         for node in nodes.iter() {
@@ -242,7 +245,7 @@ impl Fault {
 
     crate::former_name!(drawn => resolve(self: &Self, seed: u64, members: &Members, ordinal: u64) -> Fault);
 
-    /// Returns the links that the fault cuts, or `None` if it is not a partition or a cut.
+    /// Returns the links that the fault cuts, or `None` if it is not a partition, a cut or a hold.
     ///
     /// # Panics
     /// If the fault has random choices that are not made yet.

@@ -119,14 +119,14 @@ impl ProgramFault<'_> {
 }
 
 impl FaultTiming {
-    /// Returns whether a fault is one of programs, and has this timing.
+    /// Returns whether `fault` is a fault of programs that has this timing.
     pub fn is_of(self, fault: &FaultKind) -> bool {
         ProgramFault::find(fault).is_some_and(|facts| facts.timing == self)
     }
 }
 
 impl FaultNeed {
-    /// Returns what a fault needs, if it is one of programs.
+    /// Returns what a run must have for this fault, or `None` if it is not a fault of programs.
     pub(crate) fn of(fault: &FaultKind) -> Option<FaultNeed> {
         match fault {
             FaultKind::ClockStep(ClockStep { on: Hosts::Clients, .. }) => Some(FaultNeed::Clients),
@@ -154,7 +154,7 @@ impl FaultNeed {
     }
 }
 
-/// Returns the sets of nodes that a fault of programs names.
+/// Returns the sets of nodes that a fault names. The fault must match `program_fault`.
 pub(crate) fn node_sets_mut(fault: &mut FaultKind) -> Vec<&mut NodeSet> {
     match fault {
         FaultKind::Reset(tcp) | FaultKind::Split(tcp) | FaultKind::SilentDrop(tcp) => {

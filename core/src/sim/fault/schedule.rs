@@ -26,6 +26,8 @@ pub enum TransitionKind {
 }
 
 /// Returns the `Run` or `Stop` that follows `transition` in a [`Busy`](FaultKind::Busy) fault.
+/// Returns `None` after its `End`, and for other faults.
+///
 /// `run_time` is the time from a `Run` to its `Stop`. In the simulator it is zero, and there is no `Stop`.
 pub fn next_pulse(fault: &Fault, transition: FaultTransition, run_time: Span) -> Option<FaultTransition> {
     use TransitionKind::{Begin, End, Run, Stop};
@@ -62,7 +64,7 @@ pub fn insert_transition(transitions: &mut Vec<FaultTransition>, transition: Fau
 }
 
 /// Returns the starts and ends of all faults, sorted by time, the latest first.
-/// A fault that lasts for ever has no end.
+/// A fault that lasts forever has no end, and a fault whose period is empty is left out.
 pub fn schedule_transitions(faults: &[Fault], storm_end: Time) -> Vec<FaultTransition> {
     let mut transitions = Vec::with_capacity(2 * faults.len());
     for (fault, entry) in faults.iter().enumerate() {

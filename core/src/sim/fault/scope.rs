@@ -47,7 +47,7 @@ pub enum LinkSet {
 }
 
 impl LinkSet {
-    /// Returns `None` for the links of clients.
+    /// Returns the nodes at the two ends of these links, or `None` for links to clients.
     fn to_sides(&self) -> Option<[NodeSet; 2]> {
         match self {
             LinkSet::Within(nodes) => Some([to_set(nodes), to_set(nodes)]),
@@ -102,7 +102,8 @@ impl FaultScope {
         self.links.iter().any(|links| matches!(links, LinkSet::ToClients(nodes) if nodes.contains(&node)))
     }
 
-    /// Returns the connections of a node that may have faults, if any may.
+    /// Returns a TCP fault that covers those connections of `node` that may have faults, or `None` if none
+    /// may.
     pub fn connections_of(&self, node: NodeId) -> Option<TcpFault> {
         let all = TcpFault::new(to_set(&[node]));
         if self.has_all_connections {
@@ -120,9 +121,11 @@ impl FaultScope {
         }
     }
 
-    /// Draws a fault of programs for a node or its clients. Returns `None` if they are outside the scope.
+    /// Draws a fault of programs of this kind, for `node` or for clients.
+    /// Returns `None` if the fault would hit a node or connections outside the scope.
     pub(crate) fn draw_at(&self, kind: NemesisKind, node: NodeId, stream: &mut Stream) -> Option<FaultKind> {
         let mut fault = draw_settings(kind, to_set(&[node]), stream);
+        // A silent drop depends on the node's links in the scope, and keeps only the moment that was drawn.
         if let FaultKind::SilentDrop(tcp) = fault {
             return Some(FaultKind::SilentDrop(TcpFault { on: tcp.on, ..self.connections_of(node)? }));
         }
@@ -131,8 +134,11 @@ impl FaultScope {
         if hits_only_clients || self.nodes.contains(node) { Some(fault) } else { None }
     }
 
-    /// Gives each fault of one client its nodes, and moves some faults of clocks and look-ups to the clients.
-    /// Returns whether the fault now hits only clients.
+    /// Redirects a fault to the clients, if its kind allows that. Returns whether it now hits only clients.
+    ///
+    /// A `OneClient` fault always hits a client, and gets its nodes here. If clients have hosts of their own,
+    /// a fault of clocks or look-ups moves to those hosts a third of the time, or always if the scope has no
+    /// nodes. Other faults stay as they are.
     fn aim_at_clients(&self, fault: &mut FaultKind, stream: &mut Stream) -> bool {
         match fault {
             FaultKind::OneClient(OneClient { nodes, cut, .. }) => {
@@ -170,14 +176,17 @@ impl FaultScope {
     }
 
     /// Draws the faults of a run that lasts `time_limit`.
-    /// The nemesis chooses their kinds and times, as for a cluster of only these nodes.
+    /// The nemesis chooses their kinds and times, as for a cluster of only the scope's nodes. Each fault then
+    /// gets a target in the scope, or is dropped if there is none.
     pub fn draw_faults(&self, nemesis: &Nemesis, seed: u64, time_limit: Span) -> Vec<Fault> {
         let members = Members::all(self.nodes.iter().count().max(1) as u32);
         let drawn = nemesis.draw(seed, time_limit, &members, Profile::Ideal);
         drawn.into_iter().filter_map(|fault| self.draw_target(fault, seed)).collect()
     }
 
-    /// Gives a fault its target. Returns `None` if the scope has none for its kind.
+    /// Replaces the target that the nemesis drew for a fault by nodes, links, clients or an action of this
+    /// scope.
+    /// Returns `None` if the scope has no target for this kind of fault.
     fn draw_target(&self, mut fault: Fault, seed: u64) -> Option<Fault> {
         let stream = &mut Key::new(seed, "aim").with(fault.at.as_nanos()).stream();
         if self.aim_at_clients(&mut fault.fault, stream) {
@@ -239,6 +248,7 @@ fn draw_some(nodes: &[NodeId], stream: &mut Stream) -> NodeSet {
     }
 }
 
+/// Draws a TCP fault on these links, between one or all nodes of one side and the whole other side.
 fn draw_connections(links: &LinkSet, stream: &mut Stream) -> TcpFault {
     let (nodes, peers) = match links {
         LinkSet::Within(nodes) => (nodes, Some(to_set(nodes))),
@@ -249,6 +259,7 @@ fn draw_connections(links: &LinkSet, stream: &mut Stream) -> TcpFault {
     TcpFault { clients: peers.is_none(), peers, ..TcpFault::new(draw_some(nodes, stream)) }
 }
 
+/// Draws a fault that cuts some of these links: a partition, a one-way cut, or a cut from the clients.
 fn draw_cut(links: &LinkSet, stream: &mut Stream) -> FaultKind {
     match links {
         LinkSet::Within(nodes) => draw_partition(nodes, stream),
@@ -268,7 +279,7 @@ fn draw_cut(links: &LinkSet, stream: &mut Stream) -> FaultKind {
     }
 }
 
-/// Draws one of the usual shapes of a partition, in which all other nodes keep their links.
+/// Draws a partition of a random shape among `nodes`. All other nodes keep their links.
 fn draw_partition(nodes: &[NodeId], stream: &mut Stream) -> FaultKind {
     use DrawnPartition::{Bridge, Halves, IsolateOne, MinorityThird, Ring};
     let shapes: &[DrawnPartition] =
@@ -281,7 +292,8 @@ fn draw_partition(nodes: &[NodeId], stream: &mut Stream) -> FaultKind {
     let resolved = unresolved.resolve(stream.next_word(), &Members::all(nodes.len() as u32), 0);
     let mut kind = resolved.map_nodes(|node| nodes[node.index()]).fault;
 
-    // In the whole cluster, "rest" would include the other nodes, too.
+    // Replace the group "rest" by a list, because in the whole cluster it would include nodes outside
+    // `nodes`.
     if let FaultKind::Partition(Partition::Groups(groups)) = &mut kind
         && let [Group::Nodes(side), rest @ Group::Rest] = &mut groups[..]
     {

@@ -30,8 +30,8 @@ const SWARM_SHARE: u64 = 3;
 /// least prepared for a signal.
 const STARTUP_TIME: Span = Span::from_millis(128);
 
-/// Returns how long there are faults.
-/// The last quarter of the storm has none, so that clients get responses that reveal the damage.
+/// Returns the length of the part of the storm that has faults: its first three quarters.
+/// The last quarter has none, so that clients get responses that reveal the damage.
 fn to_fault_window(storm_length: Span) -> Span {
     Span::from_nanos(storm_length.as_nanos() / 4 * 3)
 }
@@ -44,6 +44,7 @@ fn is_outage(kind: NemesisKind) -> bool {
 
 impl Nemesis {
     /// Returns the kinds that "swarm" and "reactive" choose from.
+    /// These are the other kinds in the list, or the basic default kinds if the list has no others.
     pub(crate) fn kinds_to_mix(&self) -> Vec<NemesisKind> {
         let mut kinds = self.kinds.clone();
         kinds.retain(|kind| !matches!(kind, NemesisKind::Swarm | NemesisKind::Reactive));
@@ -58,7 +59,10 @@ impl Nemesis {
         self.kinds.contains(&NemesisKind::Reactive)
     }
 
-    /// Returns whether the run with this seed has faults that react, which only that run shows.
+    /// Returns whether the run with this seed uses the nemesis "reactive", whose faults are not known in
+    /// advance.
+    /// If the kinds also include "swarm", the swarm takes one in three seeds, or all seeds if "reactive" has
+    /// no fault to react with.
     #[doc(hidden)]
     pub fn reacts_with(&self, seed: u64) -> bool {
         if !self.is_reactive() {
@@ -72,17 +76,18 @@ impl Nemesis {
         !is_left_to_swarm
     }
 
-    /// Returns what the rules of "reactive" may do.
+    /// Returns the effects that the rules of "reactive" may have, such as a crash or a cut, without
+    /// duplicates.
     pub(crate) fn effects(&self) -> Vec<Effect> {
         let effects: IndexSet<Effect> = self.kinds_to_mix().into_iter().filter_map(Effect::of).collect();
         effects.into_iter().collect()
     }
 
-    /// Draws the faults that accompany reactive ones.
-    /// A third of the seeds have a swarm of the kinds that no rule stands for.
+    /// Draws the faults that are planned in advance for a run with the nemesis "reactive".
     ///
-    /// Independently, two thirds have about one to eight actions in each unit.
-    /// They give the rules their cues, and many failures need several in a row.
+    /// A third of the seeds get a swarm of those kinds that reactive rules cannot produce.
+    /// Independently, if the kinds include "action", two thirds of the seeds get frequent actions. Rules can
+    /// react to an action, and many failures need several actions in a row.
     pub(super) fn draw_background(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
         let mut kinds = self.kinds_to_mix();
         let stream = &mut Key::new(seed, "backdrop").stream();
@@ -115,12 +120,14 @@ impl Nemesis {
         let count = 1 + stream.below(kinds.len() as u64) as usize;
         let fault_window = to_fault_window(storm_length);
 
-        // A long outage that does not fit must not be the only kind of a seed.
+        // If the first kind is a long outage and the window is too short for one, that kind draws no fault.
+        // Keep a second kind then, so that the seed is not left without faults.
         let is_first_void = kinds[0] == NemesisKind::LongOutage && fault_window < MIN_LONG_OUTAGE_WINDOW;
         kinds.truncate(if is_first_void { count.max(2) } else { count });
 
         let mut faults = Vec::new();
         for kind in kinds {
+            // Churn has a schedule for each node, so it is drawn as it would be without a swarm.
             if kind == NemesisKind::Churn {
                 let churn = Nemesis { kinds: vec![kind], ..*self };
                 faults.extend(churn.draw_from_zero(seed, fault_window, members, Profile::Ideal));
@@ -135,7 +142,10 @@ impl Nemesis {
     }
 
     /// Draws the faults of one kind within `fault_window`.
-    /// Their mean gap and mean duration are drawn first, on a logarithmic scale.
+    ///
+    /// For most kinds, a mean gap and a mean duration are drawn first, on a logarithmic scale, and then
+    /// faults and gaps alternate. Long outages, some full disks and the kinds with a `Cycle` have other
+    /// schedules.
     fn draw_series(
         &self,
         kind: NemesisKind,
@@ -147,7 +157,8 @@ impl Nemesis {
             return draw_long_outage(fault_window, members, stream).into_iter().collect();
         }
 
-        // Under a light load, a log needs seconds to reach the end of its last block.
+        // A third of the time, a disk fills up early and stays full until the window ends. Under a light
+        // load, a log needs seconds to reach the end of its last block, so a short fault would go unnoticed.
         if kind == NemesisKind::FullDisk && !fault_window.is_zero() && stream.below(3) == 0 {
             let at = Time::from_nanos(stream.below(1 + fault_window.as_nanos() / 4));
             let lasts = Some((Time::ZERO + fault_window).since(at));
@@ -159,8 +170,11 @@ impl Nemesis {
             return cycle.draw(Span::from_nanos(mean_gap), fault_window, members, stream);
         }
 
+        // On average, an outage lasts from 1/128 of a gap to a whole gap, and any other fault one or two
+        // gaps.
         let mean_duration =
             if is_outage(kind) { mean_gap >> stream.below(8) } else { mean_gap << stream.below(2) };
+        // In half of the series, a crash hits any number of nodes, instead of at most a third.
         let may_crash_all = kind == NemesisKind::Crash && stream.below(2) == 1;
         let end = Time::ZERO + fault_window;
 
@@ -175,6 +189,7 @@ impl Nemesis {
             };
             faults.push(Fault { at, lasts: Some(lasts), fault });
 
+            // Half of the stops are followed by another while the server may still be starting.
             let follows_at_once = kind == NemesisKind::Stop && stream.below(2) == 0;
             let gap = if follows_at_once { STARTUP_TIME.as_nanos() >> stream.below(8) } else { mean_gap };
             at = at + lasts + draw_span(gap, stream);
@@ -183,6 +198,9 @@ impl Nemesis {
     }
 
     /// Draws the mean time between two faults of a kind, in nanoseconds.
+    ///
+    /// The longest possible gap is halved a random number of times, but never so often that more than about
+    /// `max_faults` gaps fit into the window. Kinds other than outages get at most half as many halvings.
     fn draw_mean_gap(&self, kind: NemesisKind, fault_window: Span, stream: &mut Stream) -> u64 {
         let longest_gap = self.interval.as_nanos().min(fault_window.as_nanos() / 4).max(1);
         let max_faults = u64::from(self.max_faults.unwrap_or(MAX_FAULTS_OF_A_KIND));

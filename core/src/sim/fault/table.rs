@@ -43,10 +43,12 @@ pub struct KindRow {
     pub can_follow_step: bool,
 }
 
+/// Returns the row of a kind that draws faults of this group.
 const fn row(kind: NemesisKind, name: &'static str, drawn: Drawn, group: FaultGroup) -> KindRow {
     KindRow { group: Some(group), ..strategy(kind, name, drawn) }
 }
 
+/// Returns a row without a group, as for a kind that only says how other kinds are combined.
 const fn strategy(kind: NemesisKind, name: &'static str, drawn: Drawn) -> KindRow {
     let timing = FaultTiming::Period;
     KindRow {

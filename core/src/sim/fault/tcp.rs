@@ -34,7 +34,8 @@ impl TcpFault {
         TcpFault { nodes, peers: None, clients: false, on: None }
     }
 
-    /// Draws the moment of a reset. Half of them lose data, because that leaves the peer in doubt.
+    /// Returns the fault with a random moment at which it hits a connection.
+    /// Half of the faults hit at a send and lose its data, because that leaves the peer in doubt.
     pub(crate) fn with_drawn_moment(self, stream: &mut Stream) -> TcpFault {
         use ResetMoment::{Open, Send};
         TcpFault {
@@ -68,7 +69,8 @@ impl TcpFault {
         }
     }
 
-    /// Returns the moment of a reset as words after a space, or "".
+    /// Returns words for the moment that the fault waits for, with a leading space, or "" if it waits for
+    /// none.
     pub(crate) fn describe_moment(&self) -> &'static str {
         match self.on {
             None => "",

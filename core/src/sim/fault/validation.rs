@@ -30,6 +30,7 @@ impl Fault {
             .map_err(|(path, text)| (format!("fault.{}{path}", self.fault.name()), text))
     }
 
+    /// Checks the key `for`: a join has none, it is not zero, and only some faults may last forever.
     fn validate_duration(&self) -> Validation {
         let is_join = matches!(self.fault, FaultKind::Join(_));
         reject_if(is_join && self.lasts.is_some(), "for", "a node joins at one instant; remove `for`")?;
@@ -133,11 +134,14 @@ fn validate_kind(kind: &FaultKind, members: &Members) -> Validation {
     }
 }
 
+/// Checks that a partition has at least two groups, at most one "rest", and only valid nodes, each named
+/// once.
 fn validate_groups(groups: &[Group], members: &Members) -> Validation {
     let mut listed = NodeSet::default();
     for (index, group) in groups.iter().enumerate() {
         let Group::Nodes(nodes) = group else { continue };
         check_nodes(&format!(".{index}"), nodes, members)?;
+        // Check all nodes so far, so that a duplicate is reported at the group that repeats it.
         listed = NodeSet::from_nodes(listed.iter().chain(nodes.iter()));
         check_distinct(&format!(".{index}"), &listed)?;
     }

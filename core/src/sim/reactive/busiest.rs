@@ -49,7 +49,9 @@ impl BusiestFinder {
         src.index().max(dst.index()) < self.shares.len()
     }
 
-    /// Counts a message. Returns the former busiest node, if the sender has overtaken it.
+    /// Adds a message to the sliding window, and drops the oldest one if the window is full.
+    /// If the sender now has more messages than the busiest node, it takes that place, and the former busiest
+    /// node is returned.
     #[inline]
     pub(super) fn add(&mut self, Envelope { src, dst, .. }: Envelope) -> Option<NodeId> {
         if self.recent.len() == self.window

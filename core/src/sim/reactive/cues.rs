@@ -74,7 +74,7 @@ pub struct CueFinder {
 }
 
 impl CueFinder {
-    /// `id_count` is the number of ids of the cluster.
+    /// Creates a finder for a cluster with `id_count` ids.
     /// `first` counts as the busiest node until there are messages.
     pub fn new(id_count: u32, first: NodeId) -> CueFinder {
         CueFinder {
@@ -121,7 +121,8 @@ impl CueFinder {
         }
     }
 
-    /// Returns a cue if the node has not changed its files in this way lately.
+    /// Records a file operation, and returns a cue if it is rare.
+    /// It is rare if the node has made none of its kind during the last `FILE_MEMORY` successful requests.
     fn add_file_change(&mut self, node: NodeId, operation: &FileOperation) -> EventCues {
         let count = self.success_count;
         self.file_changes.retain(|_, latest| count - *latest <= FILE_MEMORY);
@@ -130,7 +131,9 @@ impl CueFinder {
         if is_rare { single_cue(CueKind::RareFileChange, node) } else { NO_CUES }
     }
 
-    /// Returns a cue if the sender is the new busiest node, one if the message is rare, and one in any case.
+    /// Records a message between nodes, and returns its cues. Other messages have none.
+    /// The cues are, in this order: `NewBusiest` if the sender has become the busiest node, `RareMessage` if
+    /// no recent message was like this one, and always `Message`.
     fn add_message(&mut self, envelope: Envelope, body: &dyn Payload) -> EventCues {
         if !self.busiest.is_between_nodes(envelope) {
             return NO_CUES;
@@ -150,12 +153,15 @@ impl CueFinder {
     /// Records the link and the size of a message. Returns whether no recent message was like it.
     #[inline]
     fn record_kind(&mut self, Envelope { src, dst, .. }: Envelope, body: &dyn Payload) -> bool {
-        // Squaring the length gives two classes for each doubling.
+        // Sizes are compared by their logarithm. Squaring the length first gives two classes for each
+        // doubling.
         let size_class = (body.body_length() as u64).max(1).pow(2).ilog2();
         self.message_count += 1;
         let count = self.message_count;
         let previous = self.latest.insert((src, dst, size_class), count);
 
+        // A message is recent if at most `memory` others have followed. Older entries are removed only when
+        // the map has grown large, so that few messages pay for the scan.
         let memory = MEMORY * self.peer_count as u64;
         if self.latest.len() as u64 > MIN_KEPT_KINDS.max(2 * memory) {
             self.latest.retain(|_, latest| count - *latest <= memory);

@@ -100,7 +100,9 @@ impl RuleState {
         RuleState { rule, pending: None, latest: None }
     }
 
-    /// Returns whether the rule ignores cues, because it has a fault that waits, or one that it cannot move.
+    /// Returns whether the rule ignores cues now.
+    /// It does while its next fault waits for its delay, and while its latest fault lasts, unless the rule
+    /// `moves`.
     fn is_busy(&self, now: Time) -> bool {
         let has_active_fault = self.latest.is_some_and(|latest| now < latest.end);
         self.pending.is_some() || (has_active_fault && !self.rule.moves)
@@ -119,7 +121,7 @@ impl Burst {
         due
     }
 
-    /// Lets the burst end with its last fault, if it may begin no more.
+    /// Moves the end of the burst to the end of its last fault, once it has no faults left to begin.
     fn end_if_exhausted(&mut self, now: Time) {
         if self.faults_left > 0 || self.rules.iter().any(|state| state.pending.is_some()) {
             return;
@@ -131,8 +133,9 @@ impl Burst {
 }
 
 impl Reactor {
-    /// Returns `None` if the nemesis does not react with this seed.
-    /// Without a `scope`, all nodes and links may have faults.
+    /// Creates the reactor of a run.
+    /// Returns `None` if the nemesis does not react with this seed, or has no effect in the scope. Without a
+    /// `scope`, all nodes and links may have faults.
     pub fn new<N: Node>(
         nemesis: Option<&Nemesis>,
         setup: &Setup<N>,
@@ -147,6 +150,9 @@ impl Reactor {
         Reactor::draw(nemesis, setup.seed, &setup.members, scope, period, has_writes)
     }
 
+    /// Draws the settings of a reactor whose faults lie between `start` and `storm_end`.
+    /// `has_writes` says whether clients write in that time. Returns `None` if the scope allows none of the
+    /// nemesis's effects, or the cluster has no members.
     fn draw(
         nemesis: &Nemesis,
         seed: u64,
@@ -173,7 +179,8 @@ impl Reactor {
                 _ => true,
             });
 
-            // Some seeds lack an effect, so that a frequent failure does not hide all others.
+            // Keep one effect, and each further one with a chance of 3 in 4. Some seeds thus lack an effect,
+            // so that a frequent failure does not hide all others.
             stream.shuffle(&mut effects);
             let mut kept_count = 1;
             for _ in 1..effects.len() {
@@ -196,7 +203,8 @@ impl Reactor {
         let storm_nanos = storm_end.since(start.min(storm_end)).as_nanos();
         let calm_nanos = (storm_nanos / 4).min(unit.as_nanos().saturating_mul(2));
 
-        // A limit on faults means that they are costly. Otherwise storms find more in a run.
+        // A limit on faults means that they are costly, so three in four seeds then use chains, which need
+        // few faults. Otherwise bursts of many faults find more in a run.
         let has_chains = nemesis.max_faults.is_some() && Key::new(seed, "chains").stream().below(4) > 0;
         Some(Reactor {
             has_chains,
@@ -242,6 +250,7 @@ impl Reactor {
             self.respond(now, *cue);
         }
 
+        // The cluster has recovered when a write succeeds that was sent after the burst.
         let RoundPhase::Recovering(writes) = &mut self.phase else { return };
         match *event {
             TraceEvent::Invoke(operation, .., ReadOrWrite::Changes) => {
@@ -254,7 +263,9 @@ impl Reactor {
         }
     }
 
-    /// Lets each rule for this cue choose a fault.
+    /// Lets each rule that waits for this kind of cue choose a fault, with a chance of one in `one_in`.
+    /// The fault stays pending until the rule's delay has passed. In a chain, only the rule whose turn it is
+    /// responds.
     fn respond(&mut self, now: Time, cue: Cue) {
         let RoundPhase::Burst(burst) = &mut self.phase else { return };
         for (index, state) in burst.rules.iter_mut().enumerate() {
@@ -275,7 +286,8 @@ impl Reactor {
         }
     }
 
-    /// Does what is due.
+    /// Does what is due: begins a burst, ends it, or begins its pending faults and gives the cue of the
+    /// clock.
     pub(super) fn act(&mut self, now: Time, schedule: &mut FaultSchedule) {
         match &self.phase {
             RoundPhase::Waiting(_) | RoundPhase::Recovering(_) => self.begin_burst(now),
@@ -289,6 +301,8 @@ impl Reactor {
         }
     }
 
+    /// Begins a chain or a storm, without outages if no restarts are left.
+    /// If no effect remains, the reactor waits forever.
     fn begin_burst(&mut self, now: Time) {
         if self.restarts_left == 0 {
             self.effects.retain(|effect| !effect.is_outage());
@@ -303,6 +317,7 @@ impl Reactor {
         };
     }
 
+    /// Ends the burst. The next one waits for a successful write, or for one unit if clients do not write.
     fn end_burst(&mut self, now: Time) {
         self.phase = if self.has_writes {
             RoundPhase::Recovering(IndexSet::default())
@@ -311,7 +326,9 @@ impl Reactor {
         };
     }
 
-    /// Begins the pending fault of a rule, if it is due and the limits of the run allow it.
+    /// Begins the pending fault of a rule if it is due, or discards it if the limits of the run forbid it.
+    /// The new fault ends the rule's previous fault, if that still lasts. In a chain, the next rule gets its
+    /// turn.
     fn begin_due_fault(&mut self, rule_index: usize, now: Time, schedule: &mut FaultSchedule) {
         let RoundPhase::Burst(burst) = &mut self.phase else { return };
         let RuleState { rule, pending, latest } = &mut burst.rules[rule_index];
@@ -322,12 +339,13 @@ impl Reactor {
         self.faults_left -= 1;
         self.restarts_left = self.restarts_left.saturating_sub(count_restarts(&fault));
 
-        // The hosts of programs learn the end of these faults when they begin, so no later fault may end
-        // them.
+        // The hosts of programs are told the end of such a fault when it begins, so the rule must not end it
+        // early with its next fault.
         if matches!(fault, FaultKind::CutClients(_) | program_fault!()) {
             rule.moves = false;
         }
 
+        // A fault of a chain may outlast the burst, because `pass_turn` then extends the burst.
         let is_chain = burst.turn.is_some();
         let latest_end = if is_chain { self.end } else { burst.end };
         let lasts = draw_around(rule.lasts, &mut self.stream).min(latest_end.since(now));
@@ -349,8 +367,11 @@ impl Reactor {
         // The next rule waits for its cue during this fault, and a while after it.
         let patience = Span::from_nanos(self.unit.as_nanos() / 4);
         let end = (now + lasts + patience).min(self.end);
+        // The first fault replaces the provisional end of the burst, and later faults only extend it.
         burst.end = if turn == 0 { end } else { burst.end.max(end) };
 
+        // In case the next rule waits for the clock, give that cue at a random time during this fault or
+        // shortly after it.
         burst.tick = if next_turn < burst.rules.len() {
             let gap = Span::from_nanos(lasts.as_nanos() / 2 + patience.as_nanos() / 8);
             now + draw_around(gap, &mut self.stream)
@@ -372,8 +393,8 @@ impl Reactor {
         }
     }
 
-    /// Draws two to four rules.
-    /// The first follows the clock, so that something happens that the others can respond to.
+    /// Draws a storm: a burst of two to four rules that fire over and over.
+    /// The first rule follows the clock, so that something happens that the others can respond to.
     fn draw_storm(&mut self, now: Time) -> Burst {
         use CueKind::{Clock, NewBusiest, RareMessage, Restart, Success, Sync};
         let cues: &[CueKind] = if self.members.len() > 1 {
@@ -392,10 +413,10 @@ impl Reactor {
 
         let gap = draw_share(self.unit, 0, 3, stream);
         let length = Span::from_nanos(self.unit.as_nanos().saturating_mul(STORM_UNITS));
-        let first = draw_around(Span::from_nanos(gap.as_nanos() / 4), stream);
+        let first_delay = draw_around(Span::from_nanos(gap.as_nanos() / 4), stream);
         Burst {
             rules,
-            tick: now + first,
+            tick: now + first_delay,
             gap,
             end: (now + length).min(self.end),
             faults_left: MAX_STORM_FAULTS,
@@ -403,14 +424,15 @@ impl Reactor {
         }
     }
 
-    /// Draws one to four rules.
+    /// Draws a chain: a burst of one to four rules that fire once each, in order.
     /// Most failures need at most three events, and one of them at a bad moment (Yuan et al., OSDI 2014).
     fn draw_chain(&mut self, now: Time) -> Burst {
         use CueKind::{NewBusiest, Restart};
         let stream = &mut self.stream;
         let mut rules = Vec::<RuleState>::new();
         for _ in 0..stream.pick_one(&[1, 2, 2, 3, 3, 4]) {
-            // These two follow from earlier faults, so only a later rule waits for them.
+            // A rule waits for a kind of cue that this run has shown. `Restart` and `NewBusiest` result from
+            // earlier faults, so they are added only for later rules.
             let mut cues: Vec<_> =
                 self.known_cues.iter().copied().filter(|cue| ![Restart, NewBusiest].contains(cue)).collect();
             if let Some(previous) = rules.last() {

@@ -27,7 +27,8 @@ pub(crate) enum Effect {
 }
 
 impl Effect {
-    /// Returns the effect of the rules that stand for a kind of the nemesis, if any do.
+    /// Returns the effect with which rules produce faults of this kind, or `None` if rules cannot produce
+    /// them.
     pub(crate) fn of(kind: NemesisKind) -> Option<Effect> {
         use NemesisKind::*;
         match kind {
@@ -105,8 +106,11 @@ pub(super) fn draw_around(mean: Span, stream: &mut Stream) -> Span {
 }
 
 impl Rule {
+    /// Draws a rule that responds to `cue` with one of `effects`. Its delay and duration are shares of
+    /// `unit`.
     pub(super) fn draw(cue: CueKind, effects: &[Effect], unit: Span, stream: &mut Stream) -> Rule {
         let effect = stream.pick_one(effects);
+        // The more frequent a kind of cue is, the more of those cues the rule lets pass.
         let one_in = match cue {
             CueKind::Clock => 1,
             CueKind::Sync | CueKind::Success => 1 << stream.below(5),
@@ -122,6 +126,7 @@ impl Rule {
         // moved on.
         let is_quick = effect.is_outage() && stream.below(2) == 0;
         let takes_all = effect.is_outage() && stream.below(4) == 0;
+        // A rule that moves ends its current fault when it begins its next one.
         let may_move = matches!(cue, CueKind::Clock | CueKind::NewBusiest | CueKind::Success);
 
         let delay = if has_delay { draw_share(unit, 2, 8, stream) } else { Span::ZERO };
@@ -140,8 +145,11 @@ impl Rule {
         Rule { cue, one_in, delay, lasts, moves, target, effect, cut }
     }
 
-    /// Draws a rule that fires once.
-    /// It cannot move, so its delay and its duration matter more than those of [`draw`](Rule::draw).
+    /// Draws a rule for a chain, in which each rule fires only once.
+    ///
+    /// It starts from [`draw`](Rule::draw), and redraws the duration and the kind of cut. No later fault of
+    /// the rule ends its fault early, so the duration matters more. After a cue about the disk, the rule
+    /// usually takes a node down, and more often hits the node of the cue.
     pub(super) fn draw_step(
         cue: CueKind,
         effects: &[Effect],
@@ -155,15 +163,15 @@ impl Rule {
             effects.iter().partition(|effect| effect.is_outage());
         let needs_outage = is_about_disk && !outages.is_empty() && stream.below(4) > 0;
 
-        let effects = if needs_outage {
+        let candidates = if needs_outage {
             outages
         } else if others.contains(&Effect::Cut) && scope.has_links_between_nodes() {
-            // Pauses and cuts cost no restart, so a cluster gets twice as many.
+            // Pauses and cuts cost no restart, so they are listed twice, which doubles their weight.
             [effects, &others].concat()
         } else {
             effects.to_vec()
         };
-        let rule = Rule::draw(cue, &effects, unit, stream);
+        let rule = Rule::draw(cue, &candidates, unit, stream);
 
         let is_quick = rule.effect.is_outage() && stream.below(2) == 0;
         let lasts = if is_quick { draw_share(unit, 5, 11, stream) } else { draw_share(unit, 0, 2, stream) };
@@ -231,7 +239,8 @@ impl Rule {
 
         Some(match self.cut {
             CutKind::BothWays => FaultKind::partition_between(own, peers),
-            // The peer is a node of the cue. If neither is one, all peers are cut off.
+            // Cut the link to the other node of the cue. If the cue names no peer of `node`, cut all its
+            // links.
             CutKind::OneLink => match [cue.node, cue.peer].into_iter().find(|other| peers.contains(*other)) {
                 Some(peer) => FaultKind::partition_between(own, NodeSet::from_nodes([peer])),
                 None => FaultKind::partition_between(own, peers),

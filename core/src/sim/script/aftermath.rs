@@ -65,6 +65,7 @@ impl Watch {
         Watch { interruption, steps: Vec::new() }
     }
 
+    /// Records a step. Recording starts at the first step of the watched task, and then covers all tasks.
     pub(super) fn see(&mut self, step: &Step, finder: &StepFinder) {
         let has_begun = !self.steps.is_empty() || finder.task_of(step) == self.interruption.task;
         if has_begun && self.steps.len() < MAX_WATCHED_STEPS {
@@ -72,8 +73,10 @@ impl Watch {
         }
     }
 
-    /// Returns the pairs in the order of their trials: each step has one effect before any has its second,
-    /// and the node's own steps take turns with those of others.
+    /// Returns the ways to interrupt the watched restart or action, as pairs of a step and an effect.
+    ///
+    /// The pairs are in the order in which they are tried. Each step gets one effect before any gets its
+    /// second, and the steps of the restarting or acting node alternate with all other steps.
     pub(super) fn list_pairs(
         &self,
         interruptions: &Interruptions,
@@ -81,20 +84,27 @@ impl Watch {
         scope: &FaultScope,
     ) -> Vec<ObservedPair> {
         let Some(first) = self.steps.first() else { return Vec::new() };
+        // The first step is the start of the watched task, so its node is the one that restarts or acts.
         let task_steps = self.steps.iter().filter(|step| is_same_repetition(step, first));
         let (own, mut others): (Vec<Step>, Vec<Step>) = task_steps.partition(|step| step.node == first.node);
+        // Other steps are interrupted only if the usual tasks are known. They then include the requests and
+        // timers that went differently than usual.
         match &interruptions.usual_tasks {
             Some(tasks) => others.extend(self.list_unusual_steps(tasks, finder)),
             None => others.clear(),
         }
 
-        let own = self.pair_with_effects(own, first, interruptions, finder, scope);
-        let others = self.pair_with_effects(others, first, interruptions, finder, scope);
-        interleave(&own, &others)
+        let own_pairs = self.pair_with_effects(own, first, interruptions, finder, scope);
+        let other_pairs = self.pair_with_effects(others, first, interruptions, finder, scope);
+        interleave(&own_pairs, &other_pairs)
     }
 
-    /// Returns the longest repetition of each request and timer, if it has a step that the usual one lacks.
-    /// All its steps count, because the same name may now stand for another message.
+    /// Returns the steps of the watched requests and timers that went differently than in the run without
+    /// faults.
+    ///
+    /// A repetition is unusual if it has a step that its usual task lacks, such as a reconnect. Of each task,
+    /// only the longest unusual repetition is taken, and failed requests are ignored. All its steps are
+    /// returned, even those with usual names, because the same name may now stand for another message.
     fn list_unusual_steps(&self, usual_tasks: &[UsualTask], finder: &StepFinder) -> Vec<Step> {
         let mut repetitions: BTreeMap<(usize, u32), Vec<Step>> = BTreeMap::new();
         for step in &self.steps {
@@ -114,7 +124,8 @@ impl Watch {
         longest.into_values().flatten().collect()
     }
 
-    /// Returns the pairs of these steps, in a random order, with each effect that can interrupt them.
+    /// Pairs each of `steps`, in a random order, with each effect that can interrupt it.
+    /// Each step gets one effect before any gets its second. `first` is the first step of the watched task.
     fn pair_with_effects(
         &self,
         mut steps: Vec<Step>,
@@ -123,7 +134,7 @@ impl Watch {
         finder: &StepFinder,
         scope: &FaultScope,
     ) -> Vec<ObservedPair> {
-        // No fault can come between the steps of a node in one instant.
+        // Keep only a node's first step in each instant, because no fault can come between those steps.
         let mut instants: BTreeSet<(Time, _)> = BTreeSet::new();
         steps.retain(|step| step.is_of_node() && instants.insert((step.at, step.node)));
         Key::new(self.interruption.order, "observed").stream().shuffle(&mut steps);
@@ -131,6 +142,7 @@ impl Watch {
         let mut pairs = Vec::new();
         for turn in 0..effects.len() {
             for step in &steps {
+                // Steps on the disk begin with the second effect, and other steps with the first.
                 let first_effect = if step.uses_disk() { 1 } else { 0 };
                 let (effect, lasts) = &effects[(first_effect + turn) % effects.len()];
                 if can_interrupt(effect, step, scope) {
@@ -141,6 +153,7 @@ impl Watch {
         pairs
     }
 
+    /// Returns the pair of `step` and `effect`. `first` is the first step of the watched restart or action.
     fn to_pair(
         &self,
         step: &Step,
@@ -199,7 +212,9 @@ fn is_same_repetition(step: &Step, other: &Step) -> bool {
     (step.task, step.repetition) == (other.task, other.repetition)
 }
 
-/// Returns whether an effect may follow a step. Only an outage has an effect between two calls on files.
+/// Returns whether it is allowed and useful to interrupt `step` with `effect`.
+/// An outage may follow any step. Other absences follow only an arrival, because they change nothing between
+/// two calls on files. A reset follows only the arrival of TCP data.
 fn can_interrupt(effect: &Effect, step: &Step, scope: &FaultScope) -> bool {
     let is_arrival = matches!(step.event, StepEvent::Arrival(_));
     let is_segment = matches!(step.event, StepEvent::Arrival(Arrival { transport: Transport::Segment, .. }));

@@ -33,8 +33,9 @@ pub(crate) struct Chains {
 }
 
 impl Chains {
-    /// Returns the scripts of a seed.
-    /// If there are two, the faults of one meet those of the other, as when nodes restart during a partition.
+    /// Draws one or two scripts for a seed.
+    /// If there are two, one has the outages and the other all remaining faults. They play side by side, so
+    /// that, for example, nodes restart during a partition.
     pub(crate) fn draw(self, seed: u64) -> Vec<Script> {
         let stream = &mut Key::new(seed, "chain").stream();
         let (outages, others): (Vec<Absence>, Vec<Absence>) =
@@ -48,12 +49,14 @@ impl Chains {
         vec![with_outages.draw_script(stream), with_others.draw_script(stream)]
     }
 
+    /// Draws a script with enough rounds to fill the period. Each round is one chain.
     fn draw_script(mut self, stream: &mut Stream) -> Script {
         // Most scripts lack some kinds of faults, so that a frequent failure does not hide all others.
         stream.shuffle(&mut self.absences);
         self.absences.truncate(1 + stream.below(self.absences.len() as u64) as usize);
 
-        // Some bugs need a healthy cluster before each chain, and others need faults that pile up.
+        // Some bugs need a healthy cluster before each chain, and others need faults that pile up. So the
+        // unit is halved up to twice, and only half of the scripts wait for recovery between chains.
         self.unit = Span::from_nanos(self.unit.as_nanos() >> stream.below(3)).max(TICK);
         let rest = match stream.below(2) {
             0 => Rest::UntilRecovery(scale(self.unit, 0.5)),
@@ -66,8 +69,10 @@ impl Chains {
         Script { rounds, period: self.period, patience: scale(self.unit, 0.5), replicas: self.replicas }
     }
 
+    /// Draws the two to four faults of one chain.
     fn draw_lines(&self, stream: &mut Stream) -> Vec<Line> {
-        // A node that has been hit is the likeliest to be in a state that nobody has thought of.
+        // A third of the chains keep hitting one node, because a node that has just been hit is the likeliest
+        // to be in an unforeseen state.
         let has_one_target = stream.below(3) == 0;
         let mut lines = Vec::new();
         for index in 0..stream.pick_one(&[2, 2, 3, 3, 4]) {
@@ -81,8 +86,10 @@ impl Chains {
         lines
     }
 
+    /// Draws the effect, the target and the duration of a line that waits for `cue`.
     fn draw_line(&self, cue: Cue, stream: &mut Stream) -> Line {
         let absence = stream.pick_one(&self.absences);
+        // `Actor` and `Sender` need a step, which `Now` and `End` lack. Repeated entries are more likely.
         let target = match cue {
             Cue::Now | Cue::End => stream.pick_one(&[Target::Leader, Target::Leader, Target::Follower]),
             _ => stream.pick_one(&[
@@ -107,7 +114,10 @@ impl Chains {
 }
 
 /// Draws the cue of the line with this index in its round.
+/// The first line fires at once or at any step. A later line waits for a rare step half of the time, and
+/// otherwise for any step or for the end of the earlier faults.
 fn draw_cue(index: usize, stream: &mut Stream) -> Cue {
+    // The line waits for one of the next eight matching steps. Earlier ones are more likely.
     let limit = 2 << stream.below(3);
     let number = 1 + stream.below(limit) as u32;
     let any_step = Cue::Marked { mark: Mark::Any, number };

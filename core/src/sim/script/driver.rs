@@ -26,7 +26,8 @@ use crate::workload::ReadOrWrite;
 #[derive(Clone, Debug)]
 pub struct SharedDriver(Arc<Mutex<Driver>>);
 
-/// Returns the driver. This is no method, because users can reach the type, and must not reach the driver's.
+/// Locks the driver and returns it.
+/// This is not a method, because users can reach `SharedDriver` and must not reach the methods of `Driver`.
 pub fn lock_driver(shared: &SharedDriver) -> MutexGuard<'_, Driver> {
     lock(&shared.0)
 }
@@ -114,22 +115,24 @@ impl Driver {
         Driver { run, players, steps: None, keeps_clock_reads: false }
     }
 
-    /// Lets looks send the requests of this load, which the run must send in a closed loop.
+    /// Lets looks, the checks for recovery after a fault, send requests of this load early.
+    /// The run must send the load in a closed loop. With `None`, a look only waits for the load's requests.
     #[must_use]
     pub fn with_load(mut self, load: Option<ListedLoad>) -> Driver {
         self.run.load = load;
         self
     }
 
-    /// Lets lines that wait for observed steps have these effects.
+    /// Sets the effects with which `Cue::Observed` lines may interrupt a restart or an action.
     #[must_use]
     pub fn with_interruptions(mut self, interruptions: Interruptions) -> Driver {
         self.run.interruptions = interruptions;
         self
     }
 
-    /// Makes reads of the wall clock steps, too. They are counted only while a fault waits for them, so
-    /// other runs could not find them again.
+    /// Makes the driver log each read of the wall clock as a step.
+    /// This is off by default: reads are counted only while a fault waits for them, so other runs could not
+    /// find these steps again.
     #[must_use]
     pub fn with_clock_reads(self) -> Driver {
         Driver { keeps_clock_reads: true, ..self }
@@ -161,7 +164,7 @@ impl Driver {
         &self.run.fired
     }
 
-    /// Returns the pairs of all restarts and actions that were watched.
+    /// Returns all pairs of a step and an effect that were found by watching restarts and actions.
     pub fn list_observed_pairs(&self) -> impl Iterator<Item = &ObservedPair> {
         self.run.observed.values().flatten()
     }
@@ -171,7 +174,8 @@ impl Driver {
         self.run.load.as_ref().map_or(&[], |load| &load.moved)
     }
 
-    /// Notes that the programs of a node have just read the wall clock so many times.
+    /// Logs a step for each of `count` reads of the wall clock that the programs of `node` have just made.
+    /// Does nothing unless the driver keeps both steps and clock reads, and its log has room.
     pub fn see_clock_reads(&mut self, now: Time, node: NodeId, count: u32) {
         let Some(steps) = &mut self.steps else { return };
         if self.keeps_clock_reads && steps.len() < MAX_KEPT_STEPS {
@@ -184,6 +188,8 @@ impl Driver {
         self.run.acting.swap_remove(&node);
     }
 
+    /// Follows an event of the run: logs the step that it is, if steps are kept, and shows it to every
+    /// script.
     pub(in crate::sim) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         let log = self.steps.as_mut().filter(|steps| steps.len() < MAX_KEPT_STEPS);
         // When all scripts have ended, most runs have only their checks left, whose steps are not needed.
@@ -214,12 +220,14 @@ impl Driver {
 }
 
 impl RunState {
+    /// Updates what is known about the run with an event. Returns the step that the event is, if it is one.
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) -> Option<Step> {
         self.busiest.see(event);
         self.syncs.see(now, event);
         if let Some(load) = &mut self.load {
             load.see(event);
         }
+        // An action does not survive a restart of its node.
         if let TraceEvent::Start(node, _) = event {
             self.acting.swap_remove(node);
         }
@@ -235,7 +243,9 @@ impl RunState {
         Some(step)
     }
 
-    /// Returns the users of disks if this step acknowledges a write that is at risk.
+    /// Returns the nodes that have used their disks for a write, if `step` acknowledges it and too few have
+    /// synced.
+    /// Returns `None` for any other step. Only nodes that the scope may take down are considered.
     pub(super) fn find_risk(&self, step: &Step) -> Option<DiskUsers> {
         let (TaskClass::Request(ReadOrWrite::Changes), StepEvent::Response(sent)) = (step.class, step.event)
         else {
@@ -245,7 +255,10 @@ impl RunState {
         self.syncs.find_risk(sent, &self.finder.roles().divide(nodes))
     }
 
-    /// Returns the node that a line hits. `absent` is the one that its round has taken away for longest.
+    /// Returns the node that `target` stands for now, or `None` if there is no such node.
+    ///
+    /// `step` is the step that the line has waited for, if any. `absent` is the node of the current round's
+    /// fault that ends last. The busiest node counts as the leader.
     pub(super) fn find_target(
         &mut self,
         target: Target,
@@ -263,6 +276,7 @@ impl RunState {
                 _ => Some(step?.node),
             },
             Target::Leader if replicas.contains(&busiest) && absent != Some(busiest) => Some(busiest),
+            // The busiest node is not a replica, or has just been away, so the leader is unknown.
             Target::Leader => self.pick_other(replicas, absent.unwrap_or(busiest)),
             Target::Follower => self.pick_other(replicas, busiest),
         }
@@ -274,8 +288,9 @@ impl RunState {
         if others.is_empty() { None } else { Some(self.stream.pick_one(&others)) }
     }
 
-    /// Returns the faults of a line that hits this node at this time.
-    /// There are none if the scope forbids them.
+    /// Returns the faults with which a line hits `node` at the time `at`.
+    /// That is usually one fault. A power loss has up to two, and there is none if the scope forbids the
+    /// effect. `step` is the step that the line has waited for, if any.
     pub(super) fn draw_faults(
         &mut self,
         line: &Line,
@@ -289,6 +304,7 @@ impl RunState {
                 let role = roles.list_alike(node, &self.members);
                 absence.to_fault(node, &role, &self.scope, &mut self.stream)
             }
+            // The fault was written for `stand_in`. It moves to `node` only if the two have the same role.
             Effect::Given { fault, stand_in } if roles.name_of(node) == roles.name_of(*stand_in) => {
                 let given = Fault { at, lasts: line.lasts, fault: fault.clone() };
                 return vec![given.map_nodes(|other| swap(other, [node, *stand_in]))];
@@ -308,7 +324,8 @@ impl RunState {
         }
     }
 
-    /// Returns the pause of the client program of a step, or else of the next busy one.
+    /// Returns a fault that pauses the client program which acts in `step`.
+    /// If no client acts in it, or `client_count` is unknown, the fault pauses the next busy client instead.
     fn to_client_pause(&self, step: Option<&Step>, client_count: Option<u32>) -> FaultKind {
         // A client gets a new id after each timeout, but its program keeps its number.
         let number = match (step.and_then(Step::client), client_count) {
@@ -332,6 +349,8 @@ fn swap(node: NodeId, [one, other]: [NodeId; 2]) -> NodeId {
 }
 
 /// Returns the crashes of an [`Effect::PowerLoss`].
+/// The nodes that have not synced the write crash for a hundredth of `lasts`. Those that have synced it stay
+/// down for all of `lasts`, so that they cannot bring the write back meanwhile.
 fn to_power_losses(users: DiskUsers, at: Time, lasts: Span) -> Vec<Fault> {
     let mut faults = Vec::new();
     if !users.unsynced.is_empty() {

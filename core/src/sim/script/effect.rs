@@ -78,7 +78,7 @@ pub enum Absence {
 }
 
 impl Absence {
-    /// Returns those for which a kind of the nemesis stands, the plainest first.
+    /// Returns the absences that correspond to a kind of the nemesis, the simplest first. There may be none.
     pub fn list_of(kind: NemesisKind) -> &'static [Absence] {
         use Absence::*;
         match kind {
@@ -98,7 +98,7 @@ impl Absence {
         matches!(self, Absence::Stop | Absence::Kill | Absence::Crash | Absence::CrashOfRole)
     }
 
-    /// Returns whether the scope lets it happen to a node.
+    /// Returns whether the scope allows this absence for `node`.
     pub fn is_allowed(self, node: NodeId, scope: &FaultScope) -> bool {
         use Absence::*;
         match self {
@@ -109,7 +109,8 @@ impl Absence {
         }
     }
 
-    /// Returns the two sides of a partition. A node with a single peer is cut off from that.
+    /// Returns the two sides of the partition for a `Bridge`, a `Minority` or a `OneLinkCut` of `node`.
+    /// `peers` is shuffled and not empty. With a single peer, all three cut the link to that peer.
     fn divide(self, node: NodeId, mut peers: Vec<NodeId>) -> [Vec<NodeId>; 2] {
         match self {
             Absence::Bridge if peers.len() > 1 => {
@@ -118,6 +119,7 @@ impl Absence {
                 [second_half, peers]
             }
             Absence::Minority => {
+                // The node keeps fewer than half of its peers on its side.
                 let others = peers.split_off((peers.len() - 1) / 2);
                 peers.push(node);
                 [peers, others]

@@ -131,6 +131,7 @@ impl ListedLoad {
         let length = requests.last().map_or(0, |request| request.at.as_nanos());
         ListedLoad {
             clients: requests.iter().map(|request| (request.client, request.node)).collect(),
+            // The mean gap caps the backoff of a look, so it must not be less than the first backoff.
             mean_gap: Span::from_nanos(length / requests.len().max(1) as u64).max(FIRST_BACKOFF),
             requests,
             order,
@@ -141,6 +142,7 @@ impl ListedLoad {
         }
     }
 
+    /// Tracks the open requests, the latest write, and the nodes that have served a request.
     pub(super) fn see(&mut self, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Invoke(index, .., effect) if index < self.requests.len() => {
@@ -162,7 +164,10 @@ impl ListedLoad {
         }
     }
 
-    /// Returns the upcoming request that fits a look best.
+    /// Returns the index of the unsent request that a look should send next, or `None` if none is left.
+    ///
+    /// If the order is fixed, that is the next request. Otherwise the look prefers a read or a write, as its
+    /// phase demands, and among those a request for one of its keys.
     fn choose_request(&self, own: &OwnRequests, now: Time) -> Option<usize> {
         let mut upcoming = (0..self.requests.len()).filter(|index| self.requests[*index].at > now);
         if self.order == RequestOrder::Fixed {
@@ -178,8 +183,9 @@ impl ListedLoad {
         })
     }
 
-    /// Returns an idle client at the node that a look wants. After a failure the clients take turns, since
-    /// perhaps only a leader serves.
+    /// Returns the client that should send a look's next request, and that client's node.
+    /// Idle clients are preferred, and among them those that `OwnRequests::wants`. Ties go to the lowest
+    /// number.
     fn choose_client(&self, own: &OwnRequests) -> Option<(u32, NodeId)> {
         let clients = self.clients.iter().map(|(client, node)| (*client, *node));
         // `false` sorts first, so an idle client matters most, and then a wanted one.
@@ -198,7 +204,11 @@ impl ListedLoad {
 }
 
 impl Look {
-    /// Begins the look at a fault that has hit this node, during the request with this index.
+    /// Begins a look, which checks that the system has recovered from a fault.
+    ///
+    /// `node` is the node that the fault has hit, and `request` is the index of the request that it has
+    /// interrupted. The look reads the keys of that request, or else those of the latest write. Without a
+    /// `load`, the look sends nothing and only follows the responses.
     pub(super) fn new(load: Option<&ListedLoad>, node: Option<NodeId>, request: Option<usize>) -> Look {
         let mut own = OwnRequests { node, ..OwnRequests::default() };
         if let Some(load) = load {
@@ -208,19 +218,22 @@ impl Look {
         Look { own, ..Look::default() }
     }
 
-    /// Sends the next request of the look now, if the load has one left.
+    /// Moves a later request of the load to `now`, as the look's next request, and returns the move.
+    /// Returns `None` if the load has no request left.
     pub(super) fn send(&mut self, load: &mut ListedLoad, now: Time) -> Option<MovedRequest> {
         let index = load.choose_request(&self.own, now)?;
         let ListedRequest { mut client, mut node, .. } = load.requests[index];
         if load.order == RequestOrder::Free {
             (client, node) = load.choose_client(&self.own)?;
         }
+        // The read that follows should read what this request writes.
         if self.own.phase == LookPhase::Write {
             self.own.keys.clone_from(&load.requests[index].keys);
         }
 
         self.own.awaited = Some(index);
         self.own.latest_client = Some(client);
+        // All requests that are open now were sent before this one.
         for request in self.open.values_mut() {
             request.is_later = false;
         }
@@ -235,6 +248,8 @@ impl Look {
         Some(moved)
     }
 
+    /// Follows the start or the end of a request, and returns what the look does next.
+    /// A request counts as served if it succeeds, or fails with an answer such as "the key does not exist".
     pub(super) fn see(&mut self, event: &TraceEvent<'_>, run: &RunState) -> Progress {
         // `server` is the node that has served the request, if any has.
         let (index, server) = match *event {
@@ -251,10 +266,12 @@ impl Look {
         };
 
         let Some(request) = self.open.swap_remove(&index) else { return Progress::Waits };
+        // The look no longer waits for the node that the fault has hit, once that node has served again.
         if self.own.unheard == server {
             self.own.unheard = None;
         }
 
+        // Without a listed load, the look has no requests of its own, and counts the successes of the load.
         let Some(load) = &run.load else {
             return match server {
                 Some(node) => self.count_success(node, request.effect, run),
@@ -276,13 +293,16 @@ impl Look {
         }
     }
 
-    /// Counts a success of the load. One success at one node would prove little.
+    /// Counts a request that `node` has served, in a look that sends no requests itself.
+    ///
+    /// One success would prove little. The look needs at least two, or three if only one node serves although
+    /// several have got requests. If the run has had a successful write, the look needs one, too.
     fn count_success(&mut self, node: NodeId, effect: ReadOrWrite, run: &RunState) -> Progress {
         self.serving.insert(node);
         self.served_count += 1;
         self.has_written |= effect == ReadOrWrite::Changes;
 
-        // Perhaps only a leader serves.
+        // A second node cannot be required, because perhaps only a leader serves.
         let needed_count = if self.serving.len() < run.asked.len().min(2) { 3 } else { 2 };
         let has_recovered = self.served_count >= needed_count && (self.has_written || !run.has_written);
         if has_recovered { Progress::HasEnded } else { Progress::Waits }
@@ -293,20 +313,27 @@ impl OwnRequests {
     /// Returns whether the next request should come from this client, which talks to this node.
     fn wants(&self, client: u32, node: NodeId) -> bool {
         match self.phase {
+            // The last read goes to the node that the fault has hit, until that node serves again.
             LookPhase::ReadElsewhere if self.unheard.is_some() => Some(node) == self.unheard,
+            // After a failure the clients take turns, because perhaps only a leader serves.
             _ if self.failure_count > 0 => Some(client) > self.latest_client,
             LookPhase::Read | LookPhase::Write => Some(node) == self.node,
             LookPhase::ReadElsewhere => Some(node) != self.node,
         }
     }
 
-    /// Returns whether only a read is left whose outcome does not matter, since a follower may refuse it.
+    /// Returns whether the look may end, whatever the outcome of its last read, which a follower may refuse.
+    /// That is so after the first read and the write have been served, unless the look still retries at the
+    /// node that the fault has hit.
     fn is_satisfied(&self) -> bool {
         self.phase == LookPhase::ReadElsewhere
             && (self.unheard.is_none() || self.failure_count >= MAX_RETRIES)
     }
 
-    /// Goes on after the awaited request has ended. `server` is the node that has served it, if any has.
+    /// Advances the look after its own request has ended. `server` is the node that has served it, if any
+    /// has.
+    /// Unless the look is satisfied, a served read or write leads to the next phase. Any other request is
+    /// retried after an exponential backoff.
     fn end_request(&mut self, server: Option<NodeId>, load: &ListedLoad) -> Progress {
         self.awaited = None;
         if self.is_satisfied() {

@@ -62,6 +62,7 @@ enum PlayerState {
 }
 
 impl Player {
+    /// Creates the player of a script, which first acts one tick after the script's period begins.
     pub(super) fn new(mut script: Script, run: &RunState) -> Player {
         let start = script.period.start + TICK;
         let rounds = RoundQueue::new(std::mem::take(&mut script.rounds));
@@ -77,7 +78,8 @@ impl Player {
             pair: None,
         };
 
-        // The first request of a run may be sent at time 0, before anything can be due.
+        // The first request of a run may be sent at time 0, before `act` can be called. Begin the first round
+        // now, so that it does not miss the steps of that request.
         if player.script.period.start == Time::ZERO && player.rounds.begins_without_rest() {
             player.begin_round(start, run);
         }
@@ -94,13 +96,15 @@ impl Player {
         if let Some((_, sends_at)) = &self.look {
             due = due.min(*sends_at);
         }
+        // After the script's period, no deadline and no request is due.
         if self.has_ended(due) {
             due = Time::MAX;
         }
         due.min(self.faults.next_begin())
     }
 
-    /// Follows an event of the run. `step` is the step that the event is, if any.
+    /// Shows an event of the run to the watch, the look and the line that waits, as far as they exist.
+    /// `step` is the step that the event is, if any.
     pub(super) fn see(&mut self, now: Time, event: &TraceEvent<'_>, step: Option<&Step>, run: &mut RunState) {
         if self.has_ended(now) {
             return;
@@ -117,6 +121,7 @@ impl Player {
             }
         }
 
+        // If the rest has waited for a look that has now ended, the rest ends at the next tick.
         if matches!(self.state, PlayerState::Looking) && self.look.is_none() {
             self.enter(PlayerState::Resting, now + TICK);
         } else if let Some(step) = step {
@@ -134,7 +139,9 @@ impl Player {
                 }
             }
             PlayerState::Playing(waiting) => {
-                // The steps of a reconnect have the same names as those of a request that the outage ends.
+                // Steps do not count before the previous fault has begun. A line that interrupts an observed
+                // restart also ignores them until the outage is over: a request that the outage ends has
+                // steps with the same names as the reconnect that the line waits for.
                 let awaits_end_of_outage =
                     self.pair.is_some() && self.faults.acting.is_none() && now < self.faults.end;
                 if awaits_end_of_outage || now < self.faults.latest_begin {
@@ -150,7 +157,9 @@ impl Player {
         }
     }
 
-    /// Does one thing that is due: begins a fault, sends a request of the look, or leaves the state.
+    /// Does one thing that is due: begins a fault, sends a request of the look, or handles the state's
+    /// deadline.
+    /// Returns the fault or the request, for the run to carry out.
     pub(super) fn act(&mut self, now: Time, run: &mut RunState) -> Option<Reaction> {
         if let Some(fault) = self.faults.begin_due(now, run) {
             return Some(Reaction::Fault(fault));
@@ -159,6 +168,7 @@ impl Player {
         if let Some((look, sends_at)) = &mut self.look
             && *sends_at == now
         {
+            // The look sends nothing more until `see` schedules its next request.
             *sends_at = Time::MAX;
             let request = look.send(run.load.as_mut()?, now)?;
             return Some(Reaction::Request(request));
@@ -168,7 +178,9 @@ impl Player {
         None
     }
 
+    /// Moves on from the current state, whose deadline has come.
     fn handle_deadline(&mut self, now: Time, run: &mut RunState) {
+        // `Ending` is only a placeholder here: each arm enters the next state.
         match std::mem::replace(&mut self.state, PlayerState::Ending) {
             PlayerState::Ending if self.awaits_action(now, run) => {
                 self.enter(PlayerState::Ending, now + ACTION_POLL);
@@ -193,7 +205,8 @@ impl Player {
         self.deadline = deadline;
     }
 
-    /// Returns whether the action of the round is still running, and has time left.
+    /// Returns whether the round's action is still running, and the player has not yet waited too long for
+    /// it.
     fn awaits_action(&self, now: Time, run: &RunState) -> bool {
         let Some(node) = self.faults.acting else { return false };
         let period = &self.script.period;
@@ -201,6 +214,8 @@ impl Player {
         run.acting.contains(&node) && now < self.faults.end + max_wait
     }
 
+    /// Begins the rest that follows a round: a fixed time, or a look that checks for recovery.
+    /// After the last round there is no rest, unless that round asks for a look.
     fn begin_rest(&mut self, now: Time, run: &RunState) {
         self.faults.acting = None;
         let rest = match (self.rounds.next_rest(), self.rest) {
@@ -214,6 +229,7 @@ impl Player {
         };
 
         match rest {
+            // A look needs requests. In a run without any so far, the rest takes its fixed time instead.
             Rest::UntilRecovery(_) if !run.asked.is_empty() => {
                 let request = self.faults.interrupted_request(run);
                 let look = Look::new(run.load.as_ref(), self.faults.absent, request);
@@ -224,7 +240,10 @@ impl Player {
         }
     }
 
-    /// Records what the rest has shown about the round before it.
+    /// Records the results of the round before this rest.
+    /// Its faults get the time at which their look ended, if the round asked for one. If the round has
+    /// watched a restart or an action, the steps that later rounds can interrupt are stored in
+    /// `run.observed`.
     fn end_rest(&mut self, now: Time, run: &mut RunState) {
         let seen_at = match self.rest {
             Rest::UntilRecovery(_) => Some(now),
@@ -240,6 +259,8 @@ impl Player {
         }
     }
 
+    /// Begins the next round, or goes idle forever if none is left.
+    /// If the next rounds begin at anchors, they wait side by side, and the first whose step comes is played.
     fn begin_round(&mut self, now: Time, run: &RunState) {
         self.faults.absent = None;
         self.rounds.skip_barriers();
@@ -254,12 +275,16 @@ impl Player {
         }
     }
 
+    /// Ends the round. Its rest begins when all faults have ended, but not before `earliest`.
     fn end_round(&mut self, earliest: Time) {
         self.look = None;
         self.enter(PlayerState::Ending, earliest.max(self.faults.end + TICK));
     }
 
-    /// Lets the first of these lines wait. Nothing can be due before `earliest`.
+    /// Lets the first of `lines` wait for its cue, or ends the round if no line is left.
+    ///
+    /// The deadline of the new state is when a timed line fires, or when a line stops waiting for its step.
+    /// It is never before `earliest`.
     fn await_cue(&mut self, mut lines: VecDeque<Line>, earliest: Time, run: &RunState) {
         self.pair = None;
         let Some(line) = lines.front_mut() else {
@@ -289,14 +314,15 @@ impl Player {
         self.enter(PlayerState::Playing(WaitingLines::new(lines)), deadline.max(earliest));
     }
 
-    /// Gives a line the step, the effect and the length of an observed pair.
+    /// Rewrites `line` to wait for the step of an observed pair, and to have the pair's effect and duration.
     fn aim_at_pair(&mut self, line: &mut Line, pair: &ObservedPair, earliest: Time, run: &RunState) {
         line.cue = Cue::At(pair.anchor.clone());
         line.effect = pair.effect.clone();
         line.lasts = Some(pair.lasts);
         self.pair = Some(pair.clone());
 
-        // A look has brought that step about when the task was watched.
+        // The step belongs to a request, which a look sent when the task was watched. Start a look again
+        // after the faults have ended, so that the step recurs.
         if pair.needs_requests {
             let look = Look::new(run.load.as_ref(), self.faults.absent, None);
             self.look = Some((look, earliest.max(self.faults.end + TICK)));
@@ -304,6 +330,7 @@ impl Player {
     }
 
     /// Schedules the faults of the first line, whose cue has come, and lets the next line wait.
+    /// `step` is the step that was the cue, if any. A line that finds no target is skipped.
     fn fire(&mut self, mut lines: VecDeque<Line>, step: Option<&Step>, now: Time, run: &mut RunState) {
         let line = lines.pop_front().expect("a line waits");
         let at = now + line.delay.max(TICK);

@@ -29,14 +29,16 @@ impl Causes {
         }
     }
 
-    /// Returns the cause of the latest instant before a time, if that is at most `gap` earlier.
+    /// Returns the cause of the latest instant before `at`, or `None` if there is none within `gap`.
     pub(super) fn find_before(&self, at: Time, gap: Span) -> Option<Cause> {
         let index = self.0.partition_point(|(time, _)| *time < at).checked_sub(1)?;
         let (time, cause) = self.0[index];
         if at.since(time) <= gap { Some(cause) } else { None }
     }
 
-    /// Returns `None` if the node had no input in that instant.
+    /// Returns the cause of the node's work in the instant `at`.
+    /// The result is `None` if no work is recorded for that instant, and `Some(None)` if the work is not
+    /// followed.
     pub(super) fn find(&self, at: Time) -> Option<Cause> {
         match self.0.binary_search_by_key(&at, |(time, _)| *time) {
             Ok(index) => Some(self.0[index].1),

@@ -41,11 +41,12 @@ pub struct UsualTask {
 }
 
 impl StepLog<'_> {
-    /// Returns the requests and the timers of a run without faults, whose load lasts for `load`.
+    /// Returns each request and timer of a run without faults, with the steps of one typical repetition.
+    /// `load` is the period in which clients send requests.
     ///
-    /// A request has the steps of its median success, because others may include a handshake or a heartbeat.
-    /// The timers of a program cannot be told apart, so they have their longest repetition. Those in the
-    /// first third of the load do not count, because they may belong to the start.
+    /// For a request, that is the success of median length, because others may include a handshake or a
+    /// heartbeat. For a timer it is the longest repetition, because the timers of a program cannot be told
+    /// apart. Timers in the first third of the load do not count, because they may belong to the start.
     pub fn list_usual_tasks(self, load: &Range<Time>) -> Vec<UsualTask> {
         let mut tasks: BTreeMap<&str, BTreeMap<u32, Vec<Step>>> = BTreeMap::new();
         for step in self.steps {
@@ -64,6 +65,8 @@ impl StepLog<'_> {
         usual
     }
 
+    /// Returns a task with the one of its `repetitions` that stands for all. Each repetition is a list of
+    /// steps.
     fn to_usual_task(self, name: &str, repetitions: Vec<Vec<Step>>) -> UsualTask {
         let (steps, period) = if repetitions[0][0].class == TaskClass::Timer {
             choose_longest(repetitions)
@@ -75,6 +78,7 @@ impl StepLog<'_> {
     }
 
     /// Returns the anchors of those faults that begin shortly after a step which they may depend on.
+    /// A run with more than `MAX_ANCHORED_FAULTS` faults gets no anchors.
     pub fn list_anchors(self, faults: &[Fault]) -> Vec<AnchoredFault> {
         if faults.len() > MAX_ANCHORED_FAULTS {
             return Vec::new();
@@ -82,7 +86,7 @@ impl StepLog<'_> {
 
         let mut anchors = Vec::new();
         for fault in faults {
-            // An anchor names its fault by its time.
+            // An anchor names its fault by its time, so faults that share a time get none.
             let has_unique_time = faults.iter().filter(|other| other.at == fault.at).count() == 1;
             if has_unique_time && let Some(anchor) = self.find_anchor(fault) {
                 anchors.push(anchor);
@@ -91,11 +95,13 @@ impl StepLog<'_> {
         anchors
     }
 
-    /// Returns the anchor of a fault: the latest step that it may depend on.
+    /// Returns the anchor of a fault: the latest step within `MAX_DELAY` before it that it may depend on.
     ///
-    /// A script fires its fault right after any step. A fault at a random time can depend only on what its
-    /// own nodes did, and the heartbeat that happens to precede it would say nothing.
+    /// A step one tick before the fault always qualifies, because that is how scripts fire their faults. An
+    /// earlier step must be on one of the fault's hosts, if the fault has any. It must not belong to a timer
+    /// either, because a heartbeat that happens to precede the fault says nothing.
     fn find_anchor(self, fault: &Fault) -> Option<AnchoredFault> {
+        // A log that was full before the fault began lacks the steps right before it.
         let is_complete = self.steps.len() < MAX_KEPT_STEPS || self.steps.last()?.at >= fault.at;
         if !can_be_anchored(fault) || !is_complete {
             return None;
@@ -122,8 +128,11 @@ impl StepLog<'_> {
         })
     }
 
-    /// Returns how many steps follow this one in its role, if its request is as long as the median one.
-    /// Only client programs have connections, which make some requests longer.
+    /// Returns how many steps of the same role would follow `step`, if its request had the median length.
+    ///
+    /// This lets the shrinker name a step by its distance from the end of its request. Only client programs
+    /// need that, because opening a connection makes some of their requests longer. Returns `None` for other
+    /// clients and tasks, if no other repetition has succeeded, or if the median request is too short.
     fn count_later_steps(self, step: &Step) -> Option<usize> {
         if step.request.is_none() || self.finder.clients == Clients::Simulated {
             return None;
@@ -152,7 +161,9 @@ impl StepLog<'_> {
         median.checked_sub(index + 1)
     }
 
-    /// Returns the anchor of the step that has as many later ones in this run as a saved step usually had.
+    /// Finds the step of a saved anchor in this run by counting from the end of its repetition.
+    /// Returns the anchor of the step that `saved.later_count` steps of the same role follow, if there is
+    /// one.
     pub(crate) fn find_from_end(self, saved: &AnchoredFault) -> Option<Anchor> {
         let repetitions = self.list_steps_of_role(&saved.task, saved.node);
         let step = repetitions.get(&saved.repetition)?.iter().nth_back(saved.later_count?)?;
@@ -160,8 +171,9 @@ impl StepLog<'_> {
         Some(Anchor { step: Some(kind), number: step.number, ..saved.to_anchor() })
     }
 
-    /// Returns, for each repetition of a task, the steps of the nodes that have the role of this one.
-    /// Of those with one position, it has the first.
+    /// Returns the steps of `task` on the nodes that have the role of `node`, by the number of their
+    /// repetition.
+    /// Of consecutive steps that share a position, only the first is kept.
     fn list_steps_of_role(self, task: &str, node: NodeId) -> BTreeMap<u32, Vec<Step>> {
         let roles = self.finder.roles();
         let role = roles.name_of(node);
@@ -180,7 +192,8 @@ impl StepLog<'_> {
     }
 }
 
-/// Returns whether the repetition that begins with this step may stand for its task.
+/// Returns whether the repetition that begins with the step `first` may stand for its task.
+/// A request must begin before the load ends, and a timer after the first third of the load.
 fn is_typical(first: &Step, load: &Range<Time>) -> bool {
     let steady_from = load.start + Span::from_nanos(load.end.since(load.start).as_nanos() / 3);
     match first.class {
@@ -190,7 +203,9 @@ fn is_typical(first: &Step, load: &Range<Time>) -> bool {
     }
 }
 
-/// Returns the steps of the first of the longest repetitions of a timer, and the time between two of those.
+/// Returns the steps of a timer's longest repetition, and the period with which such repetitions recur.
+/// If several are equally long, the first is taken, and the period is the time to the second. If there is
+/// only one, the period is the time from the start of the run to that repetition.
 fn choose_longest(mut repetitions: Vec<Vec<Step>>) -> (Vec<Step>, Span) {
     let length = repetitions.iter().map(Vec::len).max().unwrap_or_default();
     repetitions.retain(|steps| steps.len() == length);

@@ -25,7 +25,7 @@ impl Roles {
         members.iter().filter(|other| self.name_of(*other) == name).collect()
     }
 
-    /// Returns these nodes by their roles. No list is empty.
+    /// Groups these nodes by role. No group is empty.
     pub fn divide(&self, nodes: impl Iterator<Item = NodeId>) -> Vec<Vec<NodeId>> {
         let mut by_role: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
         for node in nodes {

@@ -33,6 +33,7 @@ pub(crate) struct DiskUsers {
 pub(crate) struct SyncWatch(IndexMap<NodeId, DiskUse>);
 
 impl SyncWatch {
+    /// Records a write, or the start or end of a sync. A start of a node clears its record.
     pub(crate) fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match *event {
             TraceEvent::Start(node, _) => {
@@ -48,17 +49,19 @@ impl SyncWatch {
             }
             TraceEvent::Synced { node, .. } => {
                 let disk = self.0.entry(node).or_default();
+                // Syncs are taken to finish in order, and each covers only what was written before it began.
                 disk.synced_from = disk.open_syncs.pop_front().unwrap_or(disk.synced_from);
             }
             _ => {}
         }
     }
 
-    /// Returns the users of disks since a time, if what they have written is at risk.
+    /// Returns the nodes that have used their disks after `since`, if a crash could lose what they have
+    /// written.
     /// `roles` has the nodes of each role.
     ///
-    /// It is safe if at least half of the users of some role have synced. The rest are then slow replicas, or
-    /// only write logs.
+    /// Returns `None` if no node has unsynced data, or if in some role at least half of those nodes have
+    /// synced. The others are then slow replicas, or only write logs.
     pub(crate) fn find_risk(&self, since: Time, roles: &[Vec<NodeId>]) -> Option<DiskUsers> {
         let mut all = DiskUsers::default();
         for role in roles {
@@ -74,7 +77,8 @@ impl SyncWatch {
         if all.unsynced.is_empty() { None } else { Some(all) }
     }
 
-    /// Returns those of these nodes that have used their disks since a time.
+    /// Returns those of `nodes` that have used their disks after `since`.
+    /// A node counts as synced if it has finished a sync that began after `since`.
     fn list_users(&self, nodes: &[NodeId], since: Time) -> DiskUsers {
         let mut users = DiskUsers::default();
         for node in nodes {

@@ -20,7 +20,8 @@ const LOOKUP_MILLIS: [u64; 4] = [200, 1_000, 3_000, 12_000];
 /// The size of a block of a simulated disk, in bytes.
 const BLOCK_BYTES: u64 = 4_096;
 
-/// Returns a fault of this kind for these nodes.
+/// Returns a fault of this kind for these nodes, with random settings.
+/// The kind must be one that draws faults of programs.
 pub(in crate::sim::fault) fn draw_settings(
     kind: NemesisKind,
     nodes: NodeSet,
@@ -32,6 +33,8 @@ pub(in crate::sim::fault) fn draw_settings(
         NemesisKind::Split => FaultKind::Split(TcpFault::new(nodes)),
         NemesisKind::Stop => FaultKind::Stop(Stop::new(nodes)),
         NemesisKind::ClockStep => {
+            // Draw a power of two, and then a size below its double, so that each order of magnitude is
+            // equally likely.
             let least_seconds = 1 << stream.below(CLOCK_STEP_DOUBLINGS);
             let size = least_seconds + stream.below(least_seconds);
             let seconds = size as i64 * stream.pick_one(&[1, -1]);
@@ -47,6 +50,7 @@ pub(in crate::sim::fault) fn draw_settings(
         }
         NemesisKind::Lookups => {
             let error = stream.pick_one(&[None, Some(LookupError::Servfail), Some(LookupError::Nxdomain)]);
+            // The name server either answers with an error at once, or correctly but late.
             let millis = if error.is_none() { stream.pick_one(&LOOKUP_MILLIS) } else { 0 };
             FaultKind::Lookups(BadLookups { nodes, on: Hosts::Both, error, delay: Span::from_millis(millis) })
         }
@@ -61,7 +65,7 @@ pub(in crate::sim::fault) fn draw_settings(
     }
 }
 
-/// Draws a small count half of the time.
+/// Draws a number from 1 to 32 half of the time, and returns `None` otherwise.
 fn draw_optional_count(stream: &mut Stream) -> Option<u32> {
     if stream.below(2) == 0 { Some(draw_small_count(stream)) } else { None }
 }

@@ -9,7 +9,9 @@ use crate::sim::fault::system::OneClient;
 const STEP_SECONDS: [i64; 5] = [1, 10, 60, 600, 3_600];
 
 impl FaultKind {
-    /// Returns faults that each have one setting less, or a smaller one.
+    /// Returns simpler variants of this fault for the shrinker to try, each with one setting removed or
+    /// reduced.
+    /// The list never contains the fault itself, and is empty for kinds without such settings.
     pub(crate) fn list_simpler(&self) -> Vec<FaultKind> {
         let mut faults = match self {
             FaultKind::ClockStep(step) => simplify_step(step).into_iter().map(FaultKind::ClockStep).collect(),
@@ -28,6 +30,8 @@ impl FaultKind {
     }
 }
 
+/// Returns variants of a clock step that wait for no read or only one, or that step by a smaller round size.
+/// A variant may equal `step`.
 fn simplify_step(step: &ClockStep) -> Vec<ClockStep> {
     let mut steps = vec![ClockStep { after_reads: None, ..step.clone() }];
     if step.after_reads.is_some() {

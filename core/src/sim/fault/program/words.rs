@@ -70,12 +70,14 @@ pub(crate) fn describe_beginning(fault: &FaultKind) -> String {
     }
 }
 
-/// Returns a sentence about the end of a fault of programs, or `None` if nothing happens then but a start.
+/// Returns a sentence about the end of a fault of programs.
+/// Returns `None` if its end needs no words: the fault hits only once, or its nodes simply start again.
 pub(crate) fn describe_end(fault: &FaultKind) -> Option<String> {
     Some(match fault {
         FaultKind::Split(_) => "TCP data arrives whole again".to_owned(),
         FaultKind::Stop(stop) => format!("{} may start again", stop.nodes),
         FaultKind::ClockStep(step) => {
+            // The end undoes the step, so the clock moves the opposite way.
             let way = if step.by.as_nanos() < 0 { "forward" } else { "back" };
             format!("the clock of {} steps {way} to the right time", step.on.describe(&step.nodes))
         }

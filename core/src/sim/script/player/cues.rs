@@ -35,11 +35,13 @@ impl WaitingLines {
                 if !has_mark(*mark, step, run) {
                     return false;
                 }
+                // Each kind of step counts once for each node, so that frequent steps do not hide others.
                 let is_new = self.counted.insert((step.kind, step.node));
                 if !is_new {
                     return false;
                 }
 
+                // The cue's number is counted down in place.
                 *remaining = remaining.saturating_sub(1);
                 *remaining == 0
             }
@@ -48,6 +50,7 @@ impl WaitingLines {
 }
 
 /// Returns whether an anchor names this step.
+/// The anchor's number counts the steps of its kind, or all steps of the repetition if it names no kind.
 pub(super) fn is_at(anchor: &Anchor, step: &Step, run: &RunState) -> bool {
     let is_the_step = match &anchor.step {
         Some(kind) => step.number == anchor.number && run.finder.kind_of(step) == kind,

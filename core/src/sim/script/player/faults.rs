@@ -27,6 +27,7 @@ pub(super) struct ScriptFaults {
 
 impl ScriptFaults {
     /// Schedules a fault that hits `target`. It is shortened or left out, so that it ends by `period_end`.
+    /// If it ends later than all earlier faults, `target` becomes the `absent` node.
     pub(super) fn schedule(&mut self, mut fired: FiredFault, target: NodeId, period_end: Time) {
         let fault = &mut fired.fault;
         if fault.at >= period_end {
@@ -57,6 +58,7 @@ impl ScriptFaults {
         }
         let fired = self.pending.pop_front()?;
 
+        // Remember where an action runs, so that the round can wait for the end of its command.
         if let FaultKind::Action(action) = &fired.fault.fault {
             self.acting = action.nodes.iter().next();
             if let Some(node) = self.acting {
@@ -70,7 +72,8 @@ impl ScriptFaults {
         Some(fault)
     }
 
-    /// Returns the index of the request during which the latest fault since the last rest has begun.
+    /// Returns the index of the request that the latest fault since the last rest has interrupted.
+    /// Returns `None` if there is no such fault, or if it did not follow a step of a request.
     pub(super) fn interrupted_request(&self, run: &RunState) -> Option<usize> {
         let latest = &run.fired[*self.unseen.last()?];
         latest.step?.request

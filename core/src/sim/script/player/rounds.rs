@@ -60,8 +60,10 @@ impl RoundQueue {
         self.rounds.remove(index)
     }
 
-    /// Lets other rounds go first, because the steps of the open ones have not come.
-    /// The second time in a row, they are left out if they keep a barrier waiting.
+    /// Lets other rounds go first, because the steps that the open rounds wait for have not come.
+    ///
+    /// The open rounds move to the back of the anchored rounds at the front of the queue. On the second miss
+    /// in a row they are dropped instead, if a barrier or another round without an anchor waits behind those.
     pub(super) fn defer_open_rounds(&mut self) {
         let anchored_count = self.rounds.iter().map_while(find_anchor).count();
         let open_count = anchored_count.min(OPEN_ROUNDS);
