@@ -82,7 +82,9 @@ pub struct Focus {
 }
 
 impl Focus {
-    /// Returns the focus for a run with these problems. `evidence` is that of the first one.
+    /// Returns the focus for a run with these problems.
+    /// `evidence` belongs to the first problem. With evidence, the diagram follows only the value of that
+    /// problem; without evidence, it follows the values of all problems.
     pub fn new(evidence: Option<&Evidence>, problems: &[Problem]) -> Focus {
         let problems = if evidence.is_some() { &problems[..problems.len().min(1)] } else { problems };
         let values = problems.iter().filter_map(|problem| problem.value.clone());
@@ -105,12 +107,14 @@ impl Focus {
         self.compares_replicas = self.is_check || ProblemKind::from_kind(kind) == Some(ProblemKind::Disagree);
         // A check that cites only earlier requests has found the problem by itself.
         let is_late_check = self.is_check && self.cited.iter().all(|cited| cited.completed < self.until);
+        // The problem gets a row of its own unless the row of an offending outcome already shows it.
         let has_row = self.until.is_some() && (self.offending.is_none() || is_late_check) && !kind.is_empty();
         self.problem = if has_row { Some(kind.to_owned()) } else { None };
         self
     }
 
-    /// Like [`new`](Focus::new), with the values in place of the problems that name them.
+    /// Returns a focus on the evidence, if there is any, that follows the first few of these values.
+    /// Unlike `new`, it leaves the kind and the text of the problem unset.
     pub fn with_values(evidence: Option<&Evidence>, values: impl IntoIterator<Item = Value>) -> Focus {
         let values = values.into_iter().take(MAX_FOLLOWED_VALUES).collect();
         let Some(evidence) = evidence else { return Focus { values, ..Focus::default() } };
@@ -198,7 +202,7 @@ impl Row {
         remark + if self.is_offending { "  ✗" } else { "" }
     }
 
-    /// Returns what follows the suffix: the change behind its sign.
+    /// Returns what follows the suffix: the change of state, as in "  ⇒ term 5 → 7", or "" without one.
     pub(super) fn ending(&self) -> String {
         if self.change.is_empty() { String::new() } else { format!("  ⇒ {}", self.change) }
     }
@@ -265,8 +269,9 @@ impl Timeline {
         self.with_selector(focus, max_rows, |select, max_rows| select(max_rows))
     }
 
-    /// Analyses the run once. `draw` gets a function that selects a number of rows, and `height` with the
-    /// further room that calls need.
+    /// Analyses the run once, so that `draw` can try selections of several sizes, and returns its result.
+    /// `draw` gets two arguments: a function that makes a selection of a given number of rows, and the height
+    /// to aim for. That is `height`, plus the room for calls if the clients are programs.
     pub(super) fn with_selector<T>(
         &self,
         focus: &Focus,
@@ -276,6 +281,7 @@ impl Timeline {
         if let Some(packets) = &self.packets
             && packets.has_clients()
         {
+            // The reader is a trait object and cannot return a `T`, so the callback stores the result.
             let mut drawn = None;
             packets.select(self, focus, height, &mut |select, height| drawn = Some(draw(select, height)));
             return drawn.expect("a reader of packets draws once");
@@ -304,6 +310,8 @@ struct Tally {
 }
 
 impl Tally {
+    /// Adds `count` events like this one. Only requests, messages and log lines are counted here; a question
+    /// to a service and its answer count as messages.
     fn add(&mut self, event: &Event, count: usize) {
         match event {
             Event::Invoke { .. } => self.requests += count,

@@ -123,11 +123,13 @@ pub struct Analysis<'a> {
 
 impl<'a> Analysis<'a> {
     /// Returns how many rows of a diagram with this height are left for events.
+    /// The height counts only up to `MAX_ROWS`, and one row is reserved if the problem needs its own.
     pub fn count_free_rows(&self, height: usize) -> usize {
         let problem_rows = if self.focus.problem.is_some() { 1 } else { 0 };
         height.min(super::MAX_ROWS).saturating_sub(problem_rows)
     }
 
+    /// Analyses the events of a timeline up to the violation that `focus` describes.
     pub fn new(timeline: &'a Timeline, focus: &'a Focus) -> Analysis<'a> {
         let entries = until_violation(&timeline.entries, focus);
         let values: Vec<String> =
@@ -205,8 +207,9 @@ impl<'a> Analysis<'a> {
         holders
     }
 
-    /// Gives each repeated message that is a cause a row of its own.
-    /// One that serves a request keeps its numbers, so it does not share that row with later ones either.
+    /// Splits the series of repeats so that each message that is a cause begins a series, and so a row.
+    /// If such a message serves a request and its next repeat has other numbers, the repeat begins a series,
+    /// too. A shared row would fold the numbers of the cause into a range.
     fn separate_causes(&mut self) {
         let mut firsts = IndexSet::default();
         for &cause in &self.causes {
@@ -231,7 +234,9 @@ impl<'a> Analysis<'a> {
         !self.mentions[position].is_empty()
     }
 
-    /// Returns the index of the request that an event serves, if that request matters.
+    /// Returns the index of the request that an event serves, if that request has a role in the failure.
+    /// An identifier in the event decides which request that is. Only an event without one is attributed by
+    /// its chain of causes.
     pub(super) fn request_behind(&self, position: usize) -> Option<usize> {
         match self.named_request(position) {
             Some(index) if self.requests[index].role > Role::Other => Some(index),
@@ -253,18 +258,23 @@ impl<'a> Analysis<'a> {
         self.requests.binary_search_by_key(&invoke, |request| request.invoke).ok()
     }
 
-    /// Returns the index of the request that an event follows from or leads to, if that request matters.
+    /// Returns the index of the request whose beginning or outcome is in the same chain of causes as an
+    /// event.
+    /// Only requests with a role in the failure count, and only events from the request on.
     pub(super) fn request_of_chain(&self, position: usize) -> Option<usize> {
         let Origin { chain, depth, .. } = self.origins[position];
         let index = *self.chains.get(&chain)?;
         let Request { invoke, end, .. } = self.requests[index];
+        // A chain that the request begins counts up to a depth. A chain that begins elsewhere, such as at a
+        // timer, counts until it has produced the outcome.
         let is_near =
             if chain == invoke { depth <= MAX_DEPTH } else { end.is_some_and(|end| position < end) };
         if position >= invoke && is_near { Some(index) } else { None }
     }
 
-    /// Returns the first request that hung, if the offending one got no answer: its node has answered none of
-    /// those that came later.
+    /// Returns the request with which the node of the offending request began to hang, if it did.
+    /// The search goes back from the offending request through the requests to that node, and stops at a
+    /// success with the same access (read or write). The result is the earliest one on the way that has hung.
     pub(super) fn first_unanswered(&self) -> Option<&Request> {
         let last = self.requests.iter().rposition(|request| request.role == Role::Offending)?;
         let Request { node, access, .. } = self.requests[last];
@@ -307,6 +317,7 @@ impl<'a> Analysis<'a> {
         let Event::Message(envelope, Fate::Delivered) = self.entries[position].event else { return false };
         let Some(&sender_since) = self.holders.get(&envelope.src) else { return false };
 
+        // The sender must have had the value when it sent the message, not just when the message arrived.
         let sender_has_value = sender_since <= position && self.entries[sender_since].at <= envelope.sent;
         let receiver_has_value = self.holders.get(&envelope.dst).is_some_and(|since| *since <= position);
         sender_has_value && !receiver_has_value && self.lacks_values(position)
@@ -320,6 +331,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns the followed values that the successful response at `position` lacks.
+    /// The list is empty for any other event, and for a response whose body was not kept.
     pub(super) fn lacked_values(&self, position: usize) -> Vec<&str> {
         let Entry { event, body, .. } = &self.entries[position];
         if self.values.is_empty()
@@ -345,6 +357,7 @@ impl<'a> Analysis<'a> {
     /// Returns the state of a node just after the event at `position`.
     pub fn state_at(&self, node: NodeId, position: usize) -> LaneState {
         let (earlier, later) = self.split_lives(node, position);
+        // A pause does not bring up a node that is down, so the last other event decides.
         let is_down = match earlier.iter().rfind(|(_, life)| *life != Life::Pauses) {
             Some((_, life)) => matches!(life, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
             // A node that joins late is down until then.
@@ -370,7 +383,9 @@ impl<'a> Analysis<'a> {
         lives.split_at(lives.partition_point(|(at, _)| *at <= position))
     }
 
-    /// Iterates over the positions of the crash with its losses, or the pause, that ends at `position`.
+    /// Iterates backwards over the events of the outage that a node ends at `position`.
+    /// These are its crash, losses and pauses since it last started or resumed. The items are their
+    /// positions.
     pub(super) fn list_outage_before(&self, node: NodeId, position: usize) -> impl Iterator<Item = usize> {
         let lives = &self.lives[&node];
         let earlier = lives[..lives.partition_point(|(at, _)| *at < position)].iter().rev();
@@ -403,7 +418,8 @@ impl<'a> Analysis<'a> {
             .any(|&(at, life)| life == Life::LosesWrites && operation.is_on_file_of(&self.entries[at].body))
     }
 
-    /// Returns the positions at which a node reads files that have lost changes at `loss`, the latest first.
+    /// Returns the positions at which a node reads the files that it has lost changes of, the latest first.
+    /// `loss` is the position of the entry that lists the lost writes. Only later reads count.
     pub(super) fn list_reads_after(&self, loss: usize) -> Vec<usize> {
         let Entry { event, body, .. } = &self.entries[loss];
         let mut reads = Vec::new();
@@ -418,7 +434,8 @@ impl<'a> Analysis<'a> {
         reads
     }
 
-    /// Returns what a crash has lost at this position, first the changes of files that its node then reads.
+    /// Returns the lines of the entry of lost writes at `position`, one for each loss.
+    /// The losses in files that the node later reads come first, and of those the one that is read last.
     pub(super) fn list_losses(&self, position: usize) -> Vec<&'a str> {
         let reads = self.list_reads_after(position);
         let mut losses: Vec<&str> = self.entries[position].body.lines().collect();
@@ -444,13 +461,14 @@ impl Request {
         self.access == ReadOrWrite::Changes
     }
 
+    /// Iterates over the positions of the request and, if it has one, of its outcome.
     pub(super) fn positions(&self) -> impl Iterator<Item = usize> + use<> {
         [self.invoke].into_iter().chain(self.end)
     }
 }
 
-/// Cuts off what happens after the violation.
-/// Within its instant, that is what follows the last outcome of a cited operation.
+/// Returns the entries up to the time of the violation, or all of them if the focus has no such time.
+/// If the last event of the cited operations is an outcome at that very time, the entries end with it.
 fn until_violation<'a>(entries: &'a [Entry], focus: &Focus) -> &'a [Entry] {
     let Some(until) = focus.until else { return entries };
     let len = entries.iter().rposition(|entry| entry.at <= until).map_or(0, |last| last + 1);
@@ -542,6 +560,7 @@ fn mark_cited(requests: &mut [Request], entries: &[Entry], texts: &Texts, focus:
         // An operation can have several requests, such as a poll and then its commit.
         // Their types and times tell which one is cited.
         let kind = cited.request.as_ref().map(|body| Labeller::default().label(&body.text()).0.head);
+        // `false` sorts first: prefer a request that is still free, then the same type, then the same time.
         let best_match = indices.iter().copied().min_by_key(|&index| {
             let request = &requests[index];
             let is_taken = request.cited.is_some();
@@ -569,8 +588,9 @@ fn mark_suspects(requests: &mut [Request], followed: &[Written]) {
     }
 }
 
-/// Maps each chain that begins or answers a request that matters to the index of that request.
-/// Of several, it is the first one that matters most.
+/// Maps each chain of causes to the index of the request whose beginning or outcome is in it.
+/// Requests without a role in the failure are left out. If several share a chain, the first of those with the
+/// highest role gets it.
 fn find_chains(requests: &[Request], origins: &[Origin]) -> IndexMap<usize, usize> {
     let mut chains: IndexMap<usize, usize> = IndexMap::default();
     for (index, request) in requests.iter().enumerate() {
@@ -587,8 +607,9 @@ fn find_chains(requests: &[Request], origins: &[Origin]) -> IndexMap<usize, usiz
     chains
 }
 
-/// Returns what messages are searched for: the followed values, or else the numbers of the cited writes or of
-/// their responses.
+/// Returns the writes that messages are searched for, each with what identifies it.
+/// If the problem names values, these are the writes of those values. Otherwise they are the cited writes,
+/// or, if there are none and replicas are compared, the writes in which the replicas may differ.
 fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[String]) -> Vec<Written> {
     let writes: Vec<&Request> = requests.iter().filter(|request| request.is_write()).collect();
     if !values.is_empty() {
@@ -613,6 +634,7 @@ fn to_written(write: &Request, texts: &Texts, focus: &Focus) -> Written {
 }
 
 /// Finds the first write whose label has all words of a followed value.
+/// The result identifies the value by its numbers, or by its text if it has none.
 fn find_write_of(value: &str, writes: &[&Request], texts: &Texts) -> Option<Written> {
     let write = writes.iter().find(|write| {
         let label = texts.at(write.invoke).label.to_string();
@@ -629,7 +651,9 @@ fn hash_numbers(text: &str) -> Vec<u64> {
     find_numbers(text).iter().map(|number| number.value).collect()
 }
 
-/// Returns all writes if there are few, and otherwise those with the numbers in which two cited reads differ.
+/// Returns the writes that may explain why two replicas differ.
+/// If there are few writes, it returns all. Otherwise it needs exactly two cited reads, and returns the
+/// latest few writes of a number in which their outcomes differ.
 fn find_differing_writes<'a>(writes: Vec<&'a Request>, texts: &Texts, focus: &Focus) -> Vec<&'a Request> {
     if writes.len() <= FEW_WRITES {
         return writes;
@@ -686,6 +710,7 @@ fn count_changes(entries: &[Entry]) -> IndexMap<u64, usize> {
     counts
 }
 
+/// Returns the positions of the messages that arrive after a message which was sent later on the same link.
 fn find_overtaken(entries: &[Entry]) -> IndexSet<usize> {
     let mut latest_sends: IndexMap<(NodeId, NodeId), Time> = IndexMap::default();
     let mut overtaken = IndexSet::default();
@@ -700,6 +725,7 @@ fn find_overtaken(entries: &[Entry]) -> IndexSet<usize> {
     overtaken
 }
 
+/// Returns the nodes that act or are sent a message, in order. An address without a node does not count.
 fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
     let mut nodes: IndexSet<NodeId> = IndexSet::default();
     for entry in entries {
@@ -717,6 +743,7 @@ fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
     nodes.into_iter().collect()
 }
 
+/// Returns the period of each fault and the number of messages it has dropped, by its index in the schedule.
 fn find_faults(entries: &[Entry]) -> IndexMap<usize, FaultPeriod<'_>> {
     let mut faults: IndexMap<usize, FaultPeriod<'_>> = IndexMap::default();
     for (position, entry) in entries.iter().enumerate() {
@@ -737,6 +764,7 @@ fn find_faults(entries: &[Entry]) -> IndexMap<usize, FaultPeriod<'_>> {
 }
 
 /// Returns a latency that few messages exceed unless something holds them up.
+/// It is a multiple of the median, which a few delayed messages do not move, plus a fixed margin.
 fn usual_latency(entries: &[Entry]) -> Span {
     const MEDIAN_FACTOR: u64 = 4;
     const MARGIN: Span = Span::from_millis(20);

@@ -10,8 +10,9 @@ use super::timeline::{Event, Fate};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::time::Time;
 
-/// Returns the positions of the first arrivals, and then of the first copies that were dropped before them.
-/// Those for the offending node lead.
+/// Returns the positions of the messages that first bring each followed write to a replica.
+/// Delivered messages come first, and then the first dropped attempts. Within each part, messages to the
+/// offending node lead. The list is empty unless the problem compares replicas.
 pub(super) fn find_arrivals(analysis: &Analysis<'_>, followed: &[Written]) -> Vec<usize> {
     let Analysis { focus, entries, .. } = analysis;
     if !focus.compares_replicas {
@@ -30,8 +31,10 @@ pub(super) fn find_arrivals(analysis: &Analysis<'_>, followed: &[Written]) -> Ve
     positions
 }
 
-/// Follows the write with this index from its request at `start`.
-/// If no message shows its value, any message from a node that has it is taken for its carrier.
+/// Returns the positions of the messages that spread one write, whose request is at the position `start`.
+/// For each node concerned, these are the first dropped copy, if one precedes the arrival, and the first
+/// delivered one. `index` is that of the write among the followed ones. If no message shows its value, any
+/// message with data from a node that has the write is assumed to carry it.
 fn follow(analysis: &Analysis<'_>, index: usize, start: usize) -> Vec<usize> {
     let Analysis { focus, entries, mentions, texts, .. } = analysis;
     let messages = (start..entries.len()).filter_map(|position| match entries[position].event {
@@ -62,10 +65,14 @@ fn follow(analysis: &Analysis<'_>, index: usize, start: usize) -> Vec<usize> {
 
         if fate == Fate::Delivered {
             holders.insert(envelope.dst, entries[position].at);
-        } else if !missed.insert(envelope.dst) {
-            continue;
+        } else {
+            let is_first_miss = missed.insert(envelope.dst);
+            if !is_first_miss {
+                continue;
+            }
         }
 
+        // A check may compare any nodes.
         if focus.is_check || focus.nodes.contains(&envelope.dst) {
             positions.push(position);
         }

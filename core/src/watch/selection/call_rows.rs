@@ -54,7 +54,7 @@ pub enum LaneRank {
 }
 
 impl CallRows {
-    /// Returns a key that sorts the lanes of a diagram.
+    /// Returns a key that sorts the lanes: the clients first, the checks last, and the nodes by rank and id.
     pub(super) fn rank_lane(&self, lane: NodeId) -> impl Ord + use<> {
         let rank = self.lanes.get(&lane).copied().unwrap_or_default();
         (lane != CLIENT_LANE, lane == CHECK_LANE, rank, lane)

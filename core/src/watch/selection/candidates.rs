@@ -35,6 +35,7 @@ pub enum Subject {
 }
 
 /// Returns the candidates in the order of the run.
+/// Faults without an effect, the starts at time 0 and pauses of nodes that are down give none.
 pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
     let mut candidates = find_traffic(analysis);
     for (index, request) in analysis.requests.iter().enumerate() {
@@ -70,6 +71,9 @@ pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
     candidates
 }
 
+/// Returns whether a fault may have had an effect that is worth a row for the fault itself.
+/// A partition or a cut must have dropped a message, unless the timeline has discarded some. Crashes and
+/// pauses give false, because the events of their nodes show them.
 fn has_effect(analysis: &Analysis<'_>, period: &FaultPeriod<'_>) -> bool {
     match period.fault.fault {
         FaultKind::Partition(_) | FaultKind::Cut { .. } => period.dropped > 0 || !analysis.is_whole,
@@ -95,10 +99,12 @@ fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
                 }
             }
             Event::Message(Envelope { src, dst, sent }, fate) => {
-                // In real time, the copies are sent a few microseconds apart. The shift leaves about
-                // milliseconds.
+                // In real time, the copies are sent a few microseconds apart, so times are compared in units
+                // of 2^20 ns, which is about a millisecond.
                 let instant = sent.as_nanos() >> 20;
                 let send = (src, origins[position].input, instant, texts.at(position).hash);
+                // A copy joins the candidate of its send, unless it is late or its receiver already has a
+                // copy. Joining records the receiver.
                 if !analysis.is_late(position)
                     && let Some((index, receivers)) = sends.get_mut(&send)
                     && receivers.insert(dst)
@@ -116,8 +122,9 @@ fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
     candidates
 }
 
-/// Returns whether a note is a line of any start, a line that the report quotes, or a harmless write to a log
-/// file.
+/// Returns whether a note would add nothing to a diagram.
+/// That is a line that any start logs (unless it is the fatal line), a line that the report quotes, or a
+/// plain write of log lines to a file that no later crash damages.
 fn is_redundant_note(analysis: &Analysis<'_>, position: usize, node: NodeId, note: Note) -> bool {
     match note {
         Note::Log => {

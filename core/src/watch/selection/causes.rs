@@ -27,7 +27,8 @@ const EARLIER: u32 = 3;
 /// A step, by its index, with its distance from a later one or from the failure.
 pub(super) type Link = (usize, u32);
 
-/// Returns the length that a number of alike or later events adds: two for each doubling.
+/// Returns the length that a link gains from a count of similar or later events: two for each doubling.
+/// For example, 1 gives 0, 2 gives 2, and 8 gives 6.
 fn weigh(count: usize) -> u32 {
     (count as u64).max(1).saturating_pow(2).ilog2()
 }
@@ -39,6 +40,7 @@ pub(super) fn rank_causes(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> 
     let mut events = Vec::new();
     for (index, distance) in walk_back(steps, list_starts(analysis, steps)) {
         let step = &steps.list[index];
+        // A step at distance 0 shows the failure itself, so it is always kept.
         if distance == 0 || !is_unrelated(analysis, step) {
             events.extend(list_events(analysis, step, distance, &note_counts));
         }
@@ -60,8 +62,10 @@ fn count_notes(analysis: &Analysis<'_>) -> IndexMap<u64, usize> {
     counts
 }
 
-/// Returns the distance and the position of each event that can show a step at this distance from the
-/// failure.
+/// Returns the events that can show a step in a diagram, each as its distance and its position.
+/// `distance` is that of the step from the failure. Its input has the same distance, and a note is the
+/// farther the more often the run has it. A timer is listed only if it changes the state or is the failing
+/// step.
 fn list_events(
     analysis: &Analysis<'_>,
     step: &HandlerStep,
@@ -98,7 +102,9 @@ fn list_events(
     events
 }
 
-/// Returns the nearest steps with their distances, by Dijkstra's algorithm. Of equal ones, the later leads.
+/// Returns the indices of the `MAX_STEPS` steps nearest to the failure, each with its distance.
+/// This is Dijkstra's algorithm from `starts` along the links to causes. Of two steps at the same distance,
+/// the later one is visited first.
 fn walk_back(steps: &Steps, starts: Vec<Link>) -> IndexMap<usize, u32> {
     let mut queue: BinaryHeap<_> =
         starts.into_iter().map(|(index, length)| (Reverse(length), index)).collect();
@@ -116,12 +122,15 @@ fn walk_back(steps: &Steps, starts: Vec<Link>) -> IndexMap<usize, u32> {
     distances
 }
 
-/// Returns the direct causes of a step. The one that has sent its input comes first.
+/// Returns the direct causes of a step: first the step that has sent its input, then earlier ones of its
+/// node.
+/// A dropped message has only the first, because the state of its receiver plays no part.
 pub(super) fn list_causes(steps: &Steps, index: usize) -> Vec<Link> {
     let step = &steps.list[index];
     let mut causes = Vec::new();
     if let Some(sender) = step.sender {
-        // Otherwise an endless exchange of the same two messages would fill the diagram.
+        // A routine reply gets a longer link. Otherwise an endless exchange of the same two messages would
+        // fill the diagram.
         let is_echo = steps.list[sender].is_routine && steps.list[sender].sender.is_some();
         causes.push((sender, if is_echo { SENT + EARLIER } else { SENT }));
     }
@@ -133,6 +142,8 @@ pub(super) fn list_causes(steps: &Steps, index: usize) -> Vec<Link> {
 }
 
 /// Returns the steps that have made the state which a node has before the step at `index`.
+/// The link to such a step is the shorter the more visible its influence, the rarer its kind and the more
+/// recent it is.
 fn list_earlier(steps: &Steps, node: NodeId, index: usize) -> Vec<Link> {
     let mut links = Vec::new();
     for (cause, age) in steps.list_latest(node, index) {
@@ -147,7 +158,8 @@ fn list_earlier(steps: &Steps, node: NodeId, index: usize) -> Vec<Link> {
     links
 }
 
-/// Returns the steps at which the failure shows, or may have begun.
+/// Returns the steps from which the search for causes starts, each with its initial distance.
+/// The steps at which the failure shows have distance 0. Those at which it may have begun are farther.
 fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     let cited = analysis.requests.iter().filter(|request| request.role >= Role::Cited);
     let symptoms = cited.filter_map(|request| request.end).chain(analysis.fatal_line);
@@ -165,8 +177,9 @@ fn list_starts(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     starts
 }
 
-/// Returns the steps that take something back. The damage may show much later, when their node has taken many
-/// other steps.
+/// Returns the steps that take something back in the state, as when a number falls or an item is lost.
+/// The rarer such a change is, the nearer its step. Age does not count, because the damage may show much
+/// later, when the node has taken many other steps.
 fn list_setbacks(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     let mut links = Vec::new();
     for (index, step) in steps.list.iter().enumerate() {
@@ -183,10 +196,13 @@ fn list_setbacks(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
 /// two leaders, or a sender has given up.
 fn list_last_steps(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     let Analysis { focus, cluster, .. } = analysis;
+    // If the failure is one wrong answer during the load, and neither a followed value nor a hang, the last
+    // states start farther away.
     let is_about_a_moment = focus.offending.is_some_and(|offending| !focus.cited[offending].is_final)
         && focus.values.is_empty()
         && analysis.first_unanswered().is_none();
 
+    // Nodes other than the first two of the evidence are the farther the larger the cluster is.
     let concerned = &focus.nodes[..focus.nodes.len().min(2)];
     let nodes: IndexSet<&NodeId> = concerned.iter().chain(cluster).collect();
 
@@ -203,8 +219,9 @@ fn list_last_steps(analysis: &Analysis<'_>, steps: &Steps) -> Vec<Link> {
     links
 }
 
-/// Returns the steps that get the replies of the node which lacks a value: those to its last copies, and to
-/// the first messages that come without it. Such a reply is usually why nobody sends the value again.
+/// Returns the steps in which other nodes get replies from the offending node, if values are followed.
+/// These are its replies to the last few messages that carry a value, and to the first few that withhold one.
+/// Such a reply is usually why no node sends the value again.
 fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
     if analysis.values.is_empty() {
         return Vec::new();
@@ -230,8 +247,9 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
 
 /// Returns whether nothing ties a step to the failure.
 ///
-/// That holds for a request that does not matter, if it leaves no trace at other nodes or in the state. If a
-/// value is lost, it holds for all that such a request causes, and for a heartbeat that gets no reaction.
+/// Without followed values, that is a step which gets a request with no role in the failure, and neither
+/// sends a message nor changes the state. With followed values, it is any step that such a request causes,
+/// and any step which gets a heartbeat without those values and does not react.
 fn is_unrelated(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
     let Analysis { entries, origins, requests, .. } = analysis;
     let Some(input) = step.input else { return false };
@@ -249,6 +267,8 @@ fn is_unrelated(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
 }
 
 /// Returns the step that has broken an invariant, has panicked, or has emitted a wrong event.
+/// That is taken to be the last step of the offending node at the time of the violation. Returns `None` if
+/// there is no such step, or if the outcome of a request shows the problem.
 fn find_failing_step(analysis: &Analysis<'_>, steps: &Steps) -> Option<usize> {
     let focus = analysis.focus;
     let (Some(_), Some(&offender), Some(until)) = (&focus.problem, focus.nodes.first(), focus.until) else {

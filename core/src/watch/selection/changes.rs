@@ -31,11 +31,14 @@ pub(super) struct Change {
 }
 
 impl Change {
-    /// Returns whether this is the other change, perhaps with a longer name for its place.
+    /// Returns whether this change equals `other`, except perhaps for a prefix of its place.
+    /// For example, "disk.term 5 → 7" is the same as "term 5 → 7", but not the reverse.
     pub(super) fn is_same_as(&self, other: &Change) -> bool {
         self.text.strip_suffix(&other.text).is_some_and(|start| start.is_empty() || start.ends_with('.'))
     }
 
+    /// Creates the change of the place at `path`. `predicate` says what happens there, such as "5 → 7".
+    /// The text keeps only the end of a long path, and calls the empty path "state".
     fn new(path: &str, direction: Direction, predicate: &str) -> Change {
         let place = match path.char_indices().rev().nth(MAX_CHARS) {
             Some((offset, _)) => format!("..{}", &path[offset..]),
@@ -64,7 +67,8 @@ enum Direction {
     Other,
 }
 
-/// Returns the changes from `old` to `new`.
+/// Returns the changes from `old` to `new`, up to a limit.
+/// Several differences in one item of a list become one change, "is replaced", unless all are rising numbers.
 pub(super) fn list_changes(old: &Json, new: &Json) -> Vec<Change> {
     let differences = find_differences(old, new);
     let mut changes = Vec::new();
@@ -93,7 +97,8 @@ fn find_item<'a>(difference: &'a Difference<'_>) -> Option<&'a str> {
     Some(&difference.path[..=difference.path.find(']')?])
 }
 
-/// Describes several differences in one item, by the first number among its own fields, such as its term.
+/// Returns one change for several differences in the list item at the path `item`.
+/// The text names the first changed number directly in the item, as in `log[4] is replaced (term 2 → 3)`.
 fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
     for difference in differences {
         if let DifferenceKind::Values(old @ Some(Json::Number(_)), new @ Some(Json::Number(_))) =
@@ -108,7 +113,9 @@ fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
     Change::new(item, Direction::Replaced, "is replaced")
 }
 
-/// Returns the changes of one handler in one text. If they are many, it names those that are rare in the run.
+/// Returns the changes of one handler in one text, such as "term 5 → 7, 2 more".
+/// If they do not all fit, the text names the rarest, in their original order. `counts` says how often the
+/// run has each kind of change.
 pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize>) -> String {
     let mut rarest: Vec<usize> = (0..changes.len()).collect();
     rarest.sort_by_key(|index| counts.get(&changes[*index].kind).copied());
@@ -126,6 +133,7 @@ pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize
     named.sort_unstable();
 
     let mut texts: Vec<_> = named.iter().map(|index| changes[*index].text.clone()).collect();
+    // A list of this length may have been cut off, so the true number is unknown.
     if changes.len() >= MAX_CHANGES {
         texts.push("many more".to_owned());
     } else if texts.len() < changes.len() {
@@ -158,6 +166,8 @@ fn to_change(difference: &Difference<'_>) -> Change {
     Change::new(&difference.path, direction, &predicate)
 }
 
+/// Returns how a value has changed. `None` stands for a place that does not exist.
+/// A value that becomes null does not count as disappearing; only one whose place is removed does.
 fn find_direction(old: Option<&Json>, new: Option<&Json>) -> Direction {
     match (old.unwrap_or(&Json::Null), new.unwrap_or(&Json::Null)) {
         (Json::Null, _) => Direction::Appears,

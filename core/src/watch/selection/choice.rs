@@ -50,13 +50,16 @@ pub fn choose<'a>(
         max_lanes: if shows_all { 2 * SMALL_CLUSTER } else { SMALL_CLUSTER + 1 },
     };
 
+    // The cited requests are shown even if they alone exceed the limit.
     let max_rows = max_rows.max(choice.count_rows());
     choice.take(faults, max_rows);
+    // At first, each of these stages leaves a third of the free rows, so that neither crowds out the other.
     for stage in &stages[..2] {
         let free_rows = max_rows.saturating_sub(choice.count_rows());
         choice.take(stage, max_rows - free_rows / 3);
     }
 
+    // Then the stages fill what is left.
     for stage in stages {
         choice.take(stage, max_rows);
     }
@@ -86,6 +89,7 @@ impl<'a> RowChoice<'a, '_> {
     }
 
     /// Chooses those of the candidates that fit into the lanes and into `max_rows`, in order.
+    /// It gives up after `MAX_MISFITS` candidates for which there was no row.
     fn take(&mut self, candidates: &[&'a Candidate], max_rows: usize) {
         let mut misfits = 0;
         for candidate in candidates {

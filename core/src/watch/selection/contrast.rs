@@ -44,7 +44,9 @@ impl<'a> HarmlessRun<'a> {
 }
 
 impl Contrast {
-    /// Compares the first `entries` of a timeline. Those before `first_disturbance` are harmless.
+    /// Finds what is new about each of `entries`, which are the first entries of `timeline`.
+    /// An event is new if it has a feature that neither the passing run has, nor any event before the
+    /// position `first_disturbance`.
     pub(super) fn new(
         timeline: &Timeline,
         entries: &[Entry],
@@ -65,6 +67,7 @@ impl Contrast {
                 known.insert(feature);
             } else if !known.contains(&feature) {
                 let (novelty, _) = feature;
+                // The most telling feature is reported first, and stays.
                 novelties[position].get_or_insert(novelty);
             }
         });
@@ -74,7 +77,9 @@ impl Contrast {
     }
 }
 
-/// Reports each way in which an event could be new, with a hash, the most telling first.
+/// Calls `report` with the position of each event and each of its features, the most telling feature first.
+/// A feature is a way in which the event could be new, with a hash of what it is about. An event is new if no
+/// harmless event has the same feature.
 fn for_each_feature(
     entries: &[Entry],
     texts: &Texts,
@@ -95,12 +100,15 @@ fn for_each_feature(
             }
             Event::Note(node, _) => {
                 report(position, (Novelty::Kind, hash_of(&text.template)));
+                // The feature is "the node's n-th note of this kind". All counts from `FEW` on are alike.
                 let count: &mut usize = counts.entry((node, kind)).or_default();
                 report(position, (Novelty::Count, hash_of(&(node, kind, *count))));
                 *count = FEW.min(*count + 1);
             }
             Event::Message(envelope, Fate::Delivered) => {
-                if !delivered.insert((envelope.src, envelope.dst, text.hash)) && !text.numbers.is_empty() {
+                // Only a text with numbers is specific enough to count as a duplicate.
+                let is_repeated = !delivered.insert((envelope.src, envelope.dst, text.hash));
+                if is_repeated && !text.numbers.is_empty() {
                     report(position, (Novelty::Duplicate, kind));
                 }
                 if at.since(envelope.sent) > usual_latency {
@@ -119,6 +127,9 @@ pub(super) struct Start {
     pub(super) lines: Vec<usize>,
 }
 
+/// Returns each start and restart of a node, with the lines that the node logs while it starts.
+/// A restart lasts `START_TIME`, or until the node answers a request with success. A first start has only the
+/// lines of its own instant.
 pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
     let mut starts = Vec::new();
     // For each node that is starting: the index of its start, and the time at which that ends.
@@ -150,8 +161,9 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
     starts
 }
 
-/// Returns the lines of starts that a harmless start prints, too.
-/// A count in a quiet restart stays, because it says what was recovered.
+/// Returns the positions of the lines that a node logs at any start, and that therefore explain nothing.
+/// These are the lines of a start whose kind also occurs in a first start, or in a start of a harmless run. A
+/// line with a count is exempt in a restart that logs few lines, because it says what was recovered.
 fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[HarmlessRun<'_>]) -> IndexSet<usize> {
     let mut kinds = IndexSet::default();
     for HarmlessRun { entries, texts } in neighbours {

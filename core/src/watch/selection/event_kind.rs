@@ -18,8 +18,9 @@ pub(crate) const TYPE_KEYS: [&str; 6] = ["type", "kind", "t", "cmd", "op", "meth
 pub struct EventKind(u64);
 
 impl EventKind {
-    /// Returns the kind of a message with this JSON body: its type, or else its first word, or else its class
-    /// of sizes.
+    /// Returns the kind of a message with this JSON body.
+    /// The kind is the type of the message, or else its first word. A packet whose data has no word is known
+    /// only by its port and its approximate size.
     pub(crate) fn of_message(body: &str) -> EventKind {
         let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(body).unwrap_or_default();
 
@@ -35,7 +36,7 @@ impl EventKind {
         }
 
         let data = text.or_else(|| string_field(&fields, "base64")).unwrap_or_default();
-        // Each class is half an octave.
+        // Sizes fall into two classes for each doubling.
         let size_class = (data.len() as u64).max(1).pow(2).ilog2();
         EventKind(hash_of(&(outer_type, size_class)))
     }

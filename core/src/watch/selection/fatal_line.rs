@@ -5,11 +5,13 @@ use super::log_lines::{is_loud, is_noise, is_of_client};
 use super::timeline::{Event, Note};
 use crate::workload::problem_kind::ProblemKind;
 
-/// Returns the position of the log line with which a program fails. Of its lines at that moment, this is the
-/// one that the problem quotes, or else the last error, or else the last line.
+/// Returns the position of the log line with which a program fails, if the problem is of that kind.
+/// Of the lines that the offending node logs just before the violation, this is the one that the problem
+/// quotes, or else the last warning or error, or else the last line.
 pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
     let Analysis { focus, entries, usual_latency, .. } = analysis;
-    // The other kinds of the core are those of judges and of nodes in Rust.
+    // Only an ended process, or a kind that the core does not define, can have such a line. The other kinds
+    // are those of judges and of nodes in Rust.
     if !matches!(ProblemKind::from_kind(focus.problem.as_ref()?), None | Some(ProblemKind::ProcessEnded)) {
         return None;
     }
@@ -28,6 +30,7 @@ pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
 
         let line = &*entry.body;
         let is_quoted = focus.sentence.ends_with(&format!(": {}", line.trim()));
+        // Unless it is quoted, a line must come from the server and say something by itself.
         let is_own = !is_noise(line) && !is_of_client(line);
         if is_quoted || is_own {
             ranked.push((is_quoted, is_loud(line), position));

@@ -53,7 +53,7 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
     })
 }
 
-/// Returns what happens when a fault ends that [`describe_beginning`] describes.
+/// Returns what happens when a fault ends. It is meant only for faults that [`describe_beginning`] describes.
 pub(super) fn describe_end(fault: &Fault) -> String {
     match &fault.fault {
         FaultKind::Hold { .. } => "the held messages are released".to_owned(),
@@ -113,6 +113,7 @@ fn to_percent(chance: Chance) -> f64 {
     (chance.as_f64() * 1e6).round() / 1e4
 }
 
+/// Returns words such as "the clock of n1 is 2s ahead". A skew without any error is described by its rate.
 fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
     let mut errors = Vec::new();
     if *offset != Offset::ZERO {
@@ -131,6 +132,8 @@ fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
     format!("the clock of {} {}", names(nodes), errors.join(" and "))
 }
 
+/// Returns words such as "n4 is cut off from n0, n1", with the smaller side first.
+/// The other side is not named if it is all the rest of the cluster and a single node is cut off.
 fn describe_partition(groups: &[Group], cluster: &[NodeId]) -> String {
     let mut sides: Vec<NodeSet> = groups.iter().map(|group| list_members(group, groups, cluster)).collect();
     sides.retain(|side| !side.is_empty());
@@ -145,7 +148,8 @@ fn describe_partition(groups: &[Group], cluster: &[NodeId]) -> String {
     }
 }
 
-/// Returns the nodes of the cluster that are in one of the `groups` of a partition.
+/// Returns the nodes of the cluster that are in `group`, which is one of the `groups` of a partition.
+/// `Group::Rest` has the nodes that no other group names.
 fn list_members(group: &Group, groups: &[Group], cluster: &[NodeId]) -> NodeSet {
     let members = cluster.iter().copied().filter(|&node| match group {
         Group::Nodes(nodes) => nodes.contains(node),
@@ -156,6 +160,7 @@ fn list_members(group: &Group, groups: &[Group], cluster: &[NodeId]) -> NodeSet 
     NodeSet::from_nodes(members)
 }
 
+/// Returns the names of the nodes, shortened if they are many, or "the rest" for an empty set.
 fn names(nodes: &NodeSet) -> String {
     if nodes.is_empty() {
         "the rest".to_owned()

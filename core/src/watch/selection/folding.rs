@@ -31,7 +31,8 @@ fn is_in_word(text: &str, offset: usize, c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
-/// Returns the hash of a label without its words that have a digit.
+/// Returns the hash of the frame of a label: its text with a placeholder for each word that has a digit.
+/// So "beat 3" and "beat 9" have the same frame.
 pub(super) fn hash_frame(label: &Label) -> u64 {
     let mut hash = 0_u64;
     for text in std::iter::once(&label.head).chain(&label.fields) {
@@ -54,7 +55,8 @@ pub(super) fn fold_labels(labels: &[&Label]) -> Label {
     Label { head, fields }
 }
 
-/// Merges texts piece by piece. A piece that differs becomes a range if it rises, and otherwise "*".
+/// Merges texts that differ only in some words: "beat 3", "beat 5" and "beat 9" give "beat 3..9".
+/// A word that differs becomes a range if its values are rising numbers, and otherwise "*".
 fn fold_texts(texts: &mut dyn Iterator<Item = &String>) -> String {
     // For each piece, the values that it has in turn.
     let mut columns: Vec<Vec<&str>> = Vec::new();

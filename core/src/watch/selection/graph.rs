@@ -38,7 +38,8 @@ pub struct LinkedStep {
 }
 
 impl Timeline {
-    /// Returns the steps around this time, in the order of the run. Most of them are before it.
+    /// Returns the steps of at most `MAX_EVENTS` events around this time, in the order of the run.
+    /// Three quarters of the events are before the time, unless the run begins or ends too close to it.
     pub fn link_steps(&self, around: Time) -> Vec<LinkedStep> {
         let earlier_count = self.entries.partition_point(|entry| entry.at <= around);
         let start = earlier_count
@@ -80,6 +81,7 @@ fn short_label(analysis: &Analysis<'_>, position: usize) -> String {
     truncate_chars(&analysis.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
 }
 
+/// Describes the input of a step and what it has changed. The text is empty for a timer without changes.
 fn describe(analysis: &Analysis<'_>, step: &HandlerStep) -> String {
     let Some(input) = step.input else { return String::new() };
     let entry = &analysis.entries[input];

@@ -37,7 +37,8 @@ struct State {
 }
 
 impl Handlers {
-    /// Notes that a handler of this node was not observed, so that no other one is taken for it.
+    /// Forgets the state and the outputs of a node, because one of its handlers was not observed.
+    /// Otherwise the effects of that handler would be attributed to another one.
     pub(super) fn skip(&mut self, node: NodeId) {
         self.nodes.swap_remove(&node);
     }
@@ -51,13 +52,16 @@ impl Handlers {
     }
 
     /// Returns the serial number of the input that has caused an output which left its node at `sent`.
+    /// If several inputs have caused equal outputs, it is the latest one up to that time.
     pub(super) fn find_cause(&self, node: NodeId, output: Output, sent: Time) -> Option<u64> {
         let causes = self.nodes.get(&node)?.causes.get(&output)?;
         let (_, input) = causes[..causes.partition_point(|(at, _)| *at <= sent)].last()?;
         Some(*input)
     }
 
-    /// Replaces the state of a node, and returns what has changed. The first state has no changes.
+    /// Replaces the stored state of a node, and returns what has changed.
+    /// The first state has no changes. After a state with more than `MAX_STATE_VALUES` values, the node is no
+    /// longer compared, and has no changes either.
     pub(super) fn update_state(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<Change> {
         if self.with_large_state.contains(&node) {
             return Vec::new();
@@ -90,7 +94,8 @@ impl Handlers {
     }
 }
 
-/// Adds the changes that are not listed yet. A node may also offer what is durable.
+/// Adds those of the `found` changes that `changes` does not have yet.
+/// A change is found twice if a value is both in the durable state and in the state that the node offers.
 fn add_distinct(changes: &mut Vec<Change>, found: Vec<Change>) {
     for change in found {
         if !changes.iter().any(|other| other.is_same_as(&change)) {

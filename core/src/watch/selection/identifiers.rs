@@ -32,8 +32,8 @@ fn find_parts(word: &str) -> impl Iterator<Item = &str> {
         .filter(move |part| *part != word && has_digit(part) && part.starts_with(char::is_alphabetic))
 }
 
-/// Returns the values that only one request has, and that are no small numbers, each with the index of that
-/// request.
+/// Returns the values that identify a request, such as "order-38", each with the index of that request.
+/// A value does so if it occurs in the body of no other request and is no small number.
 pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -> IndexMap<&'a str, usize> {
     // A value that several requests have maps to `None`.
     let mut owners: IndexMap<&str, Option<usize>> = IndexMap::default();
@@ -62,6 +62,7 @@ pub(super) fn find_identifiers(text: &str) -> Vec<u64> {
     tokens.filter(|token| is_identifier(token)).take(MAX_PER_TEXT).map(hash_of).collect()
 }
 
+/// Returns whether a token has a letter and several groups of digits, like "n0.40", and is no quantity.
 fn is_identifier(token: &str) -> bool {
     let digit_groups = token.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty());
     if digit_groups.count() < 2 || !token.contains(char::is_alphabetic) {
@@ -72,7 +73,9 @@ fn is_identifier(token: &str) -> bool {
     !is_quantity
 }
 
-/// Returns for each identifier that first appears in the chain of a request the position of that request.
+/// Maps the hashes of the identifiers that programs give to requests to the positions of those requests.
+/// An identifier belongs to a request if it first appears in an event that the request has caused, and is
+/// used at most `MAX_USES` times.
 pub(super) fn find_owners(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexMap<u64, usize> {
     // For each identifier: the origin of its first use, and the number of uses.
     let mut uses: IndexMap<u64, (Origin, usize)> = IndexMap::default();

@@ -91,7 +91,8 @@ fn label_carried(fields: &Fields<'_>) -> Option<Label> {
 }
 
 impl Labeller<'_> {
-    /// Returns the label of a JSON body.
+    /// Returns the label of a JSON body, and how much that label says about the data.
+    /// A body may be a packet, a message with a text from its sender, an HTTP message, or any other JSON.
     pub(super) fn label(self, body: &str) -> (Label, Content) {
         let body = &*strip_frame(body);
         match serde_json::from_str::<Fields<'_>>(body) {
@@ -104,6 +105,8 @@ impl Labeller<'_> {
         }
     }
 
+    /// Labels a JSON object: its type becomes the head, and its other data become fields such as "term 3".
+    /// `depth` is 0 for a whole message, and grows with each level of nesting.
     fn label_object(self, fields: &Fields<'_>, depth: usize) -> Label {
         // In nested objects, keys such as "op" and "t" are usually data.
         let type_keys = if depth == 0 { &TYPE_KEYS[..] } else { &TYPE_KEYS[..1] };
@@ -133,12 +136,13 @@ impl Labeller<'_> {
         Label { head: tag.map(|(_, tag)| short_text(&tag)).unwrap_or_default(), fields: texts }
     }
 
-    /// Returns a JSON value as it appears in labels.
+    /// Returns a JSON value as it appears in labels. `depth` is its level of nesting in the message.
     pub(super) fn field(self, json: &str, depth: usize) -> String {
         let json = json.trim();
         let text = if depth > MAX_DEPTH {
             "..".to_owned()
         } else if let Ok(fields) = serde_json::from_str::<Fields<'_>>(json) {
+            // An object that is shown as a value is never read as a whole message, which has depth 0.
             format!("{{{}}}", self.label_object(&fields, depth.max(1)))
         } else if let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) {
             self.list(&items, depth)
@@ -151,8 +155,8 @@ impl Labeller<'_> {
         truncate_field(&text)
     }
 
-    /// Shows one of several records, such as the entries of a log: the last that has the followed values, or
-    /// else the last.
+    /// Shows a list of records, such as the entries of a log, by one of them: "[5 more, {term 1}, 4 more]".
+    /// It is the last record that has the followed values, or else the last one. `items` must not be empty.
     fn records(self, items: &[&RawValue], depth: usize) -> String {
         let index = self.find_followed(items).unwrap_or(items.len() - 1);
         let later_count = items.len() - index - 1;
@@ -168,7 +172,8 @@ impl Labeller<'_> {
         format!("[{}]", parts.join(", "))
     }
 
-    /// Returns the index of the last item that has the followed values.
+    /// Returns the index of the last item that has two of the followed words, or the word if there is only
+    /// one.
     fn find_followed(self, items: &[&RawValue]) -> Option<usize> {
         items.iter().rposition(|item| {
             let found = self.followed.iter().filter(|value| words(item.get()).any(|word| word == *value));
@@ -176,6 +181,8 @@ impl Labeller<'_> {
         })
     }
 
+    /// Shows a JSON list. A long one keeps its first item, its last two, and a few with a followed value.
+    /// For example, "[0, .., 40, .., 498, 499]". A long list of objects is shown by one record instead.
     fn list(self, items: &[&RawValue], depth: usize) -> String {
         let length: usize = items.iter().map(|item| item.get().len()).sum();
         if items.len() > 1 && length > MAX_RECORDS_BYTES && items[0].get().starts_with('{') {
@@ -210,7 +217,7 @@ impl Labeller<'_> {
 
     /// Returns a JSON value as it appears in labels, if a followed value is among the words of that text.
     fn followed_field(self, json: &str, depth: usize) -> Option<String> {
-        // Searching is much faster than labelling.
+        // This is only a fast filter: searching the JSON costs much less than labelling it.
         if !self.followed.iter().any(|value| json.contains(value.as_str())) {
             return None;
         }
@@ -220,8 +227,9 @@ impl Labeller<'_> {
         if is_followed { Some(text) } else { None }
     }
 
-    /// Labels a packet, whose type has the form "tcp:2379" and whose data is under "text" or "base64", and
-    /// decoded under "content".
+    /// Labels a packet of a simulated socket, and says how readable its data is.
+    /// The packet has a type such as "tcp:2379". Its data is under "text" or "base64", and binary data that
+    /// could be decoded is also under "content".
     fn label_packet(self, packet: &Fields<'_>) -> (Label, Content) {
         let name = short_text(&string_field(packet, "type").unwrap_or_default());
         match name.split(':').next().unwrap_or_default() {
@@ -233,6 +241,7 @@ impl Labeller<'_> {
 
         if let Some(text) = string_field(packet, "text") {
             let label = self.label_text(&text);
+            // A head without letters, such as "[1]", is no type, so the type of the packet takes its place.
             let has_type = label.head.is_empty() || label.head.contains(char::is_alphabetic);
             let label = if has_type { label } else { Label { head: name, fields: vec![label.to_string()] } };
             return (label, Content::Readable);
@@ -250,7 +259,7 @@ impl Labeller<'_> {
     fn label_decoded(self, name: String, data: &[u8], content: &str) -> Label {
         const MAX_PREFIX_BYTES: usize = 16;
 
-        // JSON behind a length prefix still has its keys in the program's order.
+        // If the data is JSON behind a length prefix, prefer it: it has the keys in the program's order.
         if let Some(start) = data.iter().take(MAX_PREFIX_BYTES).position(|byte| *byte == b'{')
             && let Some(label) = self.label_documents(&data[start..])
         {
@@ -263,11 +272,14 @@ impl Labeller<'_> {
         }
     }
 
-    /// Labels the JSON documents at the start of `data`. Returns `None` if there is none.
+    /// Labels the JSON objects and lists at the start of `data`. Returns `None` if it can label none.
+    /// A few documents are joined, as in "ack, then bye". Of many, the label shows only one: the last with
+    /// the followed values, or else the first.
     fn label_documents(self, data: &[u8]) -> Option<Label> {
         let stream = serde_json::Deserializer::from_slice(data).into_iter::<&RawValue>();
         let mut documents: Vec<&RawValue> =
             stream.map_while(Result::ok).take_while(|json| json.get().starts_with(['{', '['])).collect();
+        // A single list of objects counts as a batch of documents.
         if let [only] = documents[..]
             && let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(only.get())
             && items.iter().all(|item| item.get().starts_with('{'))
@@ -288,7 +300,9 @@ impl Labeller<'_> {
         Some(first)
     }
 
-    /// Labels an object, or a list that begins with the type of the message or with its addresses.
+    /// Labels one message: an object, or a list such as `["n1", "vote", 3]`.
+    /// In a list, leading names of nodes are skipped, and the next item gives the type. A list without a type
+    /// is shown whole if it has an object. Any other document gives `None`.
     fn label_document(self, document: &RawValue) -> Option<Label> {
         if let Ok(fields) = serde_json::from_str::<Fields<'_>>(document.get()) {
             // Some programs send whole lines of the Maelstrom protocol.
@@ -337,6 +351,7 @@ impl Labeller<'_> {
         label
     }
 
+    /// Labels a text as JSON if it has that form, and otherwise as plain lines.
     fn label_body(self, text: &str) -> Label {
         // A length in digits may precede JSON.
         let json = text.trim_start_matches(|c: char| c.is_ascii_digit() || c.is_whitespace() || c == ':');
@@ -344,7 +359,7 @@ impl Labeller<'_> {
             return label;
         }
 
-        // So may a command, as in `APPEND {"term": 2}`.
+        // A command of one word may precede JSON, too, as in `APPEND {"term": 2}`.
         if let Some(start) = text.find('{')
             && let command = text[..start].trim()
             && words(command).eq([command])
@@ -359,6 +374,7 @@ impl Labeller<'_> {
 }
 
 /// Labels plain text, without the length prefixes of RESP. Its first word is the head.
+/// The lines of RESP are the words of one command, so they are joined by spaces; other lines by "; ".
 fn label_lines(text: &str) -> Label {
     let separator = if text.lines().any(is_resp_length) { " " } else { "; " };
     let lines: Vec<&str> =
@@ -395,7 +411,9 @@ fn label_binary(name: String, data: &[u8]) -> (Label, Content) {
     (Label { head: name, fields }, content)
 }
 
-/// Returns whether a field says more than the arrow does: it is no address, no id of a message, and not null.
+/// Returns whether a field says more than the arrow of its message does.
+/// That leaves out the sender and the receiver at the top level, the ids of the envelope, and null values
+/// other than those under `CONTENT_KEYS`.
 fn is_data_field(key: &str, json: &str, depth: usize) -> bool {
     let is_address = depth == 0 && ADDRESS_KEYS.contains(&key) && is_node_name(json);
     let is_empty = json == "null" && !CONTENT_KEYS.contains(&key);
@@ -437,7 +455,7 @@ pub(super) fn is_http_flow(body: &str) -> bool {
         && serde_json::from_str::<Fields<'_>>(body).is_ok_and(|fields| fields.contains_key("then"))
 }
 
-/// Labels a request, a flow or a response of the built-in HTTP client.
+/// Labels a request, a flow of requests or a response of the built-in HTTP client; `None` for other bodies.
 /// The head of a flow names all its requests, because its outcome is that of the last one.
 fn label_http(fields: &Fields<'_>) -> Option<Label> {
     let first = label_http_message(fields)?;
@@ -453,6 +471,8 @@ fn label_http(fields: &Fields<'_>) -> Option<Label> {
     Some(Label::plain(text))
 }
 
+/// Labels one HTTP request by its method and path, or a response by its status. A body becomes the field.
+/// Returns `None` if the fields are neither.
 fn label_http_message(fields: &Fields<'_>) -> Option<Label> {
     let kind = string_field(fields, "type")?;
     let head = if kind == "http_ok" {
@@ -497,15 +517,16 @@ fn has_one_case(bytes: &[u8]) -> bool {
     bytes.iter().all(u8::is_ascii_lowercase) || bytes.iter().all(u8::is_ascii_uppercase)
 }
 
-/// Returns the runs of printable bytes that contain a word, and the data after the last of them.
+/// Returns the strings in binary data, and the bytes after the last string (all bytes if there is none).
+/// A string is a run of printable bytes that has `MIN_WORD_BYTES` letters of the same case in a row.
 fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
     let mut strings = Vec::new();
     let mut tail = data;
     let mut offset = 0;
     for run in data.split(|byte| !(b' '..=b'~').contains(byte)) {
-        // Among words, a short string is known by the length before it.
-        let is_counted = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
-        let is_counted = is_counted && run.iter().all(u8::is_ascii_alphanumeric);
+        // After the first string, a run of letters and digits also counts if the byte before is its length.
+        let has_length = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
+        let is_counted = has_length && run.iter().all(u8::is_ascii_alphanumeric);
         if strings.len() < MAX_FIELDS && (is_counted || run.windows(MIN_WORD_BYTES).any(has_one_case)) {
             strings.extend(str::from_utf8(run));
             tail = &data[offset + run.len()..];

@@ -26,8 +26,9 @@ pub(super) fn is_loud(line: &str) -> bool {
         .any(|word| LOUD_LEVELS.iter().any(|level| word.eq_ignore_ascii_case(level)))
 }
 
-/// Returns whether a line says nothing by itself: it continues another one, as a frame of a backtrace does,
-/// or prints a whole message.
+/// Returns whether a log line says nothing by itself.
+/// That is an indented line, which continues another one as a frame of a backtrace does, or a line that
+/// prints a whole JSON message. An indented line that begins with a digit does not count as a continuation.
 pub fn is_noise(line: &str) -> bool {
     let is_indented =
         line.starts_with(char::is_whitespace) && !line.trim_start().starts_with(|c: char| c.is_ascii_digit());
@@ -40,7 +41,7 @@ pub fn is_about_access(line: &str) -> bool {
 }
 
 /// Returns whether a client program has written a line.
-/// The log of its node has it after a name such as "c3: ".
+/// Such a line is in the log of the client's node, with a prefix such as "c3: ".
 pub fn is_of_client(line: &str) -> bool {
     let number = line.strip_prefix('c').and_then(|rest| rest.split_once(": "));
     number.is_some_and(|(number, _)| number.parse::<u32>().is_ok())
@@ -53,7 +54,9 @@ pub(super) fn without_prefix(line: &str, node: NodeId) -> String {
     printable(&truncate_chars(if text.is_empty() { line.trim() } else { &text }, MAX_LINE_CHARS))
 }
 
-/// Returns the level, the message and the other fields of a structured line.
+/// Turns a log line in JSON into text: its level, its message, and then its other fields as "key=value".
+/// The time, the caller, the logger and a level below "warning" are left out. Returns `None` if the line is
+/// no JSON object.
 fn from_json(line: &str) -> Option<String> {
     let fields: Fields<'_> = serde_json::from_str(line).ok()?;
     let mut head = Vec::new();
@@ -78,6 +81,7 @@ fn from_json(line: &str) -> Option<String> {
 }
 
 /// Returns a line of plain text without the timestamp, the quiet level and the node's name at its start.
+/// For example, "[12:00:07.250 n1 term=3] won" becomes "[term=3] won". Long hexadecimal ids are shortened.
 fn from_words(line: &str, node: &str) -> String {
     let line = split_python_prefix(line);
     let all: Vec<&str> = line.split_whitespace().collect();
@@ -90,6 +94,7 @@ fn from_words(line: &str, node: &str) -> String {
     for (index, word) in all.iter().enumerate() {
         let text = bare(word);
         let is_time_or_level = is_part_of_timestamp(text, index, clock) || is_level(word, &QUIET_LEVELS);
+        // A timestamp or a level may also follow a word or two that are kept, such as the name of a logger.
         let is_dropped = if is_leading {
             is_time_or_level || is_filler(word, all.get(index + 1).copied(), node)
         } else {
@@ -97,6 +102,7 @@ fn from_words(line: &str, node: &str) -> String {
         };
 
         if index >= PREFIX_WORDS || !is_dropped {
+            // A loud level is kept, but the prefix goes on after it. Any other kept word ends the prefix.
             is_leading &= is_level(word, &LOUD_LEVELS);
             let bracket = if has_open_bracket { "[" } else { "" };
             kept.push(format!("{bracket}{}", shorten_id(word)));
@@ -133,8 +139,9 @@ fn is_level(word: &str, levels: &[&str]) -> bool {
     is_marked && levels.contains(&value.unwrap_or(text).to_lowercase().as_str())
 }
 
-/// Returns whether the word with this index is a time of day, or the date before or the zone after the one at
-/// the index `clock`.
+/// Returns whether `text`, the word at `index` of its line, belongs to a timestamp.
+/// `clock` is the index of the line's time of day, if it has one. Parts of a date before that word count, and
+/// so does "UTC" directly after it.
 fn is_part_of_timestamp(text: &str, index: usize, clock: Option<usize>) -> bool {
     if is_clock(value_under(text, &TIME_KEYS).unwrap_or(text)) {
         return true;
@@ -191,6 +198,7 @@ fn is_time_of_day(bytes: &[u8]) -> bool {
     [a, b, c, d, e].iter().all(|byte| byte.is_ascii_digit())
 }
 
+/// Returns whether a word could be a date or a part of one, such as "2024-01-01", "Jan" or "01".
 fn is_date_part(word: &str) -> bool {
     // Go's logger puts its prefix directly before the date.
     let word = if word.contains('/') { word.trim_start_matches(char::is_alphabetic) } else { word };
@@ -202,6 +210,7 @@ fn is_date_part(word: &str) -> bool {
 fn is_seconds(word: &str) -> bool {
     let number = word.trim_start_matches('+').trim_end_matches(['m', 's']);
     let is_number = number.starts_with(|c: char| c.is_ascii_digit()) && number.parse::<f64>().is_ok();
+    // A bare whole number counts only if it is as long as a Unix timestamp.
     is_number && (number.contains('.') || word.ends_with("ms") || number.len() >= 10)
 }
 

@@ -33,6 +33,7 @@ pub(super) fn may_contain(body: &str, value: &Value) -> bool {
         return true;
     }
 
+    // Only the runs of digits and of letters are compared, so punctuation and layout do not matter.
     let has_numbers = digit_runs(&value).all(|digits| digit_runs(&data).any(|other| other == digits));
     has_numbers && value.split(|c: char| !c.is_ascii_alphabetic()).all(|letters| data.contains(letters))
 }
@@ -56,8 +57,8 @@ fn extract_data(body: &str) -> String {
     }
 }
 
-/// Returns for each entry the indices in `followed` of what it carries: the only number, or two of the
-/// numbers.
+/// Returns for each entry the indices of the writes in `followed` that the entry carries.
+/// An entry can carry a write only from the position of its request on.
 pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<Vec<usize>> {
     let names = NumberNames::new(entries, texts, followed);
     let mut mentions = Vec::with_capacity(entries.len());
@@ -73,6 +74,9 @@ pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Writte
     mentions
 }
 
+/// Returns whether the text of an event has what a write has written.
+/// A value without numbers must occur in a field. Otherwise the text needs two of the numbers, or the number
+/// if there is only one, under names that suggest data of clients.
 fn carries(text: &Text, written: &Written, names: &NumberNames) -> bool {
     if !matches!(text.content, Content::Readable | Content::Words) {
         return false;
@@ -101,6 +105,8 @@ struct NumberNames {
 }
 
 impl NumberNames {
+    /// Goes through a run in order, and notes under which names numbers appear before any request has had
+    /// them, and which names writes use.
     fn new(entries: &[Entry], texts: &Texts, followed: &[Written]) -> NumberNames {
         let mut names = NumberNames::default();
         let mut requested = IndexSet::default();
@@ -123,6 +129,8 @@ impl NumberNames {
     }
 
     /// Returns whether a number probably comes from a client, and not from the protocol.
+    /// It does if writes use its name, if its name has held only numbers of requests, or if it is too long
+    /// for a coincidence and did not appear under this name before a request had it.
     fn is_data(&self, number: &Number) -> bool {
         self.of_writes.contains(&number.name)
             || !self.foreign.contains(&number.name)

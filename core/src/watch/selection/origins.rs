@@ -67,6 +67,7 @@ struct OriginFinder<'a> {
 }
 
 impl OriginFinder<'_> {
+    /// Returns the origin of the entry at `position`. It must be called for each entry, in order.
     fn find(&mut self, position: usize) -> Origin {
         let Entry { at, ref event, .. } = self.entries[position];
         let root = Origin::root(position);
@@ -110,6 +111,7 @@ impl OriginFinder<'_> {
             return self.after(input);
         }
 
+        // All such effects of a node at one instant belong to one timer, whose chain begins with the first.
         let first_effect = *self.timers.entry((node, time)).or_insert(position);
         Origin::root(first_effect)
     }

@@ -53,7 +53,7 @@ impl Repeats {
         self.next.get(&position).copied()
     }
 
-    /// Lets a series begin at each of these positions.
+    /// Splits the series so that a new one begins at each of the positions `firsts`.
     pub(super) fn split_at(&mut self, firsts: &IndexSet<usize>) {
         let mut parts: Vec<Series> = Vec::new();
         for series in &self.series {
@@ -88,7 +88,9 @@ struct Stream {
     ids: u64,
 }
 
-/// Returns all series. An event that serves a request begins one, and so does each of `landmarks`.
+/// Divides the messages and notes of a run into series of repeats.
+/// The event at each position in `landmarks` begins a series. Packets that only manage a TCP connection are
+/// left out, except a dropped attempt to open one.
 pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>) -> Repeats {
     let Analysis { entries, texts, .. } = analysis;
     let mut streams: IndexMap<Stream, Vec<usize>> = IndexMap::default();
@@ -134,7 +136,9 @@ fn hash_request_ids(analysis: &Analysis<'_>, position: usize) -> u64 {
     ids.fold(0, |hash, id| hash_of(&(hash, id)))
 }
 
-/// Adds the series of one stream to `repeats`. `restarts` are the positions at which its node restarts.
+/// Divides the events of one stream, at `positions`, into series, and adds those to `repeats`.
+/// A new series begins when an event has news, follows a restart or a pause, or stands out otherwise.
+/// `restarts` are the positions at which the node of the stream restarts.
 fn split_stream(
     analysis: &Analysis<'_>,
     positions: &[usize],
@@ -153,8 +157,10 @@ fn split_stream(
         let position = positions[index];
         let single = Series { position, count: 1, is_on_schedule: pace.is_on_schedule(index) };
 
+        // A counter, such as a sequence number, changes nearly every time, so its change is no news.
         let has_news = changed_numbers(texts, previous, position).any(|number| !is_counter[number])
             || mentions[previous] != mentions[position];
+        // A restart lies between the two events if they have different numbers of restarts before them.
         let follows_restart = restarts.partition_point(|restart| *restart < previous)
             != restarts.partition_point(|restart| *restart < position);
         if has_news
@@ -180,8 +186,9 @@ fn changed_numbers(texts: &Texts, earlier: usize, later: usize) -> impl Iterator
     (0..old.len().max(new.len())).filter(|index| old.get(*index) != new.get(*index))
 }
 
-/// Returns for each number in the texts of a stream whether it changes at least two times out of three.
-/// The list ends with the last number that ever changes.
+/// Returns for each number in the texts of a stream whether it is a counter, such as a sequence number.
+/// A counter changes at least two times out of three, in a stream of at least `MIN_PERIODIC` events. The list
+/// ends with the last number that ever changes.
 fn find_counters(texts: &Texts, positions: &[usize]) -> Vec<bool> {
     let mut change_counts: Vec<usize> = Vec::new();
     for pair in positions.windows(2) {
@@ -195,8 +202,8 @@ fn find_counters(texts: &Texts, positions: &[usize]) -> Vec<bool> {
     change_counts.iter().map(|count| is_long && 3 * count >= 2 * (positions.len() - 1)).collect()
 }
 
-/// Returns whether the event `next` needs a row of its own although its text is no news.
-/// `previous` is the position of the last event of `series`.
+/// Returns whether the event `next` must begin a new series although its text is no news.
+/// `series` is the series that it would join, and `previous` is the position of the last event of that.
 fn stands_out(
     analysis: &Analysis<'_>,
     landmarks: &IndexSet<usize>,
@@ -212,6 +219,7 @@ fn stands_out(
         return true;
     }
 
+    // An event that changes the state or was overtaken shares a series with neither of its neighbours.
     for position in [previous, next.position] {
         if !analysis.entries[position].changes.is_empty() || analysis.overtaken.contains(&position) {
             return true;
@@ -219,6 +227,7 @@ fn stands_out(
     }
 
     let is_equal = analysis.texts.at(previous).hash == analysis.texts.at(next.position).hash;
+    // A landmark shares its series only with exact copies, so that its row keeps its numbers.
     if landmarks.contains(&series.position) && !is_equal {
         return true;
     }
@@ -226,10 +235,13 @@ fn stands_out(
     if series.is_on_schedule && next.is_on_schedule {
         return false;
     }
+    // A late or duplicated message joins only an equal one that is unusual in the same way.
     if (is_late || novelty == Some(Novelty::Duplicate)) && (!is_equal || novelty != old_novelty) {
         return true;
     }
 
+    // If either event serves a request, the texts must be equal. If `next` serves one, the previous event
+    // must also serve the same.
     let old_request = analysis.request_behind(previous);
     match analysis.request_behind(next.position) {
         None => old_request.is_some() && !is_equal,
@@ -255,6 +267,7 @@ struct Pace {
 }
 
 impl Pace {
+    /// Measures the intervals between these times, and whether they are regular enough for a periodic timer.
     fn new(times: &[Time]) -> Pace {
         let intervals: Vec<u64> =
             times.windows(2).map(|pair| pair[1].as_nanos().abs_diff(pair[0].as_nanos())).collect();
@@ -278,6 +291,7 @@ impl Pace {
         self.is_regular && self.is_usual(self.intervals[index.saturating_sub(1)])
     }
 
+    /// Returns whether the event with this index comes so long after the previous one that it ends a series.
     fn follows_pause(&self, index: usize) -> bool {
         let longest =
             self.usual.map_or(MAX_RETRY_PAUSE.as_nanos(), |usual| usual.saturating_mul(MAX_INTERVALS));

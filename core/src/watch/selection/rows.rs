@@ -72,6 +72,7 @@ struct Fold {
 }
 
 impl Fold {
+    /// Takes the first events of each series, as many as the shortest series has.
     fn new(analysis: &Analysis<'_>, series: &[Series]) -> Fold {
         let count = series.iter().map(|series| series.count).min().unwrap_or(1);
         let mut positions: Vec<usize> =
@@ -87,7 +88,8 @@ impl Fold {
     }
 }
 
-/// Returns the nodes whose copies of the chosen messages are drawn.
+/// Returns the nodes to which copies of the chosen messages are drawn.
+/// These are the nodes that the candidates need lanes for, and in a small cluster also all other receivers.
 fn list_receivers(analysis: &Analysis<'_>, chosen: &[&Candidate]) -> IndexSet<NodeId> {
     let mut nodes: IndexSet<NodeId> = chosen.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
     for candidate in chosen {
@@ -105,7 +107,9 @@ pub fn count_rows(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&Candid
     group(analysis, calls, chosen).len()
 }
 
-/// Returns the items of each row.
+/// Divides the events of the chosen candidates into rows, and returns the items of each row.
+/// An item joins the row with the other copies of its message, or else the last row, or else begins a new
+/// one. It never joins a row across the row of a call.
 fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
     let mut items = list_items(analysis, chosen);
     items.retain(|item| !calls.replaced.contains(&item.position));
@@ -130,6 +134,8 @@ fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidat
     rows
 }
 
+/// Returns the events that the chosen candidates show, in no particular order.
+/// A message gives an item for each drawn copy, and a request a second item for its outcome.
 fn list_items<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Item<'a>> {
     let receivers = list_receivers(analysis, chosen);
     let mut items = Vec::new();
@@ -166,12 +172,14 @@ fn has_call_between(calls: &CallPlaces, earlier: Item<'_>, later: Item<'_>) -> b
     calls.places.iter().any(|&place| earlier.position < place && place <= later.position)
 }
 
-/// Returns the index of the row with other copies of a message, unless a later row concerns its receiver.
+/// Returns the index of the last row that begins with another copy of the item's message.
+/// Returns `None` if the item is no message, if there is no such row, or if a later row concerns the item's
+/// receiver: joining the copies would then show the events of that node in the wrong order.
 fn find_row_of_copies(analysis: &Analysis<'_>, rows: &[Vec<Item<'_>>], item: Item<'_>) -> Option<usize> {
     let Event::Message(envelope, _) = analysis.entries[item.position].event else { return None };
     let index = rows.iter().rposition(|row| row[0].candidate.position == item.candidate.position)?;
-    let is_overtaken = rows[index + 1..].iter().flatten().any(|other| other.concerns(analysis, envelope.dst));
-    if is_overtaken { None } else { Some(index) }
+    let is_separated = rows[index + 1..].iter().flatten().any(|other| other.concerns(analysis, envelope.dst));
+    if is_separated { None } else { Some(index) }
 }
 
 /// Returns whether an item is an answer that its node gave at once.
@@ -188,7 +196,9 @@ fn is_immediate_answer(analysis: &Analysis<'_>, item: Item<'_>) -> bool {
         && analysis.entries[invoke].at == analysis.entries[item.position].at
 }
 
-/// Returns whether an item belongs into the row directly above it.
+/// Returns whether an item can share `row`, the row directly above it.
+/// A row holds either one thing with its sequel, such as a request and its outcome, or the same event at
+/// several nodes.
 fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
     let first = row[0];
     let last = row[row.len() - 1];
@@ -199,8 +209,10 @@ fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
     let is_new_node = row.iter().all(|other| other.candidate.nodes.first() != item.candidate.nodes.first());
 
     match (&last.candidate.subject, &item.candidate.subject) {
+        // A request and its outcome, at the same node.
         (Subject::Request(a), Subject::Request(b)) => a == b && earlier.event.actor() == later.event.actor(),
         (Subject::FaultBegins(a), Subject::FaultEnds(b)) => a == b,
+        // The stages of one outage of one node.
         (Subject::Life(a, Life::Crashes), Subject::Life(b, Life::LosesWrites | Life::LosesDisk))
         | (
             Subject::Life(a, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
@@ -209,23 +221,26 @@ fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
         | (Subject::Life(a, Life::Pauses), Subject::Life(b, Life::Resumes)) => {
             a == b && row.iter().all(|other| other.candidate.nodes == [*a])
         }
+        // The same happens to several nodes at once.
         (Subject::Life(_, a), Subject::Life(_, b)) => {
             let is_uniform = matches!(first.candidate.subject, Subject::Life(_, life) if life == *a);
-            // Each node has lost other files.
+            // A body lists lost writes, which differ from node to node.
             let has_details = !earlier.body.is_empty() || !later.body.is_empty();
             a == b && is_uniform && !has_details && earlier.at == later.at && is_new_node
         }
+        // A question to a service and its answer.
         (Subject::Note(a, Note::Asks(_), asked), Subject::Note(b, Note::Told(_), told)) => {
             let is_answer = analysis.origins[asked.position].input == analysis.origins[told.position].input;
             a == b && row.len() == 1 && is_answer
         }
         (Subject::Note(_, Note::Timer, _), _) => false,
         (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,
+        // Equal messages from several nodes to one node.
         (Subject::Messages(a), Subject::Messages(b)) => {
             let has_same_receiver = first.candidate.nodes[1] == item.candidate.nodes[1];
             let has_same_fate = fate_at(analysis, first.position) == fate_at(analysis, item.position);
             let is_alike = a.len() == 1 && b.len() == 1 && has_same_receiver && has_same_fate;
-            // The row of a late message says when it was sent.
+            // A late message needs its own row, which says when it was sent.
             let is_late = analysis.is_late(first.position) || analysis.is_late(item.position);
             is_alike && is_same_text && is_soon && is_new_node && !is_late
         }
@@ -339,6 +354,7 @@ struct RowWriter<'a> {
 }
 
 impl<'a> RowWriter<'a> {
+    /// Creates a writer for the chosen candidates and the calls, and decides which lanes the diagram has.
     fn new(
         analysis: &'a Analysis<'a>,
         calls: &'a CallRows,
@@ -354,9 +370,11 @@ impl<'a> RowWriter<'a> {
         }
 
         let mut lanes = receivers.clone();
+        // A very small cluster is shown whole.
         if analysis.cluster.len() <= 3 {
             lanes.extend(&analysis.cluster);
         }
+        // The row of the problem may mark the offending node.
         if analysis.focus.problem.is_some()
             && let Some(&offender) = analysis.focus.nodes.first()
         {
@@ -406,6 +424,7 @@ impl<'a> RowWriter<'a> {
         PlacedRow { until: row.at, row, first: place, last }
     }
 
+    /// Returns the row of a group of items, with the changes of state that its inputs have caused.
     fn place_group(&mut self, items: &[Item<'_>]) -> PlacedRow {
         let first = items[0].position;
         // Later copies of a message may arrive after the next row.
@@ -414,7 +433,9 @@ impl<'a> RowWriter<'a> {
         PlacedRow { row, first, last, until: self.analysis.entries[last].at }
     }
 
-    /// Adds at most `spare_rows` rows for long gaps. `whole` is the time from the first row to the last.
+    /// Returns the placed rows, with a row for each long gap of time between them, up to `spare_rows` of
+    /// those.
+    /// `whole` is the time from the first row to the last. A long gap takes at least a third of it.
     fn insert_gaps(&self, placed: Vec<PlacedRow>, whole: Span, mut spare_rows: usize) -> Vec<Row> {
         let min_gap = MIN_GAP.max(Span::from_nanos(whole.as_nanos() / 3));
         let mut rows = Vec::new();
@@ -469,15 +490,19 @@ impl<'a> RowWriter<'a> {
         }
     }
 
+    /// Returns the row for a gap of time between the events at the positions `after` and `before`.
+    /// The row says "without a message" only if the run has messages, all were kept, and none is in the gap.
     fn gap(&self, after: usize, before: usize, gap: Span) -> Row {
         let between = &self.analysis.entries[after.min(before)..before];
+        // Messages at the instant at which the gap begins do not count.
         let has_message = between.iter().any(|entry| entry.event.is_message() && entry.at > between[0].at);
         let is_silent = self.analysis.total.messages > 0 && self.analysis.is_whole && !has_message;
         let text = format!("{} {}", format_span(gap), if is_silent { "without a message" } else { "later" });
         self.new_row(after, Shape::Gap, Label::plain(text), &[])
     }
 
-    /// Returns the last row of a diagram whose problem is no wrong outcome.
+    /// Returns the row that states the problem, such as a panic or a failed check, and ends the diagram.
+    /// Returns `None` if the focus has no such problem, as when the row of a wrong outcome shows it.
     fn problem(&self) -> Option<Row> {
         let Analysis { focus, entries, .. } = self.analysis;
         let kind = focus.problem.as_ref()?;
@@ -490,7 +515,7 @@ impl<'a> RowWriter<'a> {
 
         let lanes = match focus.nodes.first() {
             _ if focus.is_check && self.lanes.contains(&CHECK_LANE) => vec![CHECK_LANE],
-            // With an offending request, that is its node, and not where the check has run.
+            // With an offending request, the first node is that of the request, not where a check has run.
             Some(&node) if focus.offending.is_none() => vec![node],
             Some(_) | None => Vec::new(),
         };
@@ -499,12 +524,14 @@ impl<'a> RowWriter<'a> {
         Some(Row { at, is_offending: true, ..self.new_row(last, shape, Label::plain(text), &[]) })
     }
 
-    /// Says what the inputs of a row have changed, and names the nodes if it has several.
+    /// Says what the inputs of a row have changed in the states of their nodes, or returns "".
+    /// If the row has inputs of several nodes, each text names its nodes, as in "n1: term 5 → 7".
     fn describe_changes(&self, items: &[Item<'_>]) -> String {
         let analysis = self.analysis;
         let mut nodes_by_text: IndexMap<String, Vec<NodeId>> = IndexMap::default();
         let mut receivers = IndexSet::default();
         for item in items {
+            // The changes of a request are stored with its arrival at the node.
             let input = match item.candidate.subject {
                 Subject::Request(index) if analysis.requests[index].invoke == item.position => {
                     analysis.requests[index].arrival
@@ -532,6 +559,7 @@ impl<'a> RowWriter<'a> {
         parts.join("; ")
     }
 
+    /// Returns the row for a group of items, and counts its events as shown. The first item decides its form.
     fn row(&mut self, items: &[Item<'_>]) -> Row {
         let analysis = self.analysis;
         let Item { position, candidate, .. } = items[0];
@@ -560,8 +588,9 @@ impl<'a> RowWriter<'a> {
         let Analysis { entries, focus, usual_latency, .. } = self.analysis;
         let position = items[0].position;
         let has_request = position == request.invoke;
+        // The position of the outcome, if this row shows it.
         let end = request.end.filter(|end| items.iter().any(|item| item.position == *end));
-        let cited = request.cited.map(|position| &focus.cited[position]);
+        let cited = request.cited.map(|index| &focus.cited[index]);
 
         let mut text = self.describe_request(request);
         if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
@@ -607,7 +636,7 @@ impl<'a> RowWriter<'a> {
         let body = &entries[request.invoke].body;
         let label = &texts.at(request.invoke).label;
 
-        // The evidence may have cut off the request that the outcome belongs to.
+        // The outcome of a flow is that of its last request, which the evidence may have cut off.
         if is_http_flow(body) {
             return label.to_string();
         }
@@ -630,8 +659,10 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// Returns how the beginning or the outcome of a request is drawn.
-    /// An arrow stands for the packets of a client that no call shows.
+    /// Returns how the beginning or the outcome of a request, at `position`, is drawn.
+    /// Without client programs, it is a mark at the node. With them, it is an arrow from or to the client's
+    /// lane, unless rows of calls show the packets or the outcome is no success: then it is a mark in that
+    /// lane.
     fn shape_request(&self, request: &Request, position: usize) -> Shape {
         let Analysis { entries, requests, .. } = self.analysis;
         let event = &entries[position].event;
@@ -640,14 +671,16 @@ impl<'a> RowWriter<'a> {
             return Shape::Marks(Mark::Request, vec![node]);
         }
 
-        let is_followed = self.calls.requests.iter().any(|index| requests[*index].invoke == request.invoke);
+        let has_calls = self.calls.requests.iter().any(|index| requests[*index].invoke == request.invoke);
         match event {
-            Event::Invoke { .. } if !is_followed => single_arrow(CLIENT_LANE, node),
-            Event::Ends { outcome: Outcome::Ok, .. } if !is_followed => single_arrow(node, CLIENT_LANE),
+            Event::Invoke { .. } if !has_calls => single_arrow(CLIENT_LANE, node),
+            Event::Ends { outcome: Outcome::Ok, .. } if !has_calls => single_arrow(node, CLIENT_LANE),
             _ => Shape::Marks(Mark::Request, vec![CLIENT_LANE]),
         }
     }
 
+    /// Describes the outcome of a request, which is at the position `end`.
+    /// `cited` is the text that the evidence has for the outcome, if it cites the request.
     fn describe_outcome(&self, request: &Request, end: usize, cited: Option<&str>) -> String {
         let Analysis { entries, texts, .. } = self.analysis;
         let Event::Ends { outcome, .. } = entries[end].event else {
@@ -671,6 +704,7 @@ impl<'a> RowWriter<'a> {
     }
 
     /// Describes the successful response at `end` to a request that is not cited.
+    /// If values are followed, a read is described only by whether it has them, as in "lacks 7".
     fn describe_response(&self, request: &Request, end: usize) -> String {
         let Analysis { entries, texts, values, .. } = self.analysis;
         let body = &entries[end].body;
@@ -698,9 +732,11 @@ impl<'a> RowWriter<'a> {
         }
     }
 
+    /// Returns the row for the beginning of the fault with this index in the schedule.
     fn fault(&mut self, index: usize, items: &[Item<'_>]) -> Row {
         let period = self.analysis.faults[&index];
         let mut text = describe_beginning(period.fault, &self.analysis.cluster).unwrap_or_default();
+        // The row says when the fault ends, unless the end has a row of its own.
         if let Some(end) = period.end.filter(|end| items.len() > 1 || !self.positions.contains(end)) {
             text += &format!(" until {}", self.time(end));
         }
@@ -714,7 +750,9 @@ impl<'a> RowWriter<'a> {
         self.new_row(period.begin, Shape::Fault, Label::plain(text), &remarks)
     }
 
-    /// Returns the row of a start, a crash or a pause: of several nodes at once, or of one with what follows.
+    /// Returns the row of a start, a crash, a loss or a pause. `node` and `life` are those of the first item.
+    /// The items are either the same event at several nodes, or the stages of one outage of one node, as in
+    /// "n1 crashes, loses its disk, and restarts at 3 s".
     fn life(&mut self, node: NodeId, life: Life, items: &[Item<'_>]) -> Row {
         let position = items[0].position;
         let nodes: IndexSet<NodeId> = items.iter().flat_map(|item| &item.candidate.nodes).copied().collect();
@@ -764,7 +802,7 @@ impl<'a> RowWriter<'a> {
     /// Says which writes a node loses at this position.
     fn describe_loss(&self, node: NodeId, position: usize) -> String {
         let losses = self.analysis.list_losses(position);
-        // The change at the restart says which.
+        // The losses need no list if the row of the restart shows them as a change of state.
         if losses.is_empty() || self.has_change_at_restart(node, position) {
             return life_verb(Life::LosesWrites, 1).to_owned();
         }
@@ -792,15 +830,15 @@ impl<'a> RowWriter<'a> {
         Some(format!("{} at {time}", life_verb(recovery, nodes.len())))
     }
 
-    /// Returns whether a row shows how a node that goes down at this position is changed at its restart.
+    /// Returns whether the node's next restart after this position is chosen, and shows a change of state.
     fn has_change_at_restart(&self, node: NodeId, position: usize) -> bool {
         let restart = self.analysis.recovery_after(node, position);
         restart
             .is_some_and(|at| self.positions.contains(&at) && !self.analysis.entries[at].changes.is_empty())
     }
 
-    /// Returns whether it is a `kill` that takes the node down at this position.
-    /// Unlike a crash, it keeps unsynced writes.
+    /// Returns whether a `kill` or a change of address takes the node down at this position.
+    /// Unlike a crash, a kill keeps unsynced writes.
     fn is_killed(&self, node: NodeId, position: usize) -> bool {
         let Analysis { entries, faults, .. } = self.analysis;
         faults.values().any(|period| {
@@ -810,8 +848,8 @@ impl<'a> RowWriter<'a> {
         })
     }
 
-    /// Returns what an aimed fault has waited for, if it takes the node down at this position.
-    /// It ends at that instant.
+    /// Returns the activity that an aimed fault has waited for, if it takes the node down at this position.
+    /// Such a fault ends when it strikes, so it is recognized by the time of its end.
     fn interrupted_activity(&self, node: NodeId, position: usize) -> Option<Activity> {
         let Analysis { entries, faults, .. } = self.analysis;
         for period in faults.values() {
@@ -825,13 +863,16 @@ impl<'a> RowWriter<'a> {
         None
     }
 
+    /// Returns the row for equal notes of one or more nodes, or for a question to a service and its answer.
+    /// `note` is that of the first item. The row also stands for the repeats of the notes.
     fn note(&mut self, note: Note, items: &[Item<'_>]) -> Row {
         let analysis = self.analysis;
         let entries = analysis.entries;
         let position = items[0].position;
         let mut series: Vec<Series> = items.iter().filter_map(|item| item.series()).collect();
 
-        // In a service, the repeats may belong to other requests.
+        // All series are cut to the same length. In a diagram that is mostly calls, the repeats may belong to
+        // other requests, so none are folded in.
         let shortest = series.iter().map(|series| series.count).min().unwrap_or(1);
         let count = if self.calls.is_service { 1 } else { shortest };
         for series in &mut series {
@@ -839,6 +880,7 @@ impl<'a> RowWriter<'a> {
         }
 
         let fold = Fold::new(analysis, &series);
+        // Two notes of the same node share a row only as a question and its answer.
         let has_answer = matches!(items, [asks, told] if asks.candidate.nodes == told.candidate.nodes);
         let label = match note {
             Note::Asks(service) if has_answer => {
@@ -853,10 +895,10 @@ impl<'a> RowWriter<'a> {
         let mut nodes = IndexSet::default();
         for item in items {
             if let Subject::Note(node, ..) = item.candidate.subject {
-                let is_of_client = matches!(note, Note::Log | Note::Split)
+                let is_on_client_lane = matches!(note, Note::Log | Note::Split)
                     && is_of_client(&entries[item.position].body)
                     && self.lanes.contains(&CLIENT_LANE);
-                nodes.insert(if is_of_client { CLIENT_LANE } else { node });
+                nodes.insert(if is_on_client_lane { CLIENT_LANE } else { node });
                 self.shown.add(&entries[item.position].event, count);
             }
         }
@@ -875,8 +917,9 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// Says if the sync that begins at this position is slow, or if its node goes down before any sync has
-    /// finished.
+    /// Returns a remark on the sync that begins at this position, from the next events of its node.
+    /// The remark says that the sync never finishes if the node crashes first, or until when it lasts if it
+    /// is slow. Returns `None` if it is quick or fails, or if the run ends first.
     fn describe_sync(&self, position: usize) -> Option<String> {
         let Analysis { entries, usual_latency, .. } = self.analysis;
         let begin = &entries[position];
@@ -896,6 +939,7 @@ impl<'a> RowWriter<'a> {
         None
     }
 
+    /// Returns a remark such as "x6, until 16.85 s", or `None` if the events of the row are not repeated.
     fn describe_repeats(&self, fold: &Fold) -> Option<String> {
         let count = format_thousands(fold.count as u64);
         let until = self.time(*fold.positions.last()?);
@@ -906,13 +950,16 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    /// Returns the copies to nodes without a lane, if the row of this item is the first of its message.
+    /// Returns the copies of the item's message that go to nodes without a lane.
+    /// Only the first drawn copy gets them, so that a message with several rows mentions them once.
     fn list_undrawn(&self, item: Item<'_>) -> Vec<Series> {
         let (drawn, undrawn): (Vec<Series>, Vec<Series>) = (item.candidate.series().iter())
             .partition(|copy| self.receivers.contains(&envelope_at(self.analysis, copy.position).dst));
         if drawn[0].position == item.position { undrawn } else { Vec::new() }
     }
 
+    /// Returns the row of arrows for these messages. It also stands for their repeats and their undrawn
+    /// copies.
     fn messages(&mut self, items: &[Item<'_>]) -> Row {
         let analysis = self.analysis;
         let position = items[0].position;
@@ -953,10 +1000,11 @@ impl<'a> RowWriter<'a> {
             remarks.push(format!("also {verb} to {}", format_count(undrawn.len() as u64, "other node")));
         }
 
-        let is_known = analysis.has_mention(position) || !analysis.texts.at(position).identifiers.is_empty();
+        // An equal text is called a duplicate only if a followed value or an identifier marks it.
+        let is_marked = analysis.has_mention(position) || !analysis.texts.at(position).identifiers.is_empty();
         let is_duplicate =
             items.iter().all(|item| analysis.contrast.novelties[item.position] == Some(Novelty::Duplicate));
-        if is_known && is_duplicate {
+        if is_marked && is_duplicate {
             remarks.push("again".to_owned());
         }
 
@@ -976,8 +1024,11 @@ impl<'a> RowWriter<'a> {
         remarks
     }
 
+    /// Returns the line below the diagram, such as "not shown: 12 messages", with any advice about calls.
+    /// It must be called after the rows are written, because they count what is shown.
     fn describe_omitted(&self) -> String {
         let analysis = self.analysis;
+        // Crashes and pauses have no description as faults, so they are counted by the events of their nodes.
         let faults =
             analysis.faults.values().filter(|period| describe_beginning(period.fault, &[]).is_some());
         let stops = analysis.lives.values().flatten().filter(|(_, life)| is_fault(*life));

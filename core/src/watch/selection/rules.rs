@@ -41,9 +41,12 @@ pub struct Proposals<'a> {
     pub rest: List<'a>,
 }
 
+/// Applies all rules, and returns their candidates in the order in which they get room in a diagram.
+/// Within a stage, the rules take turns, so that each gets its most telling candidates shown.
 pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> Proposals<'a> {
     let rules = Rules::new(analysis, candidates);
     let mut faults = rules.faults();
+    // Only the first groups of faults come before everything else. The others wait for the second stage.
     let other_faults = faults.split_off(FIRST_FAULTS.min(faults.len())).concat();
     let faults = [faults.concat(), rules.hang()].concat();
     let arrivals = rules.at_positions(&analysis.arrivals);
@@ -65,8 +68,8 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
         rules.ends_of(&faults),
     ];
 
-    // A check may be about anything, so its arrivals take turns with other rules.
-    // Those for a judge come first.
+    // If a judge has found the problem, the arrivals come directly after the faults. A check may be about
+    // anything, so its arrivals only take turns with the other rules of the first stage.
     let faults = if analysis.focus.is_check { faults } else { [faults, arrivals].concat() };
     let cited = rules.requests(|request| request.role >= Role::Cited);
     Proposals { cited, faults, stages, rest: rules.nearest }
@@ -86,8 +89,9 @@ fn is_loss(candidate: &Candidate) -> bool {
     matches!(candidate.subject, Subject::Life(_, Life::LosesWrites | Life::LosesDisk))
 }
 
-/// Returns the positions of the cited requests of the load and of the first one that hung, or else the end of
-/// the run.
+/// Returns the positions near which events are preferred.
+/// These are the beginnings and outcomes of the cited requests, except final ones, and of the first request
+/// that hung. If there are none, the only anchor is the end of the run.
 fn list_anchors(analysis: &Analysis<'_>) -> Vec<usize> {
     let mut anchors = Vec::new();
     for request in &analysis.requests {
@@ -155,9 +159,11 @@ struct Rules<'a> {
 }
 
 impl<'a> Rules<'a> {
+    /// Prepares the rules for the candidates `all`, which are in the order of the run.
     fn new(analysis: &'a Analysis<'a>, all: &'a [Candidate]) -> Rules<'a> {
         let anchors = list_anchors(analysis);
         let mut nearest: List<'a> = all.iter().collect();
+        // What happens before the first disturbance is harmless, so it comes last.
         nearest.sort_by_cached_key(|candidate| {
             let distance = anchors.iter().map(|anchor| anchor.abs_diff(candidate.position)).min();
             (candidate.position < analysis.first_disturbance, distance)
@@ -176,6 +182,7 @@ impl<'a> Rules<'a> {
         Rules { analysis, all, nearest, by_position, is_binary }
     }
 
+    /// Returns the wanted candidates, the nearest to the cited requests first.
     fn filter(&self, is_wanted: impl Fn(&Candidate) -> bool) -> List<'a> {
         self.nearest.iter().copied().filter(|candidate| is_wanted(candidate)).collect()
     }
@@ -196,6 +203,7 @@ impl<'a> Rules<'a> {
         &self.analysis.entries[candidate.position]
     }
 
+    /// Returns the candidates after a position, in the order of the run.
     fn after(&self, position: usize) -> &'a [Candidate] {
         &self.all[self.all.partition_point(|candidate| candidate.position <= position)..]
     }
@@ -205,13 +213,14 @@ impl<'a> Rules<'a> {
         in_turns(group_by(list, |candidate| self.analysis.texts.at(candidate.position).kind))
     }
 
-    /// Returns what is new about a candidate.
+    /// Returns the most telling way in which a candidate differs from harmless events, if there is one.
     fn novelty(&self, candidate: &Candidate) -> Option<Novelty> {
         let novelties = &self.analysis.contrast.novelties;
         candidate.series().iter().filter_map(|series| novelties[series.position]).min()
     }
 
-    /// Returns what has led to the failure, the nearest first.
+    /// Returns the candidates for the events that have led to the failure, the nearest first.
+    /// Messages and notes that say nothing by themselves are left out.
     fn causes(&self) -> List<'a> {
         let Analysis { entries, origins, causes, .. } = self.analysis;
         let mut positions = Vec::new();
@@ -219,7 +228,8 @@ impl<'a> Rules<'a> {
             match entries[position].event {
                 // The candidate of a request is where its client sends it.
                 Event::Arrives { .. } => positions.extend(origins[position].input),
-                // The row of an outage says when it ends.
+                // A restart or a resumption is shown by its outage, whose row says when it ends.
+                // It needs its own row only for a change of state.
                 Event::Life(node, _) => {
                     positions.extend(self.analysis.list_outage_before(node, position));
                     if !entries[position].changes.is_empty() {
@@ -243,8 +253,9 @@ impl<'a> Rules<'a> {
         request.map_or(Role::Other, |index| self.analysis.requests[index].role)
     }
 
-    /// Returns whether a message or a note has a value or an id of a request that matters.
-    /// An event may name a node of the evidence instead.
+    /// Returns whether a message or a note has a value or an id of a request with a role in the failure.
+    /// If the evidence cites no request, an event that a node emits counts if it names a node of the
+    /// evidence.
     fn is_carrier(&self, candidate: &Candidate) -> bool {
         let analysis = self.analysis;
         let position = candidate.position;
@@ -268,7 +279,8 @@ impl<'a> Rules<'a> {
         }
     }
 
-    /// Returns whether a candidate is a readable message, or a line that says something by itself.
+    /// Returns whether a candidate is a message or a note that tells the reader something by itself.
+    /// Noise in logs, syncs, stalls and waits do not. An opaque message does only if no message is readable.
     fn is_telling(&self, candidate: &Candidate) -> bool {
         match candidate.subject {
             Subject::Note(_, Note::Log, _) => !is_noise(&self.entry(candidate).body),
@@ -282,8 +294,9 @@ impl<'a> Rules<'a> {
         }
     }
 
-    /// Returns the faults in groups that begin together. The first loss of data after a cited write leads,
-    /// because later ones find the damage done. Then come the faults during cited requests.
+    /// Returns the faults in groups that begin at the same time, the most telling group first.
+    /// The first loss of data after a cited write leads, because later ones find the damage done. Then come
+    /// the faults during cited requests. Among equals, losses of data come first.
     fn faults(&self) -> Vec<List<'a>> {
         let cited: Vec<&Request> =
             self.analysis.requests.iter().filter(|request| request.role >= Role::Cited).collect();
@@ -323,14 +336,15 @@ impl<'a> Rules<'a> {
             .any(|request| fault.position < request.end.unwrap_or(end_of_run) && request.invoke < end)
     }
 
-    /// Returns the first request that hung, and what threads wait for.
+    /// Returns the first request that hung, and a few notes about threads that wait until the end of the run.
     fn hang(&self) -> List<'a> {
         let request = self.analysis.first_unanswered().map(|request| self.by_position[&request.invoke]);
         let waits = self.filter(|candidate| matches!(candidate.subject, Subject::Note(_, Note::Waits, _)));
         request.into_iter().chain(waits.into_iter().take(FEW)).collect()
     }
 
-    /// Returns what the neighbour lacks: one example of each novelty, and then further ones.
+    /// Returns the wanted candidates that are new compared with a passing run, in two lists.
+    /// The first list has one example for each template and novelty. The second has all further ones.
     fn new_kinds(&self, is_wanted: impl Fn(&Candidate) -> bool) -> (List<'a>, List<'a>) {
         let Analysis { texts, entries, .. } = self.analysis;
         let mut list = self.filter(|candidate| {
@@ -339,7 +353,7 @@ impl<'a> Rules<'a> {
 
         list.sort_by_cached_key(|candidate| {
             let is_tied = self.is_tied(candidate);
-            // What names only other requests belongs to another story, however alarming it sounds.
+            // What names only unrelated requests comes last, even if it is a warning or an error.
             let is_foreign = !is_tied && self.analysis.named_request(candidate.position).is_some();
             let is_loud = is_line(candidate) && is_loud(&self.entry(candidate).body);
             (is_foreign, !is_loud, !is_tied, self.novelty(candidate))
@@ -357,7 +371,7 @@ impl<'a> Rules<'a> {
         });
 
         groups.retain(|group| !group.is_empty());
-        // Without a neighbour, all that the cited requests cause is new, so it takes turns with the rest.
+        // Without a passing run, all that the cited requests cause is new, so it takes turns with the rest.
         let tied_and_others = group_by(in_turns(bursts), |candidate| self.is_tied(candidate));
         (in_turns(tied_and_others), in_turns(groups))
     }
@@ -367,32 +381,35 @@ impl<'a> Rules<'a> {
         self.is_carrier(candidate) || self.role(candidate) >= Role::Cited
     }
 
-    /// Returns the stalls during which a node crashes, or gets an input while a request that matters is
-    /// concerned.
+    /// Returns the stalls that may have contributed to the failure, the nearest first.
     fn stalls(&self) -> List<'a> {
         self.filter(|candidate| self.is_disruptive_stall(candidate))
     }
 
+    /// Returns whether a candidate is a stall during which something important happens at its node.
+    /// That is a crash, or the arrival of a cited request. If the stalled thread serves a request with a role
+    /// in the failure, the arrival of any request or message counts.
     fn is_disruptive_stall(&self, candidate: &Candidate) -> bool {
         let Analysis { entries, focus, .. } = self.analysis;
         let Subject::Note(node, Note::Stalls(lasts), _) = candidate.subject else { return false };
         let end = self.entry(candidate).at + lasts;
-        let serves = self.role(candidate) > Role::Other;
+        let serves_request = self.role(candidate) > Role::Other;
 
         let mut during =
             entries[candidate.position..].iter().take(MAX_SEARCHED).take_while(|entry| entry.at <= end);
         during.any(|entry| match entry.event {
             Event::Life(other, Life::Crashes) => other == node,
             Event::Arrives { operation, node: other } => {
-                other == node && (serves || focus.cited(operation).is_some())
+                other == node && (serves_request || focus.cited(operation).is_some())
             }
-            Event::Message(envelope, Fate::Delivered) => envelope.dst == node && serves,
+            Event::Message(envelope, Fate::Delivered) => envelope.dst == node && serves_request,
             _ => false,
         })
     }
 
     /// Returns the writes that probably matter.
-    /// Without evidence, it adds the last reads of the followed values, first those that lack one.
+    /// If values are followed but no request is cited, a few reads take turns with the writes: the latest
+    /// ones, with preference for those that lack a followed value.
     fn suspects(&self) -> List<'a> {
         let Analysis { focus, requests, .. } = self.analysis;
         let writes = self.requests(|request| request.role == Role::Suspect);
@@ -409,8 +426,9 @@ impl<'a> Rules<'a> {
         in_turns([writes, reads])
     }
 
-    /// Returns what carries a value or an id of the requests that matter, first where its copies have ended.
-    /// A few messages that keep the value from the offending node take turns with these.
+    /// Returns the messages and notes that carry a value or an id of a request with a role in the failure.
+    /// Messages to the offending node come first, then those with a dropped copy, then what a passing run
+    /// lacks. A few messages that withhold the value from the offending node take turns with these.
     fn carriers(&self) -> List<'a> {
         let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
         carriers.sort_by_key(|candidate| {
@@ -439,8 +457,8 @@ impl<'a> Rules<'a> {
         events.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
     }
 
-    /// Returns the log lines of which the run has few.
-    /// They mark changes of state, even if the neighbour has them, too.
+    /// Returns the log lines since the first disturbance whose kind is rare, the rarest kind first.
+    /// Such lines mark changes of state, even if a passing run has them, too.
     fn rare_lines(&self) -> List<'a> {
         let lines = self.filter(|candidate| {
             matches!(candidate.subject, Subject::Note(_, Note::Log, series) if series.count <= FEW)
@@ -453,7 +471,10 @@ impl<'a> Rules<'a> {
         in_turns(kinds)
     }
 
-    /// Returns the first request with each new outcome, and then the writes with the key of a cited request.
+    /// Returns requests that give context to the cited ones.
+    /// The first is the nearest request whose outcome a passing run lacks. Unless values are followed, the
+    /// writes with the key of a cited request come next, or all other requests if the run is small or nothing
+    /// is cited. Those that were refused or dropped are left out of this second part.
     fn related_requests(&self) -> List<'a> {
         let Analysis { requests, contrast, focus, .. } = self.analysis;
         let mut list =
@@ -481,8 +502,8 @@ impl<'a> Rules<'a> {
         self.analysis.texts.at(request.invoke).numbers.first()
     }
 
-    /// Returns the ends of these faults.
-    /// The row of a beginning says when the fault ends, so they only need spare rows.
+    /// Returns the candidates for the ends of these faults.
+    /// The row of a beginning already says when the fault ends, so an end gets a row only if one is spare.
     fn ends_of(&self, faults: &[&'a Candidate]) -> List<'a> {
         let ends: Vec<usize> = faults.iter().filter_map(|fault| self.end_of(fault)).collect();
         self.at_positions(&ends)

@@ -62,7 +62,8 @@ struct History {
 }
 
 impl History {
-    /// See [`Steps::list_latest`].
+    /// Iterates over the latest step of each kind and sender before the step at `index`.
+    /// Each item is the index of such a step, and the number of steps of this history between the two.
     fn list_latest(&self, index: usize) -> impl Iterator<Item = (usize, usize)> {
         let earlier_count = count_before(&self.all, index);
         self.by_kind.values().filter_map(move |steps| {
@@ -86,6 +87,7 @@ enum Beginning {
 }
 
 impl Steps {
+    /// Divides a run into steps, links each step to the one that has sent its input, and classifies them.
     pub(super) fn new(analysis: &Analysis<'_>) -> Steps {
         let mut steps = Steps { list: list_steps(analysis), ..Steps::default() };
         for (index, step) in steps.list.iter().enumerate() {
@@ -116,8 +118,9 @@ impl Steps {
         self.by_effect.get(&position).copied()
     }
 
-    /// Iterates over the steps of a node before the one at `index` that are the latest of their kind, each
-    /// with the number of later ones. Routine does not count.
+    /// Iterates over a node's latest step of each kind and sender before the step at `index`.
+    /// Each item is the index of such a step and its age: the number of the node's steps between the two.
+    /// Routine steps are neither listed nor counted.
     pub(super) fn list_latest(
         &self,
         node: NodeId,
@@ -126,6 +129,8 @@ impl Steps {
         self.histories.get(&node).into_iter().flat_map(move |history| history.list_latest(index))
     }
 
+    /// Returns what shows that a step matters for the later steps of its node.
+    /// A message from a step that has changed its own node counts as news of that change.
     fn find_influence(&self, analysis: &Analysis<'_>, step: &HandlerStep) -> Influence {
         let is_told_of_change = step.sender.is_some_and(|sender| has_changes(analysis, &self.list[sender]));
         if has_changes(analysis, step) || (is_told_of_change && !step.is_drop) {
@@ -137,11 +142,13 @@ impl Steps {
         }
     }
 
-    /// Finds the kind of each step, which ones are routine, and how frequent the others are.
+    /// Sets `is_routine` and `frequency` of each step, and adds the steps that are not routine to
+    /// `histories`.
     fn classify(&mut self, analysis: &Analysis<'_>) {
         let series: IndexMap<usize, Series> =
             analysis.repeats.series.iter().map(|series| (series.position, *series)).collect();
-        let mut kinds = Vec::with_capacity(self.list.len());
+        // For each step, the key in `counts` that gives its frequency.
+        let mut count_keys = Vec::with_capacity(self.list.len());
         let mut counts: IndexMap<u64, usize> = IndexMap::default();
         let mut previous_kinds = IndexMap::default();
         let mut copy_counts: IndexMap<_, usize> = IndexMap::default();
@@ -150,7 +157,9 @@ impl Steps {
             let sender = step.input.and_then(|input| analysis.entries[input].event.actor());
             let outcome_kind = find_outcome_kind(analysis, step);
             let kind = hash_of(&(input_kind, step.influence, outcome_kind));
-            let is_as_before = previous_kinds.insert((step.node, sender, input_kind), kind) == Some(kind);
+            // Whether the node has reacted in the same way to the last such input from this sender.
+            let previous_kind = previous_kinds.insert((step.node, sender, input_kind), kind);
+            let is_as_before = previous_kind == Some(kind);
 
             let message = step.input.filter(|input| analysis.entries[*input].event.is_message());
             let has_news = match message {
@@ -162,23 +171,26 @@ impl Steps {
                     *count += 1;
                     let is_stale =
                         *count > FEW && is_out_of_turn(analysis, message) && !analysis.has_mention(message);
-                    !is_stale && (series.contains_key(&message) || !is_as_before)
+                    let begins_series = series.contains_key(&message);
+                    !is_stale && (begins_series || !is_as_before)
                 }
                 None => has_local_news(analysis, step, &series),
             };
             step.is_routine = !has_news && !has_changes(analysis, step);
 
-            // A lost heartbeat is as frequent as any heartbeat, and the first one counts for the others.
+            // Messages are also counted by their outline. A drop takes its frequency from that count, so
+            // a lost heartbeat is as frequent as any heartbeat.
             if let Some(message) = message {
                 *counts.entry(outline(analysis, message)).or_default() += 1;
             }
 
-            kinds.push(match message {
+            count_keys.push(match message {
                 Some(message) if step.is_drop => outline(analysis, message),
                 Some(_) | None => kind,
             });
 
             if !step.is_routine {
+                // The first message of a periodic series counts for all messages of the series.
                 let beats =
                     message.and_then(|message| series.get(&message)).filter(|series| series.is_on_schedule);
                 *counts.entry(kind).or_default() += beats.map_or(1, |series| series.count);
@@ -188,8 +200,8 @@ impl Steps {
             }
         }
 
-        for (step, kind) in self.list.iter_mut().zip(kinds) {
-            step.frequency = counts.get(&kind).copied().unwrap_or(1);
+        for (step, key) in self.list.iter_mut().zip(count_keys) {
+            step.frequency = counts.get(&key).copied().unwrap_or(1);
         }
     }
 }
@@ -210,11 +222,14 @@ impl HandlerStep {
     }
 }
 
-/// Returns the steps with their inputs and effects.
+/// Returns the steps with their inputs and effects, in order of time.
+/// An event can be both: a message is an effect of a step of its sender, and the input of one of its
+/// receiver.
 fn list_steps(analysis: &Analysis<'_>) -> Vec<HandlerStep> {
     let Analysis { entries, origins, .. } = analysis;
     let mut steps: IndexMap<Beginning, HandlerStep> = IndexMap::default();
     for (position, entry) in entries.iter().enumerate() {
+        // If the event is an effect: the time at which its node has produced it.
         let caused_at = match entry.event {
             Event::Message(envelope, _) => Some(envelope.sent),
             Event::Note(_, Note::Timer) => None,
@@ -225,13 +240,16 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<HandlerStep> {
         if let Some(at) = caused_at
             && let Some(node) = entry.event.actor()
         {
-            // The end of a sync continues the step that has begun it.
+            // The effect belongs to the nearest of its causes that begins a step. The end of a sync begins
+            // none, so what follows it continues the step that has begun the sync.
             let mut causes = std::iter::successors(origins[position].input, |input| origins[*input].input);
             let input = causes.find(|input| steps.contains_key(&Beginning::Input(*input)));
+            // Without such a cause, it belongs to a presumed timer.
             let beginning = input.map_or(Beginning::FirstEffect(origins[position].chain), Beginning::Input);
             steps.entry(beginning).or_insert_with(|| HandlerStep::new(at, node)).effects.push(position);
         }
 
+        // If the event is an input, it begins a step.
         let (receiver, is_drop) = match entry.event {
             Event::Message(envelope, fate) => (Some(envelope.dst), fate != Fate::Delivered),
             Event::Life(node, Life::Resumes) => (Some(node), false),
@@ -249,8 +267,9 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<HandlerStep> {
     steps
 }
 
-/// Returns whether a step whose input is no message does anything new. `series` has each series by its
-/// position.
+/// Returns whether a step whose input is no message does anything new.
+/// A request is new unless it is only refused or only read, a timer is new if one of its effects begins a
+/// series, and any other input always is. `series` has each series by the position of its first event.
 fn has_local_news(analysis: &Analysis<'_>, step: &HandlerStep, series: &IndexMap<usize, Series>) -> bool {
     match step.input.map(|input| &analysis.entries[input].event) {
         Some(Event::Arrives { .. }) => !only_answers(analysis, step),
@@ -269,7 +288,7 @@ fn has_changes(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
     step.input.is_some_and(|input| !analysis.entries[input].changes.is_empty())
 }
 
-/// Returns whether a step only refuses its request, or answers one that reads.
+/// Returns whether the only effect of a step is a response that refuses its request or answers a read.
 fn only_answers(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
     let Analysis { entries, origins, .. } = analysis;
     let [response] = step.effects[..] else { return false };
@@ -283,6 +302,7 @@ fn only_answers(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
 }
 
 /// Returns whether a packet only opens, acknowledges or closes a TCP connection.
+/// A dropped packet that would have opened one does not count, because that drop matters.
 fn is_of_transport(analysis: &Analysis<'_>, position: usize) -> bool {
     match analysis.texts.at(position).content {
         Content::TcpControl => true,
@@ -315,6 +335,7 @@ fn find_outcome_kind(analysis: &Analysis<'_>, step: &HandlerStep) -> u64 {
     });
     let changes = step.input.iter().flat_map(|input| &analysis.entries[*input].changes);
     let kinds: IndexSet<u64> = effects.chain(changes.map(|change| change.kind)).collect();
+    // A sum does not depend on the order.
     kinds.into_iter().fold(0, u64::wrapping_add)
 }
 

@@ -105,6 +105,7 @@ fn choose_text(entry: &Entry) -> (TextFormat, &str) {
 }
 
 impl Text {
+    /// Labels a body that has this format, and derives the hashes and numbers by which texts are compared.
     fn new(format: TextFormat, body: &str, labeller: Labeller<'_>) -> Text {
         let (label, content) = match format {
             TextFormat::Json => labeller.label(body),
@@ -123,6 +124,7 @@ impl Text {
             outline: if format == TextFormat::Json { hash_outline(&text) } else { hash_of(&template) },
             frame: hash_frame(&label),
             identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
+            // Of binary data, only the strings count, and not the size or the hexadecimal bytes.
             numbers: find_numbers(if content == Content::Words { &label.fields[1] } else { &text }),
             kind: if format == TextFormat::Json {
                 EventKind::of_message(&strip_frame(body))
@@ -136,8 +138,8 @@ impl Text {
     }
 }
 
-/// Returns a hash of the words of a label, such as "vote granted false". Of a list it has only whether that
-/// is empty, so that the values in a message do not make it rare.
+/// Returns a hash of the words of a label that have no digit, such as "vote granted false".
+/// A list contributes only whether it is empty, so that the values in a message do not make the message rare.
 fn hash_outline(label: &str) -> u64 {
     let mut text = String::new();
     let mut depth = 0_usize;
@@ -153,6 +155,7 @@ fn hash_outline(label: &str) -> u64 {
     hash_of(&EventKind::of_line(&text))
 }
 
+/// Returns the first `MAX_NUMBERS` words with a digit, each named by the last word without one before it.
 pub(super) fn find_numbers(text: &str) -> Vec<Number> {
     let mut name = 0;
     let mut numbers = Vec::new();

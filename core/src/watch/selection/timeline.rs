@@ -90,7 +90,8 @@ impl Usage {
         self.bytes -= body.len();
     }
 
-    /// Returns whether it is below one `share`th of the limits.
+    /// Returns whether both the count and the bytes are below their limits divided by `share`.
+    /// A `share` of 1 stands for the whole limits, and 4 for a quarter of them.
     fn is_below(self, share: usize) -> bool {
         self.count < MAX_TRAFFIC / share && self.bytes < MAX_TEXT_BYTES / share
     }
@@ -127,7 +128,8 @@ impl Entry {
         }
     }
 
-    /// Returns whether this is an operation on a file that a loss names.
+    /// Returns whether this entry is an operation on a file whose path occurs in `loss`, the text that
+    /// describes what a crash has lost.
     pub(super) fn is_on_file_of(&self, loss: &str) -> bool {
         self.paths.iter().any(|path| names_path(loss, path))
     }
@@ -273,8 +275,9 @@ impl Timeline {
         Timeline { focus: Some(focus.clone()), ..Timeline::default() }
     }
 
-    /// Keeps only the last of this many events up to the failure, if they are many, and those near the cited
-    /// operations. A diagram of all of them would take many times as long as the run.
+    /// Tells the timeline that the failure comes after `count` events.
+    /// If that is many, it keeps only the messages and notes of the last `WINDOW_EVENTS` events, and the
+    /// pinned ones. A diagram of all of them would take many times as long as the run.
     pub(crate) fn expect_events(&mut self, count: u64) {
         if count > 3 * WINDOW_EVENTS {
             self.window_start = count - WINDOW_EVENTS;
@@ -324,6 +327,7 @@ impl Timeline {
         )
     }
 
+    /// Adds an entry without a body, and keeps track of which nodes are down.
     fn push(&mut self, at: Time, event: Event) {
         match event {
             Event::Life(node, Life::Crashes | Life::LosesDisk) => _ = self.down_nodes.insert(node),
@@ -333,6 +337,9 @@ impl Timeline {
         self.entries.push(Entry::new(at, self.serial, event, ""));
     }
 
+    /// Adds the entry of a request or a response. `body` is called only if the body is kept.
+    /// An event of a cited operation also pins the next messages and notes. If the bodies have used up their
+    /// room, a timeline without a focus becomes incomplete.
     fn push_operation(&mut self, at: Time, operation: usize, event: Event, body: &dyn Fn() -> String) {
         let is_cited = self.focus.as_ref().is_some_and(|focus| focus.cited(operation).is_some());
         if is_cited {
@@ -352,6 +359,9 @@ impl Timeline {
         self.entries.push(Entry::new(at, self.serial, event, &body));
     }
 
+    /// Adds the entry of a message or a note, or only counts the event as discarded.
+    /// When the room runs out, a focused timeline discards its oldest traffic, and any other timeline keeps
+    /// no more. A pinned entry is never discarded later, and is kept even before the window begins.
     fn push_traffic(&mut self, at: Time, event: Event, body: Body<'_>) {
         if !self.traffic.is_below(1) && self.focus.is_some() {
             self.discard_oldest();
@@ -363,6 +373,7 @@ impl Timeline {
             return;
         }
 
+        // Pinned entries may take a quarter of the room.
         let is_pinned = self.pinned.is_below(4) && (self.pin_next > 0 || self.has_followed_value(body));
         self.pin_next = self.pin_next.saturating_sub(1);
         if !is_pinned && self.serial < self.window_start {
@@ -399,7 +410,8 @@ impl Timeline {
         packets.keep(Passage { src, dst, sent, at, serial: self.serial, fate }, &body.body());
     }
 
-    /// Inserts a wait at the time at which it began, with a serial number just below that of the next event.
+    /// Inserts a wait, which is reported only at the end of the run, among the entries at the time `at`.
+    /// Its serial number is just below that of the next entry or packet, so that it also sorts before those.
     fn insert_wait(&mut self, at: Time, node: NodeId, text: &str) {
         let position = self.entries.partition_point(|entry| entry.at <= at);
         let mut next_serial = self.serial;
@@ -416,6 +428,9 @@ impl Timeline {
         self.entries.insert(position, Entry { is_pinned: true, ..entry });
     }
 
+    /// Adds the entry of a message between nodes.
+    /// A message that may be a packet also goes to the reader of packets. If the reader returns a readable
+    /// body, the entry gets that body instead.
     fn push_message(&mut self, at: Time, envelope: Envelope, fate: Fate, message: &dyn Payload) {
         let event = Event::Message(envelope, fate);
         // The messages of Rust nodes know their type, and are no packets.
@@ -434,8 +449,8 @@ impl Timeline {
         self.push_traffic(at, event, Body::Json(message));
     }
 
-    /// Adds a successful sync to the note of the change directly before it. Returns whether there is such a
-    /// note.
+    /// Merges a successful sync into the last entry, and returns whether it has done so.
+    /// That entry must be an unsynced change of the same file, by the same node and at the same instant.
     fn merge_sync(&mut self, now: Time, node: NodeId, operation: &FileOperation) -> bool {
         const AND_SYNCS: &str = ", and syncs it";
         if operation.call != FileCall::Sync || operation.error.is_some() {
@@ -456,12 +471,14 @@ impl Timeline {
         true
     }
 
+    /// Adds the note of a file operation with its paths, unless it is a sync that merges into the last note.
     fn push_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) {
         if self.merge_sync(now, node, operation) {
             return;
         }
 
         let syncs = matches!(operation.call, FileCall::Sync | FileCall::SyncFolder | FileCall::SyncAll);
+        // A write to a log file at the instant of a log line is taken for the writing of that line.
         let logs = self.last_line == Some((now, node))
             && matches!(operation.call, FileCall::Create | FileCall::Write)
             && is_log_file(&operation.path);
@@ -475,6 +492,7 @@ impl Timeline {
         };
 
         self.push_note(now, node, note, Body::Text(&operation.to_string()));
+        // The note may have been discarded. Then the last entry has an earlier serial number.
         if let Some(entry) = self.entries.last_mut().filter(|entry| entry.serial == self.serial) {
             entry.paths = [&operation.path].into_iter().chain(&operation.new_path).cloned().collect();
             if operation.call == FileCall::Read {
@@ -499,8 +517,9 @@ impl Timeline {
         }
     }
 
-    /// If the present event has got an entry, ties that to the handler that has caused it, and waits for the
-    /// handler that gets it.
+    /// Links the entry of the event just observed with handlers. Does nothing if the event got no entry.
+    /// An input is remembered in `open_input`, where `see_state` finds it once its handler has run. A message
+    /// or a response gets as its `cause` the input whose handler has sent it.
     fn link_last_entry(&mut self, now: Time, event: &TraceEvent<'_>) {
         let Some(entry) = self.entries.last_mut().filter(|entry| entry.serial == self.serial) else { return };
         if let Some(receiver) = entry.event.receiver() {
@@ -520,7 +539,7 @@ impl Timeline {
         };
     }
 
-    /// Adds a change to the lost writes that were observed last.
+    /// Adds a line about a lost change to the last entry, if that entry is a loss of writes.
     fn push_lost_change(&mut self, change: &str) {
         if let Some(Entry { event: Event::Life(_, Life::LosesWrites), body, .. }) = self.entries.last_mut() {
             let change = shorten_change(change);
@@ -665,6 +684,8 @@ impl Observer for Timeline {
         self.full_at.is_none()
     }
 
+    /// Records the outputs and the changes of the handler that has just run at `node`, for the open input.
+    /// If the input has no entry, the timeline forgets what it knows about the handlers of the node.
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
         let handlers = self.handlers.get_or_insert_default();
         let open_input = self.open_input.take().filter(|(receiver, _)| *receiver == node);

@@ -7,8 +7,9 @@ use crate::watch::selection::candidates::{Candidate, Subject};
 use crate::watch::selection::contrast::FEW;
 use crate::watch::selection::timeline::{Life, Note};
 
-/// Returns the reads of what a crash has lost, and the last operation of each kind on the disk before it.
-/// Operations on the files that are read lead, and those on other files with losses follow.
+/// Returns the file operations that explain a crash, or nothing if the candidate is no crash.
+/// First comes the last read of a file that has lost changes, then the last operation of each kind before the
+/// crash, and then a few more such reads.
 pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<'a> {
     let Subject::Life(node, Life::Crashes) = crash.subject else { return Vec::new() };
     let analysis = rules.analysis;
@@ -20,6 +21,7 @@ pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<
     let losses = loss.map_or("", |(position, _)| &entries[*position].body);
 
     let mut last = list_last_operations(rules, node, crash.position);
+    // Operations on the files that are read later lead, and those on other files with losses follow.
     last.sort_by_key(|operation| {
         let entry = rules.entry(operation);
         let is_read = reads.iter().any(|read| entry.paths.contains(&entries[*read].paths[0]));
