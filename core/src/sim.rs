@@ -229,6 +229,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
         let network = Network::new(&setup.network, setup.profile, &setup.members, setup.seed, setup.reseed);
 
+        // In a closed loop, a client sends its next request only after its last one has ended. With
+        // `StandIn`, a fresh client replaces a busy one, so no request has to wait.
         let do_clients_wait = setup.profile == Profile::Maelstrom || N::client_hosts(&setup.config).is_some();
         let is_closed_loop = do_clients_wait && setup.when_busy != WhenBusy::StandIn;
         let mut clients = Clients::new(setup.operations, setup.workers, setup.when_busy, setup.seed)
@@ -238,6 +240,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         }
 
         let hosts = {
+            // A new host creates the node's default durable state. That is node code, which may read the
+            // ambient clock or random numbers.
             let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed));
             (0..node_count).map(|_| Host::new()).collect()
         };
@@ -313,7 +317,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         self.outbox = Some(Box::new(with_rare_paths(Outbox::with_log(log), self.rare_paths.clone())));
     }
 
-    /// Lets handlers take rare paths.
+    /// Lets handlers take rare paths, as `switch` decides.
+    /// Handlers read the switch from the outbox. A second copy is kept for when the outbox is replaced.
     pub(crate) fn set_rare_paths(&mut self, switch: RarePathSwitch) {
         if let Some(outbox) = &mut self.outbox {
             **outbox = with_rare_paths(std::mem::take(outbox), Some(switch.clone()));
@@ -418,16 +423,19 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Recomputes when the event loop must next leave its fast path: for a fault transition, a closed-loop
     /// operation, a pause or the end.
     fn update_next_check(&mut self) {
+        // Events at `end` itself still belong to the run, and the run lasts while operations are unfinished.
         let after_end =
             if self.clients.has_unfinished() { Time::MAX } else { self.bounds.end + Span::from_nanos(1) };
         let next = self.next_transition().min(self.next_invocation()).min(self.next_client_host_event());
         self.bounds.next_check = next.min(after_end).min(self.bounds.pauses_at).min(self.next_reaction());
     }
 
-    /// Processes a queued event, the start or end of a fault, or a closed-loop client's request.
-    /// Returns `false` if the run is over.
+    /// Processes whatever is due next: a queued event, a reaction (the turn of what chooses faults during the
+    /// run), the start or end of faults, an event of a client program's host, or a closed-loop request.
+    /// Returns `false` if the run is over, or has reached `pauses_at`.
     fn step(&mut self) -> bool {
-        // Any handler may have sent a packet to a client.
+        // In these runs any event may move `next_check`: it may have sent a packet to a client program, or
+        // triggered a reaction.
         if self.has_client_hosts() || self.bounds.reacts {
             self.update_next_check();
         }
@@ -463,6 +471,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         }
 
         self.advance_to(next);
+        // At one instant, faults go first, then the hosts of client programs, then new requests.
         if next == transition {
             self.apply_fault_transitions(next);
         } else if const { N::IS_EXTERNAL } && self.has_client_hosts() && next == client_host_event {

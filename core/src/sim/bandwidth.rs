@@ -205,7 +205,9 @@ impl SendQueues {
     }
 
     /// Queues a message at its sender. Returns its transit, and its transmission delay as far as known.
-    /// Later queues may add to the delay.
+    /// Later queues may add to the delay. The caller adds the message's slot with `with_message`.
+    ///
+    /// Fails if the message exceeds the size limit, or would wait too long in its first queue.
     pub(super) fn send(
         &mut self,
         envelope: Envelope,
@@ -233,6 +235,7 @@ impl SendQueues {
             next_step: TransitStep::LeaveBatch,
         };
 
+        // Without a limit on the uplink, the first queue is that of the link between regions, if any.
         let delay = match self.rates_of(src).up.or(self.limits.node) {
             Some(rate) => self.enter_uplink(&mut transit, rate.time_for(bytes)),
             None => self.enter_region_link(&mut transit, now),
@@ -260,7 +263,10 @@ impl SendQueues {
         Some((Link::Regions(from, to), rate.time_for(bytes)))
     }
 
-    /// Schedules the next step of a message. If there is none, returns the message's slot and its delivery.
+    /// Schedules the next step of a message through the queues, and returns `None`.
+    ///
+    /// If no step is left, returns the message's slot and delivery for the caller to schedule, or `None` if
+    /// the message is lost.
     pub(super) fn forward(
         &mut self,
         transit: Transit,
@@ -273,7 +279,8 @@ impl SendQueues {
         None
     }
 
-    /// Returns the earliest step that a message has still to take, with its time.
+    /// Returns the earliest step that a message has still to take, with its time, or `None` if none is left.
+    /// With FIFO order, this also records when the message reaches the downlink.
     fn next_step(&mut self, transit: &Transit, now: Time) -> Option<(Time, TransitStep)> {
         if transit.is_in_batch {
             // The batch is complete once this instant is over.
@@ -281,10 +288,12 @@ impl SendQueues {
         }
 
         let uplink_step = transit.on_uplink.map(|transmission| (transmission.end, TransitStep::LeaveUplink));
+        // A message enters the link between regions only after it has left the uplink.
         if transit.region_link.is_some() {
             return uplink_step.or(Some((transit.leaves_at, TransitStep::EnterRegionLink)));
         }
 
+        // A lost message never reaches the downlink.
         let due = transit.due()?;
         let downlink_step = if transit.downlink_time.is_some() {
             Some((self.first_bit_arrival(transit, due, now), TransitStep::EnterDownlink))
@@ -292,6 +301,8 @@ impl SendQueues {
             transit.on_downlink.map(|transmission| (transmission.end, TransitStep::LeaveDownlink))
         };
 
+        // The downlink receives while the uplink still transmits, so either step can be first. The uplink
+        // wins a tie.
         match (uplink_step, downlink_step) {
             (Some((uplink_at, _)), Some((downlink_at, _))) if downlink_at < uplink_at => downlink_step,
             _ => uplink_step.or(downlink_step),
@@ -308,6 +319,7 @@ impl SendQueues {
     ) -> (Transit, Option<Delivery>) {
         let mut transit = self.transits.remove(ticket);
         let had_left_senders_side = transit.has_left_senders_side();
+        // The delay that this step adds, or `None` if a full queue drops the message.
         let delay = match transit.next_step {
             TransitStep::LeaveBatch => Some(self.leave_batch(&mut transit)),
             TransitStep::LeaveUplink => Some(self.leave_uplink(&mut transit)),
@@ -318,6 +330,7 @@ impl SendQueues {
 
         let (Some((_, old_delivery)), Some(delay)) = (transit.message, delay) else { return (transit, None) };
         let mut delivery = old_delivery.delayed_by(delay);
+        // FIFO order is enforced once, at the step after which only the downlink can delay the message.
         if !had_left_senders_side && transit.has_left_senders_side() {
             delivery = network.enforce_fifo(transit.envelope.src, transit.envelope.dst, delivery);
         }
@@ -326,6 +339,9 @@ impl SendQueues {
 
     /// Queues a message at its sender's uplink.
     /// Returns the time until its last bit leaves, or `None` if it would wait too long.
+    ///
+    /// On a shared uplink, a short message may overtake longer ones. The other messages that the node sends
+    /// at one instant form a batch, and end together.
     fn enter_uplink(&mut self, transit: &mut Transit, duration: Span) -> Option<Span> {
         let Envelope { src, sent: now, .. } = transit.envelope;
         let link = self.links.entry(Link::Up(src)).or_default();
@@ -352,8 +368,8 @@ impl SendQueues {
         Some(transit.leaves_at.since(now))
     }
 
-    /// Takes a message out of its batch.
-    /// All messages of a batch end together, so returns the extra delay until the batch ends.
+    /// Takes a message out of its batch, the messages that its sender has sent at the same instant.
+    /// They share the uplink and end together, so this returns the extra delay until the last of them ends.
     fn leave_batch(&mut self, transit: &mut Transit) -> Span {
         let key = (transit.envelope.src, transit.envelope.sent);
         let batch = &mut self.batches[&key];
@@ -373,6 +389,9 @@ impl SendQueues {
 
     /// Ends the transmission on the uplink, or extends it by the messages that have overtaken it.
     /// Returns the delay that this adds.
+    ///
+    /// If no message has overtaken, `on_uplink` becomes `None`. Otherwise this step is repeated at the new
+    /// end.
     fn leave_uplink(&mut self, transit: &mut Transit) -> Span {
         let link = &self.links[&Link::Up(transit.envelope.src)];
         transit.on_uplink = transit.on_uplink.and_then(|transmission| link.postponed(transmission));
@@ -382,7 +401,8 @@ impl SendQueues {
         transit.leaves_at = end;
         transit.duration = transit.duration + extension;
 
-        // Time that the message already waits for the downlink does not count twice.
+        // The downlink may already have delayed the message. Only the part of the extension that exceeds that
+        // delay makes the message later.
         let overlap = extension.min(transit.downlink_delay).as_nanos();
         transit.downlink_delay = Span::from_nanos(transit.downlink_delay.as_nanos() - overlap);
         Span::from_nanos(extension.as_nanos() - overlap)
@@ -399,8 +419,10 @@ impl SendQueues {
         Some(transmission.end.since(now))
     }
 
-    /// Returns the time at which a message's first bit reaches the downlink, if its last bit does so at
-    /// `due`. Keeps FIFO order, if set.
+    /// Returns when a message's first bit reaches the downlink, if its last bit does so at `due`.
+    ///
+    /// The result is never before `now`. With FIFO order, it is not before that of the previous message
+    /// between the same nodes either, and is stored for the next one.
     fn first_bit_arrival(&mut self, transit: &Transit, due: Time, now: Time) -> Time {
         let arrival = earlier_by(due, transit.duration).max(now);
         if self.order == Order::Any {
@@ -433,6 +455,9 @@ impl SendQueues {
 
     /// Ends the transmission on the downlink, or extends it by the messages that have overtaken it.
     /// Returns the delay that this adds.
+    ///
+    /// If no message has overtaken, `on_downlink` becomes `None`. Otherwise this step is repeated at the new
+    /// end.
     fn leave_downlink(&mut self, transit: &mut Transit) -> Span {
         let link = &self.links[&Link::Down(transit.envelope.dst)];
         transit.on_downlink = transit.on_downlink.and_then(|transmission| link.postponed(transmission));

@@ -187,8 +187,10 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         Some(operation)
     }
 
-    /// Finds an idle client for a closed-loop operation: the scheduled one, or another if `when_busy` allows
-    /// it. Returns `false` if there is none; the operation then waits.
+    /// Finds an idle client for a closed-loop operation, and returns whether there is one.
+    ///
+    /// If the scheduled client is busy and `when_busy` allows it, the operation is reassigned to another
+    /// worker. Otherwise the operation is made to wait, for its own worker or for any.
     fn reserve_idle_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let worker = scheduled as usize % self.workers.len();
@@ -237,7 +239,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.schedule.len() - 1
     }
 
-    /// Gives an operation of a closed loop that is not due yet an earlier time, and another client.
+    /// Gives an operation of a closed loop an earlier time, and another client and node.
+    /// Does nothing if the operation is no longer among the upcoming ones.
     pub(super) fn move_request(&mut self, moved: MovedRequest, now: Time) {
         if self.pacing.move_operation(moved.index, moved.at, now) {
             let operation = &mut self.schedule[moved.index];
@@ -247,8 +250,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    /// Adds a final operation for each of these times and nodes, each for a new client without state.
-    /// Returns their indices.
+    /// Adds a final operation for each of these times and nodes, and returns their indices.
+    /// Each node gets a new client. The state of all clients is discarded, so the request is sent as given.
     pub fn add_for_new_clients(
         &mut self,
         request: &Q,
@@ -267,15 +270,19 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Returns a client id above those of the workers and of the latest operation.
-    /// It is a multiple of the number of workers, so that each node gets its usual worker.
+    ///
+    /// The id is a multiple of the number of workers. So the client `id + i` belongs to the same worker as
+    /// client `i`.
     fn first_unused_client(&self) -> u32 {
         let of_workers = self.workers.iter().map(|worker| worker.client.0).max().unwrap_or(0);
         let of_last_entry = self.entries.last().map_or(0, |entry| entry.client.0);
         (of_workers.max(of_last_entry) + 1).next_multiple_of(self.workers.len() as u32)
     }
 
-    /// Begins an operation. Returns the client that sends the request, which may be a replacement.
+    /// Begins an operation: chooses its client, and adds an open entry to the history.
+    /// Returns the client that sends the request, which may be a replacement for the scheduled one.
     pub fn invoke(&mut self, operation: usize, members: &Members, now: Time) -> ClientId {
+        // In a closed loop, `take_due` has already chosen the worker.
         if !self.pacing.is_closed()
             && let Some(worker) = self.replacement_for_busy(operation, members)
         {
@@ -290,6 +297,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
 
         if let Some(sessions) = &mut self.sessions {
+            // The client's state fills in parts of the request, such as the offsets of a poll.
             request = sessions.session.complete(client, request, phase);
             self.schedule[operation].request = request.clone();
         }
@@ -304,6 +312,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Returns the client that sends an operation, and marks its worker busy.
     /// A worker that is already busy gets a fresh client.
+    ///
+    /// If clients have state, a final operation uses no worker: each node has its own client for final reads.
     fn select_client(&mut self, operation: usize) -> ClientId {
         let Operation { client: scheduled, node, phase, .. } = self.schedule[operation];
         if phase == Phase::Final
@@ -319,14 +329,15 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let is_busy = worker.open_operation.is_some();
 
         // The schedule numbers clients from 0. An id above the worker's current one is itself a fresh client.
-        let scheduled = ClientId(scheduled.0 + self.first_client);
-        if scheduled > previous {
-            worker.client = scheduled;
+        let scheduled_id = ClientId(scheduled.0 + self.first_client);
+        if scheduled_id > previous {
+            worker.client = scheduled_id;
         } else if is_busy {
             worker.client.0 += worker_count;
             self.stand_ins += 1;
         }
 
+        // The fresh client gets a copy of the busy client's state.
         if is_busy && let Some(sessions) = &mut self.sessions {
             sessions.session.stand_in(previous, worker.client);
         }
@@ -369,6 +380,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Processes a response. Returns `false` if it arrived after the timeout and is ignored.
+    ///
+    /// The response ends the operation, unless the client's state continues it with another request. That
+    /// request then replaces the one in the schedule.
     pub fn answer(&mut self, operation: usize, answer: ClientResponse<A>, now: Time) -> bool {
         let is_read = self.schedule[operation].effect == ReadOrWrite::Reads;
         let outcome = match answer {
@@ -400,7 +414,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.complete(operation, Outcome::Info(Reason::Rejected(rejection)), now)
     }
 
-    /// Passes a response to the client's state, if the operation is still open.
+    /// Lets the client's state decide whether a response ends the operation, or another request follows.
+    /// Returns `Ends` with the unchanged response if clients have no state, or the operation has already
+    /// ended.
     fn pass_to_session(&mut self, operation: usize, response: A) -> ResponseAction<Q, A> {
         let Some(sessions) = &mut self.sessions else { return ResponseAction::Ends(response) };
         let index = self.entry_indices[operation].expect("an operation is answered after it was invoked");
@@ -413,7 +429,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Ends an operation whose response did not arrive in time.
-    /// Returns `false` if the operation had already ended.
+    ///
+    /// Returns `false` and leaves the operation as it is if it has already ended, or if this is the timeout
+    /// of an earlier request of the operation, which was answered.
     pub fn expire(&mut self, operation: usize, now: Time) -> bool {
         if let Some(sessions) = &mut self.sessions
             && sessions.consume_stale_timeout(operation)
@@ -421,6 +439,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             return false;
         }
 
+        // A read changes nothing, so it has failed. Any other request may still take effect.
         let outcome = match self.schedule[operation].effect {
             ReadOrWrite::Reads => Outcome::Fail(Reason::TimedOut),
             ReadOrWrite::Changes => Outcome::Info(Reason::TimedOut),
@@ -428,7 +447,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         self.complete(operation, outcome, now)
     }
 
-    /// Records the outcome of an operation and frees its worker.
+    /// Records the outcome of an operation, frees its worker, and schedules a repeated final read if one is
+    /// due.
     /// Returns `false` if the operation had already ended.
     fn complete(&mut self, operation: usize, outcome: Outcome<A>, now: Time) -> bool {
         let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
@@ -465,7 +485,11 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         true
     }
 
-    /// Schedules another final read after `operation` has ended, if the client's session asks for one.
+    /// Tells the client's state that `operation` has ended, and schedules another final read if it asks for
+    /// one.
+    ///
+    /// After an unknown outcome, the next final read of that node gets a new client. Does nothing if clients
+    /// have no state.
     fn schedule_next_read(&mut self, operation: usize, now: Time) {
         let Some(sessions) = &mut self.sessions else { return };
         let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
@@ -476,6 +500,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
 
         if let Some(at) = next_read {
+            // The length of the schedule is the index that `add` gives the new operation.
             sessions.set_next(SessionAction::Invoke(self.schedule.len(), at));
             let Operation { client, node, effect, phase, .. } = self.schedule[operation];
             let request = request.clone();

@@ -63,6 +63,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             last_attempt = last_attempt.max(hosts.repeats_final_requests_until());
         }
 
+        // Only the first request of each variant is checked for whether it can be serialized.
         if self.serialization_check.requests.is_first(&request) {
             self.check_payload(&request);
         }
@@ -94,8 +95,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Schedules the timeout of an open final request again, if the hosts have postponed its last attempt.
-    /// Returns whether they have.
+    /// Schedules the timeout of an open final request again, if client programs still repeat that request.
+    /// Returns whether the timeout was postponed.
+    ///
+    /// The timeout counts from the last attempt, whose time may have moved since the request was sent.
     fn postpone_timeout(&mut self, operation: usize) -> bool {
         let Some(hosts) = self.client_hosts() else { return false };
         let deadline = hosts.repeats_final_requests_until() + self.timeout;
@@ -111,6 +114,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Handles a request that reaches its node: delivers, queues or drops it, depending on the node's state.
     pub(super) fn receive_request(&mut self, operation: usize) {
         if const { N::IS_EXTERNAL } && self.has_client_hosts() {
+            // A client program sends the request to the node, in packets of its own.
             self.pass_request_to_client_host(operation);
             return;
         }
@@ -133,6 +137,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         match host.state {
             NodeState::Up(_) => self.pass_request_to_node(operation),
+            // If the node was killed, a few requests wait for its restart.
             NodeState::Down(_) => match self.backlogs.queue(node, CAPACITY) {
                 Some(queue) => queue.push(QueuedInput::Request { operation }),
                 None => self.drop_request(operation),
@@ -164,6 +169,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         answer: ClientResponse<ResponseOf<N>>,
     ) {
         self.counters.answers += 1;
+        // Only the first response of each variant is checked for whether it can be serialized.
         if let Ok(response) = &answer
             && self.serialization_check.responses.is_first(response)
         {
@@ -194,10 +200,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let (client, node) = self.endpoints_of(operation);
         if !self.clients.is_open(operation) {
             self.record_operation(TraceEvent::Late, operation);
+            // This only counts the response as late.
             self.clients.answer(operation, answer, self.now);
             return;
         }
 
+        // The steps of `record` are taken one by one here, because the digest and the observer get different
+        // events.
         self.counters.events += 1;
         let payload = answer.as_ref().map(|response| response as &dyn Payload);
 

@@ -36,8 +36,11 @@ struct ActiveSkew {
 }
 
 impl Clocks {
+    /// Skews the clocks of the fault's nodes from `since` on.
     pub(crate) fn begin_skew(&mut self, fault: FaultIndex, skew: &Skew, node_count: u32, since: Time) {
         let Skew { offset, rate, .. } = *skew;
+        // Monotonic clocks are tracked only from the first change of a rate. Until then they show the virtual
+        // time.
         if rate != Rate::ONE && self.monotonic_times.is_empty() {
             self.monotonic_times = vec![since; node_count as usize];
             self.rates_since = since;
@@ -48,8 +51,10 @@ impl Clocks {
         self.skews.insert(fault, ActiveSkew { nodes, since, offset, rate });
     }
 
-    /// Steps the clocks at once.
-    /// Only the tracer can wait for a read, and it keeps the clocks of its programs.
+    /// Steps the wall clocks of the fault's nodes, unless the fault is only for client programs.
+    ///
+    /// The step is immediate, even with `after_reads`. Only the tracer can count the reads of a clock, and it
+    /// keeps its own clocks for the programs that it traces.
     pub(crate) fn begin_step(&mut self, fault: FaultIndex, step: &ClockStep, node_count: u32) {
         if step.on != Hosts::Clients {
             self.steps.insert(fault, (NodeBits::from_nodes(step.nodes.iter(), node_count), step.by));
@@ -65,7 +70,7 @@ impl Clocks {
         self.steps.remove(&fault);
     }
 
-    /// Records the monotonic clocks, before their rates change.
+    /// Stores what each monotonic clock shows at `now`. Call it before a rate changes.
     fn advance_monotonic_clocks(&mut self, now: Time) {
         for index in 0..self.monotonic_times.len() {
             self.monotonic_times[index] = self.drifted_time(NodeId(index as u32), now);

@@ -167,6 +167,8 @@ pub(crate) enum DiskEvent {
 }
 
 impl DiskEvent {
+    /// Encodes the event as a peer: the id `u32::MAX` is a sync, and the ids below it are the states of a
+    /// write.
     pub(crate) fn to_source(self) -> InputSource {
         InputSource::Peer(NodeId(match self {
             DiskEvent::Sync => u32::MAX,
@@ -243,6 +245,8 @@ impl FromStr for When {
 }
 
 /// Parses an input with a number: "n1" or "write, state 2".
+/// Returns `None` for other text, for a state that is out of range, and for a write whose side is not
+/// `After`.
 fn parse_peer_or_write(side: Side, text: &str) -> Option<InputSource> {
     if let Some(state) = text.strip_prefix("write, state ") {
         let state = state.parse().ok()?;
@@ -396,7 +400,8 @@ impl Deviation {
         input.to_disk_event()
     }
 
-    /// Returns the nodes that the deviation names.
+    /// Returns the nodes that the deviation names: a message's sender and receiver, or the node that gets an
+    /// input and, if that input is a message, its sender.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> {
         let (first, second) = match self.injection_point().what {
             InjectionTarget::Message { from, to } => (from, Some(to)),

@@ -153,6 +153,7 @@ pub(super) fn response_hashes<Q: Serialize, A: Serialize>(
 ) -> Option<(u64, u64)> {
     let Outcome::Ok(response) = &entry.outcome else { return None };
     let mut event_hash = hash_time(now);
+    // These are the words that `RunningDigest::add` would hash for the event, up to the response itself.
     event_hash.write_u64(RESPONSE_KIND);
     event_hash.write_u64(pack_ids(entry.client.0, entry.node.0));
     event_hash.write_u64(RESULT_OK);

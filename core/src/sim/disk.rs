@@ -121,7 +121,7 @@ impl Disks {
     fn check_sync_failure(&mut self, node: NodeId) -> bool {
         let Some(&(index, _)) = self.faults_of(node).find(|(_, fault)| fault.fails) else { return false };
 
-        // A program may go on, and fail again.
+        // An external program keeps running after a failed sync, so it can fail again during the same fault.
         if !self.failed_nodes.contains(&(index, node)) {
             self.failed_nodes.push((index, node));
         }

@@ -108,6 +108,8 @@ struct FaultTargets<'a> {
 }
 
 impl FaultTargets<'_> {
+    /// Applies a fault that begins to the network, the clocks or the disks. An aimed fault begins to wait for
+    /// its trigger. The caller applies the effects on hosts.
     fn begin(&mut self, index: usize, fault: &Fault) {
         self.faults.untouched.begin(index, &fault.fault);
 
@@ -128,6 +130,7 @@ impl FaultTargets<'_> {
         }
     }
 
+    /// Reverts what `begin` has done, and cancels the next turn of a `Busy` fault's nodes.
     fn end(&mut self, index: usize, fault: &Fault) {
         if matches!(fault.fault, FaultKind::Busy(_)) {
             cancel_next_pulse(&mut self.faults.transitions, index);
@@ -150,11 +153,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Begins and ends all faults of this instant.
     /// Then starts and resumes the nodes that no other fault affects.
+    /// Last, delivers the messages that the ended `hold` faults have kept back.
     pub(super) fn apply_fault_transitions(&mut self, now: Time) {
         let mut ended_faults = Vec::new();
         while let Some(transition) = self.faults.transitions.pop_if(|transition| transition.at == now) {
             match transition.kind {
                 TransitionKind::Begin => self.begin_fault(transition.fault),
+                // The nodes of a `Busy` fault get a turn. Only real processes need a `Stop` after it.
                 TransitionKind::Run => {
                     self.for_each_affected_host(transition.fault, &|sim, id, _| sim.handle_one_input(id))
                 }
@@ -185,7 +190,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Applies the fault with this index to the network, the clocks, the disks or the hosts.
+    /// Records the start of the fault with this index, and applies it to the network, clocks, disks or hosts.
+    /// A `Join` is not recorded: it only keeps its nodes down until they join.
     pub(super) fn begin_fault(&mut self, index: usize) {
         let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
@@ -214,7 +220,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         });
     }
 
-    /// Reverts the fault with this index. The caller restarts or resumes the affected nodes.
+    /// Records the end of the fault with this index, unless it is a `Join`, and reverts the fault.
+    /// The caller restarts or resumes the affected nodes.
     fn end_fault(&mut self, index: usize) {
         let fault = self.faults.all[index].clone();
         if !matches!(fault.fault, FaultKind::Join(_)) {
@@ -251,6 +258,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Crashes a node: applies `loss` to its disk, records the crash or wipe, and drops its queued inputs.
+    ///
+    /// The node may be down already. Each call adds 1 to `down_faults`, which the end of the fault subtracts.
     pub(super) fn take_down(&mut self, id: NodeId, loss: DataLoss) {
         let ambient = self.env.begin_ambient::<N>(id, self.now);
         let surviving_disk =
@@ -310,6 +319,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Unlike after a crash, a limited number of inputs are queued for it until it restarts.
     fn kill(&mut self, id: NodeId) {
         let earlier_crashes = self.faults.crashes.len();
+        // The kernel sees the running node once more, before `take_down` drops it.
         if self.hosts[id.index()].down_faults == 0 {
             self.notify_kernel(id, KernelEvent::Kill(None));
         }
@@ -322,6 +332,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.notify_kernel(id, KernelEvent::Wake);
     }
 
+    /// Adds a pause to a host. Of several pauses that overlap, only the first is counted and recorded.
     fn pause_host(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
         host.pause_faults += 1;
@@ -349,6 +360,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if host.pause_faults != 1 {
             return;
         }
+        // A blocked node takes no input. If its sync has finished, it uses this turn to continue its handler.
         if const { N::DURABILITY.needs_sync() } && host.waits_for_sync() {
             self.unblock(id);
             return;
@@ -369,7 +381,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         host.resume_pending = host.pause_faults == 0;
     }
 
-    /// Starts or resumes a node if no fault affects it any more.
+    /// Starts a node that is down, and resumes a node whose last pause has just ended.
+    ///
+    /// A node that was killed then gets the inputs that have waited for it. If a fault still keeps the node
+    /// down, only the end of its pause is recorded.
     pub(super) fn start_or_resume(&mut self, id: NodeId) {
         let host = &mut self.hosts[id.index()];
         let resume_pending = std::mem::take(&mut host.resume_pending);
@@ -407,6 +422,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn resume_host(&mut self, id: NodeId) {
         let mut inbox = std::mem::take(&mut self.hosts[id.index()].cold_state_mut().inbox);
         self.record_rare(TraceEvent::Resume(id), &());
+        // The collector learns that the node runs again.
         self.collector.rise(self.now, id);
         if const { N::DURABILITY.needs_sync() } {
             self.unblock(id);

@@ -65,7 +65,8 @@ impl NodeEnvironment {
         (env, ambient)
     }
 
-    /// Returns the guard during which other code of a node than a handler must run, such as `to_durable`.
+    /// Sets the ambient clocks and random seed of a node, until the returned guard is dropped.
+    /// Node code that runs outside a handler, such as `to_durable`, needs this guard.
     #[inline(always)]
     pub(super) fn begin_ambient<N: Node>(&self, node: NodeId, now: Time) -> AmbientScope<N> {
         begin_ambient(|| {
@@ -103,7 +104,8 @@ impl<N: Node, W> Sim<'_, N, W> {
 pub(super) const ONE_HANDLER: &str = "one handler runs at a time";
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Gives a node an input. Not inlined, because it is rarely called: most inputs go through
+    /// Runs the node's handler for an input, and applies its effects.
+    /// Not inlined, because it is rarely called: most inputs go through
     /// [`dispatch_message`](Sim::dispatch_message).
     #[inline(never)]
     pub(super) fn dispatch_input(&mut self, id: NodeId, input: InputOf<N>, source: Source) {
@@ -144,8 +146,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Gives a node the message in `slot` of `in_flight`.
-    /// The message is moved only once, from there to the handler. No observer may want the node's state.
+    /// Runs the node's handler for the message in `slot` of `in_flight`, and applies its effects.
+    ///
+    /// The message is moved only once, from its slot to the handler. The node's state is not reported
+    /// afterwards, so use `dispatch_input` if an observer wants states.
     #[inline(always)]
     pub(super) fn dispatch_message(&mut self, id: NodeId, from: NodeId, slot: u32) {
         self.begin_input(id, Source::Peer(from));
@@ -176,23 +180,24 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let incarnation = self.hosts[id.index()].incarnation;
         self.record_rare(TraceEvent::Start(id, incarnation), &());
         if self.now > Time::ZERO {
+            // The collector is told when a node runs again, but not of the starts at time 0.
             self.collector.rise(self.now, id);
         }
 
         self.begin_input(id, Source::Start);
         let host = &mut self.hosts[id.index()];
-        let NodeState::Down(disk) = &mut host.state else {
+        let NodeState::Down(stored) = &mut host.state else {
             unreachable!("only a node that is down is started")
         };
-        let disk = std::mem::take(disk);
+        let durable = std::mem::take(stored);
         if const { N::DURABILITY.needs_sync() } {
-            host.cold_state_mut().disk = Some(Disk::new(disk.clone()));
+            host.cold_state_mut().disk = Some(Disk::new(durable.clone()));
         }
 
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let (env, ambient) = self.env.begin_handler(id, incarnation, Source::Start, self.now, &mut outbox);
         let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
-        host.state = NodeState::Up(node::start(&self.config, disk, env, &mut outbox));
+        host.state = NodeState::Up(node::start(&self.config, durable, env, &mut outbox));
         drop(ambient);
         running.end();
 
@@ -217,7 +222,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects(id, outbox);
     }
 
-    /// Applies the effects of a handler up to its first blocking sync.
+    /// Applies the effects of a handler up to its first blocking sync, and begins the syncs up to that one.
+    /// The later effects wait until that sync has finished. A deviation may then crash the node.
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         if const { N::DURABILITY.needs_sync() } {
@@ -240,8 +246,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Applies all effects, and puts the empty outbox back.
-    /// Owning it allows borrowing its messages while `self` is mutated.
+    /// Applies all effects in order, and puts the empty outbox back into `self.outbox`.
+    /// The outbox is passed by value, so that its messages can be borrowed while `self` is mutated.
     #[inline(always)]
     pub(super) fn drain_outbox(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         // The receivers of all multicasts are in one list, in the order of their effects.
@@ -263,6 +269,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 QueuedEffect::File(operation) if const { N::IS_EXTERNAL } => {
                     self.notify_observer(TraceEvent::File(id, operation))
                 }
+                // Only external programs have these effects.
                 QueuedEffect::Stall(_) | QueuedEffect::File(_) => {}
                 QueuedEffect::Effect(effect) => {
                     if let Some(effect) = effect.take() {

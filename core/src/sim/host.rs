@@ -212,7 +212,8 @@ impl<N: Node> Host<N> {
         self.find_queued(QueuedInput::is_start).is_some()
     }
 
-    /// Removes one input from the inbox: the start of a node that is down, or else a timer, or else the
+    /// Removes and returns the input that a slow node handles next, if any.
+    /// A node that is down takes only its queued start. A running node takes its first timer, or else its
     /// oldest input.
     pub(crate) fn take_most_urgent_input(&mut self) -> Option<QueuedInput<N>> {
         let index = match self.state {
@@ -222,8 +223,10 @@ impl<N: Node> Host<N> {
         self.cold_state_mut().inbox.remove(index)
     }
 
-    /// Stops the node and drops its timers. Keeps the disk and returns the inbox.
-    /// `surviving` is what its disk keeps, if that may differ from its present state.
+    /// Stops the node, drops its timers and unfinished syncs, and returns its inbox.
+    ///
+    /// The host keeps `surviving` as the node's durable state, or the node's present one if that is `None`. A
+    /// node that is already down keeps the state that it has.
     pub(crate) fn crash(&mut self, surviving: Option<N::Durable>) -> VecDeque<QueuedInput<N>> {
         if let NodeState::Up(node) = &self.state {
             self.state = NodeState::Down(surviving.unwrap_or_else(|| node.to_durable()));

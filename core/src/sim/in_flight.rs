@@ -44,14 +44,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         messages
     }
 
-    /// Returns true only if time alone can change nothing, because no message, timer or sync is pending.
+    /// Returns whether time alone can change nothing, because no message, timer or service call is pending.
+    /// For nodes that sync, it is always `false`: their pending syncs are not examined.
     pub(crate) fn is_at_rest(&self) -> bool {
         let may_sync = N::DURABILITY.needs_sync();
         self.in_flight.len() == 0 && self.alarms.len() == 0 && self.service_queue.is_idle() && !may_sync
     }
 
-    /// Reports the messages that have not arrived at the end of the run.
+    /// Reports each message that has not arrived at the end of the run, as a drop with the cause `UnderWay`.
     pub(crate) fn report_in_flight(&mut self) {
+        // The observer is taken out, because the messages borrow `self`.
         let Some(mut observer) = self.observer.take() else { return };
         for (envelope, message) in self.list_undelivered() {
             observer.report(self.now, TraceEvent::Drop(envelope, Cause::UnderWay, message));

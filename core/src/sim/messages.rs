@@ -101,6 +101,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 return;
             }
             Some(Err(SendFailure::QueueFull)) => Delivery::Lost,
+            // FIFO order is enforced once no queue on the sender's side can delay the message further: either
+            // now, or in `take_next_step`.
             Some(Ok((transit, delay))) if transit.has_left_senders_side() => {
                 self.network.enforce_fifo(src, dst, planned.delayed_by(delay))
             }
@@ -108,10 +110,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         };
 
         if self.fault_injector.is_some() {
-            // A deviation may deliver a message that would have been dropped.
+            // A lost message stays lost, but it still counts as an injection point.
             delivery = self.inject_message_fault(src, dst, delivery);
         }
 
+        // The message's slot and delivery, or `None` if it is dropped here.
         let stored = if delivery == Delivery::Lost {
             match queued {
                 Some(Err(failure)) => self.drop_unsent(envelope, &message, failure),
@@ -131,8 +134,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Moves a message into the next bandwidth queue on its route.
-    /// `ticket` identifies the message in `send_queues`.
+    /// Takes the next step of a message through the bandwidth queues, and schedules the step after it.
+    /// Drops the message if it would wait too long in a queue. `ticket` identifies the message in
+    /// `send_queues`.
     pub(super) fn reach_link(&mut self, ticket: u32) {
         let Some(queues) = &mut self.send_queues else { return };
         let (transit, delivery) = queues.take_next_step(ticket, self.now, &mut self.network);
@@ -196,7 +200,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Puts a message into the stdout pipe of its sender.
+    /// Puts a message into the stdout pipe of its sender, which delays it.
+    /// The queued event is the message's exit from the pipe. Its deadline at the receiver is stored until
+    /// then.
     fn enter_stdout_pipe(&mut self, src: NodeId, dst: NodeId, due: Time, slot: u32) {
         let delay = self.pipes.delay(src, self.now);
         let deadline = self.network.fifo_arrival(src, dst, due + delay);
@@ -222,7 +228,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Takes the next item from the queue of an idle deliverer and schedules its delivery.
-    /// Drops messages whose link is cut.
+    /// Messages whose link is cut are skipped: they are dropped, or kept back by a `hold` fault.
     fn start_next_delivery(&mut self, node: NodeId) {
         while let Some((deadline, item)) = self.deliverers().next(node) {
             if let DeliveryItem::Message(slot) = item {
@@ -264,6 +270,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let envelope = *envelope;
             let event = TraceEvent::Deliver(envelope, message);
             if let Some(attached) = &mut self.observer {
+                // Only the slow path reports the node's state after its handler.
                 if attached.observer.wants_states() {
                     self.deliver_slow_path(slot, dst);
                     return;
@@ -283,6 +290,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Handles a message that is due, in any profile and under any fault.
+    /// In the profile "maelstrom", the message has only left its sender's stdout pipe, and goes to the
+    /// deliverer.
     #[inline(never)]
     pub(super) fn deliver_slow_path(&mut self, slot: u32, dst: NodeId) {
         if self.deliverers.is_some() {
@@ -333,7 +342,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
-        // The receiver is down. If it was killed, a few messages wait for its restart.
+        // The receiver is down. Its kernel may consume the message, which then counts as dropped. Otherwise,
+        // if the node was killed, a few messages wait for its restart.
         let is_consumed = self.notify_kernel(dst, KernelEvent::Message(&message));
         if !is_consumed && let Some(queue) = self.backlogs.queue(dst, CAPACITY) {
             queue.push(QueuedInput::Message { src, sent, message });
@@ -349,6 +359,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.dispatch_input(envelope.dst, Input::Message(envelope.src, message), Source::Peer(envelope.src));
     }
 
+    /// Counts a dropped message under its cause, and records the drop.
     #[inline(never)]
     pub(super) fn drop_message(&mut self, envelope: Envelope, cause: Cause, message: &N::Message) {
         match cause {

@@ -186,6 +186,7 @@ impl Network {
         self.is_uniform = false;
     }
 
+    /// Removes the cut or the link settings of a fault, if any, and recomputes which fast paths apply.
     pub fn end_fault(&mut self, fault: FaultIndex) {
         self.cuts.remove(&fault);
         self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
@@ -218,6 +219,7 @@ impl Network {
 
     /// Returns the model of a link: the base settings, overridden in turn by regions, edges, static overrides
     /// and active faults.
+    /// Also notes the faults that apply to the link as used.
     #[cold]
     fn effective_link(&mut self, src: NodeId, dst: NodeId) -> LinkModel {
         let LinkModel { mut latency, mut loss, mut duplicate, .. } = self.base;
@@ -286,7 +288,8 @@ impl Network {
     /// `may_repeat` says whether another message may have been sent over the same link at the same instant.
     #[inline(always)]
     pub fn route_next(&mut self, src: NodeId, dst: NodeId, now: Time, may_repeat: MayRepeat) -> Delivery {
-        // The base model is borrowed, so that the usual case copies nothing.
+        // The base model is borrowed, so that the usual case copies nothing. `start` is the time from which
+        // the link's latency counts: the fixed latency of the pair of nodes comes before it.
         let effective;
         let (link, start) = if self.is_uniform {
             (&self.base, now)
@@ -301,6 +304,8 @@ impl Network {
             Some(latency) => Delivery::Once(start + self.profile.quantize(latency)),
             None => {
                 let pair = pack_ids(src.0, dst.0);
+                // The random key consists of the link, the time, and the number of earlier messages on this
+                // link at this instant. So messages on other links do not change the draw.
                 self.sends.record((pair, 0));
                 let occurrence = match may_repeat {
                     MayRepeat::No => 0,
@@ -335,6 +340,7 @@ impl Network {
     }
 
     /// Returns the arrival time of a message: `due`, but on a FIFO link no earlier than the previous arrival.
+    /// On such a link, the result is stored as the new previous arrival.
     pub(super) fn fifo_arrival(&mut self, src: NodeId, dst: NodeId, due: Time) -> Time {
         let Some(arrivals) = &mut self.fifo else { return due };
         let last = arrivals.entry((src, dst)).or_default();
@@ -350,6 +356,7 @@ impl Network {
         }
 
         let pair = pack_ids(client, node.0);
+        // Messages with the same link, direction and time are numbered, so that their latencies differ.
         let occurrence = self.requests.count_and_record(now, (pair, direction as u64));
         let link_key = self.client_keys.key_at(now).with(pair).with(direction as u64);
         let key = link_key.with(now.as_nanos()).with(occurrence);
@@ -366,10 +373,10 @@ impl Network {
         now: Time,
     ) -> Time {
         // Give the service an id from the top of the range, so that it collides with no node or client.
-        let service = NodeId(u32::MAX - service as u32);
+        let service_id = NodeId(u32::MAX - service as u32);
         let (src, dst) = match direction {
-            RpcDirection::Request => (node, service),
-            RpcDirection::Response => (service, node),
+            RpcDirection::Request => (node, service_id),
+            RpcDirection::Response => (service_id, node),
         };
 
         let latency = match self.base.latency {

@@ -97,7 +97,7 @@ impl AttachedObserver<'_> {
         self.report_to_faults(now, &event);
     }
 
-    /// Reports an event to what chooses faults from events.
+    /// Reports an event to the reactor and the script's driver, which choose faults in response to events.
     pub(super) fn report_to_faults(&mut self, now: Time, event: &TraceEvent<'_>) {
         if let Some(reactor) = &mut self.reactor {
             reactor.see(now, event);
@@ -145,6 +145,7 @@ impl AttachedObserver<'_> {
         }
     }
 
+    /// Reports the annotations that have been queued since the last call: splits of TCP data, then log lines.
     #[inline(never)]
     pub(super) fn report_logs(&mut self) {
         if self.log.is_empty() {

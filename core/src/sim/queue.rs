@@ -120,12 +120,14 @@ impl<T: Copy> Queue<T> {
     #[inline(never)]
     fn push_near(&mut self, event: TimedItem<T>) {
         let time = event.time;
+        // The next event is last, so the new one goes before those of the same instant, and is popped after
+        // them.
         let index = self.near.partition_point(|other| other.time > time);
         self.near.insert(index, event);
 
         let is_slow = self.near.len() > MAX_NEAR || self.near.len() - index > MAX_SHIFTED;
-        // `pop_before` can advance `base` without popping, so `near` may hold events before `base`.
-        // The levels cannot store those.
+        // `pop_before` can advance `base` without popping, so `near` may hold events before `base`. The
+        // levels cannot store those, so the spill needs the earliest event to be at `base` or later.
         if is_slow && self.near.last().is_some_and(|next| next.time >= self.base) {
             self.spill();
         }
@@ -181,9 +183,12 @@ impl<T: Copy> Queue<T> {
     }
 
     /// Moves the earliest events of the levels into `near`, which is empty.
-    /// Returns `false` if no event is due before `limit`.
+    ///
+    /// Returns `false`, and leaves `near` empty, if the levels have no occupied slot that begins before
+    /// `limit`. After `true`, the caller must still compare the next event with `limit`.
     #[inline(never)]
     fn refill(&mut self, limit: u64) -> bool {
+        // The earliest events are in the first occupied slot of the lowest occupied level.
         while let Some(level) = self.occupied.iter().position(|occupied| *occupied != 0) {
             let slot = self.occupied[level].trailing_zeros();
             let start = self.slot_start(level, slot);
@@ -203,6 +208,7 @@ impl<T: Copy> Queue<T> {
             } else if events.len() <= MAX_BATCH {
                 self.sort_into_near(level, slot, events);
             } else {
+                // The slot is too large to sort. With the new `base`, its events go to lower levels.
                 self.drain_slot(events, Queue::push_to_levels);
                 continue;
             }
@@ -214,6 +220,8 @@ impl<T: Copy> Queue<T> {
     }
 
     /// Returns the earliest time that belongs to a slot.
+    /// Its digits above `level` are those of `base`, its digit at `level` is `slot`, and its lower digits are
+    /// 0.
     fn slot_start(&self, level: usize, slot: u32) -> u64 {
         let shift = level as u32 * DIGIT_BITS;
         let high_bits = u64::MAX.checked_shl(shift + DIGIT_BITS).unwrap_or(0);
@@ -245,8 +253,10 @@ impl<T: Copy> Queue<T> {
         self.sort_batch_into_near(level);
     }
 
-    /// Moves the events of a slot into `batch`, and makes their sort keys.
-    /// Adds the following slots of the level while the batch is smaller than `MIN_BATCH`.
+    /// Moves `events`, which were taken from this slot, into `batch`, and makes their sort keys.
+    ///
+    /// Adds the following slots of the level while the batch is smaller than `MIN_BATCH`, unless that would
+    /// exceed `MAX_BATCH`. Raises `near_end` to the end of the last slot that was added.
     #[inline(always)]
     fn fill_batch(&mut self, level: usize, mut slot: u32, mut events: ChunkChain) {
         let start = self.base;
@@ -282,18 +292,20 @@ impl<T: Copy> Queue<T> {
         }
     }
 
-    /// Appends the events of `batch`, which are from this level, to `near`, the earliest last.
+    /// Sorts the events of `batch`, which are from this level, into the empty list `near`, the earliest last.
     #[inline(always)]
     fn sort_batch_into_near(&mut self, level: usize) {
         let shift = level as u32 * DIGIT_BITS;
         if shift + DIGIT_BITS > u64::BITS - INDEX_BITS {
             // At the highest levels, the time offset and the index do not fit into one key, so sort the
-            // events themselves.
+            // events themselves. The sort is stable, so reversing first puts the first pushed of equal times
+            // last.
             self.near.extend(self.batch.iter().rev());
             self.near.sort_by_key(|event| std::cmp::Reverse(event.time));
             return;
         }
 
+        // An insertion sort is tried first, unless it has recently given up.
         let is_sorted = self.sort_backoff == 0 && insertion_sort(&mut self.sort_keys);
         if !is_sorted {
             self.sort_keys.sort_unstable();
@@ -318,8 +330,9 @@ impl<T: Copy> Queue<T> {
     }
 }
 
-/// Sorts keys that are nearly sorted, as with constant delays.
-/// Gives up and returns `false` if it needs more than [`MAX_MOVES_PER_KEY`].
+/// Sorts keys that are nearly sorted, as with constant delays. Returns whether they are now sorted.
+/// Gives up, with the keys partly sorted, if it needs more than [`MAX_MOVES_PER_KEY`] moves per key on
+/// average.
 fn insertion_sort(keys: &mut [u64]) -> bool {
     let mut move_budget = MAX_MOVES_PER_KEY * keys.len();
     for start in 1..keys.len() {

@@ -87,8 +87,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.handler.describe_unfinished()
     }
 
-    /// Returns the node whose handler is running, or else the first few nodes that have handled an input at
-    /// this instant, beginning with that of the latest handler.
+    /// Returns the node whose handler is running or has panicked, if there is one.
+    /// Otherwise returns up to 100 nodes that have handled an input at this instant. If the node of the
+    /// latest handler is among them, it comes first.
     pub(crate) fn active_nodes(&self) -> Vec<NodeId> {
         const MAX_NODES: usize = 100;
         if let Some((node, _)) = self.running_handler() {

@@ -155,6 +155,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Delivers a service's response to its node.
+    /// Drops the response if the node has crashed since its request, and queues it if the node is paused or
+    /// waits for a sync.
     #[cold]
     #[inline(never)]
     pub(super) fn deliver_service_response(&mut self, slot: u32) {

@@ -14,7 +14,11 @@ use crate::node::{EventOf, Input, Node, Source};
 use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Schedules a timer to fire after `delay` on the node's own clock.
+    /// If the timer is already pending, its earlier alarm stays in the queue, but is ignored because of its
+    /// older generation.
     pub(super) fn set_timer(&mut self, id: NodeId, timer: N::Timer, delay: Span) {
+        // `fire_timer` reads this after the handler, to detect timer storms.
         if delay < SHORT_DELAY {
             self.livelock.timers.last_short_delay = Some(delay);
         }
@@ -56,6 +60,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
+        // A tick only wakes the node to check its own deadlines, and is left out of traces and digests.
         if !N::is_tick(&timer) {
             self.counters.timers += 1;
             self.record(TraceEvent::Timer(id, &timer), &hash_of(&timer));

@@ -47,6 +47,8 @@ impl LinkQueue {
         if self.overtaking_ends_at.since(now) > max_wait {
             return None;
         }
+
+        // The link as a whole is busy for that much longer.
         self.append(now, duration);
         self.overtaking_total = self.overtaking_total + duration;
         self.overtaking_ends_at = now.max(self.overtaking_ends_at) + duration;
@@ -58,6 +60,7 @@ impl LinkQueue {
     /// Call this at the transmission's `end`: after that, transmissions that came too late to overtake it
     /// would count, too.
     pub(super) fn postponed(&self, transmission: Transmission) -> Option<Transmission> {
+        // The total has grown by the durations of all that have overtaken since `end` was computed.
         let delay = self.overtaking_total.as_nanos() - transmission.overtaking_total.as_nanos();
         if delay == 0 {
             return None;

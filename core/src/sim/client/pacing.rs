@@ -76,7 +76,8 @@ impl ClosedLoop {
         (scheduled + self.lag).max(now)
     }
 
-    /// Returns whether the load is under way, and the lag delays an operation until its end.
+    /// Returns whether the lag delays an operation to the end of the load phase or beyond.
+    /// Always `false` once all operations of the load have ended, because final operations are never skipped.
     fn is_too_late(&self, scheduled: Time, now: Time) -> bool {
         if self.load_remaining == 0 {
             return false;
@@ -172,11 +173,14 @@ impl Pacing {
     }
 
     /// Dequeues the operation that `next` returned, and updates the lag behind the schedule.
+    /// An operation that has waited for its own worker has not blocked the others, so it leaves the lag as it
+    /// is.
     pub(in crate::sim) fn begin_next(&mut self, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
         let was_ready = closed_loop.ready.pop_front().is_some();
         if !was_ready && let Some((time, _)) = self.upcoming.pop() {
             closed_loop.lag = self.due.since(time);
+            // The statistics cover only the load phase.
             if closed_loop.load_remaining > 0 {
                 closed_loop.pace.late = closed_loop.lag;
             }
@@ -216,6 +220,7 @@ impl Pacing {
             closed_loop.ready.push_back(operation);
         }
         if let Some(since) = closed_loop.blocked_since.take() {
+            // The statistics cover only the load phase.
             let blocked_for = now.min(closed_loop.load_end).since(since);
             closed_loop.pace.all_waited = closed_loop.pace.all_waited + blocked_for;
         }
@@ -235,6 +240,7 @@ impl Pacing {
         self.upcoming.remove(old);
 
         let entry = (at, operation as u32);
+        // `upcoming` is sorted latest first.
         let position = self.upcoming.partition_point(|other| *other > entry);
         self.upcoming.insert(position, entry);
         self.update_due(now);
@@ -256,6 +262,7 @@ impl Pacing {
     /// phase when the load is done.
     fn update_due(&mut self, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
+        // An operation whose worker has become idle begins at once.
         if !closed_loop.ready.is_empty() {
             self.due = now;
             return;
@@ -274,6 +281,7 @@ impl Pacing {
 
         if closed_loop.load_remaining == 0 && !closed_loop.final_ops.is_empty() {
             self.upcoming = std::mem::take(&mut closed_loop.final_ops);
+            // The final phase is postponed by as much as the load has ended late.
             closed_loop.lag = now.since(closed_loop.load_end);
         }
 

@@ -35,6 +35,7 @@ impl WhenBusy {
         match self {
             WhenBusy::StandIn | WhenBusy::Waits => None,
             WhenBusy::NextFree => {
+                // The search begins after `scheduled`, and wraps around.
                 (scheduled + 1..client_count).chain(0..client_count).find(|client| is_idle(*client))
             }
             WhenBusy::AnyFree => {

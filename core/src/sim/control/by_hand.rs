@@ -97,6 +97,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
+    /// Returns the kind of a queued event. Call it before the event is processed, which frees its slot.
     fn classify(&self, event: PackedEvent) -> ProcessedEvent {
         match event.unpack() {
             Ok((slot, _)) => {
@@ -197,7 +198,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         messages
     }
 
-    /// Returns the slot and the due time of the message that an event, which is queued for `at`, carries.
+    /// Returns the slot in `in_flight` and the due time of the message that a queued event carries.
+    /// `at` is the time of the event. Returns `None` if the event carries no message, or one that will be
+    /// lost.
     fn message_of(&self, event: PackedEvent, at: Time) -> Option<(u32, Time)> {
         match event.unpack() {
             Ok((slot, _)) => Some((slot, at)),

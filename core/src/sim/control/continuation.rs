@@ -21,7 +21,8 @@ pub fn with_next_observer<'b, N: Node, W>(
     Sim { observer: attach_next(sim.observer.as_ref(), observer), ..sim }
 }
 
-/// Returns the successor of an attached observer. It has the same log, and adds no faults.
+/// Prepares `observer` to replace `earlier`, or returns `None` if there is no new observer.
+/// The result keeps the log queue of `earlier`, but not its reactor and its driver, which would add faults.
 fn attach_next<'b>(
     earlier: Option<&AttachedObserver<'_>>,
     observer: Option<&'b mut dyn Observer>,
@@ -39,7 +40,8 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
 }
 
 impl FaultSchedule {
-    /// Cancels the faults that have not begun. Returns when the last of the others ends.
+    /// Cancels the faults that have not begun, and the aimed faults that still wait for a sync or a stall.
+    /// Returns the time of the last scheduled end of a fault, or time 0 if there is none.
     fn cancel_future_faults(&mut self) -> Time {
         let transitions = &mut self.transitions;
         let begins = transitions.iter().filter(|transition| transition.kind == TransitionKind::Begin);
@@ -54,8 +56,8 @@ impl FaultSchedule {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    /// Cancels the faults that have not begun, and allows this many more events.
-    /// Returns when the last fault ends.
+    /// Cancels the faults that have not begun, and allows `event_budget` more events.
+    /// Returns when the last fault ends, or the end of the run if that is later.
     pub(crate) fn prepare_continuation(&mut self, event_budget: u64) -> Time {
         self.bounds.max_events = self.counters.events.saturating_add(event_budget);
         self.bounds.event_limit = u64::MAX;
@@ -74,6 +76,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Schedules a request for each of these times and nodes. Returns the indices of the operations.
+    /// `timeout` replaces the client timeout for the rest of the run.
     pub(crate) fn add_final_requests(
         &mut self,
         request: &RequestOf<N>,

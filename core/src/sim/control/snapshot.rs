@@ -63,11 +63,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Processes all events before `time`. A later [`run`](Sim::run) continues from there.
     pub fn run_before(&mut self, time: Time) -> RunOutcome {
+        // Nothing precedes time 0, and `run` would start the nodes.
         if time == Time::ZERO {
             return RunOutcome::Done;
         }
 
         self.bounds.pauses_at = time;
+        // Otherwise `start_nodes` does this.
         if self.has_started {
             self.update_next_check();
         }

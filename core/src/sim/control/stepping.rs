@@ -51,7 +51,8 @@ impl Stepper {
         Stepper { inputs, activity: ActivityCounters::default(), step: None, has_changed_nodes: false }
     }
 
-    /// Processes the next event, as [`Sim::process_next`] does.
+    /// Processes the next event, as [`Sim::process_next`] does, and stores what a node has done in it.
+    /// Returns `false` if no event is due at `deadline` or earlier.
     pub(crate) fn process_next<N: Node, W: EventCollector<EventOf<N>>>(
         &mut self,
         sim: &mut Sim<'_, N, W>,
@@ -68,6 +69,7 @@ impl Stepper {
         };
         let before = std::mem::replace(&mut self.activity, activity);
 
+        // A handler has run if the latest call is another one than before the event.
         let has_input = activity.events_at_call != before.events_at_call;
         if has_input {
             self.inputs[call.node.index()] = identify_input(event, call);
@@ -88,6 +90,7 @@ impl Stepper {
 
         self.step = match event {
             _ if has_input => Some(self.to_step(call.node, Some(call.input), before)),
+            // The end of a sync from before a crash records no event, and is no step.
             ProcessedEvent::Sync(node) if activity.events > before.events => {
                 Some(self.to_step(node, None, before))
             }

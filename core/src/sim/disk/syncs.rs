@@ -67,7 +67,7 @@ impl<N: Node> Disk<N> {
         if self.blocks_node() { None } else { Some(node.to_durable()) }
     }
 
-    /// Like [`versions`](Disk::versions), without copying what the disk has.
+    /// Returns the same states as `versions`, but moves them out of the disk instead of cloning them.
     fn into_versions(self, node: &N) -> Vec<N::Durable> {
         let current = self.current_version(node);
 
@@ -88,8 +88,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.hosts[id.index()].cold_state_mut().disk.as_deref_mut()
     }
 
-    /// Moves the effects that follow a blocking sync from the outbox to the disk.
-    /// Returns the syncs that can begin now.
+    /// Sets aside the effects that follow a handler's first blocking sync, until that sync has finished.
+    /// Removes and returns the syncs that can begin now: all up to and including the blocking one.
     pub(crate) fn block_effects(&mut self, id: NodeId, outbox: &mut Outbox<N>) -> Vec<SyncRequest<N>> {
         // The kernel of a program has effects while its node is down, but no syncs.
         if let Some(disk) = self.disk_mut(id) {
@@ -99,6 +99,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Queues a sync behind the node's pending syncs, and schedules its completion.
+    /// Also triggers the aimed faults that wait for a sync of this node.
     pub(crate) fn begin_sync(&mut self, id: NodeId, sync: SyncRequest<N>) {
         self.disks.counters.syncs += 1;
         self.faults.note_contact(id, Contact::SyncBegins);
@@ -115,6 +116,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Finishes the node's oldest sync.
     /// A background sync then fires its timer; a blocking sync lets the node continue.
+    ///
+    /// If a disk fault makes the sync fail, a node in Rust crashes, whereas an external program gets an
+    /// error.
     pub(crate) fn finish_sync(&mut self, id: NodeId) {
         let now = self.now;
         // If no sync is due, this event belongs to a sync from before a crash.
@@ -153,6 +157,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.unblock(id);
             self.drain_inbox(id);
         } else {
+            // The node is paused, so its blocked effects wait until it runs again.
             self.faults.note_contact(id, Contact::Delay);
         }
     }
@@ -172,19 +177,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             && disk.pending.is_empty()
             && let Some(effects) = disk.blocked_effects.take()
         {
-            // The outbox of these effects takes its place.
+            // Once it is drained, `effects` becomes the simulator's outbox. The present one becomes the
+            // spare.
             disk.spare_outbox = self.outbox.take();
             self.apply_blocked_effects(id, effects);
         }
     }
 
-    /// Restarts a node whose sync has failed, at the end of the fault.
-    /// A program has been running until now, and loses power first.
+    /// Restarts a node whose sync has failed, at the end of the disk fault.
+    /// A node in Rust has been down since the failure. An external program has kept running, so it crashes
+    /// first.
     pub(crate) fn restart_after_failed_sync(&mut self, id: NodeId) {
         if N::program_disks(&self.config).is_some() {
             self.take_down(id, DataLoss::SomeUnsynced);
             self.notify_kernel(id, KernelEvent::Crash);
         }
+        // This undoes the count of `take_down`, here or at the failed sync.
         self.hosts[id.index()].down_faults -= 1;
         self.start_or_resume(id);
     }
@@ -200,8 +208,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the highest number of a state that a crash can leave now.
-    /// It is 0 if all writes are synced, or if the node is down.
+    /// Returns the highest number of the states that a crash now can leave on the node's disk.
+    /// States with unsynced writes are numbered from 1. Returns 0 if all writes are synced, or the node is
+    /// down.
     pub(crate) fn last_crash_state(&self, id: NodeId) -> u32 {
         let disk = self.hosts[id.index()].cold_state().and_then(|cold| cold.disk.as_deref());
         let (Some(disk), Some(node)) = (disk, self.node(id)) else { return 0 };
@@ -213,7 +222,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Returns the state that survives a crash now, and the writes that it lacks.
+    /// Removes the disk of a node that crashes now, and returns the durable state that survives `loss`.
+    ///
+    /// The second value is `Some` if that state differs from the latest one, so that writes are lost. Returns
     /// `None` if the node is down or loses its whole disk.
     pub(crate) fn surviving_state(
         &mut self,
@@ -221,6 +232,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         loss: DataLoss,
     ) -> Option<(N::Durable, Option<LostWrites>)> {
         let disk = self.hosts[id.index()].cold_state_mut().disk.take()?;
+        // The versions are ordered from the synced one to the latest.
         let mut versions = disk.into_versions(self.node(id)?);
         let latest_hash = hash_of(versions.last()?);
         let is_watched = self.observer.as_ref().is_some_and(|attached| attached.observer.wants_logs());
@@ -234,7 +246,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
             DataLoss::SomeUnsynced => pick_version(&versions, stream).clone(),
             DataLoss::AllUnsynced => versions.swap_remove(0),
-            // The number is that of a state of the program's files.
+            // For an external program, the number refers to its files, and `lose_files` applies it.
             DataLoss::AllButState(_) if N::program_disks(&self.config).is_some() => versions.swap_remove(0),
             DataLoss::AllButState(number) => CrashStates::new(versions, N::DURABILITY).get(number),
             DataLoss::WholeDisk => return None,

@@ -35,6 +35,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the time of the next operation in a closed loop, or [`Time::MAX`].
+    /// The hosts of client programs may postpone it.
     #[inline(always)]
     pub(in crate::sim) fn next_invocation(&self) -> Time {
         let due = self.clients.next_due();
@@ -47,11 +48,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Gives the hosts of clients an event that concerns a node.
-    /// Returns the input that they have for this node.
+    /// Lets the hosts of client programs handle an event that concerns the node `id`, and applies their
+    /// effects.
+    /// Returns the input that the hosts have for this node, if any. The caller must deliver it.
     fn notify_client_hosts(&mut self, id: NodeId, event: ClientHostEvent<N>) -> Option<HostedInputOf<N>> {
         let hosts = N::client_hosts(&self.config)?;
-        // A packet is reported after the lines that precede it, and before those that it causes.
+        // Pending log lines are reported first, so that they precede the packets of this event.
         if let Some(attached) = &mut self.observer {
             attached.report_logs();
         }
@@ -61,20 +63,23 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
         self.report_hosted_packets();
 
-        // The effects are responses, which do not wait for the node's disk.
+        // The effects are responses to clients. They must not wait for the node's disk, so they bypass the
+        // handling of syncs in `apply_effects`.
         if const { N::DURABILITY.needs_sync() } {
             self.drain_outbox(id, outbox);
         } else {
-            // This does the same without a further copy of its code.
+            // Without syncs this only calls `drain_outbox`, and avoids inlining another copy of it.
             self.apply_effects_rare(id, outbox);
         }
         input
     }
 
-    /// Runs the event of the clients' hosts that is due, and passes on the input that it has for a node.
+    /// Runs the next event of the client programs' hosts. If it yields an input for a node, delivers that
+    /// input.
     pub(in crate::sim) fn run_client_host_event(&mut self) {
         let Some(hosts) = self.client_hosts() else { return };
         let Some(DueEvent { node: id, is_tick, .. }) = hosts.next_due() else { return };
+        // A tick only lets a client run. It is not counted, so that the digest does not depend on it.
         if !is_tick {
             self.counters.events += 1;
         }
@@ -84,7 +89,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Reports the packets that have arrived outside the network.
+    /// Reports the packets that the hosts of client programs have collected since the last call.
+    /// These packets do not pass the simulated network. Without an observer, they are discarded.
     #[inline(always)]
     pub(in crate::sim) fn report_hosted_packets(&mut self) {
         let Some(hosts) = N::client_hosts(&self.config) else { return };
@@ -137,6 +143,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if host.queues_inputs() {
             self.queue_input(id, QueuedInput::FromClientHost(input));
         } else if matches!(host.state, NodeState::Up(_)) {
+            // A client has no node id, so its packet names the receiver as its sender.
             let input = match input {
                 HostedInput::Message(message) => Input::Message(id, message),
                 HostedInput::Timer(timer) => Input::Timer(timer),
@@ -147,10 +154,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             if self.count_server_starts(id) > start_count
                 && let Some(attached) = &mut self.observer
             {
-                // For rules and scripts, the restart of a server is as good as that of its node.
+                // The input has restarted the server on a node that stayed up. Rules and scripts see that as
+                // a restart of the node.
                 attached.report_to_faults(self.now, &TraceEvent::Start(id, 1));
             }
         } else if let HostedInput::Message(message) = input {
+            // The node is down, so only its kernel sees the packet.
             self.notify_kernel(id, KernelEvent::Message(&message));
         }
     }

@@ -14,7 +14,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Gives an event to the [kernel](Node::kernel) of a node, if it has one.
     /// Returns whether the kernel has consumed the event.
     ///
-    /// [`KernelEvent::Kill`] gets the running node added.
+    /// Callers pass [`KernelEvent::Kill`] without a node. If the node is up, this function fills it in.
     #[inline(always)]
     pub(in crate::sim) fn notify_kernel(&mut self, id: NodeId, event: KernelEvent<'_, N>) -> bool {
         if const { !N::IS_EXTERNAL } {
@@ -38,6 +38,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Records that a thread of a node begins to stall.
+    /// A stall before a write also triggers the aimed faults that wait for one.
     #[cold]
     pub(in crate::sim) fn begin_stall(&mut self, node: NodeId, stall: &ThreadStall) {
         let ThreadStall { thread, call, lasts, is_before_write } = *stall;

@@ -97,8 +97,10 @@ impl FaultInjector {
         self.remaining > 0 && self.deviations.iter().any(|deviation| deviation.injection_point().at == now)
     }
 
-    /// Looks for a deviation at this injection point, and otherwise records the point.
-    /// `due` is `None` if the message is lost anyway.
+    /// Returns the first deviation at this injection point, and marks it as injected. The caller applies it.
+    ///
+    /// If there is none, records the point, provided that `now` is in the recorded range and all deviations
+    /// have been injected. `due` is `None` for a message that is lost anyway, which is not recorded.
     fn inject_or_record(&mut self, now: Time, target: InjectionTarget, due: Option<Time>) -> InjectionResult {
         let is_recording = self.recorded_range.contains(&now);
         let has_deviation_now = self.has_deviation_at(now);
@@ -179,7 +181,8 @@ impl FaultInjector {
     }
 
     /// Notes that the recorded input at `index` changed the durable state.
-    /// If the input is a message, also marks the point of its sending.
+    /// If the input is a message, also marks the point at which it was sent: the latest one on that link that
+    /// was due at the time of the input.
     fn mark_state_changed(&mut self, index: usize) {
         self.recorded[index].bears = true;
         let InjectionPointId { at, what, .. } = self.recorded[index].decided;
@@ -192,7 +195,8 @@ impl FaultInjector {
         }
     }
 
-    /// Updates the due time of a recorded message that was queued at a link between regions.
+    /// Updates the due time of a recorded message after a bandwidth queue has delayed it from `old` to `new`.
+    /// Does nothing if the message is lost, or was not recorded.
     pub(in crate::sim) fn postpone(&mut self, envelope: Envelope, old: Delivery, new: Delivery) {
         let Envelope { src: from, dst: to, sent } = envelope;
         let (Some(old), Some(new)) = (old.first_due(), new.first_due()) else { return };
@@ -260,6 +264,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     crate::former_name!(missed => missed_deviations(self: &Self) -> Vec<usize>);
 
     /// Applies the matching deviations in order to the planned `delivery` of a message that is sent now.
+    /// Returns the resulting delivery, and logs it if sends are logged. A message without a deviation may be
+    /// recorded as an injection point.
     #[cold]
     #[inline(never)]
     pub(in crate::sim) fn inject_message_fault(
@@ -277,6 +283,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             InjectionResult::Injected(index, deviation) => Some((index, deviation)),
         };
 
+        // Several deviations may name the same message.
         while let Some((index, deviation)) = next {
             self.record_rare(TraceEvent::Deviates(index, &deviation), &deviation);
             delivery = self.network.enforce_fifo(from, to, deviation.apply_to(delivery));
@@ -294,12 +301,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Injects a fault before or after an input of a node, if a deviation asks for it.
+    /// Otherwise the input may be recorded as an injection point.
     #[cold]
     #[inline(never)]
     pub(in crate::sim) fn inject_input_fault(&mut self, node: NodeId, input: InputSource) {
         self.detect_state_change();
         let host = &self.hosts[node.index()];
         let Some(injector) = &mut self.fault_injector else { return };
+        // An input is an injection point only when the node is about to handle it.
         if matches!(host.state, NodeState::Down(_)) || host.queues_inputs() {
             return;
         }
@@ -307,6 +316,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         match injector.inject_or_record(self.now, InjectionTarget::Input { node, input }, Some(self.now)) {
             InjectionResult::NotInjected => {}
             InjectionResult::Recorded(index) => {
+                // After the handler has run, `detect_state_change` compares the state with this hash.
                 let old_hash = self.durable_hash(node);
                 if let Some(injector) = &mut self.fault_injector {
                     injector.last_input = Some((index, old_hash));
@@ -326,8 +336,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.inject_disk_fault(node, DiskEvent::Sync);
     }
 
-    /// Injects a fault after a handler that has left unsynced writes.
-    /// Each state that a crash can leave is an injection point.
+    /// Injects a fault after a handler that has left unsynced writes, if a deviation asks for it.
+    /// Each state that a crash can leave is an injection point, and may be recorded. At most one gets a
+    /// fault.
     #[cold]
     #[inline(never)]
     pub(in crate::sim) fn inject_write_fault(&mut self, node: NodeId) {
@@ -354,6 +365,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         match injector.inject_or_record(self.now, target, Some(self.now)) {
             InjectionResult::NotInjected => false,
             InjectionResult::Recorded(index) => {
+                // An event of the disk always counts as a change of the durable state.
                 injector.recorded[index].bears = true;
                 false
             }
@@ -377,28 +389,30 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Adds the crash, wipe or pause of deviation number `index` to the fault schedule, starting at the
     /// current input.
+    ///
+    /// The fault ends at `storm_end` at the latest. From then on, the deviation is only recorded as an event.
     fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
         self.record_rare(TraceEvent::Deviates(index, deviation), deviation);
-        let Some((side, fault)) = deviation.to_node_fault() else { return };
+        let Some((requested_side, fault)) = deviation.to_node_fault() else { return };
         let storm_end = self.faults.storm_end;
         let end = fault.lasts.map_or(storm_end, |lasts| self.now + lasts).min(storm_end);
         if self.now >= end {
             return;
         }
 
-        let fault = self.faults.push(fault);
+        let fault_index = self.faults.push(fault);
         let (side, loss) = match deviation.disk_event() {
             // The number of a state holds only until the next input, so the fault begins at once.
             Some(DiskEvent::Write { state }) => (Side::Before, DataLoss::AllButState(state)),
-            Some(DiskEvent::Sync) | None => (side, DataLoss::AllUnsynced),
+            Some(DiskEvent::Sync) | None => (requested_side, DataLoss::AllUnsynced),
         };
-        self.faults.from_deviations.push((fault, loss));
+        self.faults.from_deviations.push((fault_index, loss));
 
-        self.faults.add_transition(fault, End, end);
+        self.faults.add_transition(fault_index, End, end);
         match side {
-            Side::Before => self.begin_fault(fault),
+            Side::Before => self.begin_fault(fault_index),
             // The fault begins after this input and before all other events of this instant.
-            Side::After => self.faults.add_transition(fault, Begin, self.now),
+            Side::After => self.faults.add_transition(fault_index, Begin, self.now),
         }
 
         self.update_next_check();

@@ -46,8 +46,8 @@ impl UntouchedFaults {
 }
 
 impl FaultSchedule {
-    /// Notes that the active faults of this node have touched something, if they are of a kind that affects
-    /// `contact`.
+    /// Marks the active faults that affect this `contact` at `node` as having had an effect.
+    /// For example, a slow disk has had an effect once its node begins a sync.
     pub(in crate::sim) fn note_contact(&mut self, node: NodeId, contact: Contact) {
         self.untouched.touch(|index| match (contact, &self.all[index].fault) {
             (Contact::Delay, _) => self.all[index].hosts().is_some_and(|nodes| nodes.contains(node)),

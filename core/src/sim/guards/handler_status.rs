@@ -100,6 +100,8 @@ impl Drop for RunningHandler<'_> {
 }
 
 impl HandlerStatus {
+    /// Records that a handler begins. Call `end` on the result when the handler returns.
+    /// If the result is dropped instead, the status says that the handler has panicked.
     #[inline(always)]
     pub(in crate::sim) fn begin(
         &self,
@@ -134,7 +136,8 @@ impl HandlerStatus {
         Some((call.node, call.input.describe()))
     }
 
-    /// Returns whether the call that the previous poll has seen is still running.
+    /// Returns whether the handler call that was running at the previous poll is still running.
+    /// Marks a running call as seen, for the next poll.
     pub(crate) fn poll(&self) -> bool {
         // Each call begins as `RUNNING`, so `POLLED` is left only if no other call has begun since.
         self.state.compare_exchange(RUNNING, POLLED, Relaxed, Relaxed) == Err(POLLED)

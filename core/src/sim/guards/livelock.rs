@@ -84,6 +84,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         let nodes = u64::from(self.env.members.present_count());
+        // Each client request may put a few messages on each link without being a flood.
         let link_budget = MAX_MESSAGES_PER_LINK * nodes * nodes * self.counters.invocations;
         let max_messages = link_budget + EXTRA_MESSAGES_FACTOR * threshold;
         let max_waves = MAX_WAVES_PER_NODE * nodes + EXTRA_WAVES;

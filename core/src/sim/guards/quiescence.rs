@@ -27,7 +27,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.in_flight.len() > 0
     }
 
-    /// Delivers every message that was sent up to now. Returns `false` if the events or the budget run out.
+    /// Processes events until no message that was sent up to now is in flight.
+    /// Returns `false` if the events or the budget run out first. `slots` is the cache of `count_sent_until`.
     fn deliver_one_hop(&mut self, slots: &mut Vec<u32>, event_budget: &mut u64) -> bool {
         let cutoff = self.now;
         loop {
@@ -54,10 +55,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         /// Number of free slots that are cached in addition to one for each message.
         const SPARE_SLOTS: usize = 16;
         let count = self.in_flight.len();
-        let cached = slots.iter().filter_map(|slot| self.in_flight.try_get(*slot)).count();
+        let cached_count = slots.iter().filter_map(|slot| self.in_flight.try_get(*slot)).count();
 
-        let is_incomplete = cached < count;
+        let is_incomplete = cached_count < count;
         let is_mostly_empty = slots.len() > 4 * (count + SPARE_SLOTS);
+        // The new cache includes the free slots that the next messages will get, so that it stays complete
+        // for a while.
         if is_incomplete || is_mostly_empty {
             *slots = self.in_flight.occupied_slots().collect();
             slots.extend(self.in_flight.next_free_slots(count + SPARE_SLOTS));

@@ -43,8 +43,8 @@ impl SerializationCheck {
         SerializationCheck { messages: empty, next_check: 1, requests: empty, responses: empty, error: None }
     }
 
-    /// Returns whether to check this message.
-    /// `sent` is the number of messages sent so far, including this one.
+    /// Returns whether to check this message: it is the first of its variant, or a spot check is due.
+    /// Marks the variant as checked. `sent` is the number of messages sent so far, including this one.
     #[inline(always)]
     pub(in crate::sim) fn is_due<M>(&mut self, message: &M, sent: u64) -> bool {
         self.messages.is_first(message) || sent >= self.next_check
@@ -101,6 +101,8 @@ impl<'a, N: Node, W> Sim<'a, N, W> {
         {
             self.stop_at_invalid_payload(NotSerializable::unknown_node(message, node));
         } else if !has_opaque_parts(message) {
+            // A message with opaque parts is not meant to leave the simulator, so it need not be
+            // serializable.
             self.check_payload(message);
         }
     }

@@ -32,7 +32,7 @@ const HORIZON: Span = Span::from_secs(10);
 /// itself.
 const MIN_TIMER_LIMIT: u64 = 100_000_000;
 
-/// Returns whether a run with this many timers is hopeless.
+/// Returns whether a run that needs this many timers would far exceed its limit of events.
 /// The factor of 2 allows for nodes that are down, and for a changing pace.
 pub(crate) fn has_too_many_timers(timers: u128, max_events: u64) -> bool {
     timers > 2 * u128::from(max_events.max(MIN_TIMER_LIMIT))
@@ -79,8 +79,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.livelock.timers.storm
     }
 
-    /// Counts a short timer that the handler of a timer has set.
-    /// Stops the run like a livelock if there is a storm.
+    /// Counts a short timer that the handler of a timer has set, and checks for a timer storm.
+    ///
+    /// When a window of timers and messages is full, its rate of timers is projected over the rest of the
+    /// run, up to `HORIZON`. If that gives too many timers, the run is stopped like a livelock.
     #[cold]
     #[inline(never)]
     pub(in crate::sim) fn count_short_timer(&mut self, node: NodeId, delay: Span) {
@@ -101,6 +103,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let elapsed = self.now.since(pace.since);
         let remaining = self.bounds.end.since(self.now).min(HORIZON);
+        // Resetting the count begins the next window.
         let count = std::mem::take(&mut pace.count);
 
         // If no time has passed, the check for a livelock decides.

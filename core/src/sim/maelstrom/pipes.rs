@@ -64,8 +64,10 @@ impl Pipes {
 
     /// Draws the delay of the node's next message in its stdout pipe.
     /// A message never leaves before the previous one.
+    /// In the ideal profile, the delay is zero.
     pub(in crate::sim) fn delay(&mut self, node: NodeId, now: Time) -> Span {
         let Some(pipe) = self.nodes.get_mut(node.index()) else { return Span::ZERO };
+        // The messages of one instant are numbered, so that each gets different random numbers.
         if pipe.printed_at != now {
             pipe.printed_at = now;
             pipe.lines = 0;
@@ -75,7 +77,8 @@ impl Pipes {
         let key = self.keys.key_at(now).with(u64::from(node.0)).with(now.as_nanos()).with(pipe.lines);
         let mut rng = key.stream();
 
-        // A random word has n trailing zeros with probability 2^-(n+1).
+        // A random word has n trailing zeros with probability 2^-(n+1). So each doubling of the delay is half
+        // as likely as the one before.
         let doublings = rng.next_word().trailing_zeros().min(MAX_DOUBLINGS);
         let min_delay = MIN_PIPE_DELAY.as_nanos() << doublings;
         let after_own_delay = now + Span::from_nanos(min_delay + rng.below(min_delay));

@@ -40,6 +40,8 @@ pub enum Cut {
 }
 
 impl Cut {
+    /// Returns whether messages from `src` to `dst` are cut off. A node in no group, or not on the ring,
+    /// keeps its links.
     pub(in crate::sim) fn cuts(&self, src: NodeId, dst: NodeId) -> bool {
         match self {
             Cut::Groups(groups) => match (groups[src.index()], groups[dst.index()]) {
@@ -62,6 +64,8 @@ fn is_heard_on_ring(from: u32, to: u32, len: u32, reach: u32) -> bool {
         return true;
     }
 
+    // With itself, a node hears `2 * reach + 1` nodes, and a majority is `len / 2 + 1`. If it is short of
+    // that, it also hears the opposite node or, on a ring of three, the one before it.
     let lacks_majority = 2 * reach < len / 2;
     let completes_majority = if len == 3 { (from + 1) % 3 == to } else { distance == len / 2 };
     lacks_majority && completes_majority

@@ -69,6 +69,7 @@ impl<T: Copy> Chunks<T> {
             self.next.push(NONE);
             u32::try_from(self.next.len() - 1).expect("fewer than 2^36 events are pending")
         } else {
+            // Take the first chunk off the list of free chunks.
             let chunk = self.free;
             self.free = std::mem::replace(&mut self.next[chunk as usize], NONE);
             chunk
@@ -83,8 +84,10 @@ impl<T: Copy> Chunks<T> {
         chain.last = chunk;
     }
 
-    /// Removes the first chunk from a chain, and returns the index range of its items.
-    /// The items stay valid until [`free_chain`](Chunks::free_chain).
+    /// Advances `chain` past its first chunk, and returns the index range of that chunk's items.
+    ///
+    /// Returns `None` if the chain is empty. The chunk is not freed: pass a copy of the chain here, and the
+    /// original to [`free_chain`](Chunks::free_chain) afterwards.
     #[inline]
     pub(super) fn pop_chunk(&self, chain: &mut ChunkChain) -> Option<Range<usize>> {
         if chain.len == 0 {
