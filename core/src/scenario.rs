@@ -436,7 +436,8 @@ impl Scenario {
 
     crate::former_name!(nodes_are => protocol_or_program(self: &Self) -> &str);
 
-    /// Returns the members of the cluster.
+    /// Returns the members of the cluster: all nodes except those in `absent`, and except the optional nodes
+    /// of a system that the seed leaves out.
     pub fn members(&self) -> Members {
         let members = Members::all(self.nodes).without(&self.absent);
         match &self.system {
@@ -464,6 +465,8 @@ impl Scenario {
 
     crate::former_name!(concise => to_concise_json(self: &Self) -> String);
 
+    /// Returns the scenario as a document, without the keys that have their default values.
+    /// `seed`, `nodes` and `format` are always written.
     fn to_concise_document(&self) -> Document {
         let minimal = Document::parse("a minimal scenario", MINIMAL_SCENARIO)
             .and_then(|document| Scenario::read(&document));

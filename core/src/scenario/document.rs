@@ -95,10 +95,12 @@ fn line_and_column(text: &str, offset: usize) -> (usize, usize) {
 /// Adds a position and, if possible, a hint to a syntax error.
 /// `json` is what was parsed: `text` after [`lenient::to_strict_json`].
 fn syntax_error(name: &str, text: &str, json: &str, error: &serde_json::Error) -> ScenarioError {
+    // The parser reports a line and a column in bytes, both from 1. Convert them to a byte offset.
     let line_start: usize =
         json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
     let offset = text.floor_char_boundary(line_start + error.column().saturating_sub(1));
     let parsed_len = if error.is_eof() { json.len() } else { json.floor_char_boundary(offset) };
+    // A hint for a common mistake replaces the parser's message, and may point to another position.
     let (offset, cause) = match lenient::diagnose(json, parsed_len) {
         Some((offset, hint)) => (offset, hint.to_owned()),
         None => (offset, json_error_message(error)),
@@ -118,6 +120,7 @@ fn shorten_assignment(assignment: &str) -> String {
 
 impl Document {
     /// Parses a JSON text. `name` is the name of the text in errors, such as its file name.
+    /// Comments, trailing commas and typographic quotes are tolerated. A duplicate key is an error.
     pub fn parse(name: &str, text: &str) -> Result<Document, ScenarioError> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
 
@@ -158,7 +161,8 @@ impl Document {
             .map_err(|error| error.with_position(position))
     }
 
-    /// Applies `path=value`, and gives the new value this origin. Errors have no position.
+    /// Applies `path=value`, and records `origin` as the place where the new value was written.
+    /// A value that is not valid JSON is taken as a string. The caller adds the position to an error.
     fn apply_assignment(&mut self, assignment: &str, origin: &ItemOrigin) -> Result<(), ScenarioError> {
         let Some((path, text)) = assignment.split_once('=') else {
             return Err(ScenarioError::new("write --set KEY=VALUE"));
@@ -192,8 +196,8 @@ impl Document {
             let mut item = Document::parse("", json).expect("the new value is valid JSON").root;
             item.set_origin(&origin);
             let keys: Vec<&str> = path.split('.').collect();
-            // This fails only below a key with a dot.
-            // No such key is valid, so reading the scenario reports it.
+            // This fails only if a key on the path contains a dot, because the path is then split wrongly. No
+            // such key is valid, so the error can be ignored: reading the scenario reports the key.
             _ = document.root.set_path(&keys, item);
         }
         document
@@ -221,8 +225,8 @@ impl Document {
 
     crate::former_name!(leave_out => remove_key(self: &mut Self, key: &str));
 
-    /// Removes all keys that have the same value in `base`, from the root object and from the objects at
-    /// these paths.
+    /// Removes the keys of the root object that have the same value in `base`.
+    /// `paths` names further objects, each directly below the root, whose keys are removed in the same way.
     pub fn remove_keys_equal_to(&mut self, base: &Document, paths: &[&str]) {
         self.root.remove_equal_fields(&base.root);
         for path in paths {
@@ -236,6 +240,7 @@ impl Document {
 
     /// Adds a position to an error.
     /// If the invalid value's own position is unknown, uses the deepest existing key on the error's path.
+    /// An error that already has a position stays as it is.
     pub fn locate_error(&self, mut error: ScenarioError) -> ScenarioError {
         let mut deepest = &self.root;
         for key in error.path.split('.') {
@@ -264,6 +269,7 @@ impl Item {
     /// Deserializes the value as `T`.
     /// An optional key counts as missing if its value is null and its type has no null.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, ScenarioError> {
+        // Each failed attempt either removes the null that its type refused, or ends the loop with an error.
         let mut value = WithoutNulls::new(self);
         loop {
             match T::deserialize(value.item()) {

@@ -49,7 +49,8 @@ impl Scenario {
     /// No random choice is left open.
     pub fn drawn_faults(&self, time_limit: Span) -> Vec<Fault> {
         let members = self.members();
-        // For each start time, the number of faults seen so far that start then.
+        // For each start time, the number of faults seen so far that start then. The number is passed to
+        // `resolve`, so that simultaneous faults draw independently.
         let mut counts: IndexMap<Time, u64> = IndexMap::default();
         let mut faults = Vec::new();
         for fault in &self.faults {
@@ -82,6 +83,7 @@ impl Scenario {
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
         let config = parse_config(&self.protocol.to_drawn(self.seed));
         let schedule = self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>());
+        // `setup_for` does not know the workload, so its `memory` is replaced here.
         Setup { memory: N::Workload::memory, ..self.setup_for(config, schedule) }
     }
 
@@ -102,8 +104,9 @@ impl Scenario {
         self.client_schedule_without::<W>(&NodeSet::default())
     }
 
-    /// Like [`client_schedule`](Scenario::client_schedule), but the `inner` nodes get only the operations
-    /// that the file lists.
+    /// Returns the operations, drawn from the seed or given by the file, followed by the final reads.
+    /// `inner` has the nodes that clients never use. They get no drawn operations and no final reads, but
+    /// they do get the operations that the file lists.
     fn client_schedule_without<W: Workload>(&self, inner: &NodeSet) -> ClientSchedule<W::Request> {
         let load = self.workload_config::<W>();
         let members = self.members();
@@ -127,8 +130,9 @@ impl Scenario {
         ClientSchedule { operations, when_busy: self.when_busy(assignment), storm_end }
     }
 
-    /// Draws the operations of the load, for all but the `inner` nodes, and returns how clients take turns.
-    /// That is `None` if weights choose each request's node, because no other node's client may then send it.
+    /// Draws the operations of the load. None goes to the `inner` nodes, which clients never use.
+    /// Also returns the rule by which clients take turns. The rule is `None` if weights choose the node of
+    /// each request, because the client of another node must then not take the request over.
     fn draw_operations<W: Workload>(
         &self,
         load: &W::Config,

@@ -33,6 +33,7 @@ impl ScenarioText {
 
     /// Returns the scenario as a raw string of Rust.
     fn to_literal(&self) -> String {
+        // Use enough `#` that no quote in the JSON can end the raw string.
         let mut hashes = "#".to_owned();
         while self.json.contains(&format!("\"{hashes}")) {
             hashes.push('#');
@@ -65,7 +66,8 @@ impl ScenarioText {
         )
     }
 
-    /// Writes the file, and returns rows with its path and the commands for it.
+    /// Writes the scenario to `failures/`, and returns lines for the report: the file's path, and how to run
+    /// each of `commands` on it. If writing fails, returns a line that says why.
     pub(crate) fn save(&self, commands: &[Command]) -> String {
         let path = match self.write() {
             Ok(path) => shell_word(&path.to_string_lossy()),
@@ -78,8 +80,9 @@ impl ScenarioText {
         rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
     }
 
-    /// Returns the absolute path, because Cargo runs a test in the folder of its package, wherever the user
-    /// is.
+    /// Writes the scenario to `failures/NAME.json`, and returns the path of the file.
+    /// The path is absolute, because Cargo runs a test in the folder of its package, which may not be the
+    /// user's working directory.
     fn write(&self) -> std::io::Result<PathBuf> {
         let folder = std::path::absolute(Path::new("failures"))?;
         std::fs::create_dir_all(&folder)?;

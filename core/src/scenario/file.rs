@@ -62,6 +62,7 @@ impl ScenarioFile {
         let root = document.get("").expect("the root of a document always exists");
         let mut scenario: Scenario = root.map_err(offer_own_keys)?;
 
+        // The default timeout depends on other keys, so serde cannot fill it in.
         if document.root().child("timeout").is_none_or(Item::is_null) {
             scenario.timeout = scenario.default_timeout();
         }
@@ -82,14 +83,15 @@ impl ScenarioFile {
         self.with_own_keys(self.scenario.to_concise_document())
     }
 
+    /// Adds the keys that a file has besides those of its scenario: `found` and `anchors`.
     fn with_own_keys(&self, mut document: Document) -> Document {
         if !self.found.is_empty() {
             let json = serde_json::to_string(&self.found).expect("lengths can be written as JSON");
             document = document.with_values(&[(FOUND_KEY.to_owned(), json)]);
         }
 
-        // A file of a system has the key even without anchors. Otherwise `regress` would take it for an older
-        // file, whose neighbours end after a real time.
+        // The file of a system gets `anchors` even if the list is empty. Otherwise `regress` would take it
+        // for a file of an older version, and limit its search for similar failures by real time.
         let is_system = self.scenario.system.is_some();
         if let Some(anchors) = &self.anchors
             && (is_system || !anchors.is_empty())
@@ -112,7 +114,8 @@ fn take_key<T: DeserializeOwned>(
     Ok(value)
 }
 
-/// Adds the keys of the file to the allowed ones, if the error is an unknown key of the scenario itself.
+/// Adds `anchors` and `found` to the allowed keys of an error about an unknown key of the root object.
+/// `Scenario` does not know these two keys. Other errors are returned unchanged.
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
     // Only the root object has the key `$schema`.
     if error.allowed.iter().any(|key| key == "$schema") {

@@ -105,7 +105,8 @@ fn claim_nodes(nodes: &NodeSet, index: usize, group_by_node: &mut [Option<usize>
     Ok(())
 }
 
-/// Returns the group index of each node.
+/// Returns the group index of each node, or `None` for a node in no group.
+/// Groups that name their nodes get them first. The other nodes are dealt out at random, by share.
 /// Absent nodes take part in the draw, so that removing a node does not regroup the others.
 fn assign_groups(groups: &[NodeGroup], seed: u64, node_count: u32) -> Vec<Option<usize>> {
     let mut assignment = vec![None; node_count as usize];
@@ -206,7 +207,8 @@ pub(super) struct ClientWeights {
 }
 
 impl ClientWeights {
-    /// Returns the weights, or `None` if all nodes have the weight 1. The `inner` nodes have the weight 0.
+    /// Returns the weights from the key `clients` of the groups. The `inner` nodes, which clients never use,
+    /// have the weight 0. Returns `None` if all weights are 1, or if all are 0.
     pub(super) fn for_scenario(scenario: &Scenario, inner: &NodeSet) -> Option<ClientWeights> {
         let groups = &scenario.groups;
         if inner.is_empty() && groups.iter().all(|group| group.clients.unwrap_or(1) == 1) {
@@ -232,6 +234,7 @@ impl ClientWeights {
     /// Keeps the `scheduled` client if the node has none.
     pub(super) fn draw_target(&self, index: usize, scheduled: ClientId) -> (ClientId, NodeId) {
         let mut stream = self.key.with(index as u64).stream();
+        // Each node owns a part of the total that is as long as its weight. Find the owner of a random point.
         let point = stream.below(self.running_totals.last().copied().unwrap_or(1));
         let node = self.running_totals.partition_point(|total| *total <= point) as u32;
 

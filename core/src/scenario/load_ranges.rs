@@ -83,7 +83,8 @@ impl LoadRanges {
     }
 }
 
-/// Draws a setting. Its key is part of the random key, so no setting changes what another one draws.
+/// Draws the value of the setting `key`, from `least` to `greatest` inclusive.
+/// Each setting has its own random stream, so no setting changes what another one draws.
 fn draw(seed: u64, key: &str, [least, greatest]: Bounds) -> u32 {
     const STEPS: u64 = 1 << 20;
 
@@ -127,8 +128,9 @@ impl Scenario {
         }
     }
 
-    /// Moves each of these ascending times of requests close to the first one of its batch.
-    /// Their order stays.
+    /// Moves the send times of requests together into batches, if `load_ranges.batch` is set.
+    /// `times` must be ascending, and stays so. The first request of a batch keeps its time, and each other
+    /// one follows its predecessor within `MAX_BATCH_GAP_NANOS`.
     #[doc(hidden)]
     pub fn gather_batches<'a>(&self, times: impl Iterator<Item = &'a mut Time>) {
         let Some(bounds) = self.load_ranges.and_then(|ranges| ranges.batch) else { return };

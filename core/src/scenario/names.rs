@@ -23,7 +23,8 @@ const KEYS_WITHOUT_NODES: [&str; 7] = ["name", "direction", "during", "fault", "
 /// Returns what a text is replaced by: a node, or a list of nodes.
 type Meanings<'a> = &'a dyn Fn(&str) -> Option<Value>;
 
-/// Finds a name too many, or one that two nodes have. Returns its index and a description.
+/// Checks that there are no more names than nodes, and that no name occurs twice.
+/// Returns the index of the offending name and a description, or `None` if the names are valid.
 pub(super) fn find_problem(names: &[String], node_count: u32) -> Option<(usize, String)> {
     if names.len() > node_count as usize {
         let text = format!("there are {} names, but `nodes` is {node_count}", names.len());
@@ -34,7 +35,8 @@ pub(super) fn find_problem(names: &[String], node_count: u32) -> Option<(usize, 
     Some((index, format!("two nodes have the name `{}`", names[index])))
 }
 
-/// Replaces the names of regions, roles and nodes. A region or a role wins over a node of the same name.
+/// Returns the document with the names of nodes, roles and regions replaced by ids such as "n0".
+/// If a name has several meanings, a region wins over a role, and a role over a node.
 pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
     let names = read_names(document);
     let mut meanings = BTreeMap::new();
@@ -44,7 +46,8 @@ pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
         }
     }
 
-    // These values can only name single nodes. They come first, because regions are read below.
+    // First pass: the values in which only single nodes can be named. It must come first, because the nodes
+    // of the regions are read from its result.
     let mut document = Cow::Borrowed(document);
     if !meanings.is_empty() {
         let mut paths = vec!["regions.nodes".to_owned(), "edges".to_owned()];
@@ -52,6 +55,7 @@ pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
         replace_names(&mut document, &paths, &|name| meanings.get(name).cloned());
     }
 
+    // Add the names of sets of nodes. A later meaning replaces an earlier one.
     for (role, nodes) in parse_roles(&names) {
         if is_usable_name(role) {
             meanings.insert(role.to_owned(), json!(nodes));
@@ -63,6 +67,7 @@ pub(super) fn expand_names(document: &Document) -> Cow<'_, Document> {
         meanings.extend(sets.into_iter().map(|(name, nodes)| (name, json!(nodes))));
     }
 
+    // Second pass: the values in which sets can be named, too.
     if !meanings.is_empty() {
         let paths = ["faults", "network.links", "groups", "absent"].map(str::to_owned);
         replace_names(&mut document, &paths, &|name| meanings.get(name).cloned());
@@ -91,8 +96,8 @@ fn read_names(document: &Document) -> Vec<String> {
     document.get("names").and_then(Result::ok).unwrap_or_default()
 }
 
-/// Returns the name, or the list of names, of the nodes in a text such as "n0..n2". `None` if one has no
-/// name.
+/// Returns the names of the nodes in a text such as "n0..n2": a string for one node, or else a list.
+/// Returns `None` if the text is not a set of nodes, or if one of the nodes has no name.
 fn to_names(text: &str, names: &[String]) -> Option<Value> {
     let nodes = text.parse::<NodeSet>().ok()?;
     let mut found = Vec::new();
@@ -121,7 +126,8 @@ fn replace_names(document: &mut Cow<'_, Document>, paths: &[String], meanings: M
     }
 }
 
-/// Returns the path of the `node` of each operation and anchor. Their other texts are the user's data.
+/// Returns the path of the key `node` of each operation and anchor, such as "operations.0.node".
+/// Names are replaced only in that key, because the other strings of these entries are the user's data.
 fn list_single_nodes(document: &Document) -> Vec<String> {
     let mut nodes = Vec::new();
     for list in ["operations", ANCHORS_KEY] {

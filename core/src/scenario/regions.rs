@@ -102,6 +102,8 @@ impl Regions {
             .or_else(|| self.find_problem_in_places())
     }
 
+    /// Checks that no region has a name that already means nodes, that none is empty, and that each listed
+    /// node exists and is in only one region. Returns the path of the first invalid key, and a description.
     fn find_problem_in_nodes(&self, members: &Members) -> Option<(String, String)> {
         let mut region_of: Vec<Option<&str>> = vec![None; members.id_count() as usize];
         for (name, nodes) in &self.nodes {
@@ -153,6 +155,8 @@ impl Regions {
         None
     }
 
+    /// Checks that each key of `places` is a region whose distances are known: its place is a cloud region,
+    /// or it has a row in `round_trips`. Returns the path of the first invalid key, and a description.
     fn find_problem_in_places(&self) -> Option<(String, String)> {
         for (name, place) in &self.places {
             if let Some(text) = self.unknown_name_error(name) {
@@ -208,6 +212,7 @@ impl Regions {
     }
 
     /// Returns the regions without these nodes, or `None` if all regions become empty.
+    /// A region that becomes empty is removed, together with its place, its round trips and its pairs.
     pub fn without(&self, removed: &NodeSet) -> Option<Regions> {
         let mut pruned = Regions { nodes: BTreeMap::new(), places: BTreeMap::new(), ..self.clone() };
         for (name, nodes) in self.with_nodes(&|node| !removed.contains(node)) {
@@ -313,6 +318,8 @@ impl Regions {
         cloud::location(self.places.get(region)?)
     }
 
+    /// Returns the latency and the loss of a message from one region to another, or within a region.
+    /// `pair` is the entry of `pairs` for the two regions, if there is one.
     fn link(&self, from: &str, to: &str, pair: Option<&RegionPair>) -> RegionLink {
         let (RoundTrip::Given(round_trip) | RoundTrip::Estimated(round_trip)) =
             self.round_trip(from, to, pair);
@@ -322,6 +329,7 @@ impl Regions {
             jitter => Latency::Uniform { min: one_way, max: one_way + jitter },
         };
 
+        // `self.loss` applies only between different regions.
         let default_loss = if from == to { None } else { self.loss };
         let loss = pair.and_then(|pair| pair.loss).or(default_loss);
         RegionLink { latency, loss }

@@ -21,8 +21,9 @@ pub(crate) fn layout_of<N: Node>(protocol: &Choice) -> Option<RoleLayout> {
     RoleLayout::of::<N>(&config)
 }
 
-/// Returns each role with its nodes. Empty unless the names are those of two or more roles, each numbered
-/// from 0.
+/// Derives the roles from the names of the nodes, and returns each role with its nodes.
+/// For example, gateway0, replica0, replica1 gives the roles "gateway" and "replica". The result is empty
+/// unless there are at least two roles, and the nodes of each are adjacent and numbered from 0.
 pub(crate) fn parse_roles(names: &[String]) -> Vec<(&str, NodeSet)> {
     let mut roles: Vec<(&str, Vec<NodeId>)> = Vec::new();
     for (node, name) in (0..).map(NodeId).zip(names) {
@@ -51,6 +52,8 @@ pub(crate) struct RoleMembers {
 }
 
 impl RoleMembers {
+    /// Splits the members of a scenario by role, and picks the roles that may need a quorum: those that
+    /// clients never use, or all roles if clients use every one.
     pub(crate) fn new(layout: &RoleLayout, scenario: &Scenario) -> RoleMembers {
         let all = layout.split_members(&scenario.members());
         let inner = layout.nodes_without_clients(scenario.nodes);
@@ -88,8 +91,9 @@ impl Scenario {
         }
     }
 
-    /// Calls the nodes by the names of their roles for as long as the result lives. Every run must do so,
-    /// because a node can print an id.
+    /// Returns a guard that makes node ids print as names of roles, such as "replica0", until it is dropped.
+    /// Returns `None` if the protocol has no roles. Every run needs the guard, because a node can print an
+    /// id.
     pub(crate) fn show_roles<N: Node>(&self) -> Option<NodeLabels> {
         layout_of::<N>(&self.protocol).map(|layout| show_to_handlers(&layout, self.nodes))
     }

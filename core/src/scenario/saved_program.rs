@@ -110,8 +110,8 @@ impl SavedDisk {
     }
 }
 
-/// Checks the value of the key, and returns no program name: only `--bin` makes a program the nodes of a
-/// scenario.
+/// Validates the value of the key `tested_program`, and discards it: the result is `None` or an error.
+/// Only `--bin` can make a scenario run a program, so a file must not set `Scenario::program`.
 pub(super) fn check<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     Option::<SavedProgram>::deserialize(deserializer).map(|_| None)
 }

@@ -133,7 +133,8 @@ pub fn to_driver(
     Driver::new(scripts, StepFinder::new(roles_of(scenario), clients), members, scope, scenario.seed)
 }
 
-/// Returns the scenario with the counts of its roles, its settings and its load written out.
+/// Returns a copy of the scenario with the seed's choices written out: the absent nodes, the values of the
+/// system's variables, the settings of the workload and the concurrency. The copy has no `load_ranges`.
 pub fn with_drawn_system(scenario: &Scenario) -> Scenario {
     let members = scenario.members();
     let absent = (0..scenario.nodes).map(NodeId).filter(|node| !members.contains(*node));

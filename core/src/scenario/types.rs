@@ -31,6 +31,7 @@ impl Raw {
     /// `None` stays `null`.
     pub(crate) fn of_config<T: serde::Serialize>(config: &T) -> Raw {
         let json = serde_json::to_string(config).expect("settings can be written as JSON");
+        // Both `()` and `None` serialize as null, but only `()` has the size 0.
         Raw(if json == "null" && size_of::<T>() == 0 { "{}".to_owned() } else { json })
     }
 }
@@ -46,6 +47,7 @@ impl Scenario {
         &self,
         document: &Document,
     ) -> Result<Scenario, ScenarioError> {
+        // Reading the settings also stores the roles of the protocol in this cell, if it has any.
         let roles = OnceCell::new();
         let mut scenario =
             self.with_protocol_defaults(document, &|settings| read_config::<N>(settings, &roles))?;
@@ -145,6 +147,7 @@ impl Scenario {
         let path = format!("workload.{}", W::NAME);
         let config: W::Config = match document.get(&path).expect("the workload is in the document") {
             Ok(config) => config,
+            // Do not suggest the key `size` for a workload that would reject it.
             Err(error) if has_unused_size::<W>() => return Err(without_size_key(error)),
             Err(error) => return Err(error),
         };
@@ -186,6 +189,7 @@ impl Scenario {
     }
 
     /// Returns an error if the run would draw more operations or faults than fit into memory.
+    /// `path` is that of the workload's settings, and `operations` is the expected number of operations.
     fn size_error(&self, path: &str, operations: f64, time_limit: Span) -> Option<ScenarioError> {
         if self.operations.is_none() && operations > MAX_DRAWN_OPERATIONS as f64 {
             let text = format!(
@@ -204,8 +208,8 @@ impl Scenario {
         None
     }
 
-    /// Returns an error if an operation, fault or deviation is scheduled too late for the storm, the phase
-    /// with load and faults.
+    /// Returns an error if an operation, a fault, a deviation or the start of the nemesis comes too late.
+    /// The load and all faults end `time_limit` after the warm-up.
     fn time_error(&self, time_limit: Span) -> Option<ScenarioError> {
         let end = Time::ZERO + self.warmup + time_limit;
         let end_text = match self.warmup {
@@ -250,6 +254,7 @@ impl Scenario {
 }
 
 /// Reads one combination of the settings of protocol `N`, and returns it with all defaults written out.
+/// The first call stores the protocol's roles in `roles`. A later call fails if its roles differ.
 fn read_config<N: Node>(settings: &Item, roles: &OnceCell<RoleLayout>) -> Result<Raw, ScenarioError> {
     let config = settings.read::<N::Config>()?;
     require_same_roles(roles, RoleLayout::of::<N>(&config))?;
@@ -281,7 +286,7 @@ fn bounds_error(
         }
     }
 
-    // A null is no bound, but its key can be misspelt.
+    // A key whose value is null is not in `bounds`, so check separately that it is not misspelt.
     for key in written?.keys() {
         if !keywords.contains(&key) && Figure::find(figures, key).is_none() {
             return Some(ScenarioError::unknown_name("key", key, &allowed).under_key(key));

@@ -80,6 +80,8 @@ impl Scenario {
         if let Some((key, text)) = self.load_ranges.and_then(LoadRanges::validation_error) {
             return error(&format!("load_ranges.{key}"), text);
         }
+        // Without the key `concurrency`, the count comes from `nodes` or `load_ranges`, which are checked
+        // already.
         if !(1..=MAX_CLIENTS).contains(&self.client_count()) && self.concurrency.is_some() {
             return error("concurrency", format!("write a number from 1 to {MAX_CLIENTS}"));
         }

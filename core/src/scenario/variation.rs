@@ -43,9 +43,10 @@ impl VariedSetting {
     }
 }
 
-/// Checks the settings of a protocol in every combination, and returns them as a checked scenario has them.
-///
-/// Defaults are written out only if no setting varies, because they may depend on it.
+/// Checks the settings of a protocol, and returns the JSON that the checked scenario keeps.
+/// `read` checks settings without `@` keys, and fills in their defaults. If a setting has a `@vary` list,
+/// every combination of values is checked, and the settings are returned as written, because defaults may
+/// depend on the drawn values. Otherwise they are returned with all defaults.
 pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<Raw, ScenarioError> {
     let mut settings = written.clone();
     let rare_paths = settings.take_field(RARE_PATHS);
@@ -60,6 +61,7 @@ pub(super) fn read_settings(written: &Item, read: SettingsReader<'_>) -> Result<
 
     if lists.is_empty() {
         let filled = read(&settings).map_err(|error| with_hint(error, &mut settings))?;
+        // Put the rare paths back, if there were any.
         let Some(item) = rare_paths else { return Ok(filled) };
         let mut filled = parse(&filled);
         filled.put_field(RARE_PATHS, &item.json());
@@ -85,7 +87,7 @@ fn check_combinations(
         return Err(ScenarioError::at("", text));
     }
 
-    // Otherwise each combination would copy the whole lists.
+    // Empty the lists, so that cloning `settings` for each combination does not copy them.
     for (_, object) in settings.find_objects_with(VARY) {
         object.put_field(VARY, "[]");
     }
@@ -102,7 +104,7 @@ fn check_combinations(
     Ok(())
 }
 
-/// Names the key with `@` that invalid settings may have meant.
+/// Adds a hint to the error if the settings seem to misspell `@rare_paths`, or have `vary` without the `@`.
 fn with_hint(mut error: ScenarioError, settings: &mut Item) -> ScenarioError {
     if settings.keys().iter().any(|key| super::document::nearest(key, &[RARE_PATHS]).is_some()) {
         error.text += &format!("; the key for rare paths is `{RARE_PATHS}`");
@@ -112,6 +114,8 @@ fn with_hint(mut error: ScenarioError, settings: &mut Item) -> ScenarioError {
     error
 }
 
+/// Checks an object such as `{ "@vary": [1, 8] }`, and returns the listed values.
+/// The list must not be empty. The only other key allowed is `@drawn`, whose value must be in the list.
 fn read_values(object: &Item) -> Result<Vec<Item>, ScenarioError> {
     if let Some(key) = object.keys().into_iter().find(|key| ![VARY, DRAWN].contains(key)) {
         let text = format!(
@@ -134,6 +138,7 @@ fn read_values(object: &Item) -> Result<Vec<Item>, ScenarioError> {
     Ok(values.to_vec())
 }
 
+/// Parses the value of `@rare_paths`: "random", null for no paths, or the probability of each path.
 fn read_chances(item: &Item) -> Result<RarePathChances, ScenarioError> {
     match item.json().as_str() {
         RANDOM => Ok(RarePathChances::Drawn),
@@ -163,7 +168,8 @@ fn draw_value<'a>(object: &'a Item, path: &str, seed: u64) -> &'a Item {
     }
 
     let values = list_values(object);
-    // The roles are looked up before the settings are checked.
+    // `layout_of` draws before the settings are checked, so the list may be empty. The check reports it
+    // later.
     if values.is_empty() {
         return object;
     }
@@ -173,12 +179,15 @@ fn draw_value<'a>(object: &'a Item, path: &str, seed: u64) -> &'a Item {
 }
 
 impl Choice {
-    /// Parses the settings if they may have a key. Searches ask for each run, and most scenarios have none.
+    /// Parses the settings, or returns `None` if their text does not contain `key`.
+    /// The substring test is only a fast filter: searches call this for each run, and most scenarios have no
+    /// `@` key.
     fn parse_if_has(&self, key: &str) -> Option<Item> {
         if self.config.0.contains(key) { Some(parse(&self.config)) } else { None }
     }
 
-    /// Returns the protocol as the nodes of a run get it.
+    /// Returns the protocol with the settings that the nodes of a run see: each `@vary` list is replaced by
+    /// its value for this seed, and `@rare_paths` is removed.
     pub(crate) fn to_drawn(&self, seed: u64) -> Cow<'_, Choice> {
         let Some(mut settings) = self.parse_if_has("@") else { return Cow::Borrowed(self) };
         settings.take_field(RARE_PATHS);
@@ -188,6 +197,7 @@ impl Choice {
         Cow::Owned(Choice { name: self.name.clone(), config: Raw(settings.json()) })
     }
 
+    /// Returns each setting that has a `@vary` list, with the value that it has for this seed.
     pub(crate) fn list_varied(&self, seed: u64) -> Vec<VariedSetting> {
         let Some(mut settings) = self.parse_if_has(VARY) else { return Vec::new() };
         settings.take_field(RARE_PATHS);
@@ -236,7 +246,9 @@ impl Choice {
         self.config = Raw(settings.json());
     }
 
-    /// Writes out what a seed has drawn. The rare paths are known only from their `uses` in a run.
+    /// Writes what `seed` draws into the settings, so that they no longer depend on the seed.
+    /// Each `@vary` list gets its `@drawn` value. Random rare paths are replaced by those that the run took,
+    /// which only `uses` can tell. If `uses` is `None`, they stay random.
     pub(crate) fn fix_variation(&mut self, seed: u64, uses: Option<&[RarePathUse]>) {
         for (index, setting) in self.list_varied(seed).iter().enumerate() {
             self.fix_varied(index, &setting.drawn);
@@ -250,14 +262,16 @@ impl Choice {
     }
 }
 
-/// Returns the switch for a run in which nodes may take rare paths up to a time.
-/// If the scenario has none, it still learns their names, so that a pass can say what it has left out.
+/// Returns the switch that decides whether a node takes a rare path, up to the time `until`.
+/// A scenario without rare paths gets a switch, too. That switch only collects the names of the paths, so
+/// that the report of a pass can list those that were not tested.
 pub(crate) fn to_rare_path_switch(scenario: &Scenario, until: Time) -> RarePathSwitch {
     let chances = scenario.protocol.rare_path_chances().unwrap_or(RarePathChances::Listed(BTreeMap::new()));
     RarePathSwitch::new(chances, scenario.seed, until)
 }
 
-/// Returns a scenario whose seed draws the rare paths, unless it has chosen them or runs a program.
+/// Sets `@rare_paths` to "random", so that the seed draws the rare paths.
+/// A scenario that already has the key, or that runs an external program, is returned unchanged.
 pub fn with_random_rare_paths(mut scenario: Scenario) -> Scenario {
     if scenario.program.is_none() && scenario.protocol.rare_path_chances().is_none() {
         let mut settings = parse(&scenario.protocol.config);

@@ -23,7 +23,9 @@ use carried::CarriedText;
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
 pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
+    // For a frame of a connection, describe the message in it.
     let body = carried::strip_frame(&body);
+    // A payload that carries its own text, such as the `Debug` text of an `Opaque`, is shown by that text.
     if let Ok(json_fields) = serde_json::from_str(&body)
         && let Some(CarriedText { head, fields }) = carried::read_text(&json_fields)
     {
@@ -82,7 +84,8 @@ fn join_fields(fields: &[(String, String)]) -> String {
     fields.iter().map(|(key, value)| format!("{key} {value}")).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns JSON without quotes around keys and without null fields.
+/// Returns JSON in a short form for people: `{"term": 3, "leader": "n1"}` becomes `{term 3, leader n1}`.
+/// Null fields and the field `type` are left out, at every depth.
 fn compact_json(json: &str) -> String {
     if let Ok(fields) = serde_json::from_str::<Fields<'_>>(json) {
         return format!("{{{}}}", join_fields(&data_fields(fields)));
@@ -105,7 +108,7 @@ pub(crate) fn split_losses(text: &str) -> impl Iterator<Item = &str> {
     text.split("; ")
 }
 
-/// Joins the first few losses to a phrase, and counts the others.
+/// Joins losses to a phrase: "a, b and c" for up to three, and "a, b and 5 other changes" for more.
 pub(crate) fn summarize_losses<'a>(losses: impl Iterator<Item = &'a str>) -> String {
     const MAX_NAMED: usize = 3;
     let losses: Vec<_> = losses.into_iter().collect();
@@ -137,6 +140,7 @@ pub fn fault(index: usize, fault: &Fault) -> String {
     format!("fault {index}, {}", fault_without_index(fault))
 }
 
+/// Describes a fault by its kind, the affected nodes and its parameters: "crash n1". Long texts are cut.
 pub(crate) fn fault_without_index(fault: &Fault) -> String {
     const MAX_TARGET_CHARS: usize = 60;
     let targets = match &fault.fault {
@@ -193,6 +197,8 @@ fn describe_link_change(change: &LinkOverride) -> String {
     let json = serde_json::to_string(change).expect("a change of links can be written as JSON");
     let unquoted = compact_json(&json).replace('"', "");
 
+    // The JSON has the ids of nodes. Print each word that is a set of nodes again, so that it gets their
+    // labels. A dot does not end a word, because of ranges such as "n0..n2".
     let is_delimiter = |c: char| !c.is_ascii_alphanumeric() && c != '.';
     let mut text = String::new();
     for piece in unquoted.split_inclusive(is_delimiter) {

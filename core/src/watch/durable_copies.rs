@@ -107,6 +107,7 @@ impl<'a> DurableCopies<'a> {
         }
         for extents in self.slots.values_mut() {
             let wiped_extent = extents.swap_remove(&node).unwrap_or(0);
+            // An increment is lost if the wiped node knew more of the slot than any other node does.
             self.has_lost_increment |=
                 wiped_extent > 0 && extents.values().all(|extent| *extent < wiped_extent);
         }
@@ -157,7 +158,7 @@ impl IntactDisks {
         IntactDisks { intact: Holders { nodes: all.clone(), was_lost: false }, all, lost_at: None }
     }
 
-    /// Returns whether no disk was intact at some time up to this one.
+    /// Returns whether a wipe destroyed the last intact disk at or before `time`.
     pub(crate) fn has_lost_all_by(&self, time: Time) -> bool {
         self.lost_at.is_some_and(|lost_at| lost_at <= time)
     }

@@ -126,6 +126,7 @@ fn matches_value(event: &TraceEvent<'_>, fields: &EventFields<'_>, value: &Value
     }
     match fields.body {
         Some(body) => body.mentions(value),
+        // Of the events without a body, faults and crashes stay, and the steps of client operations do not.
         None => fields.operation.is_none(),
     }
 }

@@ -48,6 +48,8 @@ impl<'a, 'b> LogObserver<'a, 'b> {
         LogObserver { sink, next, requests: IndexMap::default() }
     }
 
+    /// Writes a line if a node receives a message, a request or the answer of a service in this event.
+    /// The body of a request is only in its `Invoke` event, so it is stored until the request arrives.
     fn write_received(&mut self, now: Time, event: &TraceEvent<'_>) {
         let (dst, line) = match *event {
             TraceEvent::Deliver(envelope, message) => {

@@ -103,6 +103,7 @@ impl<'a> LostValueTraces<'a> {
         let mut distinct = Vec::new();
         let mut repeats = Vec::new();
         for history in &self.histories {
+            // The reason for a loss is the reason why the last message with the value was dropped.
             let reason = history.last_drops().last().map(|dropped| dropped.explain(faults));
             let group = if seen_reasons.contains(&reason) { &mut repeats } else { &mut distinct };
             group.push(history.explain(faults));
@@ -143,7 +144,8 @@ impl<'a> ValueHistory<'a> {
         &self.nodes[node.index()]
     }
 
-    /// Records that a node received the value or reported it.
+    /// Records that a node has the value. `evidence` is `Sent` if the value was delivered to the node, and
+    /// `Shown` if the node reported it or returned it in a read. `Sent` never replaces an earlier `Shown`.
     fn record_arrival(&mut self, node: NodeId, time: Time, evidence: Evidence) {
         let state = &mut self.nodes[node.index()];
         // If a node shows a value that no visible message brought, some message carried it undetected.
@@ -160,6 +162,8 @@ impl<'a> ValueHistory<'a> {
         state.evidence.get_or_insert(evidence);
     }
 
+    /// Records a crash as a possible cause of the loss, if the node has the value at that time.
+    /// The node may still have the value afterwards, unless its whole disk is lost.
     fn record_crash(&mut self, node: NodeId, time: Time, disk: DiskAfterCrash) {
         let state = &mut self.nodes[node.index()];
         if state.has_value {

@@ -79,7 +79,8 @@ impl Clone for Box<dyn PacketReader> {
     }
 }
 
-/// Reads the packet of an event, if it has one and there is a reader.
+/// Passes the message of an event to the reader, and returns the reader's description of it.
+/// The description is empty if there is no reader, no message, or only the message of a Rust node.
 pub(super) fn read_event(reader: &mut Option<Box<dyn PacketReader>>, event: &TraceEvent<'_>) -> PacketText {
     let (body, arrival) = match *event {
         TraceEvent::Deliver(_, body) | TraceEvent::Packet { body, .. } => (body, Arrival::Delivered),
@@ -87,7 +88,8 @@ pub(super) fn read_event(reader: &mut Option<Box<dyn PacketReader>>, event: &Tra
         _ => return PacketText::default(),
     };
     match reader {
-        // Only the messages of Rust nodes know their type, and serializing millions of them would take long.
+        // A message with a type name comes from a Rust node, and is no packet. Serializing millions of them
+        // would take long.
         Some(reader) if body.type_name().is_none() => reader.read(&body.body(), arrival),
         Some(_) | None => PacketText::default(),
     }

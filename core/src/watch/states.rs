@@ -47,7 +47,8 @@ impl LastStates {
         }
     }
 
-    /// Replaces the state of a node, and returns one line for each change.
+    /// Replaces the state of a node, and returns one line for each change. The node counts as running again.
+    /// A node's first state is returned whole, as one line.
     pub(crate) fn update(&mut self, node: NodeId, inspected: &InspectedState<'_>) -> Vec<String> {
         let state = inspected.0.to_offered();
         self.roles.insert(node, inspected.0.role());
@@ -64,16 +65,15 @@ impl LastStates {
         lines
     }
 
-    /// Compares the node at which a run fails, or else the first one, with the node of its role that differs
-    /// most from it. Nodes that are down do not count.
-    ///
-    /// Returns `None` if all states are equal.
+    /// Compares the last state of one node with that of the node of the same role that differs most from it.
+    /// The first of the two is `offender`, the node at which the run fails, or else the first running node.
+    /// Nodes that are down do not count. Returns `None` if no node of that role has a different state.
     pub fn compare(&self, offender: Option<NodeId>) -> Option<StateComparison> {
         let running: Vec<_> = self.states.iter().filter(|(node, _)| !self.down.contains(node)).collect();
         let offending = running.iter().find(|(node, _)| Some(**node) == offender);
         let &(node, state) = offending.or(running.first())?;
 
-        // In reverse, so that the first node wins a tie.
+        // `max_by_key` returns the last maximum, so go in reverse to let the first node win a tie.
         let peers = running
             .iter()
             .rev()

@@ -340,6 +340,7 @@ impl PayloadCache {
     fn write(&mut self, payload: &dyn Payload, text: &mut Vec<u8>) {
         self.0.resize_with(PayloadCache::SLOTS, Default::default);
         let hash = payload.hashed();
+        // Each hash has one possible slot. A miss overwrites it, or empties it if the payload is too long.
         let (cached_hash, json) = &mut self.0[hash as usize % PayloadCache::SLOTS];
         if *cached_hash == hash && !json.is_empty() {
             text.extend_from_slice(json);

@@ -178,6 +178,7 @@ pub fn replay_trace(mut trace: impl BufRead, observer: &mut dyn Observer) -> Res
 
         if header.trace == 1 {
             line.migrate_from_1();
+            // Format 1 does not say what a fault was, so its lines cannot be replayed. Count each fault once.
             if line.fault.is_none() && ["fault_begins", "fault_ends"].contains(&&*line.kind) {
                 if line.kind == "fault_begins" {
                     unnamed_faults += 1;

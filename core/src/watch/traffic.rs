@@ -71,6 +71,8 @@ impl<'a> Traffic<'a> {
         Traffic { value_sizes, ..self }
     }
 
+    /// Adds the size of a message to the totals of its sender, its type and its pair of regions.
+    /// The receiver's total grows only if the message is delivered.
     fn count_message(&mut self, envelope: Envelope, message: &dyn Payload, is_delivered: bool) {
         let Envelope { src, dst, .. } = envelope;
         let bytes = line_length(&mut self.body, src, dst, message) + value_bytes(message, &self.value_sizes);
@@ -79,8 +81,10 @@ impl<'a> Traffic<'a> {
             self.nodes[dst.index()].received += bytes;
         }
 
+        // `line_length` has left the message's JSON in `self.body`.
         let body = std::str::from_utf8(&self.body).expect("JSON is UTF-8");
         let kind = body_type(body);
+        // Look the type up first, because `entry` needs an allocated key.
         let (kind_count, kind_bytes) = match self.kinds.get_mut(&*kind) {
             Some(totals) => totals,
             None => self.kinds.entry(kind.into_owned()).or_default(),
@@ -96,6 +100,7 @@ impl<'a> Traffic<'a> {
         }
     }
 
+    /// Returns the totals of the run.
     pub fn finish(self) -> ByteTotals {
         let mut kinds: Vec<_> =
             self.kinds.into_iter().map(|(kind, (count, bytes))| (kind, count, bytes)).collect();

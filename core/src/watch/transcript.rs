@@ -96,7 +96,8 @@ impl<W: Write> Transcript<W> {
         }
     }
 
-    /// Describes a body, by the `messages` in it if it is a packet that has been read.
+    /// Describes a payload for the last column. `messages` has the requests or responses that the packet
+    /// reader found in the payload, if any. They are shown in place of the payload's fields.
     fn describe_body(&self, body: &dyn Payload, messages: Option<String>) -> String {
         let extent = self.states.extent;
         match messages {
@@ -117,6 +118,7 @@ impl<W: Write> Transcript<W> {
 
 impl<W: Write> Observer for Transcript<W> {
     fn see(&mut self, time: Time, event: &TraceEvent<'_>) {
+        // These see events outside the window, too, because later lines depend on them.
         self.states.see(event);
         let packet = read_event(&mut self.packets, event);
         match event {
@@ -139,6 +141,7 @@ impl<W: Write> Observer for Transcript<W> {
 
         self.lines_written += count;
         let mut fields = EventFields::from_event(event);
+        // The simulator reports a kill as a crash. Only the fault that began last tells them apart.
         if self.is_in_kill && matches!(event, TraceEvent::Crash(_)) {
             fields.kind = "kill";
         }
@@ -193,6 +196,7 @@ fn format_columns(time: Time, endpoints: &str, kind: &str, details: &str) -> Str
 }
 
 /// Returns the last column of an event's line.
+/// `body` is the description of the event's payload, or "" if it has none.
 fn describe_details(event: &TraceEvent<'_>, fields: &EventFields<'_>, body: String) -> String {
     match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),

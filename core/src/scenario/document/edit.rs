@@ -24,7 +24,9 @@ impl Item {
         }
     }
 
-    /// Returns the outermost objects that have a key, each with its dotted path.
+    /// Returns the objects in this value that have `key`, each with its dotted path ("" for the value
+    /// itself).
+    /// An object that has the key is not searched any deeper.
     pub(in crate::scenario) fn find_objects_with(&mut self, key: &str) -> Vec<(String, &mut Item)> {
         if self.child(key).is_some() {
             return vec![(String::new(), self)];

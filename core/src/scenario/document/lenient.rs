@@ -77,9 +77,9 @@ fn classify_token(c: char, text: &str) -> (TokenKind, usize) {
     }
 }
 
-/// Appends a typographically quoted string with `"` for both quotes. Spaces outside the quotes keep its
-/// length.
-/// A quote that is not closed stays as it is.
+/// Appends a typographically quoted string, with `"` in place of both quotes.
+/// A typographic quote has more bytes than `"`, so spaces outside the quotes make up the length.
+/// A quote that is not closed is a token of one character, and is appended unchanged.
 fn push_with_plain_quotes(token: &str, json: &mut String) {
     let mut content = token.chars();
     let (Some(opening), Some(closing)) = (content.next(), content.next_back()) else {

@@ -27,7 +27,9 @@ impl<'a> WithoutNulls<'a> {
         &self.item
     }
 
-    /// Removes the null that caused `error`. If the error has another cause, returns the error to report.
+    /// Removes the null that caused `error`, and returns `Ok` so that the caller reads the value again.
+    /// Returns the error to report if `error` has another cause, if no null is found at its path, or if
+    /// `MAX_RETRIES` is reached.
     pub(super) fn remove_refused(&mut self, error: ScenarioError) -> Result<(), ScenarioError> {
         match *error.cause {
             Cause::RefusedNull if self.refusals.len() < MAX_RETRIES => {
@@ -38,7 +40,8 @@ impl<'a> WithoutNulls<'a> {
                 self.refusals.push(error);
                 Ok(())
             }
-            // If a required key is null, the error about its value says more.
+            // A required key may be missing only because its null was removed earlier. Then report the error
+            // about that null, which describes what the user wrote.
             Cause::MissingKey(key) => {
                 let path =
                     if error.path.is_empty() { key.to_owned() } else { format!("{}.{key}", error.path) };

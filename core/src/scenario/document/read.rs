@@ -223,7 +223,8 @@ fn parse_float(text: &str) -> Option<f64> {
     text.parse().ok().filter(|number: &f64| number.is_finite() && text.contains(['.', 'e', 'E']))
 }
 
-/// Attributes an error to the field of an object, and notes if its value is null.
+/// Attributes an error to the field `key` of an object, whose value is `item`.
+/// If the value is null, marks the error as `RefusedNull`, so that `Item::read` retries without the key.
 fn in_field(error: ScenarioError, key: &dyn fmt::Display, item: &Item) -> ScenarioError {
     let mut error = error.in_child(key, item);
     if item.is_null() {

@@ -20,9 +20,11 @@ pub(crate) struct CarriedText {
     pub(crate) fields: Vec<String>,
 }
 
-/// Returns the body of what a frame of a connection carries. Other frames lose only their ids, and all other
-/// bodies stay as they are.
+/// Removes the framing from the JSON body of a message that was sent over a simulated connection.
+/// A frame with `content` is replaced by that content. A frame without content loses only its field `ends`,
+/// which identifies the connection. A body that is not a frame is returned unchanged.
 pub(crate) fn strip_frame(body: &str) -> Cow<'_, str> {
+    // The substring test is only a fast filter that avoids parsing most bodies.
     if body.contains("\"ends\"")
         && let Some(stripped) = read_frame(body)
     {
@@ -31,6 +33,8 @@ pub(crate) fn strip_frame(body: &str) -> Cow<'_, str> {
     Cow::Borrowed(body)
 }
 
+/// Returns the `content` of a frame, or else the frame without its field `ends`.
+/// Returns `None` if `body` is not a frame, which is an object whose `ends` has just a sender and a receiver.
 fn read_frame(body: &str) -> Option<String> {
     let mut frame: Fields<'_> = serde_json::from_str(body).ok()?;
     let ends: Fields<'_> = serde_json::from_str(frame.shift_remove("ends")?.get()).ok()?;
@@ -44,6 +48,7 @@ fn read_frame(body: &str) -> Option<String> {
 }
 
 /// Turns `{"tell": {"value": 1}}` into `{"type": "tell", "value": 1}`.
+/// Returns `None` unless `json` is an object with one key whose value is an object, too.
 fn flatten_variant(json: &str) -> Option<String> {
     let variant: Fields<'_> = serde_json::from_str(json).ok()?;
     if variant.len() != 1 {
@@ -56,7 +61,9 @@ fn flatten_variant(json: &str) -> Option<String> {
     serde_json::to_string(&fields).ok()
 }
 
-/// Returns the text of an `Opaque`, or of a `Packet` that has one.
+/// Returns the text that a payload carries about itself, or `None` if it has none.
+/// `fields` is the payload's JSON body. An `Opaque` has the `Debug` text of its content in `rust_debug`. A
+/// `Packet` may have a `text`, which is followed by its `values` if there are any.
 pub(crate) fn read_text(fields: &Fields<'_>) -> Option<CarriedText> {
     if let Some(debug) = string_field(fields, "rust_debug") {
         let debug = printable(&debug);
@@ -85,7 +92,7 @@ fn string_field(fields: &Fields<'_>, key: &str) -> Option<String> {
 }
 
 /// Replaces the `Debug` texts in a state, such as that of an `Opaque`, with JSON of the same structure.
-/// Tuples become objects.
+/// Any string that ends with a bracket is tried as such a text. Lists that look like tuples become objects.
 pub(crate) fn expand_debug_texts(state: Json) -> Json {
     match state {
         Json::String(text) if text.ends_with(['}', ')', ']']) => parse_debug(&text, "", 1),
@@ -103,8 +110,8 @@ pub(crate) fn expand_debug_texts(state: Json) -> Json {
     }
 }
 
-/// Reads the `Debug` text of a field. A name stays, because it may be that of a variant, unless it only
-/// repeats the key or names the whole state.
+/// Converts a `Debug` text to JSON. `key` is the name of the field that holds the text, or "".
+/// `depth` is 0 for a whole state. A text without brackets, or one at `MAX_DEPTH`, is not split any further.
 fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
     let group = if depth < MAX_DEPTH { DebugGroup::parse(text) } else { None };
     let Some(group) = group else {
@@ -116,6 +123,9 @@ fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
 
     let content = group.content_to_json(key, depth + 1);
 
+    // The name before the brackets may be that of an enum variant, so `Leader(3)` becomes `{"Leader": 3}`.
+    // The name is dropped if it says nothing: the type of the whole state, `Some`, or `Term` in the field
+    // `term`.
     let is_whole_state = depth == 0 && group.brackets[0] == '{';
     if is_whole_state || ["", "Some"].contains(&group.name) || group.repeats(key) {
         content
@@ -124,8 +134,8 @@ fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
     }
 }
 
-/// Names the items of a tuple `#0`, `#1` and so on. It is known by a number beside a list, as in `(term,
-/// log)`.
+/// Returns the items as a JSON list, or as an object with the keys `#0`, `#1` and so on if they look like a
+/// tuple: a few items that include both a number and a list, as in `(term, log)`.
 fn to_list_or_tuple(items: Vec<Json>) -> Json {
     let is_tuple = items.len() <= MAX_LIST_ITEMS
         && items.iter().any(Json::is_number)
@@ -136,9 +146,10 @@ fn to_list_or_tuple(items: Vec<Json>) -> Json {
     items.into_iter().enumerate().map(|(index, item)| (format!("#{index}"), item)).collect()
 }
 
-/// Splits `key: value` at the first colon that is not inside of the key.
+/// Splits `key: value` at the first ": " outside of brackets and strings. Returns `None` if there is none.
 fn split_field(item: &str) -> Option<(&str, &str)> {
     let mut colons = item.match_indices(": ").map(|(offset, _)| offset);
+    // `split_items` succeeds only if all brackets and strings before the colon are closed.
     let offset = colons.find(|offset| split_items(&item[..*offset]).is_some())?;
     Some((&item[..offset], &item[offset + 2..]))
 }
@@ -164,12 +175,13 @@ impl<'a> DebugGroup<'a> {
         Some(DebugGroup { name, brackets, items })
     }
 
-    /// Converts what is between the brackets. `key` names the group's field, and `depth` is that of its
-    /// items.
+    /// Converts the items between the brackets to JSON, without the group's name.
+    /// `{a: 1}` becomes an object, `(x)` becomes x itself, and anything else a list or a tuple.
+    /// `key` is the name of the field that holds the group, and `depth` is the nesting depth of the items.
     fn content_to_json(&self, key: &str, depth: usize) -> Json {
         let [open, _] = self.brackets;
         if open == '{' {
-            // An empty map looks like an empty set.
+            // `{}` may be a map or a set, so it becomes neither an object nor a list.
             if self.items.is_empty() {
                 return Json::Null;
             }
@@ -189,13 +201,17 @@ impl<'a> DebugGroup<'a> {
         }
     }
 
-    /// Returns whether its name only repeats that of its field, as in `term: Term(7)`.
+    /// Returns whether the group's name ends with the last word of the field name `key`, as in `current_term:
+    /// Term(7)`.
     fn repeats(&self, key: &str) -> bool {
         let last_word = key.rsplit('_').next().unwrap_or_default();
         !last_word.is_empty() && self.name.to_lowercase().ends_with(last_word)
     }
 
-    /// In a tuple, the first item names the message, and the others follow its fields unless they are empty.
+    /// Splits a message into a head and fields: `Vote { term: 3 }` has the head "Vote" and the field "term
+    /// 3".
+    /// A tuple has no name, so its first item supplies the head and the first fields. Its other items are
+    /// appended as fields, unless they are empty or `None`.
     fn to_carried_text(&self) -> CarriedText {
         let is_tuple = self.name.is_empty() && self.brackets[0] == '(';
         if !is_tuple || self.items.is_empty() {
@@ -213,7 +229,8 @@ impl<'a> DebugGroup<'a> {
         text
     }
 
-    /// Returns the items without the fields that are `None`.
+    /// Returns a short text for each item, except for fields whose value is `None`.
+    /// A long list is reduced to its first item, a count such as "5 more", and its last two items.
     fn to_texts(&self, depth: usize) -> Vec<String> {
         let is_long_list = self.brackets[0] == '[' && self.items.len() > MAX_LIST_ITEMS;
         if is_long_list && let [first, middle @ .., before_last, last] = self.items.as_slice() {
@@ -236,7 +253,8 @@ fn item_to_text(item: &str, depth: usize) -> Option<String> {
     }
 }
 
-/// Returns the value of a field without the names that only repeat the field's.
+/// Shortens `value`, the `Debug` text of the field `key`, by removing `Some` and names that repeat the key.
+/// For the key "term", `Some(Term(3))` becomes "3". A text at `MAX_DEPTH` is returned unchanged.
 fn shorten(value: &str, key: &str, depth: usize) -> String {
     if depth >= MAX_DEPTH {
         return value.to_owned();
@@ -257,11 +275,13 @@ fn shorten(value: &str, key: &str, depth: usize) -> String {
     }
 }
 
+/// Splits a text after its leading identifier, which may be empty.
 fn split_name(text: &str) -> (&str, &str) {
     text.split_at(text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len()))
 }
 
-/// Splits a text at the commas outside of brackets and strings. Returns `None` if those do not match.
+/// Splits a text at the commas outside of brackets and strings, and leaves out empty items.
+/// Returns `None` if the brackets are unbalanced or a string is not closed.
 fn split_items(text: &str) -> Option<Vec<&str>> {
     let mut items = Vec::new();
     let mut start = 0;

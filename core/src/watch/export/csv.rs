@@ -33,6 +33,7 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
 
     let body = body.map(Payload::body);
     let type_name = body.as_deref().map(body_type).unwrap_or_default().into_owned();
+    // For events without a payload, the column `body` holds a description, if they have one.
     let body = match *event {
         TraceEvent::Deviates(index, deviation) => format!("deviation {index}, {deviation}"),
         TraceEvent::FaultBegins(index, spec) | TraceEvent::FaultEnds(index, spec) => fault(index, spec),

@@ -36,6 +36,7 @@ pub(super) struct Diagram {
 }
 
 impl Diagram {
+    /// Counts a line, and stores it unless the diagram is full. `render` reports the count if it is too high.
     fn push(&mut self, line: String) {
         self.line_count += 1;
         if self.line_count <= MAX_DIAGRAM_EVENTS {
@@ -48,6 +49,7 @@ impl Diagram {
         self.push(format!("Note over {node}: {} {text}", format_seconds(now)));
     }
 
+    /// Adds a note for a log line or another annotation. Beyond `MAX_LOG_LINES`, the oldest one is dropped.
     fn add_log(&mut self, now: Time, node: NodeId, text: &str) {
         if self.logs.len() == MAX_LOG_LINES {
             self.logs.pop_front();
@@ -176,6 +178,7 @@ impl Diagram {
             _ = writeln!(text, "  participant {name}");
         }
 
+        // Mermaid writes a note over several participants as "first,last".
         let all_participants = match (names.first(), names.last()) {
             (Some(first), Some(last)) if first != last => format!("{first},{last}"),
             (Some(name), _) => name.clone(),
@@ -187,6 +190,7 @@ impl Diagram {
             _ = writeln!(text, "  Note over {all_participants}: {count} left out");
         }
 
+        // Merge the log lines back between the other lines. The extra round is for those after the last line.
         let mut logs = self.logs.iter().peekable();
         for index in 0..=self.lines.len() {
             while let Some((_, log)) = logs.next_if(|(lines_before, _)| *lines_before == index) {

@@ -29,6 +29,8 @@ impl<'a> ReadScanner<'a> {
     }
 
     /// Returns for each traced value whether a response of `node` contains it.
+    /// A list of values is remembered, so that the next call for the node searches only the blocks that are
+    /// new.
     pub(super) fn find_values(&mut self, node: NodeId, response: &dyn Payload) -> Vec<bool> {
         let Some(list) = as_list(response) else {
             return self.values.iter().map(|value| response.mentions(value)).collect();
@@ -38,6 +40,7 @@ impl<'a> ReadScanner<'a> {
             list: ValueList::default(),
             found_in: vec![None; self.values.len()],
         });
+        // Count the leading blocks that are the same memory in both lists. They were searched before.
         let block_pairs = last.list.blocks().zip(list.blocks());
         let shared = block_pairs.take_while(|(old, new)| std::ptr::eq(*old, *new)).count();
         let new_blocks: Vec<&[Value]> = list.blocks().skip(shared).collect();

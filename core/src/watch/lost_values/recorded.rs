@@ -17,6 +17,7 @@ enum ValueSighting {
 
 impl<'a> LostValueTraces<'a> {
     /// Creates the histories of these values from a recorded run.
+    /// A value that the recording does not know is left out.
     pub fn from_recording(
         recording: &Recording,
         values: &'a [Value],
@@ -26,6 +27,8 @@ impl<'a> LostValueTraces<'a> {
         let mut traces = LostValueTraces::new(values, members, final_reads_from);
         traces.histories.retain_mut(|history| {
             let name = label(&history.value.text());
+            // `given` is empty if the nodes emit events about their values. Then only the label can be
+            // compared.
             let exact_match = recording.given.iter().position(|value| value == history.value);
             let index = exact_match.or_else(|| recording.values.iter().position(|value| *value == name));
             let Some(index) = index else { return false };
@@ -72,6 +75,7 @@ impl ValueHistory<'_> {
 
         sightings.sort_by_key(|(time, ..)| *time);
         let mut changes = recording.lives.iter().peekable();
+        // Merge the two lists: before each sighting, apply the crashes up to its time.
         for (time, node, sighting) in sightings {
             while let Some(&(time, node, change)) = changes.next_if(|(changed_at, ..)| *changed_at <= time) {
                 self.apply_lifecycle_change(recording, time, node, change);
@@ -94,6 +98,7 @@ impl ValueHistory<'_> {
         }
     }
 
+    /// Stores, for each node, the last dropped message that carried the value while the node lacked it.
     fn fill_last_drops(&mut self, recording: &Recording, value: u32) {
         for (index, _) in recording.missed.iter().filter(|(_, missed)| *missed == value) {
             let message = &recording.messages[*index as usize];

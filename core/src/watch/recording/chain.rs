@@ -17,6 +17,7 @@ const REPLY_GAP_DIVISOR: u64 = 4;
 /// forwarding once.
 pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) -> bool {
     let messages = &recording.messages;
+    // A chain in which each node forwards once has about `node_count` messages. The rest is a margin.
     let max_length = 2 * node_count + 20;
     let mut indices: Vec<usize> =
         (0..messages.len()).filter(|index| messages[*index].passage.sent > since).collect();
@@ -29,6 +30,7 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
         inboxes[dst].push(index);
     }
 
+    // In the order of sending, the chain of a cause is computed before that of its effect.
     indices.sort_by_key(|index| messages[*index].passage.sent);
     let mut chain_lengths = vec![0; messages.len()];
     for index in indices {

@@ -43,7 +43,8 @@ pub(super) enum ClaimKind {
     NotInRead,
 }
 
-/// Replays the claims in order of time, and adds the resulting updates to the recording.
+/// Replays the claims in order of time, and fills in `news`, `missed` and `shown` of the recording.
+/// The holders in `values` are recomputed from the start of the run.
 pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording: &mut Recording) {
     let Recording { lives, news: updates, missed, shown: first_reads, .. } = recording;
     values.clear_holders();
@@ -56,6 +57,8 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
         .peekable();
     for claim in claims {
         let Claim { time: now, node, value, message, kind, .. } = *claim;
+        // Apply the crashes up to now. After a crash, a read cannot tell whether an earlier delivery was
+        // kept.
         while let Some((_, crashed_node, change)) = crashes.next_if(|(time, ..)| *time <= now) {
             unconfirmed.retain(|(node, _), _| node != crashed_node);
             if *change == Lifecycle::IsWiped {
@@ -86,6 +89,7 @@ pub(super) fn replay_claims(claims: &[Claim], values: &mut ValueTable, recording
                 }
             }
             ClaimKind::NotInRead => {
+                // If no read has confirmed the value, the node never kept it. Otherwise the node has lost it.
                 if let Some(deliveries) = unconfirmed.swap_remove(&(node, value)) {
                     for index in deliveries {
                         updates[index].how = UpdateKind::Ignored;

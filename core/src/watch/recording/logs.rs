@@ -35,6 +35,8 @@ pub(super) struct LastLogLines {
 }
 
 impl LastLogLines {
+    /// Appends a line. If `recent` is full, its oldest line moves to `earlier`, which holds one for each
+    /// node.
     pub(super) fn push(&mut self, at: Time, node: NodeId, text: &str, messages_before: u32) {
         if self.recent.len() == MAX_RECORDED_LINES
             && let Some(oldest) = self.recent.pop_front()

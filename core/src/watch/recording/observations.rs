@@ -29,6 +29,7 @@ impl Observations {
     pub fn from_recording(recording: &Recording) -> Observations {
         let arrivals = if recording.given.is_empty() { Vec::new() } else { list_arrivals(recording) };
 
+        // Without a value that was seen in a message, the times of arrival are only those of later reads.
         let has_readable_messages =
             recording.news.iter().any(|update| update.how.is_new() && update.message.is_some());
         let mut idle_messages = None;
@@ -78,10 +79,12 @@ fn list_arrivals(recording: &Recording) -> Vec<(Time, NodeId, u32)> {
 }
 
 /// Returns the node and the period of each pause.
+/// A pause ends when the node resumes or goes down, or else at the end of the recording.
 fn find_pauses(recording: &Recording) -> Vec<(NodeId, Range<Time>)> {
     let mut pauses = Vec::new();
     for &(time, node, change) in &recording.lives {
         if change == Lifecycle::Pauses {
+            // `Time::MAX` marks a pause that has not ended yet.
             pauses.push((node, time..Time::MAX));
         } else if matches!(change, Lifecycle::Resumes | Lifecycle::Crashes | Lifecycle::IsWiped)
             && let Some((_, period)) =

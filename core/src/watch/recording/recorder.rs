@@ -115,6 +115,7 @@ impl Recorder {
     /// Like [`new`](Recorder::new), but keeps only as many timers as a page can show, and also the events for
     /// its diagram.
     pub fn for_page(window: Window) -> Recorder {
+        // An empty window, such as `Window::NONE`, gets no diagram.
         let timeline = if window.from <= window.until { Some(Timeline::default()) } else { None };
         Recorder { max_timers: MAX_TIMERS, timeline, ..Recorder::new(window) }
     }
@@ -127,8 +128,10 @@ impl Recorder {
         self
     }
 
-    /// Returns the recording.
+    /// Evaluates the collected claims about which node had which value, and returns the recording.
     pub fn finish(mut self) -> Recording {
+        // Discard chance matches, at JSON paths that turned out not to hold values. A value that a read lacks
+        // has no path to check.
         self.claims
             .retain(|claim| claim.kind == ClaimKind::NotInRead || self.paths.has_only_values(claim.path));
         match self.basis {
@@ -165,6 +168,7 @@ impl Recorder {
         }
     }
 
+    /// Discards the tracked values, and the claims, updates and acknowledgements that refer to them.
     fn forget_values(&mut self) {
         self.values = ValueTable::default();
         self.claims.clear();
@@ -219,6 +223,7 @@ impl Recorder {
             }
         }
 
+        // Nodes that report their values do not report drops, so dropped messages are scanned in any case.
         let needs_values = self.values.count() > 0 && (self.basis == Basis::Observed || dropped.is_some());
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
             self.claim_values_in(index, &body);
@@ -226,6 +231,7 @@ impl Recorder {
     }
 
     /// Adds a claim for each client value in the body of the message with this index.
+    /// If the nodes report their values, only a dropped value that the receiver lacks gets a claim.
     fn claim_values_in(&mut self, index: u32, body: &str) {
         let Message { passage: Envelope { dst, .. }, at, dropped, .. } =
             self.recording.messages[index as usize];
@@ -284,6 +290,7 @@ impl Recorder {
             self.claims.retain(|claim| claim.kind == ClaimKind::Dropped);
         }
 
+        // Attribute the event to the latest input, if this node is the one that received it.
         let (current_node, current_input) = self.current_input;
         let input = if current_node == node { current_input } else { CurrentInput::Other };
         let message = match input {
@@ -300,6 +307,8 @@ impl Recorder {
             // An increment of 0 changes nothing.
             NodeEvent::Added { delta: 0, .. } => {}
             NodeEvent::Added { slot, delta, extent } => {
+                // The first increment shows that this is a counter. What was tracked as values so far was
+                // only the amounts in requests.
                 if !self.values.has_increments() {
                     self.forget_values();
                 }
@@ -321,6 +330,7 @@ impl Recorder {
 
     /// Adds claims for the values that a read confirms or lacks.
     /// Used for nodes that do not report their values.
+    /// Also keeps the values of the node's most recently sent read, in `last_reads`.
     fn record_read(&mut self, invoked_at: Time, now: Time, node: NodeId, values: ValueMatches) {
         let diff = self.sightings.apply_read(invoked_at, now, node, &values);
         for value in diff.lacking {
@@ -344,6 +354,9 @@ impl Recorder {
         }
     }
 
+    /// Records a new operation, whose `index` is that in the schedule.
+    /// If the request is a write that carries a value, that value is tracked from now on, except for
+    /// counters.
     fn record_invoke(
         &mut self,
         now: Time,
@@ -372,6 +385,8 @@ impl Recorder {
         });
     }
 
+    /// Records that a request reaches its node: it becomes the current input and, if the nodes do not report
+    /// their values, its value counts as delivered to the node.
     fn record_request(&mut self, now: Time, schedule_index: usize, node: NodeId) {
         let operation = self.operation_indices.get(&schedule_index).copied();
         self.current_input = (node, operation.map_or(CurrentInput::Other, CurrentInput::Operation));
@@ -396,7 +411,9 @@ impl Recorder {
         }
     }
 
-    /// Completes an operation. For a successful read, counts the acknowledged values that it lacks.
+    /// Completes an operation. `answer` is the text of the response, or `None` after a timeout.
+    /// A successful write acknowledges its value. A successful read is checked for acknowledged values that
+    /// it lacks.
     fn record_outcome(&mut self, now: Time, schedule_index: usize, outcome: Outcome, answer: Option<&str>) {
         let Some(&index) = self.operation_indices.get(&schedule_index) else { return };
         let operation = &mut self.recording.operations[index];
@@ -425,7 +442,9 @@ impl Recorder {
         }
     }
 
-    /// Counts the acknowledged values that a successful read lacks. `index` is into `Recording::operations`.
+    /// Stores in a successful read how many values it lacks that were acknowledged before it was sent.
+    /// If the nodes do not report their values, also records the read as evidence of what its node has.
+    /// `index` is into `Recording::operations`. Does nothing for counters, or if no values are tracked.
     fn check_read(&mut self, now: Time, index: usize, answer: &str) {
         if self.values.has_increments() || self.values.count() == 0 {
             return;
@@ -446,6 +465,7 @@ impl Recorder {
         self.recording.lives.push((now, node, change));
     }
 
+    /// Records that a timer fires, up to `max_timers` times, and makes the timer the current input.
     fn record_timer(&mut self, now: Time, node: NodeId, timer: &dyn fmt::Debug) {
         if self.recording.firings.len() < self.max_timers {
             self.timer_name.clear();
@@ -485,6 +505,7 @@ impl Observer for Recorder {
                 }
             }
             TraceEvent::Start(node, incarnation) => {
+                // The first start of a node at time zero is implied.
                 if *incarnation > 0 || now > Time::ZERO {
                     self.record_lifecycle(now, *node, Lifecycle::Starts);
                 }

@@ -82,6 +82,7 @@ impl Sightings {
     ) -> ReadDiff {
         let known = self.values_mut(node);
         let mut diff = ReadDiff::default();
+        // Forget the values that the node had before the read, but did not return.
         known.retain(|value, sighting| {
             let keep = returned.contains_key(value) || sighting.since >= invoked_at;
             if !keep {
@@ -90,6 +91,7 @@ impl Sightings {
             keep
         });
 
+        // Confirm the returned values that no earlier read has shown.
         for (value, path) in returned {
             let sighting = known.entry(*value).or_insert_with(|| Sighting::new(now));
             if sighting.evidence == Evidence::Sent {

@@ -67,8 +67,9 @@ impl Spread {
         Spread::with_grace_period(recording, members, None)
     }
 
-    /// Like [`from_recording`](Spread::from_recording), with the grace period of another run if one is given,
-    /// so that both can be compared.
+    /// Computes how the values of a recording spread among these members.
+    /// `grace` is the time after its acknowledgement from which a value counts as missing. Pass that of
+    /// another run to compare the two runs, or `None` to derive it from this run.
     pub fn with_grace_period(recording: &Recording, members: &Members, grace: Option<Span>) -> Spread {
         let mut values = vec![ValueSpread::default(); recording.values.len()];
         for operation in &recording.operations {
@@ -98,7 +99,8 @@ impl Spread {
     }
 }
 
-/// Returns twice the median time until 90 % of the nodes have a value, but at least [`MIN_GRACE_PERIOD`].
+/// Returns twice the median time from the acknowledgement of a value until 90 % of the nodes have it.
+/// The result is rounded up to a multiple of 100 ms, and is at least `MIN_GRACE_PERIOD`.
 fn grace_period(recording: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
     let threshold = members.present_count() - members.present_count() / 10;
     let mut counts = vec![0; values.len()];
@@ -122,6 +124,7 @@ fn grace_period(recording: &Recording, members: &Members, values: &[ValueSpread]
 /// Sets [`ValueSpread::to_all`] for each value, from its first arrival at each node.
 fn set_times_to_all(recording: &Recording, members: &Members, values: &mut [ValueSpread]) {
     let mut uptimes = Uptimes::default();
+    // For each value: the times of its arrivals, and the nodes that it has reached.
     let mut reached = vec![(None::<Arrivals>, BitSet::default()); values.len()];
     let mut recoveries = recording.recoveries().peekable();
     for update in recording.news.iter().filter(|update| update.how.is_new()) {
@@ -225,6 +228,7 @@ impl HolderTracker<'_> {
             }
         }
 
+        // Apply the remaining changes, and close the stale periods that last until the end of the run.
         self.apply_changes_until(Time::MAX);
         for node in self.members.iter() {
             let (count, since) = self.lacking[node.index()];
@@ -281,6 +285,7 @@ impl HolderTracker<'_> {
         }
 
         value.is_forgiven = true;
+        // The only copy is gone, so every member has been counted as lacking the value.
         if self.is_overdue[index] {
             self.is_overdue[index] = false;
             let members = self.members;

@@ -68,7 +68,10 @@ impl ValuePaths {
         matches
     }
 
-    /// Scores a match at a path by how late the value was sent, once there are enough values to tell.
+    /// Adds a score for a value that was found at `path`: from 0 for the run's first value to 100 for the
+    /// newest.
+    /// A path that matches only early values probably holds a small counter, and gets a low mean score.
+    /// Nothing is scored while there are too few values to tell.
     fn score_recency(&mut self, path: PathHash, value: u32, values: &ValueTable) {
         let newest = values.count() as u64 - 1;
         if newest >= MIN_VALUES_TO_SAMPLE {

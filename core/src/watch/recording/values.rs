@@ -142,6 +142,7 @@ impl ValueTable {
 
     /// Interns the value that a JSON request carries, such as 7 in `{"type": "broadcast", "message": 7}`, and
     /// returns its index. Returns `None` unless the request has exactly one field besides [`RESERVED_KEYS`].
+    /// A value that is already known is counted in `repeated_requests`.
     pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
         let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
@@ -157,7 +158,9 @@ impl ValueTable {
         Some(self.intern(&value))
     }
 
-    /// Adds an increment of a counter. Returns its index.
+    /// Adds an increment of a counter as a new value, and returns its index.
+    /// `extent` is the sum of `|delta|` over the slot's increments, including this one. The node that owns
+    /// the slot now knows all of them.
     pub(super) fn add_increment(&mut self, slot: Slot, delta: i64, extent: u64) -> u32 {
         let value = self.add(&format!("{delta:+} at {}", slot.node));
         let increments = self.slots.entry(slot).or_default();

@@ -90,7 +90,10 @@ fn text_width_at(selection: &Selection, room: usize, pitch: usize) -> usize {
     room.saturating_sub(column_of(selection, last_lane, pitch) + 1 + MARGIN)
 }
 
-/// Returns the distance between lanes at which each arrow can carry its label, or `None` if there is none.
+/// Returns the distance between lanes at which each arrow can carry its label within `room` columns.
+/// Returns `None` if the labels must stand beside the lanes: if they do not fit, if the diagram shows
+/// clients, or if a row has several arrows, an arrow to its own sender, or a label on an arrow that is not
+/// ASCII.
 fn pitch_for_labels(selection: &Selection, room: usize) -> Option<usize> {
     /// Columns for the ends of an arrow, and for some line on both sides of its label.
     const LABEL_PADDING: usize = 6;
@@ -142,6 +145,9 @@ fn ink_of(row: &Row) -> Ink {
 }
 
 impl<'a> LaneLayout<'a> {
+    /// Divides `width` columns among the times, the lanes and the text.
+    /// Labels stand on their arrows if they fit. The lanes are left out if too little room remains for the
+    /// text.
     fn new(selection: &'a Selection, style: DiagramStyle, width: usize) -> LaneLayout<'a> {
         let longest_time = selection.rows.iter().map(|row| row.time.len()).max().unwrap_or(0);
         let time_width = (MARGIN + longest_time).min(width / 2);
@@ -173,7 +179,9 @@ impl<'a> LaneLayout<'a> {
         }
     }
 
-    /// Returns the line with the names of the lanes, and with a legend of the marks that need one.
+    /// Returns the line with the names of the lanes, or `None` if no lanes are drawn.
+    /// If `has_legend` is set and a row shows a log line, a legend of the marks follows, provided that it
+    /// fits.
     fn header(&self, has_legend: bool) -> Option<String> {
         let pitch = self.pitch?;
         let Selection { names, rows, .. } = self.selection;
@@ -191,13 +199,15 @@ impl<'a> LaneLayout<'a> {
         Some(line)
     }
 
+    /// Returns the lines of the row with this index: its time, the lanes, and its text, which may wrap.
+    /// Only the first line has the time and the row's arrows or marks.
     fn row(&self, index: usize) -> Vec<String> {
         let row = &self.selection.rows[index];
         let suffix = row.suffix();
         let prefix =
             if self.pitch.is_some() { String::new() } else { name_nodes(self.selection, &row.shape) };
 
-        // Wrapping at spaces leaves a part of each line empty.
+        // Wrapping at spaces leaves a part of each line empty, so count on only 7/8 of the room.
         let room =
             (self.text_width * self.row_lines * 7 / 8).saturating_sub(width_of(&prefix) + width_of(&suffix));
         let label = shortened_label(&self.selection.rows, index, room);
@@ -234,9 +244,10 @@ impl<'a> LaneLayout<'a> {
             return vec![text];
         }
 
+        // In a diagram of clients' calls, the text of a mark gets at most three lines.
         let is_beside_calls = self.selection.has_clients && matches!(row.shape, Shape::Marks(..));
         let mut max_lines = if is_beside_calls { self.row_lines.min(3) } else { self.row_lines };
-        // The row of a crash may say what was lost.
+        // The offending row gets one more line, and so does a crash, whose text may say what was lost.
         let is_crash = matches!(row.shape, Shape::Marks(Mark::Becomes(LaneState::Down), _));
         if row.is_offending || is_crash {
             max_lines += 1;
@@ -254,7 +265,8 @@ impl<'a> LaneLayout<'a> {
         text
     }
 
-    /// Adds what a row has changed to the last of its lines, or else below it.
+    /// Appends `row.ending()`, which says what the row has changed, to `texts`, the wrapped lines of the row.
+    /// The ending goes on the last line if it fits, and otherwise on up to two new lines.
     fn add_change(&self, texts: &mut Vec<String>, row: &Row) {
         let ending = row.ending();
         if ending.is_empty() {
@@ -270,6 +282,7 @@ impl<'a> LaneLayout<'a> {
         }
     }
 
+    /// Returns one character for each column of the lanes, with the line of each lane but no arrows or marks.
     fn lane_cells(&self, row: &Row, pitch: usize) -> Vec<char> {
         let mut cells = vec![' '; column_of(self.selection, row.states.len() - 1, pitch) + 1];
         for (lane, state) in row.states.iter().enumerate() {
@@ -339,6 +352,7 @@ fn draw_ends(cells: &mut [char], (from, to): (usize, usize), is_dropped: bool) {
     }
 
     let is_rightwards = from < to;
+    // The tail becomes a crossing if another arrow already occupies the opposite side of the lane.
     cells[from] = match (cells[from], is_rightwards) {
         ('┤' | '┼' | '─', true) | ('├' | '┼' | '─', false) => '┼',
         (_, true) => '├',
@@ -352,7 +366,7 @@ fn draw_ends(cells: &mut [char], (from, to): (usize, usize), is_dropped: bool) {
         (false, false) => '◀',
     };
 
-    // An arrow to a further lane passes through this one.
+    // If the line of a longer arrow has covered the receiver's lane, restore the lane.
     if cells[to] == '─' {
         cells[to] = '│';
     }

@@ -11,9 +11,9 @@ pub(super) fn width_of(text: &str) -> usize {
     text.width().max(text.chars().map(|c| c.width().unwrap_or(0)).sum())
 }
 
-/// Returns the label of a row. If it is wider than `width`, fields that are the same in all rows of its type
-/// are left to the first. Any field may be the deciding one, so `width` is all the room that the row may wrap
-/// into.
+/// Returns the label of `rows[index]`, shortened if it is a message and wider than `width`.
+/// Fields that are equal in all messages of its type are replaced by "as above", except in the first such
+/// message. Any field may explain the failure, so pass as `width` the room of all lines of the row.
 pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> String {
     let Row { label, shape, .. } = &rows[index];
     let text = label.to_string();
@@ -27,6 +27,7 @@ pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> Strin
     }
 
     let mut fields = label.fields.clone();
+    // Keep the fields in which some message of this type differs.
     fields.retain(|field| rows.iter().any(|row| is_same_type(row) && !row.label.fields.contains(field)));
     if fields.len() < label.fields.len() {
         fields.push(if fields.is_empty() { "as above" } else { "the rest as above" }.to_owned());
@@ -43,6 +44,8 @@ pub fn wrap(text: &str, width: usize, max_lines: usize) -> Vec<String> {
     let mut rest = text;
     while width_of(rest) > width {
         if lines.len() + 1 >= max_lines {
+            // This is the last line. It keeps the start of `rest` only if no earlier line shows the text's
+            // start.
             let start_len = if lines.is_empty() { fitting_start(rest, width / 2) } else { 0 };
             lines.push(elide_middle(rest, start_len, width));
             return lines;
@@ -77,7 +80,8 @@ fn elide_middle(text: &str, start_len: usize, width: usize) -> String {
     format!("{start}..{end}")
 }
 
-/// Returns the offset at which the first line ends: after a field in its last quarter, or else after a word.
+/// Returns the byte offset at which to end the first line of a text that is wider than `width`.
+/// Prefers a comma in the last quarter of the line, then a space in its second half, and else breaks a word.
 fn find_line_break(text: &str, width: usize) -> usize {
     let limit = fitting_start(text, width);
     let (line, overflow) = text.split_at(limit);
@@ -87,7 +91,7 @@ fn find_line_break(text: &str, width: usize) -> usize {
         return comma + 1;
     }
 
-    // A long word is broken rather than leaving half of a line empty, but not at its comma.
+    // An early space is used only if the next line would otherwise begin with a comma.
     match line.rfind(' ') {
         Some(space) if space > limit / 2 || overflow.starts_with(',') => space,
         Some(_) | None => limit,

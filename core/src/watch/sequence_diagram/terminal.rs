@@ -40,12 +40,14 @@ pub fn draw_diagram(timeline: &Timeline, focus: &Focus, style: DiagramStyle) -> 
     })
 }
 
+/// Draws a diagram of at most `style.lines` lines, or else the smallest one that `select` offers.
+/// `select` chooses the rows, given their maximum number.
 fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> String {
     let has_footer = style.lines >= MIN_LINES_FOR_FOOTER;
     let header_and_footer_lines = if has_footer { 2 } else { 1 };
     let mut max_rows = style.lines.saturating_sub(header_and_footer_lines);
 
-    // Rows that wrap take the room of others.
+    // A row may wrap into several lines, so retry with fewer rows until the diagram fits.
     loop {
         let mut selection = select(max_rows);
         if !has_footer {
@@ -62,6 +64,7 @@ fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> Stri
             // The rows of calls are only estimated, so their number says little.
             max_rows - 1
         } else {
+            // Removing a row may save several lines, so remove only one row for every three lines of excess.
             max_rows.min(selection.rows.len()).saturating_sub(excess.div_ceil(3))
         };
     }

@@ -45,7 +45,9 @@ pub struct RecordedStates {
 }
 
 impl RecordedStates {
-    /// Records a state. One after `window_end` does not displace earlier ones.
+    /// Records the state of a node if it has changed.
+    /// When `MAX_BYTES` is reached, a state up to `window_end` displaces the oldest ones. A later state ends
+    /// the recording instead, so that the window's states are kept. Only `last` is updated after that.
     pub(crate) fn push(&mut self, at: Time, node: NodeId, state: &InspectedState<'_>, window_end: Time) {
         let changes = self.last.update(node, state).join("\t");
         if changes.is_empty() || self.cut_at.is_some() {

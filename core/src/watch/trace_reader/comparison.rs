@@ -9,6 +9,7 @@ use crate::watch::trace::{CHANGE_LOST, DROP_ANSWER, FILE, LOG, PACKET, SPLIT, WA
 ///
 /// If either line is in trace format 1, the fields `changes` and `what` are ignored, because that format
 /// lacks them.
+/// The `text` of a `writes_lost` event is always ignored.
 pub fn is_same_event(a: &str, b: &str) -> bool {
     if a == b {
         return true;
