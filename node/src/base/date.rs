@@ -70,6 +70,8 @@ fn parse_three(text: &str, separator: char) -> Option<[u64; 3]> {
     numbers?.try_into().ok()
 }
 
+/// Parses "2030-05-17" or "2030-05-17T08:30:00Z"; the "Z" is optional.
+/// Returns `None` also for a day or time that does not exist, and for a year outside `YEARS`.
 fn parse(text: &str) -> Option<Date> {
     let (date, time) = text.split_once('T').unwrap_or((text, "0:0:0"));
     let [year, month_number, day_of_month] = parse_three(date, '-')?;

@@ -45,7 +45,7 @@ impl NodeId {
     fn with_name<T>(self, f: impl FnOnce(&str) -> T) -> T {
         let mut digits = itoa::Buffer::new();
         let digits = digits.format(self.0).as_bytes();
-        // Room for "n" and the ten digits of a `u32`.
+        // Room for "n" and the ten digits of a `u32`. The digits overwrite what follows the first "n".
         let mut name = [b'n'; 1 + u32::MAX.ilog10() as usize + 1];
         name[1..=digits.len()].copy_from_slice(digits);
         f(std::str::from_utf8(&name[..=digits.len()]).expect("the name of a node is ASCII"))
@@ -250,7 +250,7 @@ impl FromStr for NodeSet {
 
 impl fmt::Display for NodeSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A range of labels could span several roles.
+        // If all nodes have labels, list each one: a range of labels could span several roles.
         let labels: Option<Vec<String>> = self.iter().map(labels::label_of).collect();
         let names = labels.unwrap_or_else(|| self.range_names());
         f.write_str(&names.join(", "))

@@ -165,6 +165,7 @@ impl Stream {
             return self.exponential(mean);
         }
         let shape = shape.as_f64();
+        // The mean of a Weibull distribution is `scale * gamma(1 + 1 / shape)`.
         let scale = mean.as_nanos() as f64 / libm::tgamma(1.0 + 1.0 / shape);
         let nanos = scale * libm::pow(-libm::log(self.unit_float()), 1.0 / shape);
         Span::from_nanos((nanos as u64).min(Span::MAX_PARSED.as_nanos()))
@@ -358,8 +359,8 @@ impl PairCounts {
         if self.inserted_count == 0 {
             self.next_epoch();
         }
-        for pair in &pairs[self.inserted_count..] {
-            self.add(*pair);
+        for new_pair in &pairs[self.inserted_count..] {
+            self.add(*new_pair);
         }
         self.inserted_count = pairs.len();
 
@@ -384,6 +385,7 @@ impl PairCounts {
         self.epoch += 1;
     }
 
+    /// Counts one occurrence of a pair. Grows the table first if half of its slots are used.
     #[inline]
     fn add(&mut self, pair: (u64, u64)) {
         if self.used_slots * 2 >= self.slots.len() {
@@ -411,6 +413,7 @@ impl PairCounts {
         index
     }
 
+    /// Doubles the number of slots, to at least 16, and moves the entries of the current epoch to them.
     fn grow(&mut self) {
         let new_slots = vec![PairSlot::default(); (self.slots.len() * 2).max(16)];
         let old_slots = std::mem::replace(&mut self.slots, new_slots);

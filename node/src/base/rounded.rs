@@ -31,6 +31,7 @@ pub fn format_span(span: Span) -> String {
         return format!("{value} {unit}");
     }
 
+    // Show three digits in all: 4.33, 43.3 or 433.
     let decimals = 2_u32.saturating_sub((rounded / unit_nanos).ilog10()) as usize;
     format!("{value:.decimals$} {unit}")
 }

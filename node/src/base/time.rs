@@ -262,6 +262,7 @@ impl FromStr for Span {
 const MAX_DECIMALS: usize = 12;
 
 /// Parses a decimal number with a unit, such as "1.5s", to nanoseconds. Saturates on overflow.
+/// Returns `None` if the text is malformed, or is not a whole number of nanoseconds.
 fn parse_nanos(text: &str) -> Option<u64> {
     let (number, unit) = split_number_and_unit(text)?;
     let (_, unit_nanos) = UNITS.iter().find(|(name, _)| *name == unit)?;
@@ -278,6 +279,7 @@ fn parse_nanos(text: &str) -> Option<u64> {
         return None; // finer than a nanosecond
     }
 
+    // `integer` consists of digits, so parsing fails only on overflow.
     let whole_units = u128::from(integer.parse::<u64>().unwrap_or(u64::MAX));
     let nanos = whole_units * unit_nanos + scaled_fraction / scale;
     Some(u64::try_from(nanos).unwrap_or(u64::MAX))

@@ -112,6 +112,7 @@ impl Topology {
     }
 }
 
+/// Checks that each of `nodes` nodes can have exactly `degree` neighbours. The error suggests valid degrees.
 fn validate_regular(degree: u32, nodes: u32) -> Result<(), String> {
     if nodes < 2 {
         return Err(too_few_nodes(nodes));
@@ -131,11 +132,13 @@ fn validate_regular(degree: u32, nodes: u32) -> Result<(), String> {
     Err(format!("{nodes} nodes cannot have {degree} neighbours each; write {hint}"))
 }
 
+/// Checks that each node in a ring of `nodes` nodes can have `k` neighbours, half of them on each side.
 fn validate_small_world(k: u32, nodes: u32) -> Result<(), String> {
     if nodes < 3 {
         return Err(too_few_nodes(nodes));
     }
 
+    // The number of other nodes, rounded down to an even number.
     let max = (nodes - 1) / 2 * 2;
     if !(2..=max).contains(&k) || !k.is_multiple_of(2) {
         return Err(format!(
@@ -145,7 +148,10 @@ fn validate_small_world(k: u32, nodes: u32) -> Result<(), String> {
     Ok(())
 }
 
+/// Checks that each of `nodes` nodes can choose `outbound` neighbours, if at most `inbound` nodes may choose
+/// the same one.
 fn validate_random(outbound: u32, inbound: u32, nodes: u32) -> Result<(), String> {
+    // Only one of two nodes can choose their link, so on average a node can choose half of the others.
     let max = nodes.saturating_sub(1) / 2;
     if outbound == 0 {
         Err("`outbound` is 0; a node needs a neighbour".to_owned())

@@ -289,6 +289,7 @@ impl Ord for Value {
 }
 
 /// Returns whether `json` is spelled exactly as Rust prints `integer`, unlike "-0" or "+1".
+/// `integer` must be the result of parsing `json`.
 fn is_canonical_integer(integer: i64, json: &str) -> bool {
     let digits = json.strip_prefix('-').unwrap_or(json);
     json == "0" || (!digits.starts_with(['0', '+']) && (integer < 0) == json.starts_with('-'))
@@ -296,6 +297,7 @@ fn is_canonical_integer(integer: i64, json: &str) -> bool {
 
 /// Normalises white space in JSON text: one space after each comma and colon, and no other white space
 /// outside strings.
+/// Fails if the text is longer than `MAX_TEXT_BYTES`, or nested deeper than `MAX_DEPTH`.
 fn normalize_spacing(json: &str) -> Result<String, ValueError> {
     if json.len() > MAX_TEXT_BYTES {
         return Err(ValueError::TooLong);

@@ -188,6 +188,8 @@ impl<'a, N: Node> Context<'a, N> {
     /// Sends a message to `k` random peers, chosen as in [`pick_peers`](Context::pick_peers).
     /// Returns the number of receivers, which is less than `k` in a small cluster.
     pub fn send_to_peers(&mut self, k: usize, except: Option<NodeId>, message: N::Message) -> usize {
+        // Append the receivers to those of earlier messages. The list is taken out of the outbox meanwhile,
+        // because `sample_peers` borrows the whole context.
         let mut receivers = std::mem::take(&mut self.outbox.receivers);
         let start = receivers.len();
         self.sample_peers(k, except, &mut receivers, start);
@@ -305,6 +307,7 @@ impl<'a> PeerCandidates<'a> {
             count -= 1;
         }
         for node in picked {
+            // `picked` may hold ids beyond the cluster, which only `members.contains` is sure to reject.
             if self.contains(*node) && self.members.contains(*node) {
                 count -= 1;
             }

@@ -54,6 +54,7 @@ impl DataFolder {
         let file = path.join(STATE_FILE);
         let record = match fs::read(&file) {
             Ok(bytes) => Record::parse(&bytes, &file)?,
+            // Without a state file, the folder is new. A dangling symbolic link is an error instead.
             Err(error) if error.kind() == ErrorKind::NotFound && !file.is_symlink() => {
                 sync_ancestors(&path).map_err(DataError::io(&path, "cannot be synced"))?;
                 Record { protocol: protocol.to_owned(), created_ns: unix_nanos(), ..Record::default() }
@@ -76,14 +77,15 @@ impl DataFolder {
     /// folder. Call it once for each start.
     ///
     /// `nodes` names all members in the order of their ids.
-    /// Both must be the same at every start, because a state refers to nodes by their ids.
+    /// `node` and `nodes` must be the same at every start, because a state refers to nodes by their ids.
     ///
     /// # Errors
-    /// If the state belongs to another node or cluster, or is no `D`; the file then stays as it is.
+    /// If the state belongs to another node or cluster, or is not a `D`; the file then stays as it is.
     /// Also if the start cannot be recorded.
     pub fn load<D: Data + Default>(&mut self, node: &str, nodes: &[String]) -> Result<D, DataError> {
         let file = self.path.join(STATE_FILE);
         let record = &mut self.record;
+        // At the first start, the folder becomes that of this node and cluster.
         if record.starts == 0 {
             record.state = encode_state(&D::default())?;
             record.node = node.to_owned();
@@ -118,6 +120,7 @@ impl DataFolder {
         self.store_encoded(encode_state(state)?)
     }
 
+    /// Does the work of `store`, for a state that is already encoded as JSON.
     pub(super) fn store_encoded(&mut self, state: Box<RawValue>) -> Result<(), DataError> {
         assert!(self.is_loaded, "a state is loaded before it is replaced");
         if self.is_synced && state.get() == self.record.state.get() {
@@ -138,6 +141,7 @@ impl DataFolder {
         self.record.starts
     }
 
+    /// Replaces the state file atomically with `record`, and returns when the new file is on disk.
     fn write(&mut self) -> Result<(), DataError> {
         self.is_synced = false;
         let draft = self.path.join(DRAFT_FILE);
@@ -151,7 +155,8 @@ impl DataFolder {
     }
 }
 
-/// Locks a file of its own, because the state file is replaced by each store.
+/// Locks a folder until the returned file is closed. Fails at once if the folder is already locked.
+/// The lock is on a separate file, because each store replaces the state file.
 fn lock_folder(folder: &Path) -> Result<File, DataError> {
     let path = folder.join(LOCK_FILE);
     let file = File::options().write(true).create(true).truncate(false).open(&path);
@@ -174,8 +179,8 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
 }
 
-/// Makes the path to a folder durable.
-/// Any part of it may be new, also if a script or an earlier start has created it.
+/// Makes the path to a folder durable, by syncing every folder above it.
+/// Any of those may be new and not yet synced, even if a script or an earlier start has created it.
 fn sync_ancestors(folder: &Path) -> io::Result<()> {
     for ancestor in folder.canonicalize()?.ancestors().skip(1) {
         // A folder that may not be read, or whose file system has no syncs, was not created for this node.

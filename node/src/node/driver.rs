@@ -89,6 +89,8 @@ struct Environment {
 }
 
 impl Environment {
+    /// Returns the environment for the handler of an input from `source`.
+    /// Also counts the input, so that several from one source at one instant get different random numbers.
     fn for_handler(&mut self, source: Source, now: Time) -> HandlerEnv<'_> {
         let Environment { keys, me, members, adjacency, inputs } = self;
         let earlier = inputs.count_and_record(now, (u64::from(me.0), source.to_seed_word()));
@@ -212,12 +214,15 @@ impl<N: Node> Driver<N> {
         if let Some((deadline, _)) = &self.held_start {
             return Some(*deadline);
         }
+        // Timers of syncs and messages to the node itself are due at once, so other timers need no comparison
+        // with them.
         let sync_due = self.sync_timers.front().map(|(due, _)| *due);
         let message_due = self.own_messages.front().map(|(sent, _)| *sent);
         sync_due.or(message_due).or_else(|| self.timers.next_due())
     }
 
     /// Fires the timers that are due, and delivers the messages that the node has sent to itself.
+    /// Also releases the effects of a held start, if its deadline has come.
     pub fn fire_timers(&mut self, now: Time) {
         if self.held_start.as_ref().is_some_and(|(deadline, _)| *deadline <= now) {
             self.release_start(now);
@@ -245,6 +250,7 @@ impl<N: Node> Driver<N> {
     /// Removes and returns the next action.
     /// Call it until it returns `None`, after the start and after each input or batch of inputs.
     pub fn next_action(&mut self) -> Option<Action<N>> {
+        // The store goes first, so that no effect leaves before the state behind it is on disk.
         if std::mem::take(&mut self.needs_store) {
             let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
             return Some(Action::Store(self.node.to_durable()));
@@ -265,12 +271,15 @@ impl<N: Node> Driver<N> {
         self.log.take()
     }
 
+    /// Queues the effects of the start, if they are still held back. The delays of its timers count from
+    /// `now`.
     fn release_start(&mut self, now: Time) {
         if let Some((_, outbox)) = self.held_start.take() {
             self.queue_actions(outbox, HandlerTime::on_time(now));
         }
     }
 
+    /// Runs the handler for an input, and queues its effects after those of a start that was still held back.
     fn handle(&mut self, input: InputOf<N>, source: Source, time: HandlerTime) {
         let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
         self.release_start(time.now);
@@ -299,6 +308,7 @@ impl<N: Node> Driver<N> {
             return;
         }
 
+        // Cut the outbox into parts. Each but the last ends with a blocking sync.
         let mut rest = Some(Box::new(outbox));
         while let Some(mut part) = rest {
             rest = part.split_off_blocked();
@@ -318,6 +328,8 @@ impl<N: Node> Driver<N> {
         }
     }
 
+    /// Turns the effects in an outbox into actions, except for timers and messages to the node itself, which
+    /// the driver keeps for `fire_timers`.
     fn queue_effects(&mut self, outbox: Outbox<N>, time: HandlerTime) {
         for effect in outbox.effects() {
             match effect {

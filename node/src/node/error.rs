@@ -87,7 +87,9 @@ impl Rejection {
         }
     }
 
-    /// Returns the code and the words of the error response, as [`from_code`](Rejection::from_code) got them.
+    /// Returns the numeric code and the text of the error response: the inverse of `from_code`.
+    /// An application's code, such as 1001, is recovered from the prefix of the text. Data for the judge at
+    /// the end of the text is left out.
     #[doc(hidden)]
     pub fn code_and_text(&self) -> (u64, &str) {
         if self.code == ErrorCode::Crash

@@ -121,8 +121,8 @@ fn format_bytes(bytes: u64) -> String {
     if bytes == 1 { "1 byte".to_owned() } else { format!("{} bytes", format_thousands(bytes)) }
 }
 
-/// Replaces numbers and random parts by `*`. Those that follow each other, as in a date or a UUID, become
-/// one.
+/// Replaces the numbers and random parts of a path by `*`: "data/log12.tmp3f" becomes "data/log*.tmp*".
+/// Such parts that are joined by `-` or `_`, as in a date or a UUID, become a single `*`.
 fn mask_path(path: &str) -> String {
     let mut masked = String::new();
     let mut rest = path;
@@ -151,6 +151,7 @@ fn mask_path(path: &str) -> String {
 }
 
 /// Returns a word without the number at its end, or "" if the word looks hexadecimal or random.
+/// For example, "log12" gives "log", while "abc123", "x7k" and "aXbQ" give "".
 fn find_stem(word: &str) -> &str {
     let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
     let is_hexadecimal = stem != word && stem.len() > 2 && stem.chars().all(|c| c.is_ascii_hexdigit());

@@ -110,6 +110,7 @@ pub struct HandlerEnv<'a> {
 }
 
 impl HandlerEnv<'_> {
+    /// Returns an equal environment that borrows from this one.
     #[inline]
     pub(super) fn reborrow(&mut self) -> HandlerEnv<'_> {
         let earlier = match &mut self.rng.earlier {
@@ -123,6 +124,8 @@ impl HandlerEnv<'_> {
     }
 
     /// Creates the handler's random number generator.
+    /// The seed depends on the run, the node and its incarnation, the time, the source of the input, and the
+    /// number of earlier inputs from that source at this instant.
     #[inline]
     pub(crate) fn stream(&mut self) -> Stream {
         let HandlerEnv { me, host_time, rng, .. } = self;
@@ -194,7 +197,8 @@ impl<N: Node> Outbox<N> {
         Outbox { notes: NoteSink(Some(log.clone())), ..Outbox::new() }
     }
 
-    /// Copies all that the host has attached to another outbox, such as that of the node around a role.
+    /// Copies what the host has attached to `outer`: the sink for notes, the switch for rare paths, and the
+    /// drift of the clock. Effects and syncs are not copied.
     pub(super) fn inherit_from<M: Node>(&mut self, outer: &Outbox<M>) {
         // The pattern names every field, so that a new one cannot be forgotten here.
         let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes, rare_paths, drift } = outer;
@@ -243,7 +247,9 @@ impl<N: Node> Outbox<N> {
         self.move_blocked_to(&mut None)
     }
 
-    /// Like [`split_off_blocked`](Outbox::split_off_blocked), but reuses the memory of an empty outbox.
+    /// Moves the effects and syncs that follow the first blocking sync to another outbox, and returns that
+    /// outbox. Returns `None` if no sync blocks.
+    /// To save an allocation, it takes the empty outbox in `spare`, if there is one.
     #[doc(hidden)]
     pub fn move_blocked_to(&mut self, spare: &mut Option<Box<Outbox<N>>>) -> Option<Box<Outbox<N>>> {
         // A sync without a timer blocks.
@@ -252,6 +258,7 @@ impl<N: Node> Outbox<N> {
 
         let mut blocked = spare.take().unwrap_or_default();
         blocked.syncs.extend(self.syncs.drain(index + 1..));
+        // The positions of the moved syncs now count from the start of the new outbox.
         for sync in &mut blocked.syncs {
             sync.effects_before -= effects_before;
             sync.receivers_before -= receivers_before;

@@ -248,7 +248,7 @@ impl<N> Invariants<N> {
         self.add(InvariantKind::Sometimes, name, holds)
     }
 
-    /// Adds the invariants of a role.
+    /// Adds the invariants of the role `R`. They see only the nodes for which `as_role` returns a state.
     pub(super) fn with_role<R: Node>(mut self, as_role: fn(&N) -> Option<&R>) -> Self
     where
         N: Node,
@@ -281,7 +281,8 @@ impl<N> Invariants<N> {
         self.0.iter().any(|invariant| invariant.kind != InvariantKind::Sometimes)
     }
 
-    /// Checks the cluster after an event. Returns the first invariant that is broken.
+    /// Checks the cluster after an event. Returns the first `always` condition that does not hold.
+    /// Also records which `sometimes` conditions hold for the first time, even after a violation.
     #[doc(hidden)]
     pub fn check(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
         let mut violation = None;

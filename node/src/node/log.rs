@@ -55,6 +55,7 @@ struct LastLines {
 }
 
 impl LastLines {
+    /// Returns the kept lines, after one line such as "[3 lines left out]" for each node that has lost some.
     fn into_lines(self) -> Vec<LogLine> {
         let mut lines = Vec::new();
         for (node, (at, count)) in self.left_out {
@@ -67,7 +68,8 @@ impl LastLines {
 }
 
 impl LogQueue {
-    /// Adds each line of a text, except blank lines.
+    /// Cleans and adds each line of a text, except blank lines.
+    /// If the queue is full, its oldest line is dropped, and counted as left out for the node that wrote it.
     #[cold]
     pub fn push(&self, at: Time, node: NodeId, text: &dyn fmt::Display) {
         let text = text.to_string();

@@ -10,6 +10,10 @@ const WORDS_OF_LOGS: [&str; 8] = ["access", "app", "debug", "err", "error", "ser
 
 /// Returns whether the text that a server writes to this path is part of its log. Paths in the data folder
 /// begin with `data/`.
+///
+/// Every file under `/var/log/` is a log. Any other must end in `.log` or `.err`, and its name must not
+/// suggest data, as `000003.log` and `wal.log` do. Under `/var/lib/` or a folder `data`, it must also be
+/// directly in a folder `log` or `logs`, or have a name such as `server.log`.
 pub fn is_log_file(path: &str) -> bool {
     if path.starts_with("/var/log/") {
         return true;

@@ -89,6 +89,8 @@ impl RarePathSwitch {
         self.lock().uses.clone()
     }
 
+    /// Returns whether the current handler takes the rare path `name`, and counts the use if so.
+    /// The path is listed for `list_uses` even if the answer is no.
     pub(super) fn decide(&self, name: &'static str, env: &mut HandlerEnv<'_>) -> bool {
         let mut state = self.lock();
         let is_over = env.host_time > state.until;
@@ -97,7 +99,8 @@ impl RarePathSwitch {
             return false;
         }
 
-        // A handler may ask several times, and each of its questions gets a draw of its own.
+        // A handler may ask several times, and each of its questions gets a draw of its own. `stream` creates
+        // the handler's generator anew, so its first word identifies the handler.
         let handler = env.stream().next_word();
         if path.last_handler != handler {
             path.last_handler = handler;
@@ -119,6 +122,8 @@ impl RarePathSwitch {
 }
 
 impl SwitchState {
+    /// Returns the record of a path. On first use, it chooses the path's probability for this run, and
+    /// inserts the record in the order of names.
     fn find_or_add(&mut self, name: &'static str) -> &mut RarePathUse {
         let index = self.uses.partition_point(|path| path.name < name);
         if self.uses.get(index).is_none_or(|path| path.name != name) {

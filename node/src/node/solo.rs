@@ -173,6 +173,8 @@ impl<N: Node> Solo<N> {
         self.restart(N::Durable::default())
     }
 
+    /// Starts a new incarnation from `disk`, without the timers and service requests of the old one.
+    /// Returns the effects of the start.
     fn restart(&mut self, disk: N::Durable) -> &[EffectOf<N>] {
         self.host.incarnation += 1;
         self.timers.clear();
@@ -192,6 +194,7 @@ impl<N: Node> Solo<N> {
         if *due <= until { Some(self.timers.remove(index)) } else { None }
     }
 
+    /// Runs the handler for an input at the current time, and returns its effects.
     fn dispatch_input(&mut self, input: InputOf<N>, source: Source) -> Vec<EffectOf<N>> {
         let SoloHost { me, now, .. } = self.host;
         let earlier = self.inputs.count_and_record(now, (u64::from(me.0), source.to_seed_word()));

@@ -204,6 +204,8 @@ impl Stdio {
         let tag = match &line.tag {
             Ok(tag) => tag.as_ref(),
             Err(error) => {
+                // Before `init`, the node has no name yet, so it answers under the name that the line
+                // addresses.
                 let src = match &self.state {
                     InitState::Waiting { .. } => line.dest.as_ref(),
                     InitState::Running(running) => running.name(),
@@ -224,6 +226,7 @@ impl Stdio {
     }
 
     /// Handles a line that arrives before `init`: rejects a request, and queues any other message.
+    /// Skips a line that is too long for the queue, and drops the oldest lines if the queue overflows.
     fn handle_early_line(&mut self, text: &str, tag: &str, line: &Line<'_>, caller: &Caller) {
         if text.len() > MAX_QUEUED_BYTES {
             self.skip_line("arrived before `init` and is too long to be queued");
@@ -247,7 +250,8 @@ impl Stdio {
         }
     }
 
-    /// Answers `init`, starts the node, and handles the lines that were queued before.
+    /// Starts the node, answers `init`, and handles the lines that were queued before.
+    /// A malformed `init` is rejected, and the host keeps waiting.
     fn handle_init(&mut self, line: &Line<'_>, caller: &Caller, now: Time) {
         let (me, names) = match parse_init(line.body, self.node.role_layout()) {
             Ok(cluster) => cluster,
@@ -258,6 +262,8 @@ impl Stdio {
         };
 
         if let Err(error) = self.node.start(me, &names, self.folder.as_mut(), now) {
+            // The data folder has failed. As a failed store, the error reaches the event loop, which then
+            // stops.
             self.writer.queue_store(Err(error));
             return;
         }
@@ -299,6 +305,7 @@ impl Stdio {
                     self.apply_effects();
                     return;
                 }
+                // An invalid message of the protocol is rejected, unless it is a reply or may be a request.
                 Err(DecodeError::Malformed(text)) if !line.is_reply && !node.is_request(tag, line.body) => {
                     writer.send_error(running.name(), &caller, ErrorCode::MalformedRequest, text);
                     return;
@@ -314,6 +321,7 @@ impl Stdio {
         }
 
         match (tag, extra_requests) {
+            // A repeated `init` is confirmed, and changes nothing.
             ("init", _) => writer.reply(running.name(), &caller, &HostResponse::InitOk),
             ("topology", _) => self.handle_topology(line.body, &caller, now),
             (_, Some(handler)) if handler.knows(tag) && !node.is_request(tag, line.body) => {
@@ -329,8 +337,10 @@ impl Stdio {
     }
 
     /// Passes a client's request to the node, and remembers the caller for the response.
+    /// A request of an unknown type or with invalid fields is answered with an error instead.
     fn handle_request(&mut self, tag: &str, body: &str, caller: Caller, now: Time) {
         let Stdio { node, writer, state: InitState::Running(running), .. } = self else { return };
+        // The id only seeds the random numbers of the handler, so a collision does no harm.
         let client = ClientId(hash_of(&caller.name) as u32);
         match node.on_request(client, running.next_call, tag, body, now) {
             Ok(()) => {
@@ -351,6 +361,7 @@ impl Stdio {
         }
     }
 
+    /// Answers a `topology` request, and tells the node its neighbours. Rejects an invalid request.
     fn handle_topology(&mut self, body: &str, caller: &Caller, now: Time) {
         let Stdio { node, writer, state: InitState::Running(running), .. } = self else { return };
         match running.parse_neighbours(body) {
@@ -364,6 +375,8 @@ impl Stdio {
     }
 
     /// Writes the messages and responses that the node has produced since the last call.
+    /// Also queues its stores, and records its requests to services. Does nothing before `init`, or once a
+    /// message could not be serialized.
     fn apply_effects(&mut self) {
         let Stdio { node, writer, state: InitState::Running(running), wire_error, .. } = self else { return };
         // The effects that were dropped at the error may include a store, on which later ones depend.
@@ -438,8 +451,10 @@ impl RunningHost {
     }
 }
 
-/// Parses `init`. Returns this node's id and the names of all nodes, sorted by length and then by bytes, so
-/// that n10 follows n9. If all names contain those of roles, they are in the order of the roles.
+/// Parses `init`. Returns this node's id, and the names of all nodes in the order of their ids.
+///
+/// The names are sorted by length and then by bytes, so that n10 follows n9. If the protocol has `roles`, and
+/// each name contains the name of one, they are sorted by role first.
 fn parse_init(body: &str, roles: Option<RoleLayout>) -> Result<(NodeId, Vec<String>), String> {
     let request = decode("init", body).map_err(|error| error.to_string())?;
     let HostRequest::Init { node_id, node_ids: mut names } = request else {

@@ -105,6 +105,9 @@ impl Inbox {
         }
     }
 
+    /// Removes the next whole message from the inbox, and returns its event.
+    /// Returns `None` if more bytes are needed. If the header or the content is wrong, it discards all bytes
+    /// and returns `Corrupted`.
     fn take_event(&mut self) -> Option<Event> {
         let (id, rest) = self.0.split_first_chunk()?;
         let (size, rest) = rest.split_first_chunk()?;

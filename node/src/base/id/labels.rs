@@ -45,6 +45,7 @@ impl NodeLabels {
         NodeLabels::from_labels(Labels { names, is_parsed: true })
     }
 
+    /// Shows the labels on the calling thread until the result is dropped. They hide those shown earlier.
     fn from_labels(labels: Labels) -> NodeLabels {
         let labels = Arc::new(labels);
         SHOWN.with_borrow_mut(|shown| {
@@ -54,8 +55,8 @@ impl NodeLabels {
         NodeLabels(labels)
     }
 
-    /// Returns the node with this label, the first one of a role with this name, or that of an id such as
-    /// "n3".
+    /// Returns the node that a name refers to.
+    /// Tries the name as a label ("app1"), then as a role ("app" means "app0"), then as an id ("n3").
     pub fn find(&self, name: &str) -> Option<NodeId> {
         self.0.find(name).or_else(|| self.0.find(&format!("{name}0"))).or_else(|| name.parse().ok())
     }
@@ -66,12 +67,13 @@ impl NodeLabels {
     }
 }
 
+/// Returns the latest labels that the calling thread shows and whose owner is still alive.
 fn find_shown() -> Option<Arc<Labels>> {
     // The destructor of another thread-local value may print a node.
     SHOWN.try_with(|shown| shown.borrow().iter().rev().find_map(Weak::upgrade)).ok()?
 }
 
-/// Returns the work of a new thread, which shows the labels of the calling thread.
+/// Wraps `work` so that the thread that runs it shows the labels that the calling thread shows now.
 pub fn with_shown_labels<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
     let labels = find_shown().map(Arc::unwrap_or_clone);
     move || {

@@ -54,6 +54,7 @@ fn add_chosen_links(links: &mut Links, outbound: u32, inbound: u32, stream: &mut
 }
 
 /// Links each node to the next `k / 2` nodes of a ring, or with the probability `rewire` to a random one.
+/// If the random node is the node itself or already its neighbour, the link stays on the ring.
 fn add_small_world(links: &mut Links, k: u32, rewire: Chance, stream: &mut Stream) {
     let count = links.len() as u32;
     for node in 0..count {
@@ -123,6 +124,7 @@ fn swap_edges(links: &mut Links, edges: &mut [[u32; 2]], stream: &mut Stream) {
         let second = stream.below(edges.len() as u64) as usize;
         let [a, b] = edges[first];
         let [mut c, mut d] = edges[second];
+        // Replace a-b and c-d by a-d and c-b. Flipping the second edge at random allows both pairings.
         if stream.below(2) == 1 {
             std::mem::swap(&mut c, &mut d);
         }

@@ -27,6 +27,7 @@ struct Canonicalizer<'a> {
 }
 
 impl<'a> Canonicalizer<'a> {
+    /// Consumes the next JSON value of the input, and appends its canonical spelling to the output.
     fn write_value(&mut self) {
         match self.peek() {
             Some('{') => self.write_object(),
@@ -170,6 +171,7 @@ fn parse_code_unit(text: &str) -> Option<u16> {
     u16::from_str_radix(text.get(..4)?, 16).ok()
 }
 
+/// Appends a character to the content of a JSON string, with an escape only if JSON requires one.
 fn push_escaped(text: &mut String, c: char) {
     match c {
         '"' | '\\' => text.extend(['\\', c]),

@@ -84,6 +84,7 @@ impl Index {
     /// Returns the sum of the fingerprints in each of `modulus` buckets.
     pub(super) fn bucket_sums(&mut self, modulus: u64) -> &[u64] {
         let Index { hashes, sums: group_sums, bucket_sums, .. } = self;
+        // Unless each bucket consists of whole groups of chains, the sums of the groups are of no use.
         if !modulus.is_power_of_two() || modulus > group_sums.len() as u64 {
             *bucket_sums = sum_by_bucket(hashes, modulus);
             return bucket_sums;
@@ -179,6 +180,8 @@ impl Index {
             self.scan_with_search(modulus, buckets);
         } else if modulus as usize <= MAX_SCAN_BUCKETS && len <= walk_cost {
             self.scan_with_flags(modulus, buckets);
+            // That scan does not count its matches. An estimate is enough, because the count only
+            // preallocates.
             self.matches.count = expected_matches;
         } else {
             self.walk_chains(modulus, buckets);
@@ -206,6 +209,7 @@ impl Index {
     fn walk_chains(&mut self, modulus: u64, buckets: &[u64]) {
         let Index { heads, prev, matches, .. } = self;
         for bucket in buckets.iter().filter(|bucket| **bucket < modulus) {
+            // The bucket consists of the chains `bucket`, `bucket + modulus`, and so on.
             let mut chain = *bucket as usize;
             while let Some(last) = heads.get(chain) {
                 // `END` is out of bounds, which ends the chain.

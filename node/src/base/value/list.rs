@@ -43,6 +43,7 @@ struct FullBlocks {
 }
 
 impl FullBlocks {
+    /// Appends a block. The cached hash state is then out of date, and becomes the checkpoint.
     fn push(&mut self, block: Arc<[Value]>) {
         if let Some(hash_state) = self.hash_state.take() {
             self.checkpoint = (self.blocks.len(), hash_state);
@@ -149,6 +150,7 @@ impl Blocks {
     /// Returns the values from index `start` on.
     pub(super) fn iter_from(&self, start: usize) -> BlockIter<'_> {
         let full = self.full_blocks();
+        // If no full block contains `start`, only values of the tail remain.
         let Some([first, later @ ..]) = full.get(start / BLOCK_LEN..) else {
             let start_in_tail = start - full.len() * BLOCK_LEN;
             return BlockIter::from_slice(self.tail.get(start_in_tail..).unwrap_or_default());

@@ -62,6 +62,7 @@ impl IndexedValues {
 
     /// Inserts a value that `small_ints` does not cover.
     /// Grows `small_ints` if that table stays dense, and otherwise uses the hash table.
+    /// Returns the position of the value, and whether it is new.
     #[inline(never)]
     fn insert_slow(&mut self, value: &Value) -> (u32, bool) {
         const MAX_SLOTS_PER_VALUE: usize = 4;

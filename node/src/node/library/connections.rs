@@ -160,6 +160,8 @@ impl<M: Clone> Connections<M> {
 
     /// Processes a frame. Returns the messages that can now be delivered in order, and [`Arrival::Broken`] if
     /// a connection broke.
+    /// Data is acknowledged, and may open a new connection. Any other data or acknowledgement of an unknown
+    /// connection is answered with `Close`.
     pub fn receive<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
@@ -178,6 +180,8 @@ impl<M: Clone> Connections<M> {
         }
 
         if !is_known {
+            // Data opens a connection if its sender knows no id of this node yet, unless it is a late frame
+            // of the connection that was closed last.
             let opens_connection = matches!(frame, Frame::Data { .. })
                 && ends.receiver.is_none()
                 && self.closed_ids.get(&from) != Some(&ends.sender);
@@ -211,8 +215,8 @@ impl<M: Clone> Connections<M> {
         arrivals
     }
 
-    /// Retransmits unacknowledged messages, closes connections that timed out, and sets `timer` again.
-    /// Returns the timed-out peers.
+    /// Closes connections that timed out, retransmits unacknowledged messages, and sends keep-alives.
+    /// Sets `timer` for the next call, and returns the peers whose connections timed out.
     pub fn tick<N: Node<Message = Frame<M>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
@@ -284,6 +288,7 @@ impl<M> Connection<M> {
 
     /// Adds a message to the reorder buffer, and returns the messages that can now be delivered in order.
     fn reassemble(&mut self, seq: u64, content: M) -> Vec<M> {
+        // A lower number is a duplicate of a message that was already delivered.
         if seq >= self.received {
             self.out_of_order.insert(seq, content);
         }

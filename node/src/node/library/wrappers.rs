@@ -198,6 +198,8 @@ fn find_name(content: &dyn Debug) -> &'static str {
 struct NameReader(String);
 
 impl fmt::Write for NameReader {
+    /// Appends the characters of the name, and skips any `(` before it.
+    /// Returns an error at the first other character, which stops the formatting.
     fn write_str(&mut self, text: &str) -> fmt::Result {
         for character in text.chars() {
             if character.is_ascii_alphanumeric() || character == '_' {

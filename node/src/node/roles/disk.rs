@@ -42,6 +42,10 @@ impl<A: RoleList, B: RoleList> RoleDisks<A, B> {
     }
 }
 
+/// Adds the durable state of a role to `files`.
+///
+/// With `FilesOnSync`, each field of an object becomes a file such as "replica/log", and a state that is not
+/// an object becomes "replica.file". Otherwise the whole state is the file "replica".
 pub(super) fn write_role(
     role: &str,
     durability: Durability,
@@ -60,6 +64,8 @@ pub(super) fn write_role(
 }
 
 /// Removes what [`write_role`] has added, and returns the state.
+/// Tries its three forms in turn: the file "replica", the file "replica.file", and files such as
+/// "replica/log". If the role has no file, the state is an empty object.
 pub(super) fn take_role(role: &str, files: &mut Files) -> serde_json::Result<Box<RawValue>> {
     if let Some(list) = files.shift_remove(role) {
         let [state]: [Box<RawValue>; 1] = serde_json::from_str(list.get())?;

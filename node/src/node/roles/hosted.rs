@@ -36,6 +36,8 @@ pub(super) struct Hosted<R: Node> {
 }
 
 impl<R: RoleList> Hosted<R> {
+    /// Starts a node with the role `R`, and passes its effects on to `ctx`.
+    /// If `R` is a list of roles, `first_id`, the id of the list's first node, tells which of them applies.
     pub(super) fn start<N>(
         first_id: u32,
         durable: R::Durable,
@@ -45,6 +47,8 @@ impl<R: RoleList> Hosted<R> {
     where
         N: Node<Workload = R::Workload, Config = R::Config, Message = R::Message>,
     {
+        // If another role syncs, the host stores state only at syncs. So `pass_effects` must request them for
+        // a role that never does.
         let needs_implicit_syncs = N::DURABILITY.needs_sync() && !R::DURABILITY.needs_sync();
         let synced_hash = if needs_implicit_syncs { Some(hash_of(&durable)) } else { None };
 
@@ -55,6 +59,7 @@ impl<R: RoleList> Hosted<R> {
         hosted
     }
 
+    /// Runs a handler of the role with the role's own outbox, and passes its effects on to `ctx`.
     pub(super) fn call<N>(
         &mut self,
         ctx: &mut Context<'_, N>,
@@ -71,7 +76,9 @@ impl<R: RoleList> Hosted<R> {
         Some(Hosted { node: self.node.snapshot()?, outbox: Outbox::new(), synced_hash: self.synced_hash })
     }
 
-    /// Moves the effects to the empty outbox of the outer node.
+    /// Moves the effects and syncs of the role to the empty outbox of the outer node.
+    /// For a role that never syncs in a cluster that does, it first adds a blocking sync if the state may
+    /// have changed.
     fn pass_effects<N>(&mut self, outer: &mut Outbox<N>, embedding: &Embedding<R, N>)
     where
         N: Node<Workload = R::Workload, Message = R::Message>,

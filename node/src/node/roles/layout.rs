@@ -73,10 +73,11 @@ impl RoleLayout {
         names
     }
 
-    /// Orders the names of all nodes by the roles that they name, if all name one.
+    /// Sorts the names of all nodes into the order of the roles, if each name contains that of a role, as
+    /// "eu-worker-2" contains "worker". Otherwise the order stays.
     ///
     /// # Errors
-    /// If a node would then have another role than its name says.
+    /// If the position of a node in the resulting order gives it another role than the one in its name.
     pub(crate) fn order_names(&self, names: &mut [String]) -> Result<(), String> {
         if names.iter().all(|name| self.find_named_role(name).is_some()) {
             names.sort_by_key(|name| self.find_named_role(name).map(|role| role.ids.start));
@@ -97,7 +98,7 @@ impl RoleLayout {
         Ok(())
     }
 
-    /// Returns the role with the longest name that the name of a node contains.
+    /// Returns the role whose name is a word in `node_name`. Of several, the one with the longest name wins.
     fn find_named_role(&self, node_name: &str) -> Option<&RoleIds> {
         self.0.iter().filter(|role| role.is_named_in(node_name)).max_by_key(|role| role.name.len())
     }
@@ -122,10 +123,12 @@ impl RoleLayout {
         groups
     }
 
-    /// Says why these members cannot have these roles, if so.
+    /// Returns an error message if a role has an invalid or duplicate name, or has no node among `members`.
     pub fn find_problem(&self, members: &Members) -> Option<String> {
         for (index, role) in self.0.iter().enumerate() {
             let name = role.name;
+            // A node is named by its role and a number. So the name of a role must not end in a digit, nor
+            // give the ids of nodes and clients, such as "n0" and "c0".
             let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
                 && name.ends_with(|c: char| c.is_ascii_alphabetic());
             if !is_word || ["n", "c"].contains(&name) {

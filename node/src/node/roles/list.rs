@@ -91,14 +91,16 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     }
 }
 
-/// Keeps a node from overwriting what it stored while it had another role.
+/// Panics if `durable`, the stored state of a role that this node does not have, differs from its default.
+/// That keeps a node from overwriting what it stored while it had that role.
 fn assert_unused<N: Node>(durable: &N::Durable) {
     let hash_default = || hash_of(&N::Durable::default());
     if hash_of(durable) == hash_default() {
         return;
     }
 
-    // The default of a library may contain a random id or the time. An `Opaque` is never stored for real.
+    // A difference proves nothing if two defaults differ, too, as when a library puts a random id or the time
+    // in them. An `Opaque` is exempt, because it is never stored outside a simulation.
     let is_comparable = !has_opaque_parts(durable) && hash_default() == hash_default();
     assert!(
         !is_comparable,

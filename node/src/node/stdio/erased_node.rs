@@ -126,6 +126,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
 
         let config = self.config.clone();
         let members = Members::all(names.len() as u32);
+        // The effects of a first start are held back, because peers may not have started yet.
         self.driver = Some(if earlier_starts == 0 {
             Driver::start_held(config, stored, me, members, self.seed, now)
         } else {

@@ -79,6 +79,7 @@ pub fn serve(
     let reader = std::thread::Builder::new().spawn(move || read_lines(input, &sender));
     reader.map_err(Failure::NoThread)?;
 
+    // With a data folder, the clock counts from the node's first start.
     let clock = Clock::start(host.folder.as_ref().map_or(Span::ZERO, DataFolder::age));
 
     loop {
@@ -160,6 +161,7 @@ fn read_lines(input: Box<dyn Read + Send>, sender: &SyncSender<ReaderEvent>) {
     let mut input = BufReader::with_capacity(1 << 16, input);
     loop {
         let mut line = Vec::new();
+        // Read one byte more than a line may have. If no newline comes by then, discard the rest of the line.
         let event = match input.by_ref().take(LONGEST_LINE as u64 + 1).read_until(b'\n', &mut line) {
             Ok(0) => return,
             Ok(_) if line.len() > LONGEST_LINE && !line.ends_with(b"\n") => match input.skip_until(b'\n') {

@@ -54,6 +54,7 @@ pub(super) struct Caller {
 }
 
 impl Writer {
+    /// Queues a store after the lines that were written so far, so that only later lines wait for it.
     pub(super) fn queue_store(&mut self, state: Result<Box<RawValue>, DataError>) {
         self.stores.push(PendingStore { lines_before: std::mem::take(&mut self.out.lines), state });
     }

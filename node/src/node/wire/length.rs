@@ -73,14 +73,15 @@ impl Counter {
         Ok(())
     }
 
-    /// Begins a value that has others in it, and that only a field may have.
+    /// Counts the `bytes` that enclose a nested value, such as the brackets of a list, and returns its items.
+    /// Fails unless the value is inside a field of the body.
     #[inline]
     fn nest(&mut self, bytes: usize) -> Result<Items<'_>, Error> {
         self.bytes += bytes;
         if self.is_flat { Ok(Items { counter: self, separator: 0 }) } else { Err(Error) }
     }
 
-    /// Counts the name of the payload's own variant, which must come first.
+    /// Counts `{"type": "name"}` for the payload's own variant. Fails if anything was counted before.
     #[inline]
     fn add_type(&mut self, name: &str) -> fmt::Result {
         if self.bytes > 0 {
@@ -89,6 +90,7 @@ impl Counter {
         self.add(r#"{"type": ""}"#.len() + measure_escaped(name))
     }
 
+    /// Begins the fields of the body. They follow `type`, so the first one needs a separator, too.
     #[inline]
     fn begin_flat_fields(&mut self) -> Items<'_> {
         self.is_flat = true;
@@ -103,6 +105,7 @@ impl Write for Counter {
 }
 
 impl Items<'_> {
+    /// Counts the separator before an item and the `key_bytes` of its key. Returns the counter for its value.
     #[inline]
     fn begin_item(&mut self, key_bytes: usize) -> &mut Counter {
         self.counter.bytes += self.separator + key_bytes;
@@ -110,6 +113,8 @@ impl Items<'_> {
         self.counter
     }
 
+    /// Counts the separator and the key of a field, and returns the counter for its value.
+    /// The field in which serde_json passes raw JSON has neither, and its text counts without quotes.
     #[inline]
     fn begin_field(&mut self, name: &str) -> &mut Counter {
         if name.starts_with(RAW_PREFIX) {
@@ -246,6 +251,7 @@ impl<'a> Serializer for &'a mut Counter {
         self.serialize_some(value)
     }
 
+    /// Counts a variant without fields: as a string inside a field, and otherwise as the whole body.
     #[inline]
     fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> fmt::Result {
         if self.is_flat {
@@ -255,6 +261,8 @@ impl<'a> Serializer for &'a mut Counter {
         self.add_type(name)
     }
 
+    /// Counts `{"name": value}` inside a field. Otherwise the variant is the `type` of the body, and the
+    /// struct in `value` has the fields.
     #[inline]
     fn serialize_newtype_variant<T: ?Sized + Serialize>(
         self,
@@ -271,6 +279,7 @@ impl<'a> Serializer for &'a mut Counter {
         value.serialize(self)
     }
 
+    /// Begins `{"name": {...}}` inside a field. Otherwise the variant is the `type` of the body.
     #[inline]
     fn serialize_struct_variant(
         self,
@@ -291,6 +300,7 @@ impl<'a> Serializer for &'a mut Counter {
         if name.starts_with(RAW_PREFIX) {
             self.nest(0)
         } else if self.is_flat || self.bytes == 0 {
+            // A struct inside a field. `nest` refuses a struct that is the payload itself.
             self.nest("{}".len())
         } else {
             // The type has been counted, so this is the struct inside the payload's newtype variant.

@@ -21,10 +21,11 @@ pub struct NotSerializable {
 }
 
 impl NotSerializable {
-    /// Returns the error for a type of messages that is an `Opaque`, or has one as a type argument.
-    /// One in a field is noticed only when it is sent.
+    /// Returns an error if the message type `T` is an `Opaque`, or has one as a type argument.
+    /// Only the name of `T` is examined, so an `Opaque` in a field is noticed only when it is sent.
     pub(crate) fn of_opaque<T>() -> Option<NotSerializable> {
         let type_path = std::any::type_name::<T>();
+        // The path up to the type argument: "...::Opaque<".
         let opaque_path = std::any::type_name::<Opaque<()>>().trim_end_matches("()>");
         if !type_path.contains(opaque_path) {
             return None;
@@ -110,6 +111,7 @@ impl RoundTripCheck<'_> {
     }
 
     /// Checks that `received`, which is `body` with the keys of an envelope, parses to an equal payload.
+    /// If it does not, the error names the likely mistake in the payload's type.
     fn check_parsing(&self, tag: &str, received: &str, body: &str) -> Result<(), String> {
         let reason = match (self.parse)(tag, received) {
             Ok((hash, _)) if hash == self.hash => return Ok(()),
@@ -147,6 +149,7 @@ fn abbreviate(text: &str) -> String {
 }
 
 /// Returns a path such as `my_crate::Message::Ping`, from the type's path and the payload's `Debug` output.
+/// Type arguments are left out. If `debug` does not begin with a variant, the result is the type's path.
 fn variant_path(path: &str, debug: &str) -> String {
     let path = path.split('<').next().unwrap_or(path);
     let name = path.rsplit("::").next().unwrap_or(path);

@@ -18,6 +18,7 @@ impl FromIterator<NodeId> for Listed {
 }
 
 impl Listed {
+    /// Merges ids, in any order and with duplicates, into ranges: 3, 0, 1, 1 becomes (0, 1) and (3, 3).
     fn from_ids(mut ids: Vec<u32>) -> Listed {
         if !ids.is_sorted() {
             ids.sort_unstable();
