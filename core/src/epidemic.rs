@@ -126,8 +126,11 @@ pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAn
     answer_with_budget(setting, AnswerDetail::End, &mut budget)
 }
 
-/// Tries the exact method, and falls back to the approximation for push.
-/// Subtracts the multiply-adds from `budget`.
+/// Tries the exact method, and falls back to the approximation for push. Subtracts the multiply-adds from
+/// `budget`.
+///
+/// For push, the exact method is skipped if one round could cost over twice the limit, unless the setting has
+/// only one round.
 fn answer_with_budget(
     setting: &Setting,
     detail: AnswerDetail,

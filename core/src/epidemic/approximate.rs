@@ -66,6 +66,7 @@ pub(super) fn answer_with_budget(
 
     let mut epidemic = EpidemicState::new(setting)?;
     let mut states = vec![epidemic.summarize()];
+    // Stop early once nothing can change: no message can arrive, or all nodes are certainly informed.
     while setting.can_spread() && states.len() <= rounds as usize && epidemic.summarize().p_not_all > 0.0 {
         epidemic.step(budget)?;
         states.push(epidemic.summarize());

@@ -167,5 +167,6 @@ fn messages_per_node(setting: &Setting, rounds_left: Option<u64>, role: SenderRo
         Mode::PushOnce(_) | Mode::Push | Mode::Pull | Mode::PushPull => contacts,
     };
 
+    // A node that is informed in the last round sends nothing.
     if rounds_left == Some(0) { 0.0 } else { message_count as f64 }
 }

@@ -131,6 +131,8 @@ impl FanoutSearch {
         }
     }
 
+    /// Returns whether `fanout` meets the criterion with at least the target probability. Computes an answer
+    /// only if no cheaper test decides.
     fn reaches_target(&mut self, fanout: u64) -> Result<bool, NoAnswer> {
         match self.target {
             Chance::NEVER => Ok(true),
@@ -147,6 +149,7 @@ impl FanoutSearch {
         let setting = Setting { fanout, ..self.setting };
         // It bounds the probability to miss a given node.
         // Missing any node is at least as likely, so it serves both criteria.
+        // The factor above 1 is a margin for rounding errors.
         setting.mode == Mode::Push
             && mean_field(&setting).is_some_and(|p_miss| p_miss > 1.000_001 * max_failure(target))
     }

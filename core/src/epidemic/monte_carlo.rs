@@ -125,8 +125,11 @@ pub fn trials_on_links(
     run_trials(links, setting, count, seed, jobs, stop, progress)
 }
 
-/// Runs trials in which each node has these neighbours, or else all other nodes.
-/// They are built only if the trials can run.
+/// Runs `count` trials in batches on up to `jobs` threads, and calls `progress` with the number of finished
+/// trials after each batch.
+///
+/// `links` returns the neighbours of each node, or `None` for the complete graph. It is called only after the
+/// setting has passed all checks. If `stop` interrupts a batch, the result covers only the earlier batches.
 pub(crate) fn run_trials(
     links: impl FnOnce() -> Option<on_links::Links>,
     setting: &Setting,
@@ -164,6 +167,8 @@ pub(crate) fn run_trials(
         let batch = finished_count..count.min(finished_count.saturating_add(batch_size));
         finished_count = batch.end;
         run_batch(&mut runners, batch, key, stop);
+        // Discard an interrupted batch as a whole, because thread timing decides which of its trials
+        // finished.
         if runners.iter().any(TrialRunner::is_interrupted) {
             break;
         }
@@ -182,6 +187,8 @@ pub(crate) fn run_trials(
 pub use trials_on_links as watched_on;
 
 /// Runs a batch of trials. Each idle thread takes the next few trials.
+/// The results accumulate in the runners. Each trial derives its random stream from `key` and its own number,
+/// so it does not matter which thread runs it.
 fn run_batch(runners: &mut [TrialRunner], batch: Range<u64>, key: Key, stop: &AtomicBool) {
     const CHUNKS_PER_THREAD: u64 = 16;
     let chunk_size = ((batch.end - batch.start) / (CHUNKS_PER_THREAD * runners.len() as u64)).max(1);

@@ -84,8 +84,11 @@ impl Mongering {
         self.trials_on_threads(count, seed, core_count())
     }
 
+    /// Runs `count` trials on `thread_count` threads, and averages their results. Returns `None` if `count`
+    /// is 0.
     fn trials_on_threads(&self, count: u64, seed: u64, thread_count: usize) -> Option<MongeringResults> {
         let key = Key::new(seed, "rumor");
+        // Chunk i runs the trials i, i + `CHUNK_COUNT` and so on, so its first trial identifies it.
         let first_trials = (0..count).take(CHUNK_COUNT);
         let mut workers = vec![(); thread_count.max(1)];
         let mut sums = MongeringSums::default();
@@ -171,6 +174,7 @@ impl Sites {
         self.sites.resize(site_count as usize, Site::Susceptible);
         self.infective.clear();
 
+        // Site 0 starts as infective. A single site has no partner, so it runs no cycle.
         if site_count > 1 {
             self.newly_informed.push(0);
             self.end_cycle();
@@ -194,6 +198,7 @@ impl Sites {
             self.end_cycle();
         }
 
+        // Site 0 is the origin, and never counts as unreached, even if no cycle has run.
         let susceptible = self.sites.iter().skip(1).filter(|site| **site == Site::Susceptible).count();
         sums.unreached_sites.add(susceptible as u64);
         sums.messages.add(messages);
@@ -273,8 +278,10 @@ impl Sites {
     }
 }
 
-/// Returns the state of a site after a cycle.
-/// An infective site resets or raises its contact counter, and may be removed.
+/// Returns the state of a site after a cycle. Only an infective site that had a contact changes.
+///
+/// With feedback, a contact that was needed resets the site's counter. Every other contact counts, and may
+/// remove the site: with probability 1/k, or when the counter reaches k.
 fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
     let Site::Infective { count, contact } = site else { return site };
     let count = match (contact, mongering.interest) {

@@ -196,6 +196,9 @@ impl Node for CasPaxos {
         self.submit_waiting(key_index, ctx);
     }
 
+    /// Handles a message as the leader of a key (`Submit`), for this node's clients (`Served`), as an
+    /// acceptor (`Prepare`, `Accept`) or as a proposer. A proposer ignores replies to any ballot but its
+    /// current one.
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Submit(submitted) => {
@@ -250,6 +253,7 @@ impl Node for CasPaxos {
             Timer::Submit(key_index) => self.submit_to_next_leader(key_index as usize, ctx),
             Timer::GiveUp(key_index) => self.time_out_requests(key_index as usize, ctx),
             Timer::Propose(key_index) => self.retry_proposal(key_index as usize, ctx),
+            // No majority has answered in time: abandon the proposal, and propose the batches queued since.
             Timer::Leave(key_index) => {
                 ctx.cancel_timer(Timer::Propose(key_index));
                 self.keys[key_index as usize].proposal = None;
@@ -298,6 +302,7 @@ impl CasPaxos {
 
         ctx.set_timer(Timer::Leave(key_index as u32), ctx.config().patience);
         let proposal = proposal.insert(Proposal::new(std::mem::take(queue)));
+        // If this node's last proposal was decided, its promises also cover this one, so phase 1 is skipped.
         match last_decided.take() {
             Some((ballot, register)) => {
                 proposal.skip_phase_1(ballot, register);
@@ -326,6 +331,7 @@ impl CasPaxos {
         let ballot = Ballot { round: state.round, node: ctx.me(), life: self.incarnation, step: 0 };
         proposal.start_phase_1(ballot);
 
+        // This node is an acceptor, too, and gives its own promise without a message.
         if let Ok((accepted, register)) = self.acceptor.promise(key, ballot) {
             proposal.record_promise(ctx.me(), accepted, register);
         }
@@ -353,6 +359,7 @@ impl CasPaxos {
     }
 
     /// Sends the current message of the proposal to all nodes that have not answered it.
+    /// Sets the timer that repeats the message. Does nothing if there is no proposal or it is defeated.
     fn send_proposal(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some((key, state)) = self.keys.get_index(key_index) else { return };
         let Some(proposal) = &state.proposal else { return };
@@ -363,7 +370,7 @@ impl CasPaxos {
         ctx.set_timer(Timer::Propose(key_index as u32), ctx.config().retry);
     }
 
-    /// Continues with the next phase once a majority has answered.
+    /// Starts phase 2 if a majority has promised, or completes the proposal if a majority has accepted it.
     fn advance_phase(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let Some(proposal) = &mut self.keys[key_index].proposal else { return };
         let majority = ctx.nodes().majority() as usize;
@@ -386,6 +393,7 @@ impl CasPaxos {
 
         let mut own_answers = None;
         for batch in batches {
+            // The register keeps only the answers to a node's latest batch, so an older batch gets no reply.
             let Some(answers) = register.answers(batch.node, batch.id()) else { continue };
             let answers = answers.to_vec();
             if batch.node == ctx.me() {
@@ -399,13 +407,16 @@ impl CasPaxos {
 
         state.last_decided = Some((ballot, register));
         self.propose(key_index, ctx);
+        // Answer this node's own clients last: that submits their next batch, which may start a proposal and
+        // needs `last_decided` to skip phase 1.
         if let Some((batch_id, answers)) = own_answers {
             self.handle_answers(key_index, batch_id, &answers, ctx);
         }
     }
 
-    /// Handles a refusal.
-    /// If a majority is no longer possible, retries with a greater ballot after a random backoff.
+    /// Records that `from` has refused the current proposal, because it has promised the greater ballot
+    /// `promised`. If a majority is no longer possible, schedules a retry with a greater ballot after a
+    /// random backoff.
     fn handle_refusal(
         &mut self,
         key_index: usize,

@@ -161,6 +161,8 @@ impl<D: Deltas> Node for Counter<D> {
         }
     }
 
+    /// Merges and forwards gossiped totals, or handles a step of anti-entropy: a `Digest` that differs is
+    /// answered with all slots (`Differ`), and those with the slots that are newer here (`Repair`).
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::News(tally) => {
@@ -202,6 +204,7 @@ impl<D: Deltas> Node for Counter<D> {
 
 impl<D: Deltas> Counter<D> {
     /// Adds a client's delta to this node's slot. Rejects the request if the slot would overflow.
+    /// Otherwise gossips the new totals, and acknowledges the request.
     fn add(&mut self, delta: i64, call: Call, ctx: &mut Context<'_, Self>) {
         let mut tally = self.disk.tallies.get(self.own_slot);
         let magnitude = delta.unsigned_abs();
@@ -216,6 +219,7 @@ impl<D: Deltas> Counter<D> {
             tally.up += magnitude;
         }
 
+        // Merging stores the new totals. A delta of 0 changes nothing, and is not gossiped.
         if self.disk.tallies.merge(tally).is_some() {
             Self::gossip(tally, None, ctx);
         }

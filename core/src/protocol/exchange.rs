@@ -49,8 +49,10 @@ impl Step {
         Step::Sums(bucket_sums(seen))
     }
 
-    /// Returns the reply to this message.
-    /// Calls `on_value` with each value in the message and whether it was new.
+    /// Handles this step of an exchange, and returns the next step, or `None` if the exchange is over.
+    ///
+    /// Inserts the values of a `Repair` into `seen`, and calls `on_value` with each value and whether it was
+    /// new.
     pub(super) fn reply(self, seen: &mut ValueSet, mut on_value: impl FnMut(Value, bool)) -> Option<Step> {
         match self {
             Step::Sums(sums) => compare_sums(seen, &sums).map(Step::Differ),
@@ -133,8 +135,9 @@ fn differing_indices(ours: &[u64], theirs: &[u64]) -> Vec<u64> {
     indices
 }
 
-/// Compares a peer's fingerprints with `seen`.
-/// Returns the values that the peer lacks and the fingerprints that this node lacks.
+/// Compares a peer's fingerprints with `seen`, and returns the values that the peer lacks and the
+/// fingerprints that this node lacks. Returns `None` if there are neither, or if the bucket count is 0, which
+/// is invalid.
 pub(super) fn compare_fingerprints(
     seen: &mut ValueSet,
     Differ { of: bucket_count, buckets, have: peer_fingerprints }: Differ,
@@ -157,6 +160,7 @@ pub(super) fn requested_values(seen: &mut ValueSet, fingerprints: &[u64]) -> Opt
 /// `requested`, or `None` if both are empty.
 fn bounded_repair(mut values: Vec<Value>, requested: Vec<u64>) -> Option<Repair> {
     let mut bytes = 0;
+    // The first value is kept even if it exceeds the limit, because it could otherwise never be sent.
     values.retain(|value| {
         let is_first = bytes == 0;
         bytes += value.size();

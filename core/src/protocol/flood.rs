@@ -186,8 +186,8 @@ impl Node for Flood {
         }
     }
 
-    /// Stops retransmitting to former neighbours, and sends the current ones all values and any pending
-    /// Hello. Only if `retry` is set.
+    /// Stops retransmitting to former neighbours, and queues all values for the current ones. Does nothing if
+    /// `retry` is null, or if an overlay replaces the topology.
     fn on_topology(&mut self, ctx: &mut Context<'_, Flood>) {
         if self.retry.is_none() || self.overlay != Overlay::Given {
             return;
@@ -200,6 +200,7 @@ impl Node for Flood {
 
         self.unacked.retain(|peer| neighbours.contains(peer));
         self.queue_all_for_neighbours(ctx);
+        // If a recovery is waiting for replies, restart it, so that Hello goes to the current neighbours.
         if self.awaiting_welcome.take().is_some() {
             ctx.set_timer(Timer::Hello, Span::ZERO);
         }
@@ -252,8 +253,8 @@ impl Flood {
         self.flush_unless_batching(ctx);
     }
 
-    /// Stores a value, and queues it for all neighbours but `except`.
-    /// Returns `false` if the value is already known.
+    /// Stores a new value, queues it for all neighbours but `except`, and reports its arrival. Returns
+    /// `false`, and does nothing else, if the value is already known.
     fn store_and_queue(
         &mut self,
         Told { message: value, hops }: Told,
@@ -266,6 +267,7 @@ impl Flood {
         }
 
         if self.neighbours(ctx).iter().any(|peer| Some(peer) != except) {
+            // The first value of a batch starts the flush timer.
             if self.is_batch_empty() && self.batch > Span::ZERO {
                 ctx.set_timer(Timer::Flush, self.batch);
             }
@@ -273,6 +275,7 @@ impl Flood {
             self.pending.push((outgoing, except));
         }
 
+        // A value without a hop count was sent as a repair somewhere on its way.
         ctx.emit(match hops {
             Some(hops) => Event::Delivered { value, hops },
             None => Event::Repaired { value },
@@ -294,11 +297,13 @@ impl Flood {
     }
 
     /// Sends each neighbour the values queued for it.
+    /// A neighbour in `needs_all_values` gets all stored values instead.
     fn flush(&mut self, ctx: &mut Context<'_, Flood>) {
         if self.is_batch_empty() {
             return;
         }
 
+        // Collect the messages first, because the list of neighbours borrows `self`, which sending changes.
         let mut outbox = std::mem::take(&mut self.outbox);
         for peer in self.neighbours(ctx).iter() {
             let pending = self.pending.iter().filter(|(_, except)| *except != Some(peer));
@@ -316,6 +321,7 @@ impl Flood {
         self.pending.clear();
         self.needs_all_values.clear();
         for (peer, values) in outbox.drain(..) {
+            // A single value needs no splitting, which would allocate.
             if values.len() == 1 {
                 self.send_values(peer, values, ctx);
             } else {
@@ -344,6 +350,7 @@ impl Flood {
         let seq = self.next_seq;
         self.next_seq += 1;
         let in_flight = self.unacked.queue_for(peer);
+        // One timer covers all messages to a peer. It is already running if others are unacknowledged.
         if in_flight.is_empty() {
             ctx.set_timer(Timer::Retry(peer), retry);
         }
@@ -364,10 +371,11 @@ impl Flood {
         }
     }
 
-    /// Retransmits unacknowledged messages to `peer`, merged into as few messages as possible.
+    /// Retransmits unacknowledged messages to `peer`, merged into as few messages as possible, and sets the
+    /// timer for the next retransmission.
     ///
-    /// Includes all messages older than half of `retry`, to merge more of them.
-    /// They keep their sequence numbers, so a late Ack counts.
+    /// A message is included once it is half of `retry` old, so that more messages can be merged. The
+    /// messages keep their sequence numbers, so a late Ack still counts.
     fn retransmit(&mut self, peer: NodeId, ctx: &mut Context<'_, Flood>) {
         let Some(retry) = self.retry else { return };
         let in_flight = self.unacked.queue_for(peer);
@@ -396,6 +404,7 @@ struct MergedMessage {
 }
 
 /// Merges the messages that were last sent at least `min_age` ago, and marks them as sent now.
+/// Begins a new merged message whenever the values would exceed `MAX_TELL_BYTES`.
 fn merge_due_messages(
     in_flight: &mut VecDeque<UnackedMessage>,
     min_age: Span,
@@ -471,6 +480,7 @@ impl Flood {
         if self.unacked.forget(peer) {
             ctx.cancel_timer(Timer::Retry(peer));
         }
+        // If something is already queued, its flush also sends these values.
         if self.is_batch_empty() {
             ctx.set_timer(Timer::Flush, self.batch);
         }
@@ -481,6 +491,7 @@ impl Flood {
     /// Ends the recovery if all have replied.
     fn send_hellos(&mut self, ctx: &mut Context<'_, Flood>) {
         let (Some(retry), Disk::Recovering(disk)) = (self.retry, self.durable.disk) else { return };
+        // Before the first Hello, no neighbour has replied.
         let silent_peers =
             self.awaiting_welcome.take().unwrap_or_else(|| self.neighbours(ctx).iter().collect());
         if silent_peers.is_empty() {
@@ -498,9 +509,11 @@ impl Flood {
 
     /// Replies to a Hello with Welcome, and resends all values unless the Hello is a duplicate.
     /// `disk` is the nonce of the peer's blank disk.
+    /// Only a neighbour gets the values, and only if `retry` is set and the safeguard `Refill` is on.
     fn handle_hello(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         ctx.send(from, Message::Welcome { disk });
 
+        // Record the peer's disk. The Hello is a duplicate if the same disk was recorded before.
         let is_duplicate = self.durable.peer_disks.insert(from, disk) == Some(disk);
         let has_values = self.retry.is_some() && !self.durable.values.is_empty();
         let should_refill = has_values && !is_duplicate && self.without != Some(Safeguard::Refill);
@@ -509,12 +522,13 @@ impl Flood {
         }
     }
 
-    /// Handles the acknowledgement of a Hello.
-    /// Recovery from the disk loss is complete once all neighbours have acknowledged.
+    /// Records that `from` has answered this node's Hello, and ends the recovery once all neighbours have.
+    /// Ignores a Welcome whose `disk` is not this node's current disk.
     fn handle_welcome(&mut self, from: NodeId, disk: u64, ctx: &mut Context<'_, Flood>) {
         let Disk::Recovering(own_disk) = self.durable.disk else { return };
         let Some(silent_peers) = &mut self.awaiting_welcome else { return };
-        if disk == own_disk && silent_peers.remove(&from) && silent_peers.is_empty() {
+        let was_awaited = disk == own_disk && silent_peers.remove(&from);
+        if was_awaited && silent_peers.is_empty() {
             self.awaiting_welcome = None;
             self.durable.disk = Disk::Complete(own_disk);
             ctx.cancel_timer(Timer::Hello);

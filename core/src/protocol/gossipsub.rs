@@ -156,6 +156,7 @@ impl Node for GossipSub {
                 ctx.set_timer(Timer::Heartbeat, ctx.config().heartbeat);
             }
             Timer::Validated(id) => {
+                // The cache entry holds the value while it is being validated.
                 if let State::Validating(arrival) = self.cache.entry(id).state.clone() {
                     self.deliver(arrival, ctx);
                 }
@@ -217,8 +218,10 @@ impl GossipSub {
         }
     }
 
-    /// Handles a copy of a value.
-    /// If the value is new, tells the mesh to send no further copies, and starts validating the value.
+    /// Handles a copy of a value from a peer, and records that the peer has the value.
+    ///
+    /// A new value is delivered after the `validation` delay. If it has at least the size `idontwant`, the
+    /// mesh is first told to send no further copies.
     fn receive(&mut self, from: NodeId, value: Value, hops: u32, route: Route, ctx: &mut Ctx<'_>) {
         let id = fingerprint(&value);
         let config = ctx.config();
@@ -255,6 +258,7 @@ impl GossipSub {
         let entry = self.cache.entry(id);
         entry.set_state(State::Delivered { value: value.clone(), hops });
 
+        // With `flood_publish`, a client's value goes to all neighbours. Otherwise only the mesh gets it.
         let mut receivers: Vec<NodeId> = if route == Route::Client && ctx.config().flood_publish {
             ctx.neighbours().iter().collect()
         } else {
@@ -296,6 +300,7 @@ impl GossipSub {
         }
 
         let peers: Vec<NodeId> = ctx.neighbours().iter().filter(|peer| !self.mesh.contains(*peer)).collect();
+        // Announce to the share `gossip_factor` of these peers, but to at least `d_lazy` of them.
         let count_by_factor = (config.gossip_factor.as_f64() * peers.len() as f64) as usize;
         for peer in ctx.rng().pick_many(peers, count_by_factor.max(config.d_lazy as usize)) {
             ctx.send(peer, Message::IHave { ids: ids.clone() });

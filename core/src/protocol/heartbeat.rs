@@ -63,6 +63,7 @@ impl IntervalModel {
     }
 }
 
+/// Deserializes the threshold `phi`, or null for none. Rejects numbers that are not a valid `Rate`.
 fn deserialize_phi<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Rate>, D::Error> {
     let Some(phi) = Option::<f64>::deserialize(deserializer)? else { return Ok(None) };
     match Rate::new(phi) {
@@ -154,6 +155,7 @@ impl Node for Heartbeat {
 
         if !disk.has_left {
             ctx.emit(Event::Began { everybody: true });
+            // Add jitter, so that nodes that start together do not all send at the same time.
             let delay = ctx.rng().span(Span::ZERO, config.period);
             ctx.set_timer((), delay);
         }
@@ -193,6 +195,7 @@ impl Node for Heartbeat {
         self.remove_departed(reported_left, ctx);
     }
 
+    /// Sends the next heartbeat, after removing the members whose heartbeats are overdue.
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
         let me = ctx.me();
         let now = ctx.now();
@@ -249,8 +252,10 @@ impl Heartbeat {
         arrivals::false_alarm_rates(count)
     }
 
-    /// Records the heartbeats that are new to this node.
-    /// A removed member whose counter has risen joins again.
+    /// Records a heartbeat for each node whose entry in `counters`, indexed by node id, is higher than the
+    /// known one. Such a node joins again if it was removed.
+    ///
+    /// Ignores nodes that have left voluntarily, according to this node or to the sender's `reported_left`.
     fn merge_counters(
         &mut self,
         counters: Vec<u64>,
@@ -274,6 +279,7 @@ impl Heartbeat {
                 peer.arrivals.record(now);
                 if !peer.is_member {
                     peer.is_member = true;
+                    // Start with an empty window, so that the long silence does not count as an interval.
                     peer.arrivals = ArrivalWindow::new(now);
                     ctx.emit(Event::Joined { peer: node });
                 }

@@ -123,9 +123,12 @@ impl<D: Deltas> Node for KvCounter<D> {
         match timer {}
     }
 
+    /// Handles a reply of seq-kv. `id` says whether it belongs to the update of this node's sum, to the
+    /// reread of that sum, or to a fetch of the other nodes' sums.
     fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
         match (id, answer) {
             (UPDATE, Ok(_)) => self.finish_update(ctx),
+            // The stored sum is not the expected one. Reread it, and then repeat the update.
             (UPDATE, Err(error)) if error.code == ErrorCode::PreconditionFailed => {
                 ctx.ask(Service::SeqKv, READ_OWN_SUM, Ask::Read { key: sum_key(ctx.me()) });
             }
@@ -172,8 +175,10 @@ impl<D: Deltas> KvCounter<D> {
         }
     }
 
-    /// Acknowledges the adds of the completed update.
-    /// Then fetches the other nodes' sums for its reads; these sums are now up to date.
+    /// Completes the update in flight: acknowledges its adds, and starts the next update.
+    ///
+    /// If reads waited for the update, fetches the other nodes' sums for them. After this node's write,
+    /// seq-kv no longer returns sums from before that write.
     fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
         self.own_sum = self.updated_sum();
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
@@ -186,6 +191,7 @@ impl<D: Deltas> KvCounter<D> {
         self.start_update(ctx);
     }
 
+    /// Rejects all requests that waited for the failed update, and starts the next update.
     fn reject_update(&mut self, error: &Rejection, ctx: &mut Context<'_, Self>) {
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();
         reject_all(adds, error, ctx);
@@ -219,6 +225,7 @@ impl<D: Deltas> KvCounter<D> {
                 reject_all(mem::take(&mut fetch.reads), &error, ctx);
                 self.fetches.swap_remove(&id);
             }
+            // An earlier error has already ended this fetch.
             (_, None) => {}
         }
     }

@@ -99,6 +99,8 @@ impl Node for Log {
         Log::default()
     }
 
+    /// Splits a client request into one operation for each log that it names, and queues these operations.
+    /// The client gets its reply when all of them are complete.
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Log>) {
         let ops = match Log::split_request(&request) {
             Ok(ops) => ops,
@@ -111,6 +113,7 @@ impl Node for Log {
         let id = self.next_id;
         self.next_id += 1;
         self.requests.insert(id, LogRequest { request, call, ops_left: ops.len() });
+        // A request that names no log is complete at once. It is no `Send`, so the offset is unused.
         if ops.is_empty() {
             self.reply(id, 0, ctx);
             return;
@@ -124,6 +127,8 @@ impl Node for Log {
         }
     }
 
+    /// Handles a reply of `lin-kv` for the log whose index in `topics` is `id`. Replies to each client
+    /// request whose last operation is now complete, and sends the next request for that log.
     fn on_answer(&mut self, id: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Log>) {
         let index = id as usize;
         for (request_id, offset) in self.topics[index].handle_answer(answer) {
@@ -182,6 +187,8 @@ impl Log {
     }
 
     /// Sends the next request for a log to `lin-kv`, if operations are waiting and no request is in flight.
+    /// The request is a compare-and-set with all waiting operations applied. It is a read instead if this
+    /// node's copy may be stale, or if the operations would not change it.
     fn send_next_kv_request(&mut self, index: usize, ctx: &mut Context<'_, Log>) {
         let (key, topic) =
             self.topics.get_index_mut(index).expect("the first client request for a log adds it to `topics`");
@@ -214,6 +221,7 @@ impl Log {
     }
 
     /// Rejects the waiting changes of a log that has reached its maximum size.
+    /// Then continues with the waiting reads.
     fn reject_writes(&mut self, index: usize, ctx: &mut Context<'_, Log>) {
         for (id, _) in self.topics[index].waiting.extract_if(.., |(_, op)| *op != LogOp::Read) {
             if let Some(LogRequest { call, .. }) = self.requests.swap_remove(&id) {
@@ -319,6 +327,7 @@ impl StoredLog {
     }
 
     /// Returns the messages from this offset on.
+    /// Each message comes with its offset. A negative offset counts as 0.
     fn entries_from(&self, offset: i64) -> Entries {
         let first = usize::try_from(offset).unwrap_or(0);
         (0..).zip(self.messages.iter().cloned()).skip(first).collect()

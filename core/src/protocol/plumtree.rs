@@ -147,6 +147,8 @@ impl Node for Plumtree {
         node
     }
 
+    /// Makes all neighbours in the topology eager, so that the tree forms anew. Does nothing if HyParView
+    /// chooses the neighbours.
     fn on_topology(&mut self, ctx: &mut Context<'_, Self>) {
         if ctx.config().hyparview.is_none() {
             self.eager = ctx.neighbours().iter().collect();
@@ -232,7 +234,8 @@ impl Plumtree {
             self.make_eager(from);
             self.deliver(value, hops, Some(from), ctx);
         } else if self.repaired_early.swap_remove(&fingerprint(&value)) {
-            // Anti-entropy delivered the value first, but the link still belongs to the tree.
+            // Anti-entropy delivered the value first, but the link still belongs to the tree. The test above
+            // also removes the mark, so any further copy prunes its link.
             self.make_eager(from);
             self.forward(&value, hops, Some(from), ctx);
             ctx.emit(Event::Redundant { value });
@@ -244,6 +247,7 @@ impl Plumtree {
     }
 
     /// Records the announcement of a missing value. The first announcement starts the wait for it.
+    /// `hash` is the fingerprint of the value. Does nothing if this node already has the value.
     fn handle_announcement(&mut self, from: NodeId, hash: u64, hops: u32, ctx: &mut Context<'_, Self>) {
         if !self.seen.values_with_fingerprints(&[hash]).is_empty() {
             return;
@@ -257,6 +261,7 @@ impl Plumtree {
     }
 
     /// Requests an overdue value from the next node that has announced it, or gives up if none is left.
+    /// The link to that node becomes eager, and the wait for the value starts again.
     fn graft_next_announcer(&mut self, hash: u64, ctx: &mut Context<'_, Self>) {
         let Some(announcers) = self.missing.get_mut(&hash) else { return };
         let Some((announcer, hops)) = announcers.pop_front() else {
@@ -276,6 +281,7 @@ impl Plumtree {
         for (value, is_new) in received {
             let hash = fingerprint(&value);
             self.cancel_graft(hash, ctx);
+            // Mark the value, so that its first copy from the tree is not taken for a duplicate.
             if is_new {
                 self.repaired_early.insert(hash);
             }
@@ -287,12 +293,14 @@ impl Plumtree {
         }
     }
 
+    /// Makes an eager neighbour lazy, so that it gets only announcements. Ignores any other node.
     fn make_lazy(&mut self, node: NodeId) {
         if self.eager.remove(&node) {
             self.lazy.insert(node);
         }
     }
 
+    /// Makes a lazy neighbour eager, so that it gets each new value. Ignores any other node.
     fn make_eager(&mut self, node: NodeId) {
         if self.lazy.remove(&node) {
             self.eager.insert(node);
@@ -320,6 +328,7 @@ impl Plumtree {
     }
 
     /// Sends a value to the eager neighbours, and announces it to the lazy ones. Skips the neighbour `from`.
+    /// Also ends the wait for the value, if it was announced.
     fn forward(&mut self, value: &Value, hops: u32, from: Option<NodeId>, ctx: &mut Context<'_, Self>) {
         let hash = fingerprint(value);
         self.cancel_graft(hash, ctx);

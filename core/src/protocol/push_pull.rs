@@ -134,6 +134,8 @@ impl Node for PushPull {
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Exchange { news: rumours } => {
+                // Take this node's rumours before merging, so that the reply does not return the caller's new
+                // ones.
                 let own_rumours = self.rumours_to_send();
                 let new_fingerprints = self.merge_rumours(rumours, ctx);
                 ctx.send(from, Message::News { news: own_rumours, missed: new_fingerprints });
@@ -161,6 +163,10 @@ impl Node for PushPull {
         }
     }
 
+    /// Begins a period, or starts an anti-entropy exchange.
+    ///
+    /// In each period, a rumour's level rises if most votes were in favour, or if it is already above
+    /// `levels`. Rumours above twice `levels` are dropped, and the rest go to a random peer.
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
         match timer {
             Timer::Call => {
@@ -211,6 +217,7 @@ impl PushPull {
         is_new
     }
 
+    /// Returns the rumours that this node still spreads, with the hop counts that they have at the receiver.
     fn rumours_to_send(&self) -> Vec<Rumour> {
         let mut rumours = Vec::with_capacity(self.hot_rumours.len());
         for hot in self.hot_rumours.values() {
@@ -237,6 +244,8 @@ impl PushPull {
 
             ctx.emit(Event::Redundant { value });
             if let Some(rumour) = self.hot_rumours.get_mut(&hash) {
+                // A peer at the same or a higher level votes for raising the level; any other peer votes
+                // against.
                 rumour.votes += if level >= rumour.level { 1 } else { -1 };
                 // A level above `max_level` counts down to dropping the value.
                 // If the peer has begun that countdown, begin it here, too.

@@ -210,6 +210,7 @@ impl Node for Relay {
         // larger numbers.
         let nonce = ctx.rng().next_word() >> 11;
         let next_query_id = ctx.rng().next_word() >> 12;
+        // A blank disk takes the new nonce. Any other disk keeps the one that it has.
         let disk = *durable.disk.get_or_insert(nonce);
         let mut node = Relay {
             config: config.clone(),
@@ -234,6 +235,7 @@ impl Node for Relay {
             messages_sent: 0,
         };
 
+        // The values of this node's own clients are sent with a hop count of 1, and are forwarded to the hub.
         let own_stream = node.durable.intern(Stream { node: ctx.me(), disk });
         node.hops.insert(own_stream, next_hop_count(0));
         node.forwarded.insert(own_stream, ());
@@ -275,6 +277,7 @@ impl Node for Relay {
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Relay>) {
         match timer {
             Timer::Up => self.send_to_hub(ctx),
+            // `reconcile` below sends the flush, if one is needed.
             Timer::Flush => self.is_flush_throttled = false,
             Timer::FollowUp => self.send_follow_up_flush(ctx),
             Timer::Ack(peer) => self.send_pending_ack(peer, ctx),

@@ -113,6 +113,7 @@ impl Node for Swim {
 
         let id_count = ctx.nodes().id_count();
         let mut table = MemberTable::new(id_count, knows_all_members);
+        // Ids that belong to no node of the cluster are marked as left, so that they never count as members.
         for id in (0..id_count).map(NodeId) {
             if !ctx.nodes().contains(id) {
                 table.set(id, MemberEntry { status: Status::Left, incarnation: ABSENT_INCARNATION });
@@ -169,7 +170,7 @@ impl Node for Swim {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
-        // A node that has left only tells those that still probe it.
+        // A node that has left ignores all messages, except that it answers a ping with its departure.
         if self.disk.has_left {
             if let Message::Ping { number: seq, .. } = message {
                 let departure = self.own_update(ctx.me(), Status::Left);
@@ -184,7 +185,8 @@ impl Node for Swim {
                 let known_state = self.update_about(from);
                 self.handle_gossip(from, incarnation, updates, ctx);
 
-                // Any current status but alive goes into the ack, for the sender to refute.
+                // If this node had the sender down as suspected, dead or left, at the ping's incarnation or a
+                // later one, the ack says so. The sender can then refute it.
                 let mut reply_updates = self.take_updates_for(from, ctx);
                 if let Some(update) = known_state
                     && update.status != Status::Alive
@@ -265,6 +267,7 @@ impl Swim {
 
         let departure = self.own_update(ctx.me(), Status::Left);
         let receiver_count = ctx.config().repeats as usize + EXTRA_DEPARTURE_MESSAGES;
+        // An ack that belongs to no probe only carries the update.
         for peer in self.pick_random_members(receiver_count, None, ctx) {
             ctx.send(peer, self.ack_message(NO_PROBE, vec![departure]));
         }
@@ -292,6 +295,7 @@ impl Swim {
         let retransmit_limit = config.retransmit_limit(self.table.member_count());
         let mut updates = self.gossip.take(config.news as usize, retransmit_limit);
 
+        // Lifeguard: a member that learns early that it is suspected can refute the suspicion in time.
         if config.warns
             && let Some(receiver_state) = self.update_about(to)
             && receiver_state.status == Status::Suspect
@@ -313,6 +317,7 @@ impl Swim {
     ) {
         let was_member = self.table.is_member(from);
 
+        // A message shows that its sender is alive, unless it announces the sender's departure.
         let has_left = updates.iter().any(|update| update.node == from && update.status == Status::Left);
         if !has_left {
             self.apply_update(News { node: from, status: Status::Alive, incarnation, by: from }, ctx);
@@ -330,8 +335,10 @@ impl Swim {
         }
     }
 
-    /// Applies and gossips a membership update, unless it is stale.
-    /// Refutes a suspicion of this node by raising its incarnation.
+    /// Applies a membership update to the table and gossips it, unless it is stale. Starts or ends the
+    /// member's suspicion timeout accordingly.
+    ///
+    /// An update that reports this node as suspected, dead or left is refuted instead.
     fn apply_update(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         let News { node, status, incarnation, by: reporter } = update;
 
@@ -352,6 +359,7 @@ impl Swim {
         let old_entry = self.table.get(node);
         let is_stale = old_entry.is_some_and(|old| (incarnation, status) <= (old.incarnation, old.status));
         if is_stale {
+            // A repeated suspicion changes no entry, but may be a confirmation by another node.
             if status == Status::Suspect && old_entry == Some(MemberEntry { status, incarnation }) {
                 self.confirm_suspicion(update, ctx);
             }
@@ -381,6 +389,7 @@ impl Swim {
     }
 
     /// Emits the events for a change of a member's status.
+    /// `old` is `None` if the node was unknown.
     fn emit_status_change(peer: NodeId, old: Option<Status>, new: Status, ctx: &mut Context<'_, Self>) {
         let was_member = old.is_some_and(Status::is_member);
         match (was_member, new) {
@@ -415,6 +424,8 @@ impl Swim {
     }
 
     /// Lifeguard: counts an independent confirmation of a suspicion, which shortens the suspicion timeout.
+    /// Ignores a repeated accuser, and confirmations beyond the setting `confirmations`. A confirmation that
+    /// counts is gossiped.
     fn confirm_suspicion(&mut self, update: News, ctx: &mut Context<'_, Self>) {
         let News { node, by: accuser, .. } = update;
         let Some(Suspicion { since, accusers }) = self.suspicions.get_mut(&node) else { return };
@@ -435,6 +446,8 @@ impl Swim {
     }
 
     /// Returns a message with the whole member table, including this node.
+    /// Ids that belong to no node are left out. If `role` is `Request`, the receiver replies with its own
+    /// table.
     fn state_message(&self, me: NodeId, role: StateRole) -> Message {
         let mut entries = Vec::new();
         for (node, MemberEntry { status, incarnation }) in self.table.entries() {
@@ -456,6 +469,8 @@ impl Swim {
         entries: &[News],
         ctx: &mut Context<'_, Self>,
     ) {
+        // This node's table does not assume that unlisted nodes are alive, so it needs an entry for each of
+        // them.
         if assumes_alive && !self.table.assumes_alive {
             let listed_nodes: IndexSet<NodeId> = entries.iter().map(|update| update.node).collect();
             for peer in ctx.peers() {

@@ -185,6 +185,8 @@ impl<S: Store> Node for Logger<S> {
         }
     }
 
+    /// Forwards a client's transaction to the leader, or queues it for this node to append if no other node
+    /// is known to lead. Rejects a transaction that does not fit into a log entry.
     fn on_request(&mut self, request: Request<S>, call: Call, ctx: &mut Context<'_, Self>) {
         let Request::Txn { txn } = request;
         let job = Job { node: ctx.me(), life: self.incarnation, number: self.next_seq, txn };
@@ -208,6 +210,7 @@ impl<S: Store> Node for Logger<S> {
         self.append_waiting(ctx);
     }
 
+    /// Queues the forwarded transactions that are new to this node, or answers the clients of executed ones.
     fn on_message(&mut self, _: NodeId, message: Message<S>, ctx: &mut Context<'_, Self>) {
         match message {
             Message::Hand { jobs } => {
@@ -234,6 +237,7 @@ impl<S: Store> Node for Logger<S> {
                 self.waiting.push(job.clone());
             }
             self.leader = None;
+            // The timeout counts as one lost race for the next log entry.
             self.conflicts = self.conflicts.max(1);
         }
         self.append_waiting(ctx);
@@ -274,8 +278,10 @@ impl<S: Store> Node for Logger<S> {
 }
 
 impl<S: Store> Logger<S> {
-    /// Appends the waiting transactions, unless a lin-kv request is in flight.
-    /// After exactly one lost race, forwards them to the leader.
+    /// Appends the waiting transactions to the log, unless a lin-kv request is in flight.
+    ///
+    /// After exactly one lost race for the next entry, forwards them to the leader instead, if another node
+    /// leads. `conflicts` counts the lost races, and is reset once no transaction waits.
     fn append_waiting(&mut self, ctx: &mut Context<'_, Self>) {
         if !matches!(self.in_flight, LogAccess::Idle) {
             return;
@@ -299,6 +305,8 @@ impl<S: Store> Logger<S> {
         self.leader.filter(|leader| *leader != ctx.me() && ctx.nodes().contains(*leader))
     }
 
+    /// Sends transactions to the leader, and starts a timeout for each one that came from this node's
+    /// clients.
     fn forward_to_leader(&self, leader: NodeId, jobs: Vec<Job<S>>, ctx: &mut Context<'_, Self>) {
         let me = ctx.me();
         for job in jobs.iter().filter(|job| job.node == me) {
@@ -332,8 +340,8 @@ impl<S: Store> Logger<S> {
         self.in_flight = LogAccess::Write(entry);
     }
 
-    /// Returns an entry with the first waiting transactions, and its value.
-    /// The transactions are halved until the entry fits into a value.
+    /// Returns an entry with the first waiting transactions, and the entry serialized as a value. Halves the
+    /// number of transactions until the entry fits into a value.
     fn build_entry(&mut self, leader: NodeId) -> (TxnLogEntry<S>, Value) {
         let jobs = self.waiting.iter().take(MAX_JOBS_PER_ENTRY).cloned().collect();
         let mut entry = TxnLogEntry { leader, jobs };
@@ -372,6 +380,7 @@ impl<S: Store> Logger<S> {
         while let Some(entry) = entries.swap_remove(&self.next_index) {
             match entry {
                 Some(entry) => _ = self.execute_entry(entry, ctx),
+                // The key exists, but holds no valid entry, so it is skipped.
                 None => self.next_index += 1,
             }
         }
@@ -400,6 +409,7 @@ impl<S: Store> Logger<S> {
         self.leader = Some(entry.leader);
         let mut remote_jobs = Vec::new();
         for mut job in entry.jobs {
+            // A transaction may be in the log twice. Only its first copy is executed.
             if self.executed.insert(job.id()) {
                 job.txn = self.store.run(&job.txn);
                 if job.node == ctx.me() { self.reply(job, ctx) } else { remote_jobs.push(job) }
@@ -411,6 +421,7 @@ impl<S: Store> Logger<S> {
     }
 
     /// Answers the client of an executed transaction, if it was submitted by this incarnation of the node.
+    /// Also removes the transaction from those that wait to be appended.
     fn reply(&mut self, job: Job<S>, ctx: &mut Context<'_, Self>) {
         let id = job.id();
         if job.life != self.incarnation {

@@ -28,8 +28,12 @@ pub(super) struct EarlyPhase {
 impl EarlyPhase {
     /// Creates the state in which only the source is informed.
     /// Returns `None` if the fanout is too large to compute even one round exactly.
+    /// Fails if the kernel would be too large.
     pub(super) fn new(setting: &Setting) -> Result<Option<EarlyPhase>, NoAnswer> {
+        // In one round, each informed node informs at most `contacts` others.
         let max_growth_factor = setting.contacts().saturating_add(1);
+        // Besides the fixed limit, the kernel must stay small, and the next round must leave at least half of
+        // the nodes uninformed.
         let max_informed = MAX_EARLY_INFORMED
             .min(MAX_EARLY_KERNEL_ENTRIES / max_growth_factor.saturating_mul(max_growth_factor))
             .min(setting.nodes / 2 / max_growth_factor);
@@ -46,6 +50,7 @@ impl EarlyPhase {
         let row_count = row_count as usize;
         let empty = Mass::empty(row_count, kernel.padding());
         let mut current = empty.clone();
+        // The last row is the state with one informed node.
         current.add(row_count - 1, 1.0);
         Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, row_count }))
     }
@@ -65,6 +70,7 @@ impl EarlyPhase {
             Ok(())
         })?;
 
+        // `row_count - row` is the number of informed nodes in the state of a row.
         for row in self.next.window() {
             if self.row_count - row > self.max_informed {
                 on_overflow((self.row_count - row) as f64, self.next.take(row));

@@ -63,6 +63,7 @@ impl Mixture {
         }
 
         let uninformed = (self.nodes - mean).max(0.5);
+        // The bin follows from ln(informed / uninformed). The factor `nodes` shifts the first bin to index 0.
         let index = (libm::log(mean / uninformed * self.nodes) / BIN_WIDTH).max(0.0) as usize;
         let last_index = self.bins.len() - 1;
         let bin = &mut self.bins[index.min(last_index)];
@@ -88,6 +89,7 @@ impl Mixture {
                 let offset = point * std_dev;
                 let probability = normal.mass * weight;
                 points.push(((normal.mean + offset).clamp(1.0, self.nodes), probability));
+                // The table holds only the non-negative points, so add the mirror image of each positive one.
                 if point > 0.0 {
                     points.push(((normal.mean - offset).clamp(1.0, self.nodes), probability));
                 }

@@ -38,6 +38,7 @@ impl PushModel {
             skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (peers * peers * (peers - 1.0)),
         };
 
+        // If a sender reaches every peer, `p_miss` is 0. The ratio is then undefined, and is taken as 1.
         let reaches_all = contacts * p_arrive >= peers;
         let ln_p_miss = libm::log1p(-(contacts * p_arrive / peers).min(1.0));
         let ln_pair_ratio =

@@ -41,6 +41,8 @@ pub(super) struct EpidemicState {
 
 impl EpidemicState {
     /// Creates the state in which only the source is informed.
+    /// Fails if the fanout is too large for the exact early phase, but so few messages arrive that a normal
+    /// distribution cannot replace that phase.
     pub(super) fn new(setting: &Setting) -> Result<EpidemicState, NoAnswer> {
         let early = EarlyPhase::new(setting)?;
         let deliveries = setting.contacts() as f64 * (1.0 - setting.loss.as_f64());
@@ -68,6 +70,7 @@ impl EpidemicState {
         budget.spend(ROUND_COST)?;
         self.next_late.clear();
         self.next_middle.clear();
+        // States of the late phase stay in that phase.
         for count in self.late.window() {
             let uninformed = count as f64;
             let mass = self.late.probability(count);
@@ -76,6 +79,7 @@ impl EpidemicState {
             budget.spend(cost)?;
         }
 
+        // A state of the middle phase enters the late phase if the round leaves few nodes uninformed.
         for (informed, mass) in self.middle.points() {
             let uninformed = self.nodes - informed;
             let moments = self.model.after_round(informed, uninformed);
@@ -87,6 +91,7 @@ impl EpidemicState {
             }
         }
 
+        // States that outgrow the early phase enter the middle phase as exact counts, with a variance of 0.
         if let Some(early) = &mut self.early {
             early.step(budget, |informed, mass| self.next_middle.add(informed, 0.0, mass))?;
         }
@@ -101,20 +106,23 @@ impl EpidemicState {
     /// Returns the expected node counts and the probability that all nodes are informed, summed over the
     /// three phases.
     pub(super) fn summarize(&self) -> SpreadState {
-        let mut mass = self.middle.mass();
+        let mut early_and_middle_mass = self.middle.mass();
         let mut informed = self.middle.mean_informed();
         let mut uninformed = self.middle.mean_uninformed();
         for (count, p) in self.early.iter().flat_map(EarlyPhase::distribution) {
-            mass += p;
+            early_and_middle_mass += p;
             informed += p * count;
             uninformed += p * (self.nodes - count);
         }
 
+        // The late phase counts uninformed nodes. Its share of the informed nodes is its total probability
+        // times `nodes`, minus its share of the uninformed ones.
         let late_p_not_all = self.late.p_not_all();
         let late_uninformed = self.late.mean();
         let informed = informed + (late_p_not_all + self.late.probability(0)) * self.nodes - late_uninformed;
+        // In the early and the middle phase, some node is always uninformed.
         let p_all = self.late.probability(0).min(1.0);
-        let p_not_all = (mass + late_p_not_all).min(1.0);
+        let p_not_all = (early_and_middle_mass + late_p_not_all).min(1.0);
         SpreadState { informed, uninformed: uninformed + late_uninformed, p_not_all, p_all }
     }
 
@@ -130,6 +138,7 @@ impl EpidemicState {
 
     /// Steps until all nodes are almost certainly informed.
     /// Returns statistics of the rounds needed, or `None` if the budget runs out.
+    /// `states` holds the state after each round so far.
     pub(super) fn run_to_completion(
         &mut self,
         mut states: Vec<SpreadState>,

@@ -57,6 +57,7 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
 
     let mut final_mass = encoding.marginal(&current, nodes);
     final_mass.dropped = mass.dropped;
+    // Each round applies the messages of at most `nodes` senders, and their rounding errors add up.
     let relative_error = batches.relative_error() * (nodes * states.len()) as f64;
     let messages = super::expected_messages(setting, rounds, &states);
     Ok(Trajectory { states, final_mass, messages, responses: 0.0, relative_error, rounds_to_all: None })
@@ -119,11 +120,16 @@ impl StateEncoding {
     /// If all nodes are informed, the sender counts are 0.
     fn successor(self, state: u128, still_uninformed: usize) -> u128 {
         let newly_informed = (self.uninformed(state) - still_uninformed) as u128;
+        // Shifting by one digit makes every sender one round older. The oldest senders have finished, and are
+        // masked out. The newly informed nodes take the lowest digit.
         let aged_senders = self.sender_digits(state << self.digit_bits);
         self.pack(still_uninformed, if still_uninformed == 0 { 0 } else { aged_senders | newly_informed })
     }
 
-    /// Advances a distribution of (packed state, probability) by one round. `mass` is a scratch buffer.
+    /// Advances a distribution of (packed state, probability) by one round.
+    ///
+    /// `mass` is a scratch buffer, except that `mass.dropped` accumulates the probability of dropped states.
+    /// Fails if the budget runs out or there are too many states.
     fn step(
         self,
         current: &[(u128, f64)],
@@ -139,6 +145,7 @@ impl StateEncoding {
         let mut next = Vec::new();
         for group in sorted_states.chunk_by(|(a, ..), (b, ..)| a == b) {
             let (NodeCounts { uninformed, partial_senders, full_senders }, ..) = group[0];
+            // Compute the distribution of the number of nodes that these senders leave uninformed.
             mass.clear();
             mass.add(uninformed, 1.0);
             for _ in 0..partial_senders {
@@ -155,6 +162,7 @@ impl StateEncoding {
                 );
             }
 
+            // Merge early, to bound the memory that duplicate states take.
             if next.len() > 2 * MAX_AGE_STATES {
                 next = merge_states(next, mass)?;
             }
@@ -174,6 +182,7 @@ impl StateEncoding {
 
 /// Merges equal states, and drops very unlikely ones, adding their probability to `mass.dropped`.
 /// The sort is stable, so the order of the sums is deterministic.
+/// Fails if more than `MAX_AGE_STATES` states remain.
 fn merge_states(mut states: Vec<(u128, f64)>, mass: &mut Mass) -> Result<Vec<(u128, f64)>, NoAnswer> {
     states.sort_by_key(|&(state, _)| state);
     states.dedup_by(|(state, p), (kept_state, kept_p)| {

@@ -139,6 +139,8 @@ impl MarkovChain<'_> {
         let mut next = std::mem::replace(&mut self.next, Mass::empty(0, 0));
         let window = self.current.window();
         kernel.apply_round(window.start, &mut next, budget, |uninformed, next, budget| {
+            // Add the state with this many uninformed nodes to `next`. With pulls, its probability is spread
+            // over the number of nodes whose pulls all fail, which is binomial.
             let mass = if uninformed < window.end { self.current.probability(uninformed) } else { 0.0 };
             if mass > 0.0 && self.has_pulls {
                 let entries = next.add_binomial(0, uninformed as u64, self.p_pulls_fail(uninformed), mass);
@@ -220,6 +222,7 @@ impl MarkovChain<'_> {
 
     /// Steps until all nodes are almost certainly informed.
     /// Returns statistics of the rounds needed, or `None` if the budget runs out.
+    /// `states` holds the state after each round so far.
     fn run_to_completion(&mut self, mut states: Vec<SpreadState>, budget: &mut Work) -> Option<RoundsToAll> {
         loop {
             // `p_miss` only decreases in later rounds, so a geometric series bounds what these rounds add to

@@ -41,6 +41,8 @@ pub(crate) struct Kernel {
 impl Kernel {
     /// Creates the kernel for states with `min_uninformed..=candidates` uninformed nodes.
     /// Row 0 stands for `min_uninformed`.
+    /// Fails if a matrix would have more than `MAX_KERNEL_ENTRIES` entries. The rows are computed later, on
+    /// demand.
     pub(crate) fn new(
         candidates: u64,
         fanout: u64,
@@ -86,6 +88,7 @@ impl Kernel {
 
         // One sender informs at most `fanout` nodes.
         let low = window.start.saturating_sub(self.fanout);
+        // Each entry costs one multiply-add for each diagonal. The 8 extra entries are a fixed cost per call.
         budget.spend(((window.end - low + 8) * (self.fanout + 1)) as u64)?;
         let mut block = [0.0; BLOCK_LEN];
 
@@ -102,11 +105,12 @@ impl Kernel {
         Ok(())
     }
 
-    /// Applies a whole round, in which every informed node pushes once.
+    /// Computes a whole round, in which every informed node pushes once, and accumulates the result in
+    /// `mass`.
     ///
-    /// Each row has one sender more than the next row. So for each row from `first_row` on, `add_mass` adds
-    /// that row's probability to `mass`, and one sender is applied to all of `mass`. A row that was added
-    /// earlier thus gets more senders.
+    /// The state in row r has `row_count - r` senders. All states share one loop over the rows from
+    /// `first_row` on: `add_mass` adds the probability of the row's state to `mass`, and then one sender is
+    /// applied to all of `mass`. So the state in row r goes through exactly `row_count - r` senders.
     pub(crate) fn apply_round(
         &mut self,
         first_row: usize,
@@ -187,6 +191,7 @@ impl Kernel {
                 self.hits_pmf[arrived]
             };
 
+            // The transition leads to row `row - arrived`. Transitions to states below row 0 are not stored.
             if arrived <= row {
                 self.diagonals[arrived * self.row_count + row - arrived] = probability;
             }
@@ -245,6 +250,8 @@ fn delivery_matrix(fanout: usize, loss: f64) -> Vec<f64> {
     for sent in 1..=fanout {
         let row_start = rows.len();
         for arrived in 0..=sent {
+            // Either the last push is lost and `arrived` of the earlier ones arrive, or it arrives together
+            // with `arrived - 1` earlier ones.
             let p_last_lost = if arrived < sent { rows[previous_start + arrived] * loss } else { 0.0 };
             let p_last_arrives =
                 if arrived > 0 { rows[previous_start + arrived - 1] * (1.0 - loss) } else { 0.0 };

@@ -73,6 +73,7 @@ impl Mass {
     /// Computes the terms outwards from the mode, using the ratio of consecutive terms, and then normalizes
     /// them.
     pub(crate) fn add_binomial(&mut self, offset: usize, n: u64, p_success: f64, mass: f64) -> usize {
+        // In these cases the number of successes is certain.
         if n == 0 || p_success <= 0.0 || p_success >= 1.0 {
             let successes = if p_success >= 1.0 { n as usize } else { 0 };
             self.add(offset + successes, mass);

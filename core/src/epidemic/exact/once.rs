@@ -55,6 +55,7 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
         }
 
         final_mass.dropped = chain.successors.dropped;
+        // Each round applies the messages of at most `nodes` senders, and their rounding errors add up.
         relative_error = chain.batches.relative_error() * (nodes * states.len()) as f64;
         messages = super::expected_messages(setting, rounds, &states);
     }
@@ -71,7 +72,8 @@ impl PushOnceChain {
         Ok(PushOnceChain { nodes, batches, active, absorbed: Mass::empty(nodes, 0), successors })
     }
 
-    /// Computes the first round, in which only the source pushes.
+    /// Computes the first round, in which only the source pushes. Returns the distribution of uninformed
+    /// nodes after it.
     fn first_round(&mut self, setting: &Setting) -> Mass {
         add_source_round(setting, &mut self.successors);
         let next_mass = self.successors.clone();
@@ -114,8 +116,10 @@ impl PushOnceChain {
         Ok(next_mass)
     }
 
-    /// Empties `successors`, which were reached from `uninformed` uninformed nodes. A state goes into
-    /// `absorbed` if the round informed no new node or the last one, and otherwise into `active`.
+    /// Moves the states in `successors` to `active` or `absorbed`.
+    ///
+    /// `uninformed` is the number of uninformed nodes before the round. A state is absorbed if the round
+    /// informed no node, so that no sender is left, or if all nodes are informed.
     fn store_successors(&mut self, uninformed: usize) {
         for remaining in self.successors.window() {
             let mass = self.successors.probability(remaining);

@@ -21,8 +21,10 @@ pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result
     apply_source(setting, &mut batches, &mut mass, budget)?;
 
     for senders in 1..=nodes {
-        // If only the nodes that have sent are informed, the epidemic has ended.
+        // The number of uninformed nodes if only the nodes that have sent are informed. That state has no
+        // sender left, so its probability moves to `final_mass`.
         let uninformed = nodes - senders;
+        // The first sender is the source, whose messages were applied above.
         if senders > 1 {
             batches.apply(&mut mass, budget)?;
         }
@@ -74,6 +76,8 @@ impl Batches {
         let contacts = setting.contacts();
         let loss = setting.loss.as_f64();
 
+        // `candidates` is the number of peers that a node draws from. In limited mode, a node whose messages
+        // cannot arrive gets no batches at all.
         let (candidates, full_count, partial_size) = match setting.mode {
             Mode::PushOnce(Sender::LeftOut) => (peer_count - 1, 1, 0),
             Mode::Limited { copies } if contacts > 0 && loss < 1.0 => {

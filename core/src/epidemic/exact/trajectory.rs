@@ -22,6 +22,7 @@ pub(crate) struct SpreadState {
 }
 
 impl SpreadState {
+    /// Summarizes a distribution of the number of uninformed nodes in a cluster of `nodes` nodes.
     pub(crate) fn from_mass(mass: &Mass, nodes: usize) -> SpreadState {
         let uninformed = mass.mean();
         // Rounding errors can raise the sums slightly above 1.
@@ -56,6 +57,7 @@ pub(super) struct Trajectory {
 }
 
 impl Trajectory {
+    /// Converts the final distribution and the per-round states into the public answer.
     pub(super) fn into_answer(self, setting: &Setting) -> Answer {
         let final_state = SpreadState::from_mass(&self.final_mass, setting.nodes as usize);
         let Round { per_node_miss, p_not_all, .. } = final_state.to_round(setting.nodes);
@@ -70,14 +72,17 @@ impl Trajectory {
             rounds: self.states.iter().map(|state| state.to_round(setting.nodes)).collect(),
             rounds_to_all: self.rounds_to_all,
             rounds_to_all_if_reached: rounds_to_all(&self.states),
+            // Reversing turns the index from the number of uninformed nodes into that of informed nodes.
             informed: Some(uninformed_counts.rev().map(|count| self.final_mass.probability(count)).collect()),
             method: Method::Exact { error_bound: self.final_mass.dropped + self.relative_error * p_not_all },
         }
     }
 }
 
-/// Returns statistics of the number of rounds until all nodes are informed, given that they are all informed
-/// in the last of `states`.
+/// Returns statistics of the number of rounds until all nodes are informed.
+///
+/// `states` holds the state after round 0, 1 and so on. Only runs that inform all nodes within these rounds
+/// count. Returns `None` if their probability is below `MIN_P_ALL`.
 pub(crate) fn rounds_to_all(states: &[SpreadState]) -> Option<RoundsToAll> {
     // Entry i is the probability that the last node is informed in round i + 1.
     let pmf: Vec<f64> = states.windows(2).map(|pair| p_completes(pair[0], pair[1]).max(0.0)).collect();
@@ -111,9 +116,12 @@ fn p_completes(before: SpreadState, after: SpreadState) -> f64 {
 
 /// Returns the smallest number of rounds with P(more rounds are needed) <= `max_tail`.
 /// `total` is the sum of `pmf`.
+/// Entry i of `pmf` is the probability that exactly i + 1 rounds are needed.
 fn rounds_with_tail(pmf: &[f64], total: f64, max_tail: f64) -> u32 {
     let mut tail = 0.0;
     let mut round = pmf.len();
+    // Move rounds into the tail, from the last one down, while the tail stays within the limit. The factor
+    // above 1 keeps rounding errors from rejecting an exact tie.
     while round > 0 && (tail + pmf[round - 1]) / total <= max_tail * (1.0 + 1e-12) {
         tail += pmf[round - 1];
         round -= 1;
@@ -146,6 +154,7 @@ pub(super) fn trivial_answer(nodes: u64) -> Answer {
 pub(super) fn add_source_round(setting: &Setting, mass: &mut Mass) {
     let contacts = setting.contacts();
     let uncontacted = (setting.nodes - 1 - contacts) as usize;
+    // The nodes that are not contacted stay uninformed, and so does each node whose push is lost.
     mass.add_binomial(uncontacted, contacts, setting.loss.as_f64(), 1.0);
     mass.trim();
 }

@@ -69,6 +69,7 @@ impl Contacts {
     /// Creates the parameters of a draw. `fanout` is capped at the number of candidates.
     pub(super) fn new(fanout: u64, candidates: u32, loss: Chance) -> Contacts {
         let fanout = fanout.min(candidates.into()) as usize;
+        // This is 2^32 modulo `candidates`, computed in 32 bits; 0 if there are no candidates.
         let threshold = candidates.wrapping_neg().checked_rem(candidates).unwrap_or(0);
         Contacts { fanout, candidates, threshold, loss: SplitChance::new(loss) }
     }
@@ -166,7 +167,7 @@ impl ContactSampler {
     /// With loss, it yields one index and whether that contact is lost.
     #[inline(always)]
     fn draw_by_rejection(&mut self, contacts: &Contacts, fanout: usize, stream: &mut Stream) {
-        // Without loss, one random word gives two targets. With loss, it gives a target and its fate.
+        // First draw every index independently, so a node may get the same index twice.
         if contacts.loss.is_zero() {
             for pair in self.targets.chunks_mut(2) {
                 let word = stream.next_word();
@@ -183,6 +184,7 @@ impl ContactSampler {
             }
         }
 
+        // Then make the indices of each node distinct.
         for targets in self.targets.chunks_exact_mut(fanout.max(1)) {
             let mut has_duplicate = false;
             for i in 1..fanout {
@@ -196,6 +198,7 @@ impl ContactSampler {
             }
         }
 
+        // Mark lost contacts last, because their indices take part in the search for duplicates.
         if !contacts.loss.is_zero() {
             for (index, is_lost) in self.targets.iter_mut().zip(&self.is_lost) {
                 *index = if *is_lost { LOST } else { *index };
@@ -205,6 +208,7 @@ impl ContactSampler {
 
     /// Fills `targets` for one node by a partial Fisher-Yates shuffle of `permutation`, which may start as
     /// any permutation.
+    /// A lost contact is stored as `LOST`.
     fn draw_by_shuffle(&mut self, contacts: &Contacts, stream: &mut Stream) {
         if self.permutation.len() != contacts.candidates as usize {
             self.permutation.clear();
@@ -212,6 +216,7 @@ impl ContactSampler {
         }
         for i in 0..contacts.fanout {
             let remaining = u64::from(contacts.candidates) - i as u64;
+            // The high half of the word picks the peer, and the low half decides whether the contact is lost.
             let word = stream.next_word();
             let chosen = i + uniform_below(remaining, (word >> 32) as u32, stream);
             self.permutation.swap(i, chosen);
@@ -265,6 +270,7 @@ fn redraw_duplicates(contacts: &Contacts, targets: &mut [u32], stream: &mut Stre
 /// `bound` is at most 2^32.
 fn uniform_below(bound: u64, bits: u32, stream: &mut Stream) -> usize {
     let mut product = u64::from(bits) * bound;
+    // The rejection threshold is below `bound`, so this test avoids the division in most calls.
     if u64::from(product as u32) < bound {
         let threshold = (1_u64 << 32) % bound;
         while u64::from(product as u32) < threshold {

@@ -64,6 +64,8 @@ impl TrialRunner {
             }
             messages += traffic.messages;
 
+            // Apply the deliveries only now, so that all nodes have acted on the state at the start of the
+            // round. If several reach one node, the first one counts.
             let first_index = informed_count;
             for Delivery { receiver, sender } in traffic.deliveries {
                 if infections[receiver].is_none() {
@@ -102,6 +104,8 @@ impl TrialRunner {
             return;
         }
 
+        // With `Sender::LeftOut`, a node does not push to the node that informed it. The source, which was
+        // informed in round 0, has no such node.
         let mut peers = neighbours.to_vec();
         if let (Mode::PushOnce(Sender::LeftOut), Some(infection)) = (self.mode, infection)
             && infection.round > 0
@@ -121,6 +125,7 @@ impl TrialRunner {
             }
 
             match (infection, infections[peer]) {
+                // An informed node pushes to an uninformed peer.
                 (Some(_), None) => traffic.deliveries.push(Delivery { receiver: peer, sender: node }),
                 // The response of a pull can be lost, too.
                 (None, Some(_)) if !stream.chance(self.loss) => {

@@ -105,11 +105,14 @@ impl TrialSums {
     pub(super) fn into_trials(self, nodes: u64) -> Option<Trials> {
         let trials = self.informed.values().sum();
         let trials_reached_all = self.informed.get(&nodes).copied().unwrap_or(0);
+        // The atomic rate is the mean of a sample with 1 for each trial that informed all nodes, and 0
+        // otherwise.
         let mut reached_all = Moments::default();
         reached_all.add_repeated(1, trials_reached_all);
         reached_all.add_repeated(0, trials - trials_reached_all);
 
         let informed = moments(&self.informed).estimate()?;
+        // The delivery rate leaves out the source: it is (informed - 1) / (nodes - 1).
         let delivery_rate = match nodes {
             0 | 1 => Estimate::certain(1.0),
             _ => informed.shift_and_divide(-1.0, (nodes - 1) as f64),
@@ -157,6 +160,7 @@ fn rounds_to_all(counts: &BTreeMap<u64, u64>) -> Option<RoundsToAll> {
 }
 
 /// Returns the smallest number of rounds that was sufficient in this percentage of the trials.
+/// `counts` maps a number of rounds to a number of trials. Returns `None` if it is empty.
 fn percentile(counts: &BTreeMap<u64, u64>, percent: u128) -> Option<u32> {
     let trial_count: u64 = counts.values().sum();
     let rank = (u128::from(trial_count) * percent).div_ceil(100);

@@ -66,6 +66,7 @@ struct ContactPlan {
 }
 
 impl ContactPlan {
+    /// Derives from the mode how many peers a node contacts in each role, and for how many rounds it pushes.
     fn new(setting: &Setting, nodes: u32) -> ContactPlan {
         let peer_count = nodes.saturating_sub(1);
         let fanout = setting.contacts();
@@ -109,6 +110,8 @@ impl TrialRunner {
         TrialRunner::try_allocate(setting, nodes).map_err(|_| TrialsError::Memory { nodes: setting.nodes })
     }
 
+    /// Creates a runner, and reserves its large buffers at once, so that a lack of memory is an error here
+    /// and not an abort during a trial.
     fn try_allocate(setting: &Setting, nodes: u32) -> Result<TrialRunner, TryReserveError> {
         let plan = ContactPlan::new(setting, nodes);
         let mut runner = TrialRunner {
@@ -134,6 +137,7 @@ impl TrialRunner {
         let words = (nodes as usize).div_ceil(64);
         runner.informed_bits.try_reserve_exact(words)?;
         runner.informed_bits.resize(words, 0);
+        // The extra slot is for `inform`, which writes a target before it knows whether the target is new.
         runner.informed_order.try_reserve_exact(nodes as usize + 1)?;
         if setting.mode == Mode::PushOnce(Sender::LeftOut) {
             runner.informed_by.try_reserve_exact(nodes as usize + 1)?;
@@ -150,7 +154,8 @@ impl TrialRunner {
         std::mem::take(&mut self.sums)
     }
 
-    /// Simulates a trial. Abandons it if `stop` is set.
+    /// Simulates a trial and adds its results to `sums`. If `stop` is set, abandons the trial and marks the
+    /// runner as interrupted.
     pub(super) fn run_trial(&mut self, mut stream: Stream, stop: &AtomicBool) {
         let result = match self.links.clone() {
             None => self.spread(&mut stream, stop).map(|()| self.count_messages()),
@@ -172,21 +177,24 @@ impl TrialRunner {
         while can_spread && self.informed_count < self.nodes as usize && self.rounds != Some(round) {
             round += 1;
             let old_count = self.informed_count;
-            let (full, partial) = self.senders(round);
+            let (full_senders, partial_senders) = self.senders(round);
             match self.mode {
-                Mode::Push => self.push(full, self.plan.relay, stream, stop)?,
+                Mode::Push => self.push(full_senders, self.plan.relay, stream, stop)?,
                 Mode::PushOnce(_) | Mode::Limited { .. } => {
-                    if full.is_empty() && partial.is_empty() {
+                    if full_senders.is_empty() && partial_senders.is_empty() {
                         break;
                     }
-                    let contacts = if full.start == 0 { self.plan.source } else { self.plan.relay };
-                    self.push(full, contacts, stream, stop)?;
-                    self.push(partial, self.plan.partial, stream, stop)?;
+                    // Only the source, at index 0, can have other candidates than the rest: with
+                    // `Sender::LeftOut` it has no informer to exclude. In that mode it is the only sender of
+                    // its round.
+                    let contacts = if full_senders.start == 0 { self.plan.source } else { self.plan.relay };
+                    self.push(full_senders, contacts, stream, stop)?;
+                    self.push(partial_senders, self.plan.partial, stream, stop)?;
                 }
                 Mode::Pull => self.pull(stream, stop)?,
                 Mode::PushPull => {
                     self.pull(stream, stop)?;
-                    self.push(full, self.plan.relay, stream, stop)?;
+                    self.push(full_senders, self.plan.relay, stream, stop)?;
                 }
             }
 
@@ -202,6 +210,7 @@ impl TrialRunner {
     fn reset(&mut self) {
         self.sampler.reset();
         self.informed_bits.fill(0);
+        // Mark the unused bits of the last word as informed, so that `pull` does not take them for nodes.
         if !self.nodes.is_multiple_of(64)
             && let Some(word) = self.informed_bits.last_mut()
         {
@@ -224,6 +233,8 @@ impl TrialRunner {
     /// with the full fanout. The second has fewer messages left than the fanout, and sends them now.
     fn senders(&mut self, round: u32) -> (Range<usize>, Range<usize>) {
         let round = u64::from(round);
+        // A wave is the group of nodes that were informed in one round. Advance `finished_waves` past the
+        // waves that have had their last round with the full fanout.
         while let Some(wave) = self.waves.get(self.finished_waves)
             && self.plan.last_full_round(wave) < round
         {
@@ -232,6 +243,7 @@ impl TrialRunner {
 
         let (finished, active) = self.waves.split_at(self.finished_waves);
         let full_start = active.first().map_or(self.informed_count, |wave| wave.first_index);
+        // Only the wave whose last full round was the previous round sends its leftover messages now.
         let partial_start = match finished.last() {
             Some(wave) if self.plan.partial.fanout > 0 && self.plan.last_full_round(wave) + 1 == round => {
                 wave.first_index
@@ -264,6 +276,7 @@ impl TrialRunner {
             let excluded = if block_start > 0 { self.informed_by.get(block_start..block_end) } else { None };
             let targets =
                 self.sampler.draw(&contacts, &self.informed_order[block_start..block_end], excluded, stream);
+            // In this mode, go sender by sender, to record in `informed_by` who informed each new node.
             if self.mode == Mode::PushOnce(Sender::LeftOut) {
                 for (index, targets) in targets.chunks_exact(contacts.fanout).enumerate() {
                     let old_count = self.informed_count;
@@ -347,6 +360,7 @@ impl TrialRunner {
     fn count_messages(&self) -> u64 {
         let fanout = self.plan.source.fanout as u64;
         match (self.mode, self.rounds) {
+            // In these modes every node, informed or not, contacts `fanout` peers in every round.
             (Mode::Pull | Mode::PushPull, Some(rounds)) => fanout * u64::from(rounds) * u64::from(self.nodes),
             _ => self.waves.iter().map(|wave| self.count_pushes_per_node(wave) * u64::from(wave.count)).sum(),
         }

@@ -29,6 +29,7 @@ pub(super) struct ClientRequests {
 
 impl CasPaxos {
     /// Submits all waiting requests as one batch, unless a batch is in flight.
+    /// Starts the timeout after which the clients of the batch get an error.
     pub(super) fn submit_waiting(&mut self, key_index: usize, ctx: &mut Context<'_, Self>) {
         let requests = &mut self.keys[key_index].client_requests;
         if requests.in_flight.is_some() || requests.waiting.is_empty() {
@@ -68,6 +69,7 @@ impl CasPaxos {
     }
 
     /// Sends the answers of a batch to its clients, and submits the next batch.
+    /// Ignores answers to any batch but the one in flight; they are late or duplicates.
     pub(super) fn handle_answers(
         &mut self,
         key_index: usize,

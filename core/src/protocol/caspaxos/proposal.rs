@@ -42,6 +42,7 @@ impl Proposal {
         Proposal { batches, ballot: Ballot::NONE, phase: PaxosPhase::Defeated, refused, defeats: 0 }
     }
 
+    /// Begins to collect promises for `ballot`, and forgets all replies to earlier ballots.
     pub(super) fn start_phase_1(&mut self, ballot: Ballot) {
         let newest = (Ballot::NONE, Register::default());
         self.ballot = ballot;
@@ -51,6 +52,7 @@ impl Proposal {
 
     /// Records a promise from a node whose latest accepted state is `register`, with `accepted_ballot`.
     /// Keeps the newest such state.
+    /// Does nothing outside phase 1.
     pub(super) fn record_promise(&mut self, from: NodeId, accepted_ballot: Ballot, register: Register) {
         if let PaxosPhase::Preparing { promised, newest } = &mut self.phase {
             promised.insert(from);
@@ -114,6 +116,7 @@ impl Proposal {
     }
 
     /// Returns the message of the current phase, and the nodes that have answered it.
+    /// Returns `None` if the proposal is defeated.
     pub(super) fn current_message(&self, key: &Value) -> Option<(Message, &BTreeSet<NodeId>)> {
         let key = key.clone();
         let ballot = self.ballot;

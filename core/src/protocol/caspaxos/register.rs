@@ -108,6 +108,7 @@ impl Register {
         }
     }
 
+    /// Applies one request to the value, and returns the answer for its client.
     fn apply(&mut self, request: &Ask) -> Answer {
         match request {
             Ask::Read => Answer::Holds(self.value.clone()),

@@ -26,6 +26,7 @@ pub(super) fn hub(members: &Members) -> Option<NodeId> {
 }
 
 /// Returns the neighbours of a node in the overlay. Empty if the topology defines them.
+/// Also empty for the hub of a star: its neighbours are all other nodes, which are not listed.
 pub(super) fn overlay_peers(overlay: Overlay, me: NodeId, members: &Members) -> Vec<NodeId> {
     let mut peers = match overlay {
         Overlay::Given => Vec::new(),

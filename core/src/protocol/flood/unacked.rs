@@ -29,6 +29,7 @@ impl UnackedMessages {
     }
 
     /// Returns the unacknowledged messages to this neighbour.
+    /// Creates an empty queue if there is none.
     pub(super) fn queue_for(&mut self, peer: NodeId) -> &mut VecDeque<UnackedMessage> {
         let index = match self.0.binary_search_by_key(&peer, |(id, _)| *id) {
             Ok(index) => index,
@@ -41,6 +42,7 @@ impl UnackedMessages {
     }
 
     /// Removes the messages that the neighbour has acknowledged.
+    /// Returns `Emptied` only if this call removed the last message to that neighbour.
     pub(super) fn acknowledge(&mut self, peer: NodeId, seqs: &[u64]) -> AckOutcome {
         let Ok(index) = self.0.binary_search_by_key(&peer, |(id, _)| *id) else {
             return AckOutcome::NotEmptied;

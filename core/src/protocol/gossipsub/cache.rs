@@ -76,6 +76,7 @@ impl Cache {
     }
 
     /// Ages all entries by one heartbeat, and drops those that reach the age `windows`.
+    /// An entry whose value is still being validated is kept, because the value is yet to be delivered.
     pub(super) fn age_entries(&mut self, windows: u32) {
         self.entries.retain(|_, entry| {
             entry.age += 1;

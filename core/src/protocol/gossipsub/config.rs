@@ -74,6 +74,7 @@ impl Default for Config {
 }
 
 impl Config {
+    /// Adds to `review` the settings that are not used as written, and the periods and node counts to check.
     pub(super) fn review(&self, review: &mut SettingsReview) {
         review.add_period("heartbeat", Some(self.heartbeat));
         review.add_period("anti_entropy", self.anti_entropy);

@@ -46,7 +46,8 @@ impl Mesh {
         self.peers().any(|other| other == peer)
     }
 
-    /// Adds the sender of a GRAFT, or refuses it with PRUNE.
+    /// Adds the sender of a GRAFT to the mesh, or only confirms it if it is already a member. Refuses with
+    /// PRUNE if the mesh is full, or if the back-off from an earlier PRUNE has not ended.
     pub(super) fn on_graft(&mut self, from: NodeId, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         if self.contains(from) {
@@ -83,6 +84,7 @@ impl Mesh {
 
     /// Removes silent neighbours, and then grafts or prunes random ones if the mesh is too small or too
     /// large.
+    /// If the setting `alive` is on, also sends `Alive` to every member.
     pub(super) fn maintain(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now();
         let &Config { d, d_low, d_high, alive, .. } = ctx.config();
@@ -99,6 +101,7 @@ impl Mesh {
         if mesh_size < d_low.min(d) as usize {
             self.graft_random(d as usize - mesh_size, ctx);
         } else if mesh_size >= d_high as usize {
+            // Keep `d` random members. Each `prune` removes the member at index `d`, until there is none.
             ctx.rng().shuffle(&mut self.members);
             while let Some(surplus) = self.members.get(d as usize) {
                 self.prune(surplus.id, ctx);

@@ -25,6 +25,8 @@ impl ArrivalWindow {
         ArrivalWindow { last_arrival: now, intervals_ms: Vec::new(), oldest: 0 }
     }
 
+    /// Records a heartbeat that arrives at `now`. Once the window is full, its interval replaces the oldest
+    /// one.
     pub(super) fn record(&mut self, now: Time) {
         let interval = to_millis(now.since(self.last_arrival)) as f32;
         self.last_arrival = now;
@@ -37,6 +39,8 @@ impl ArrivalWindow {
     }
 
     /// Returns whether the next heartbeat is so late that the member counts as failed.
+    /// Uses the φ detector if it is configured and enough intervals are known, and otherwise the fixed
+    /// timeout.
     pub(super) fn is_too_late(&self, now: Time, config: &Config) -> bool {
         match config.phi {
             Some(threshold) if self.intervals_ms.len() >= MIN_INTERVALS => {
@@ -62,6 +66,8 @@ impl ArrivalWindow {
         let min_deviation = to_millis(period) / 10.0;
         let deviation = libm::sqrt(variance).max(min_deviation);
         let z_score = (to_millis(now.since(self.last_arrival)) - mean) / deviation;
+        // This is the upper tail of the standard normal distribution. It is kept above 0 in the logarithm, so
+        // that φ stays finite.
         let probability = libm::erfc(z_score / std::f64::consts::SQRT_2) / 2.0;
         -libm::log10(probability.max(f64::MIN_POSITIVE))
     }
@@ -115,6 +121,7 @@ pub(super) fn false_alarm_rates(count: u32) -> [f64; 3] {
 /// It is the sum of twelve uniform numbers, which is close to a normal distribution.
 fn draw_interval(stream: &mut Stream) -> Span {
     let sum: u64 = (0..12).map(|_| stream.below(200_000_000)).sum();
+    // The sum has a mean of 1.2 s.
     Span::from_nanos(sum - 200_000_000)
 }
 

@@ -59,6 +59,7 @@ impl Views {
     }
 }
 
+/// Reports that a view size of 0 acts as 1, and checks the size against the number of nodes.
 fn review_view_size(key: &str, size: u32, default: u32, review: &mut SettingsReview) {
     if size == 0 {
         review.add_change(key, 0, 1, "a view always has room for the newest node");
@@ -145,6 +146,7 @@ const INVITATIONS_PER_SLOT: u32 = 4;
 
 type Ctx<'a, 'b> = &'a mut Context<'b, Plumtree>;
 
+/// Sends a HyParView message, unless `to` is this node or no node of the cluster.
 fn send(ctx: Ctx<'_, '_>, to: NodeId, message: ViewMessage) {
     if is_peer(to, ctx) {
         ctx.send(to, Message::View { message });
@@ -229,8 +231,10 @@ impl PartialView {
         self.passive.insert(node);
     }
 
-    /// Adds the nodes of a shuffle to the passive view.
-    /// To make room, prefers to evict the nodes in `sent`, which the peer now knows.
+    /// Adds the `nodes` that a peer sent in a shuffle to the passive view.
+    ///
+    /// `sent` holds the nodes that this node sent in the same shuffle. The peer now knows them, so they are
+    /// evicted first if the view is full.
     fn merge_shuffle(&mut self, config: &Views, nodes: Vec<NodeId>, mut sent: Vec<NodeId>, ctx: Ctx<'_, '_>) {
         for node in nodes {
             while !self.is_known(node, ctx.me())
@@ -248,6 +252,8 @@ impl PartialView {
         self.active.entry(from).and_modify(|seen_at| *seen_at = now);
     }
 
+    /// Handles a HyParView message. Changes of the active view are recorded in `changes`, for Plumtree to
+    /// apply.
     pub(super) fn on_message(
         &mut self,
         config: &Views,
@@ -312,6 +318,8 @@ impl PartialView {
     }
 
     /// Passes the random walk of a new node on, or ends it by making that node a neighbour.
+    /// `node` is the new node, `from` the previous node of the walk, and `steps` the number of steps left.
+    /// The walk also ends early if this node has at most one neighbour.
     fn handle_walk(&mut self, config: &Views, from: NodeId, node: NodeId, steps: u32, ctx: Ctx<'_, '_>) {
         if steps == 0 || self.active.len() <= 1 {
             if self.add_active(config, node, ctx) {
@@ -320,6 +328,7 @@ impl PartialView {
             return;
         }
 
+        // The node at this step of the walk remembers the new node as a replacement for its neighbours.
         if steps == config.passive_walk {
             self.add_passive(config, node, ctx);
         }
@@ -366,6 +375,7 @@ impl PartialView {
 
     /// Invites one node of the passive view for each missing neighbour.
     /// Joins again if both views are empty and no invitation is open.
+    /// Open invitations count as neighbours, and `invitations_left` limits the invitations in a period.
     fn invite_neighbours(&mut self, config: &Views, ctx: Ctx<'_, '_>) {
         let mut candidates: Vec<NodeId> = self.passive.difference(&self.invited).copied().collect();
         if self.active.is_empty() && candidates.is_empty() && self.invited.is_empty() {

@@ -49,6 +49,7 @@ const NO_WRITE: u32 = u32::MAX;
 
 impl WriteChains {
     /// Appends a value to a stream. `position` is the value's index in the list of all values.
+    /// `novelty` is `Known` if that list already held the value.
     fn append(&mut self, id: StreamId, position: u32, novelty: Novelty) {
         if id.index() >= self.last.len() {
             ensure_capacity(&mut self.last, id.index() + 1);
@@ -57,6 +58,7 @@ impl WriteChains {
 
         let write = u32::try_from(self.previous.len()).expect("a disk holds fewer than 2^32 values");
         ensure_capacity(&mut self.previous, write as usize + 1);
+        // Link the new write to the stream's last one, and make it the last.
         self.previous.push(self.last[id.index()]);
         self.last[id.index()] = write;
 
@@ -131,10 +133,13 @@ impl Durable {
     /// Returns the values of a stream from index `start` on.
     pub(super) fn values_from(&self, start: u64, id: StreamId) -> impl Iterator<Item = &Value> {
         let count = self.lengths.len_of(id).saturating_sub(start);
+        // The positions come newest first, so take the last `count` of them and restore their order.
         let reversed: Vec<u32> = self.chains.positions(id).take(count as usize).collect();
         reversed.into_iter().rev().filter_map(|index| self.values.nth(index))
     }
 
+    /// Appends a value to a stream. Returns `Known` if the disk already had the value; the stream grows in
+    /// either case.
     pub(super) fn append(&mut self, id: StreamId, value: &Value) -> Novelty {
         self.lengths.raise(id, self.lengths.len_of(id) + 1);
         let (index, is_new) = self.values.insert_cloned(value);
@@ -172,6 +177,7 @@ pub(super) struct OutOfOrderBatches {
 const MAX_OUT_OF_ORDER_BATCHES: usize = 1_000;
 
 impl OutOfOrderBatches {
+    /// Buffers a batch whose first value has the index `start` in its stream. Drops it if the buffer is full.
     pub(super) fn insert(&mut self, stream: Stream, start: u64, values: Vec<Value>) {
         if self.len < MAX_OUT_OF_ORDER_BATCHES {
             self.len += 1;

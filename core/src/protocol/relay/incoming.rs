@@ -23,6 +23,7 @@ impl Relay {
 
         match peer.record_disk(message.disk, message.answer, self.next_query_id) {
             DiskChange::Same => {}
+            // The sender has lost its values with its old disk, so a flush may have to send them again.
             DiskChange::Replaced => self.needs_flush = true,
             DiskChange::Lost => {
                 // The sender seems to have lost this disk since, so the message may be stale.
@@ -38,6 +39,7 @@ impl Relay {
             }
         }
 
+        // Only the regular flushes of this node's hub show when the hub will flush next.
         let regular_flush = message.flush.filter(|period| from == self.hub && *period != FOLLOW_UP_FLUSH);
         if let Some(period) = regular_flush {
             self.schedule.record_flush(ctx.now(), period, message.rtt(ctx.now()));
@@ -54,6 +56,7 @@ impl Relay {
             }
         }
 
+        // Values in a flush or in an answer are acknowledged, whoever sent them.
         let expects_ack = !message.data.is_empty() && !is_push;
         self.merge_batches(&stream_ids, message.data, ctx);
         if is_push && self.needs_flush {
@@ -73,6 +76,7 @@ impl Relay {
             self.reschedule_message_to_hub(ctx);
         }
 
+        // Answer a query at once, with all values that the sender lacks.
         if let Some(query_id) = message.want {
             let plan = SendPlan { answered_query: Some(query_id), ..SendPlan::new(Include::All) };
             self.send_message(from, plan, ctx);
@@ -126,6 +130,8 @@ impl Relay {
             }
         }
 
+        // End the running timeout if it is met or no longer applies. Then start one for any values that are
+        // still unacknowledged.
         if peer.has_acknowledged_all() || !self.expects_acks(from, ctx) {
             self.cancel_ack_timeout(from, ctx);
         }
@@ -142,6 +148,8 @@ impl Relay {
         for (&id, batch) in stream_ids.iter().zip(batches) {
             let stream = batch.stream();
             let hops = batch.hops;
+            // After each batch, continue with any buffered batch that now fits. A batch fits if it starts at
+            // or before the end of the stream; `known_count` is then the length of the overlap.
             let mut next_batch = Some((batch.start, batch.messages));
             while let Some((start, values)) = next_batch {
                 match self.durable.lengths().len_of(id).checked_sub(start) {
@@ -154,6 +162,8 @@ impl Relay {
     }
 
     /// Appends values to a stream, except the first `known_count`, which the stream already has.
+    /// Emits an event for every value, including the skipped ones. `hops` is the hop count of the batch, or
+    /// `None` for a repair.
     fn append_values(
         &mut self,
         id: StreamId,
@@ -168,6 +178,7 @@ impl Relay {
             ctx.emit(Event::Redundant { value });
         }
 
+        // If the stream grows, remember the hop count with which to send its values on.
         if values.len() > 0
             && let Some(hops) = hops
         {
@@ -208,6 +219,7 @@ impl Relay {
             return;
         }
 
+        // The next flush carries the acknowledgement to a flush target. Any other peer gets it after a delay.
         if is_flush_target {
             self.needs_flush = true;
         } else if !peer.has_ack_timer {

@@ -85,6 +85,8 @@ impl Batch {
 impl Relayed {
     /// Returns the round-trip time, if the message echoes a timestamp of this node.
     /// `now` is the time of arrival.
+    /// The time for which the peer held the timestamp is subtracted. Returns `None` if the result would be
+    /// negative, as it can be after a change of a clock.
     pub(super) fn rtt(&self, now: Time) -> Option<Span> {
         let (sent_at, peer_delay) = self.echo?;
         let elapsed = now.as_nanos().checked_sub(sent_at.as_nanos())?;

@@ -38,6 +38,7 @@ const MAX_SILENCE_TIMEOUT: Span = Span::from_secs(30);
 
 impl Relay {
     /// Schedules a query to the peer, if the peer has values that this node lacks.
+    /// Does nothing if a query for missing values is already planned or open.
     pub(super) fn schedule_pull(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if self.pull.is_none() && self.is_ahead(from) {
             self.pull = Some(Pull { peer: from, stage: PullStage::Waiting });
@@ -55,6 +56,7 @@ impl Relay {
     pub(super) fn pull_missing_values(&mut self, ctx: &mut Context<'_, Relay>) {
         let Some(Pull { peer, stage }) = self.pull.take() else { return };
         let mut candidates = self.known_peers_where(|node| self.is_ahead(node));
+        // Query a suspected peer only if no trusted peer has the values.
         if candidates.iter().any(|node| !self.suspects(*node)) {
             candidates.retain(|node| !self.suspects(*node));
         }
@@ -62,6 +64,7 @@ impl Relay {
             return;
         }
 
+        // Keep the planned peer if it is the only candidate, or if it is a candidate and was not queried yet.
         let keeps_peer = candidates == [peer] || (stage == PullStage::Waiting && candidates.contains(&peer));
         let target = if keeps_peer {
             peer
@@ -77,6 +80,7 @@ impl Relay {
 
     /// Handles the answer to a query for missing values.
     /// If this node still lacks values, schedules a query to a peer that has them.
+    /// Ignores the answer unless the open query for missing values went to `from`.
     pub(super) fn finish_pull(&mut self, from: NodeId, ctx: &mut Context<'_, Relay>) {
         if self.pull == Some(Pull { peer: from, stage: PullStage::Queried }) {
             self.pull = None;
@@ -106,6 +110,7 @@ impl Relay {
     }
 
     /// Handles [`Timer::Heartbeat`]: queries the hub, or a random peer if this node has no hub.
+    /// Sets the timer again, and doubles the timeout that follows, up to `MAX_SILENCE_TIMEOUT`.
     pub(super) fn query_after_silence(&mut self, ctx: &mut Context<'_, Relay>) {
         let mut targets = Vec::with_capacity(1);
         if self.is_root(ctx) {

@@ -62,6 +62,7 @@ impl Relay {
         // The peer is taken out of the map until the message is sent, so that `self` can be borrowed
         // meanwhile.
         let mut peer = std::mem::take(self.peers.entry(to).or_default());
+        // A query or an answer reports all stream lengths, not only those that have changed.
         if plan.is_query || plan.answered_query.is_some() {
             peer.reported.clear();
         }
@@ -80,10 +81,12 @@ impl Relay {
             peer.sent.join(self.durable.lengths());
         }
 
+        // This message carries the acknowledgement, so a delayed one is no longer needed.
         if std::mem::take(&mut peer.has_ack_timer) {
             ctx.cancel_timer(Timer::Ack(to));
         }
 
+        // A flush echoes the peer's last clock reading, from which the peer measures the round-trip time.
         let echo = if plan.flush_period.is_some() { peer.last_clock.take() } else { None };
         let message = Relayed {
             disk: self.disk,
@@ -132,6 +135,7 @@ impl Relay {
 
             let start = peer.assumed_len(id);
             let values = take_fitting(self.durable.values_from(start, id), &mut bytes_left);
+            // The peer lacks values of this stream, so an empty list means that the message is full.
             if values.is_empty() {
                 break;
             }
@@ -161,6 +165,7 @@ impl Relay {
 
     /// Starts the timeout for the acknowledgement of the values sent to the peer, unless one is already
     /// running.
+    /// Does nothing if the peer need not acknowledge values, or has acknowledged all of them.
     pub(super) fn start_ack_timeout(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         if !self.expects_acks(node, ctx) {
             return;
@@ -176,9 +181,11 @@ impl Relay {
         if peer.awaiting_ack.is_empty() {
             return;
         }
+        // An open query uses the same timer, and keeps its own deadline.
         if peer.open_query.is_none() {
             ctx.set_timer(Timer::Patience(node), timeout);
         }
+        // If the hub misses this second deadline, the values also go to a third node.
         if is_hub {
             ctx.set_timer(Timer::Overdue, self.schedule.ack_timeout(ctx.now(), self.config.period));
         }
@@ -197,12 +204,14 @@ impl Relay {
         }
     }
 
+    /// Stops waiting for an acknowledgement from the peer, and cancels the timers of that wait.
     pub(super) fn cancel_ack_timeout(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.awaiting_ack.is_empty()) else {
             return;
         };
 
         peer.awaiting_ack.clear();
+        // An open query uses the same timer, and still needs it.
         if peer.open_query.is_none() {
             ctx.cancel_timer(Timer::Patience(node));
         }
@@ -223,6 +232,8 @@ impl Relay {
 
         let Some(fallback) = self.find_fallback(ctx) else { return };
         if self.has_values_for_fallback(fallback) {
+            // Values that were in a flush have other copies. Marking them as sent keeps them out of the
+            // message.
             self.peers.entry(fallback).or_default().sent.join(&self.disseminated);
             self.send_message(fallback, SendPlan::new(Include::Forwarded), ctx);
         }
@@ -234,8 +245,10 @@ impl Relay {
         ctx.peers().find(|node| *node != self.hub && !self.suspects(*node) && !self.flushes_to(*node, ctx))
     }
 
-    /// Returns whether this node forwards values that `fallback` lacks, and that were in no flush.
-    /// Other nodes have a copy of those that were.
+    /// Returns whether this node has values that need a copy at `fallback`.
+    ///
+    /// These are values that this node forwards to its hub, that `fallback` lacks, and that were in no flush.
+    /// Values that were in a flush already have copies at other nodes.
     fn has_values_for_fallback(&self, fallback: NodeId) -> bool {
         let peer = self.peers.get(&fallback);
         self.durable.streams().any(|(_, id)| {
@@ -266,6 +279,7 @@ impl Relay {
             }
         }
 
+        // Only a flush that has sent a message makes the next one wait for a period.
         if self.is_flush_throttled {
             ctx.set_timer(Timer::Flush, self.config.period);
         }
@@ -300,6 +314,8 @@ impl Relay {
     }
 
     /// Sends new values to the hub now, or sets a timer to send them shortly before the hub's next flush.
+    /// Does nothing if a message is already scheduled, if this node has no hub, or if the hub lacks no
+    /// values.
     pub(super) fn schedule_message_to_hub(&mut self, ctx: &mut Context<'_, Relay>) {
         if self.hub_send_wait.is_some() || self.is_root(ctx) || !self.has_values_for_hub() {
             return;
@@ -321,6 +337,8 @@ impl Relay {
     /// allows an earlier time.
     ///
     /// A message is never moved to a later time, because frequent flushes could then postpone it forever.
+    /// This function only clears `hub_send_wait`. `reconcile`, which runs afterwards, schedules the message
+    /// again.
     pub(super) fn reschedule_message_to_hub(&mut self, ctx: &Context<'_, Relay>) {
         let Some(HubSendWait::InSlot(planned)) = self.hub_send_wait else {
             // A late message was waiting for this very flush.
@@ -355,6 +373,8 @@ impl Relay {
         self.peers.get(&node).is_some_and(|peer| peer.is_behind(self.durable.lengths()))
     }
 
+    /// Returns whether this node has values that the hub has neither reported nor been sent. A hub that this
+    /// node knows nothing about is assumed to have no values.
     fn has_values_for_hub(&self) -> bool {
         match self.peers.get(&self.hub) {
             Some(peer) => peer.is_behind(self.durable.lengths()),
@@ -380,6 +400,7 @@ fn take_fitting<'a>(values: impl Iterator<Item = &'a Value>, bytes_left: &mut us
         let size = encoded_size(value);
         let is_first = *bytes_left == MAX_RELAYED_BYTES;
         if !is_first && size > *bytes_left {
+            // Count the message as full, so that later calls add nothing to it.
             *bytes_left = 0;
             break;
         }
@@ -390,7 +411,8 @@ fn take_fitting<'a>(values: impl Iterator<Item = &'a Value>, bytes_left: &mut us
     taken
 }
 
-/// Returns whether `then` was less than `nanos` ago. It was not if the clock has been set back before it.
+/// Returns whether `then` was less than `nanos` before `now`. Returns `false` if `then` is after `now`, which
+/// happens when the clock is set back.
 fn is_recent(then: Time, now: Time, nanos: u64) -> bool {
     then <= now && now.since(then).as_nanos() < nanos
 }

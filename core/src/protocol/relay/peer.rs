@@ -72,6 +72,8 @@ impl RelayPeer {
     ///
     /// Messages from a lost disk may arrive late, and nonces have no order. So an earlier disk counts as
     /// current again only if the message answers a query that was sent after the change.
+    /// `answered_query` is the query that the message answers, if any. `next_query_id` is the id that this
+    /// node's next query will have.
     pub(super) fn record_disk(
         &mut self,
         disk: u64,
@@ -88,6 +90,8 @@ impl RelayPeer {
 
         match self.disk.replace(disk) {
             Some(old_disk) if old_disk != disk => {
+                // Forget everything about the peer except its status and its lost disks, which now include
+                // the old one.
                 let RelayPeer { mut lost_disks, status, .. } = std::mem::take(self);
                 lost_disks.swap_remove(&disk);
                 lost_disks.insert(old_disk, next_query_id);

@@ -31,6 +31,8 @@ impl Relay {
         self.is_root(ctx) || self.peers.get(&node).is_some_and(|peer| peer.is_follower)
     }
 
+    /// Returns the nodes to which this node's flushes go. A root considers all nodes, because it also flushes
+    /// to those that it has never heard from.
     pub(super) fn flush_targets(&self, ctx: &Context<'_, Relay>) -> Vec<NodeId> {
         if self.is_root(ctx) {
             ctx.nodes().iter().filter(|node| self.flushes_to(*node, ctx)).collect()
@@ -62,6 +64,8 @@ impl Relay {
     /// Suspects and probes a peer that has not acknowledged values or answered a query in time.
     pub(super) fn suspect_after_timeout(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
+        // Ignore the timeout if the peer is already suspected, or owes neither an acknowledgement nor an
+        // answer.
         if peer.is_suspect() || (peer.awaiting_ack.is_empty() && peer.open_query.is_none()) {
             return;
         }
@@ -77,8 +81,10 @@ impl Relay {
         self.redirect_pull(node, ctx);
     }
 
-    /// Trusts the peer again if `query_id` is its open query, or a query sent since the peer became
-    /// suspected.
+    /// Handles the peer's answer to the query `query_id`: trusts the peer, and ends its timeouts and probes.
+    ///
+    /// Ignores an outdated answer. A trusted peer must answer its open query, and a suspected peer any query
+    /// that was sent since the suspicion began.
     pub(super) fn clear_suspicion(&mut self, node: NodeId, query_id: u64, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let is_current = match peer.status {
@@ -103,6 +109,7 @@ impl Relay {
 
     /// Queries a suspected peer if it could be this node's hub or follower.
     /// Schedules the next probe after the backoff, with 20 % jitter.
+    /// Records in `is_probed` whether the peer is probed, so that a change of hub can resume skipped probes.
     pub(super) fn probe(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         // The hub is the trusted node with the lowest id, so a suspect with a lower id would replace the hub.
         let could_be_hub = node <= self.hub;
@@ -122,6 +129,7 @@ impl Relay {
     }
 
     /// Queries a suspected peer again, because it has not answered.
+    /// From now on, probes are twice `PROBE_INTERVAL` apart; the interval grows no further.
     pub(super) fn probe_again(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         if let PeerStatus::Suspect { backoff, .. } = &mut peer.status {
@@ -132,6 +140,7 @@ impl Relay {
 
     /// Resets the backoff and probes a suspected peer now: one of its messages has arrived, so the link may
     /// have recovered.
+    /// Does nothing if the backoff is at its minimum, so that a burst of messages causes only one probe.
     pub(super) fn probe_early(&mut self, node: NodeId, ctx: &mut Context<'_, Relay>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         if let PeerStatus::Suspect { backoff, .. } = &mut peer.status
@@ -152,6 +161,7 @@ impl Relay {
         }
 
         self.hub = hub;
+        // The flush times and the round-trip time were those of the old hub.
         self.schedule = Default::default();
         for node in self.known_peers_where(|node| !self.expects_acks(node, ctx)) {
             self.cancel_ack_timeout(node, ctx);

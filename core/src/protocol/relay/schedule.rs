@@ -63,6 +63,7 @@ impl FlushSchedule {
         let smoothed = estimate / 5 * 4 + sample / 5;
         self.rtt = Some(Span::from_nanos(sample.max(smoothed)));
 
+        // The variation also rises at once, and otherwise falls by one fifth with each sample.
         let decayed_variation = self.rtt_variation.as_nanos() / 5 * 4;
         self.rtt_variation = Span::from_nanos(estimate.abs_diff(sample).max(decayed_variation));
     }
@@ -87,6 +88,8 @@ impl FlushSchedule {
         let until_flush = match self.last_flush(now) {
             None => period,
             Some((flushed_at, period)) => {
+                // The last flush left the hub half a round trip before it arrived, and the message needs
+                // another half. So `phase` is how far the hub is into its period when the message arrives.
                 let phase = (now.since(flushed_at) + rtt).as_nanos() % period.as_nanos();
                 Span::from_nanos((period.as_nanos() - phase) % period.as_nanos())
             }
@@ -105,6 +108,7 @@ impl FlushSchedule {
         let elapsed = now.since(flushed_at).as_nanos();
         let period = period.as_nanos();
         let deadline = period.saturating_add(FLUSH_GRACE.as_nanos());
+        // The next flush is overdue, so the hub is not flushing once a period and there is no time to aim at.
         if elapsed >= deadline {
             return SendTime::Now;
         }
@@ -115,6 +119,9 @@ impl FlushSchedule {
             return SendTime::Now;
         }
 
+        // Flushes are seen half a round trip late, and the message needs another half. So it must leave a
+        // whole round trip plus `margin` before the next flush arrives here. `send_offset` is that moment,
+        // counted from the arrival of the last flush.
         let lead_time = (self.rtt() + margin).as_nanos() % period;
         let send_offset = period - lead_time;
         match send_offset.checked_sub(elapsed) {

@@ -58,6 +58,7 @@ impl VersionVector {
 
     /// Sets this vector to the element-wise maximum of itself and `other`.
     pub(super) fn join(&mut self, other: &VersionVector) {
+        // If `other` is already the maximum, share its storage instead of copying it.
         if other.covers(self) {
             self.0 = Arc::clone(&other.0);
         } else if !self.covers(other) {
@@ -74,6 +75,7 @@ impl VersionVector {
             return true;
         }
 
+        // Entries that this vector lacks count as 0, so `other` must have only zeros there.
         let beyond_ours = other.0.get(self.0.len()..).unwrap_or_default();
         self.0.iter().zip(&*other.0).all(|(ours, other)| ours >= other)
             && beyond_ours.iter().all(|length| *length == 0)
@@ -96,6 +98,7 @@ impl VersionVector {
 
     /// Returns whether some stream is longer in both `self` and `other` than in `base`.
     pub(super) fn both_exceed(&self, other: &VersionVector, base: &VersionVector) -> bool {
+        // A shortcut: a vector that shares its storage with `base` is equal to it.
         if Arc::ptr_eq(&self.0, &base.0) {
             return false;
         }

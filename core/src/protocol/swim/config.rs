@@ -87,6 +87,8 @@ const UNABLE_TO_CONFIRM: u32 = 3;
 const UNABLE_TO_HELP: u32 = 2;
 
 impl Config {
+    /// Adds to `review` the settings that are unused or not used as written, and the periods and node counts
+    /// to check.
     pub(super) fn review(&self, review: &mut SettingsReview) {
         review.add_period("period", Some(self.period));
         review.add_period("reconnect", Some(self.reconnect));

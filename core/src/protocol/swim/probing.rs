@@ -31,6 +31,7 @@ pub(super) struct ProbeRound {
 }
 
 impl ProbeRound {
+    /// Starts a round at a random node and with a random step, so that it visits every node id once.
     pub(super) fn new(ctx: &mut Context<'_, Swim>) -> ProbeRound {
         let node_count = ctx.nodes().id_count();
         let index = ctx.rng().below(node_count.into()) as u32;
@@ -87,8 +88,8 @@ impl Swim {
         Span::from_nanos(span.as_nanos().saturating_mul(factor))
     }
 
-    /// Pings one of the seed nodes that this node does not know yet.
-    /// Unless it gets to know them all, the cluster could split into groups that never meet.
+    /// Pings one of the seed nodes that this node does not know yet. Unless each node gets to know all seeds,
+    /// the cluster could split into groups that never meet.
     fn ping_unknown_seed(&mut self, ctx: &mut Context<'_, Self>) {
         let seed_count = ctx.config().seeds.unwrap_or(0) as usize;
         let mut unknown_seeds = Vec::new();
@@ -123,11 +124,13 @@ impl Swim {
             return;
         }
 
+        // With suspicion switched off, the member is removed at once.
         let status = if ctx.config().suspicion == 0 { Status::Dead } else { Status::Suspect };
         self.apply_update(News { node: member, status, incarnation: entry.incarnation, by: ctx.me() }, ctx);
     }
 
     /// Asks other nodes to probe the member that has not answered.
+    /// Does nothing if the current probe has been answered.
     pub(super) fn probe_indirectly(&mut self, ctx: &mut Context<'_, Self>) {
         let Some(Probe { seq, member, is_answered: false, .. }) = self.probe else { return };
         let helpers = self.pick_random_members(ctx.config().helpers as usize, Some(member), ctx);
@@ -142,6 +145,8 @@ impl Swim {
     }
 
     /// Probes `member` on behalf of `requester`.
+    /// The ping gets a sequence number of this node. `requester_seq` is the requester's own number for the
+    /// probe, and is kept for the reply.
     pub(super) fn forward_probe(
         &mut self,
         requester: NodeId,
@@ -183,6 +188,7 @@ impl Swim {
         }
     }
 
+    /// Sends a ping with piggybacked updates, unless `to` is this node or no node of the cluster.
     pub(super) fn ping(&mut self, to: NodeId, seq: u64, ctx: &mut Context<'_, Self>) {
         if to != ctx.me() && to.0 < self.table.node_count {
             let updates = self.take_updates_for(to, ctx);

@@ -80,6 +80,8 @@ pub(super) struct MemberTable {
 }
 
 impl MemberTable {
+    /// Creates a table without entries. If `assumes_alive`, all other nodes count as alive members from the
+    /// start; otherwise they are unknown.
     pub(super) fn new(node_count: u32, assumes_alive: bool) -> MemberTable {
         let peer_count = if assumes_alive { node_count - 1 } else { 0 };
         let indexed_count = if node_count <= MAX_INDEXED_NODES { node_count } else { 0 };
@@ -89,6 +91,7 @@ impl MemberTable {
 
     /// Returns the state of a member, or `None` if the node is unknown.
     pub(super) fn get(&self, node: NodeId) -> Option<MemberEntry> {
+        // `by_id` is empty in large clusters, which search `entries` instead.
         let stored = match self.by_id.get(node.index()) {
             Some(entry) => *entry,
             None => self.find(node).ok().map(|index| self.entries[index].1),
