@@ -186,6 +186,7 @@ pub fn neighbour_lists(scenario: &crate::scenario::Scenario) -> Option<Vec<Vec<N
 }
 
 /// Simulates a rumour among nodes with these neighbours, on one thread.
+/// Returns `None` if the trials cannot be run, for example because `count` is 0.
 #[cfg(feature = "epidemic")]
 pub fn trials_on_graph(links: Vec<Vec<NodeId>>, setting: &Setting, count: u64, seed: u64) -> Option<Trials> {
     run_trials(|| Some(links), setting, count, seed, 1, &false.into(), |_| ()).ok()

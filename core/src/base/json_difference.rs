@@ -75,6 +75,7 @@ pub(crate) fn list_between(
     })
 }
 
+/// Returns a line for each difference. A short list ends with the number of those that it leaves out.
 fn list(
     differences: &[Difference<'_>],
     extent: Extent,
@@ -95,6 +96,7 @@ pub(crate) fn find_differences<'a>(first: &'a Json, second: &'a Json) -> Vec<Dif
     found
 }
 
+/// Adds to `found` each place at or below `path` at which two values differ. `None` is a missing value.
 fn compare<'a>(
     first: Option<&'a Json>,
     second: Option<&'a Json>,
@@ -117,13 +119,16 @@ fn compare<'a>(
     }
 }
 
+/// Returns whether two lists are short, equally long and without nested values, and so are shown whole.
 fn are_tuples(first: &[Json], second: &[Json]) -> bool {
     let is_plain = |value: &Json| !value.is_array() && !value.is_object();
     first.len() == second.len() && first.len() <= MAX_TUPLE_LENGTH && first.iter().chain(second).all(is_plain)
 }
 
-/// Compares lists index by index if no element has moved.
-/// Otherwise compares them as sets, because one insertion changes all later indices.
+/// Adds the differences between two unequal lists to `found`.
+///
+/// Lists with the same elements differ only in order. Lists in which no element has moved are compared index
+/// by index. All others are compared as multisets, because one insertion changes all later indices.
 fn compare_lists<'a>(first: &'a [Json], second: &'a [Json], path: String, found: &mut Vec<Difference<'a>>) {
     let start = first.iter().zip(second).take_while(|(a, b)| a == b).count();
     let only_first = subtract(&first[start..], &second[start..]);
@@ -136,6 +141,7 @@ fn compare_lists<'a>(first: &'a [Json], second: &'a [Json], path: String, found:
             kind: DifferenceKind::Order(start, [&first[start..], &second[start..]]),
         });
     } else if first.len() == second.len() && changed_count == only_first.len() {
+        // Each changed index has lost its element altogether, so no element has moved.
         for index in start..first.len() {
             compare(first.get(index), second.get(index), format!("{path}[{index}]"), found);
         }
@@ -172,7 +178,9 @@ impl Difference<'_> {
         }
     }
 
-    /// `labels` introduce the elements that only one of two lists has.
+    /// Returns this difference as one line, which begins with its path if it has one.
+    /// `describe_values` words the values of the two sides, as in "1 -> 2". `labels` introduce the elements
+    /// that only the first list has, and those that only the second has.
     fn describe(
         &self,
         describe_values: impl Fn([String; 2]) -> String,

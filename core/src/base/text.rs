@@ -73,7 +73,8 @@ pub fn wrapped(text: &str, indent: usize) -> String {
     textwrap::fill(text.trim_end(), options.subsequent_indent(&" ".repeat(indent)))
 }
 
-/// Divides words into lines as [`wrapped`] says. `widths` has the room in the first line, and in the others.
+/// Divides words into lines as [`wrapped`] says.
+/// `widths` has two entries: the columns of the first line, and those of all other lines.
 fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'b [Word<'a>]> {
     let mut lines = Vec::new();
     while !words.is_empty() {
@@ -86,6 +87,7 @@ fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'
 }
 
 /// Returns how many of the words go into the next line, which has `width` columns.
+/// The line ends early at a comma, colon or semicolon in its last third, unless all words fit.
 fn count_words_of_line(words: &[Word<'_>], width: usize) -> usize {
     let candidates = &words[..words.len().min(WIDTH)];
     let mut fitting = wrap_first_fit(candidates, &[width as f64])[0].len();
@@ -120,8 +122,8 @@ pub fn shell_word(text: &str) -> String {
         return script_word(text);
     }
 
-    // A shell removes the line breaks at the end of a command's output.
-    // So these come from IFS, which is a space, a tab and a line break.
+    // A shell removes the line breaks at the end of a command's output, so `printf` cannot write them. IFS is
+    // a space, a tab and a line break, so `${IFS#??}` expands to one line break.
     let start = text.trim_end_matches('\n');
     let line_break_count = text.len() - start.len();
     printf_word(start) + &r#""${IFS#??}""#.repeat(line_break_count)
@@ -140,7 +142,8 @@ pub(crate) fn script_word(text: &str) -> String {
     }
 }
 
-/// Returns a word in which `printf` writes the text, because not every shell supports $'...' quoting.
+/// Returns a shell word of the form `"$(printf '...')"` that expands to the text.
+/// It uses `printf` for the escapes, because not every shell supports $'...' quoting.
 fn printf_word(text: &str) -> String {
     let mut escaped = String::new();
     for (offset, c) in text.char_indices() {
@@ -153,6 +156,7 @@ fn printf_word(text: &str) -> String {
             // `printf` would take a leading dash for an option, and an interactive bash may expand `!`
             // between double quotes.
             (None, '-') if offset == 0 => push_octal(&mut escaped, b"-"),
+            // The logs of a CI system would escape `##[`.
             (None, '[') if text[..offset].ends_with("##") => push_octal(&mut escaped, b"["),
             (None, c) if matches!(c, '\'' | '!') || c.is_control() || is_deceptive(c) => {
                 push_octal(&mut escaped, c.to_string().as_bytes());

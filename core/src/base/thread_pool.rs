@@ -50,6 +50,7 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
         Some(slot)
     };
 
+    // At most `MAX_TASKS_AHEAD` tasks are undelivered, so a slot is free again when its turn comes.
     let mut slots = (0..MAX_TASKS_AHEAD as Slot).cycle();
     let mut next_task = || {
         let task = tasks.next()?;
@@ -77,6 +78,8 @@ type Slot = usize;
 type NextTask<'s, 'a> = &'s mut (dyn FnMut() -> Option<Task<'a>> + Send);
 type Deliver<'a> = &'a mut dyn FnMut(Slot) -> ControlFlow<()>;
 
+/// Runs the tasks, and delivers their slots in order, until a task has no result or `deliver` breaks.
+/// Uses the calling thread if `thread_count` is at most 1, or if no thread can be spawned.
 fn run_tasks(next_task: NextTask<'_, '_>, thread_count: usize, deliver: Deliver<'_>) {
     let progress = Progress { next_task, taken: 0, delivered: 0, is_closed: false };
     let queue = TaskQueue { progress: Mutex::new(progress), changed: Condvar::new() };
@@ -112,6 +115,7 @@ fn run_on_threads(
             }
         }
 
+        // The channel must close when the last worker ends.
         drop(sender);
         if threads.is_empty() {
             return None;
@@ -173,8 +177,8 @@ struct Progress<'s, 'a> {
 }
 
 impl<'a> TaskQueue<'_, 'a> {
-    /// Returns the next task with its index.
-    /// Blocks while it is [`MAX_TASKS_AHEAD`] ahead of the oldest undelivered one.
+    /// Returns the next task with its index, or `None` if the queue is closed or has no more tasks.
+    /// Blocks while [`MAX_TASKS_AHEAD`] tasks have been taken but not delivered.
     fn pop(&self) -> Option<(u64, Task<'a>)> {
         let mut progress = lock(&self.progress);
         while !progress.is_closed && progress.taken - progress.delivered >= MAX_TASKS_AHEAD {

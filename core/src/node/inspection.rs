@@ -93,6 +93,7 @@ impl<N: Node> Inspect for FinishedHandler<'_, N> {
 
     fn list_outputs(&self) -> Vec<Output> {
         let mut outputs = Vec::new();
+        // The receivers of all `SendToMany` effects are in one list, and each effect takes the next `count`.
         let mut receivers = self.outbox.receivers.iter();
         for effect in &self.outbox.effects {
             match effect {
@@ -154,8 +155,10 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Copies a node. What has not changed is shared with its previous copy. The size of the rest is taken
-    /// from `room`, in values; once that is used up, the copy has the previous state.
+    /// Copies what can be seen of a node, and shares the unchanged parts with its `previous` snapshot.
+    ///
+    /// `room` is the number of JSON values that may still be stored, and shrinks by the size of the changed
+    /// parts. Once it is zero, only the outputs are new, unless the node has no snapshot yet.
     pub(crate) fn new(node: &dyn Inspect, previous: Option<&Snapshot>, room: &mut usize) -> Snapshot {
         let mut snapshot = Snapshot {
             role: node.role(),

@@ -57,6 +57,7 @@ impl Services {
             return None;
         }
 
+        // Only a request for a timestamp has no key.
         let Some(key) = key_of(request) else {
             let timestamp = self.next_timestamp;
             self.next_timestamp += 1;

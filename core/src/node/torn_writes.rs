@@ -49,8 +49,9 @@ fn field_names(versions: &[Json]) -> Option<BTreeSet<&String>> {
     Some(names)
 }
 
-/// If a file is a list that has only grown since its sync, returns its synced length and its new entries with
-/// the old ones.
+/// Returns the synced length and all entries of a file, if it is a list that has only grown since.
+/// For example, `[a]` and `[a, b, c]` give 1 and `[a, b, c]`. A crash may leave only a part of such an
+/// append.
 fn torn_append<'a>(synced: Option<&Json>, new: Option<&'a Json>) -> Option<(usize, &'a [Json])> {
     let synced = synced?.as_array()?;
     let new = new?.as_array()?;

@@ -91,6 +91,7 @@ impl<R: Read> Utf16Reader<R> {
         }
     }
 
+    /// Reads the next character; `None` at the end. An invalid surrogate becomes a replacement character.
     fn read_char(&mut self) -> io::Result<Option<char>> {
         let Some(first) = self.read_unit()? else { return Ok(None) };
         let is_high_surrogate = (0xD800..0xDC00).contains(&first);

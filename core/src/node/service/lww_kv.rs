@@ -54,6 +54,8 @@ impl Replica {
         }
     }
 
+    /// Serves a request from this replica alone.
+    /// A write is stamped with the replica's clock, and advances it.
     fn handle(&mut self, key: &Value, request: &Ask) -> Result<Answer, Rejection> {
         // Like Maelstrom's, this store ignores `create_if_not_exists`.
         let request = match request.clone() {

@@ -60,6 +60,8 @@ impl Content {
 }
 
 impl<D: Data> CrashStates<D> {
+    /// Lists the states that a crash can leave. `versions` has the synced state, then the unsynced ones.
+    /// With `FilesOnSync`, a state may mix the files of several versions. Otherwise it is one whole version.
     pub(crate) fn new(versions: Vec<D>, durability: Durability) -> CrashStates<D> {
         let mut hashes = IndexSet::default();
         let mut distinct = Vec::new();
@@ -110,6 +112,7 @@ impl Mixes {
         Mixes { versions, files, picks }
     }
 
+    /// Returns the state that the combination with this number leaves on the disk.
     fn to_json(&self, number: usize) -> Json {
         let mut fields = serde_json::Map::new();
         for (file, pick) in self.files.iter().zip(&self.picks[number]) {
@@ -119,6 +122,7 @@ impl Mixes {
                 (Some(content), _) => content.clone(),
                 (None, _) => continue,
             };
+            // A file without a name is the whole state.
             let Some(name) = &file.name else { return content };
             fields.insert(name.clone(), content);
         }
@@ -126,8 +130,10 @@ impl Mixes {
     }
 }
 
-/// Lists combinations until there are more than [`MAX_STATES`]: first the whole versions, then the oldest and
-/// the newest one with a single other file, and then all others.
+/// Lists combinations of file contents, and stops once there are more than [`MAX_STATES`].
+///
+/// A combination has an index into the contents of each file. The whole versions come first. Next come the
+/// oldest and the newest version with the content of one file replaced, and then all other combinations.
 fn list_picks(files: &[File], version_count: usize) -> IndexSet<Vec<usize>> {
     let mut picks = IndexSet::default();
     for version in 0..version_count {
@@ -167,7 +173,8 @@ fn pick_whole(files: &[File], version: usize) -> Vec<usize> {
     files.iter().map(|file| file.by_version[version]).collect()
 }
 
-/// Returns the combination after `pick`, counting with one digit for each file.
+/// Returns the combination after `pick`, or `None` after the last one.
+/// It counts as with the digits of a number: each file is one digit, and the first file changes fastest.
 fn next_pick(pick: &[usize], files: &[File]) -> Option<Vec<usize>> {
     let index = (0..files.len()).find(|index| pick[*index] + 1 < files[*index].contents.len())?;
     let mut next = pick.to_vec();
@@ -198,7 +205,8 @@ impl File {
         }
     }
 
-    /// Adds the different prefixes that a torn append can leave.
+    /// Adds the different prefixes that a torn append can leave. `whole` has this file in each version.
+    /// Stops once the file has more than `MAX_STATES` contents.
     fn add_torn_contents(&mut self, whole: &[Option<&Json>]) {
         for version in 1..whole.len() {
             let Some((synced_len, entries)) = torn_append(whole[0], whole[version]) else { continue };

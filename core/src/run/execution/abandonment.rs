@@ -23,7 +23,8 @@ impl Drop for RestoreOnDrop {
     }
 }
 
-/// Does work whose runs end once `is_unwanted` returns true. Returns `None` if that has ended one.
+/// Calls `work`, and ends its runs of programs on this thread once `is_unwanted` returns true.
+/// Returns `None` if a run was ended in this way, and otherwise the result of `work`.
 pub fn with_abandonment<T>(is_unwanted: impl Fn() -> bool + 'static, work: impl FnOnce() -> T) -> Option<T> {
     let condition = Condition { is_unwanted: Box::new(is_unwanted), has_ended_run: false };
     let _guard = RestoreOnDrop(CONDITION.replace(Some(condition)));

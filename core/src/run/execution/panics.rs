@@ -78,7 +78,8 @@ fn describe_panic(message: &str, handler: &HandlerStatus, now: Time) -> Problem 
     Problem::new(kind, format!("{event}: {}", lines.join(", ")))
 }
 
-/// Names the most frequent type among the latest messages, in sentences. Older ones may only be held back.
+/// Returns sentences that name the most frequent type among the latest messages. Empty without messages.
+/// Older messages do not count, because they may only have been held back.
 fn describe_latest_messages(messages: &[(Envelope, &dyn Payload)]) -> String {
     const LATEST_COUNT: usize = 100;
     let mut counts: IndexMap<String, usize> = IndexMap::default();
@@ -127,7 +128,8 @@ pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
 }
 
 /// Wraps the panic hook of the process, once.
-/// The wrapper is never removed, because that would race with other threads.
+/// While a guard is alive, the wrapper records where a node has panicked, and prints nothing. It is never
+/// removed, because that would race with other threads.
 fn install_hook() {
     static INSTALLED: Once = Once::new();
     // The panic hook cannot be changed by a thread that is panicking.

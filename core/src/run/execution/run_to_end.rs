@@ -35,8 +35,11 @@ pub(crate) type Guard<'g, 'a, N, W> = &'g mut dyn FnMut(&Sim<'a, N, W>) -> Optio
 /// A [`Guard`] that sees only the time and the counters.
 type AbortCheck<'a> = &'a mut dyn FnMut(Time, &Counters) -> Option<Problem>;
 
-/// Runs a cluster, and checks the invariants and the guard after each event.
-/// At each end, `go_on` may postpone it, and returns whether it has.
+/// Runs a cluster to its end, and checks the invariants and the guard after each event.
+///
+/// Whenever the simulation reaches its end, `go_on` may postpone that end, and returns true if it has. The
+/// `eventually` invariants are checked after the last end. A panic of a node becomes the problem of the
+/// result.
 pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: &mut Sim<'a, N, W>,
     max_events: u64,

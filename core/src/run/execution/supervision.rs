@@ -79,6 +79,8 @@ impl Supervision {
         Supervision::begin(seed, None)
     }
 
+    /// Registers a run on the current thread, and starts the watchdog if it is not running yet.
+    /// `recipe` is `None` if the run cannot be repeated.
     fn begin(seed: u64, recipe: Option<Recipe>) -> Supervision {
         watchdog::start();
         let run = Arc::new(SupervisedRun {
@@ -120,9 +122,10 @@ impl Drop for Supervision {
     }
 }
 
-/// Spawns a thread, and waits until it runs. After a stack overflow, the standard library holds a lock
-/// without which no thread can start or end, so all that a report needs must run before the first handler
-/// does.
+/// Spawns a thread, and waits until it runs.
+///
+/// After a stack overflow, the standard library holds a lock without which no thread can start or end. So
+/// every thread that a report needs must be running before the first handler is called.
 fn spawn_and_wait(stack_bytes: usize, work: Box<dyn FnOnce() + Send>) -> io::Result<Thread> {
     let started = Arc::new(Barrier::new(2));
     let of_thread = Arc::clone(&started);

@@ -129,6 +129,7 @@ pub fn fault_effects(summary: &Summary, scenario: &Scenario) -> Vec<FaultEffect>
 
 /// Returns whether the scenario asks for faults, and whether any of them took effect in this run.
 pub fn fault_coverage(summary: &Summary, scenario: &Scenario) -> FaultCoverage {
+    // A deviation that was not missed has taken effect.
     if summary.missed.len() < scenario.deviations.len()
         || fault_effects(summary, scenario).contains(&FaultEffect::TookEffect)
     {
@@ -148,8 +149,8 @@ struct FaultedRun<'a> {
 }
 
 impl FaultedRun<'_> {
-    /// Returns what has kept the fault from having an effect, whatever its timing.
-    /// For a cut, that includes dropping no message.
+    /// Returns what has kept a fault from having an effect whatever its timing, or `None` if nothing has.
+    /// For a cut, that includes dropping no message. `index` is the position of the fault in the summary.
     fn find_obstacle(&self, index: usize, fault: &Fault) -> Option<NoEffectCause> {
         let has_syncs = self.summary.disk.syncs > 0;
         match &fault.fault {
@@ -199,7 +200,8 @@ impl FaultedRun<'_> {
         if has_member { None } else { Some(NoEffectCause::NodesAbsent) }
     }
 
-    /// Returns why a fault that could have had an effect came at the wrong time.
+    /// Returns why a fault that could have had an effect has touched nothing, or `None` if it took effect.
+    /// `index` is the position of the fault in the summary.
     fn find_miss(&self, index: usize, fault: &Fault) -> Option<NoEffectCause> {
         let (begin, end) = fault.period(self.summary.storm_end);
         if begin >= end || begin > self.summary.ended {
@@ -250,6 +252,7 @@ impl FaultedRun<'_> {
         if self.members.present_count() == 1 {
             Some(NoEffectCause::SingleNode)
         } else if counters.sent <= counters.services {
+            // `sent` includes the messages to and from services, and there were no others.
             Some(NoEffectCause::NothingBetweenNodes)
         } else {
             None

@@ -221,6 +221,8 @@ impl Summary {
     }
 }
 
+/// Returns the report's row about bytes: the rates, and the types of messages with the most traffic.
+/// `regions` has the names of the regions, and `seconds` is the length of the run.
 fn describe_traffic(rates: &ByteRates, bytes: &ByteTotals, regions: &[&str], seconds: f64) -> String {
     let mut row = String::new();
     if let Some(per_value) = rates.per_value {

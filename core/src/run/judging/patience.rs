@@ -25,8 +25,9 @@ const MIN_RETRY_PAUSE: Span = Span::from_secs(2);
 const MAX_RETRY_PAUSE: Span = Span::from_secs(90);
 
 /// Returns the time to settle if the user has evidently chosen it.
-/// A scenario does not say where its `settle` comes from, but a hunt never shortens the default, and
-/// lengthens it only for programs.
+///
+/// A scenario does not say whether the user or a hunt has set `settle`. But a hunt never shortens the
+/// default, and lengthens it only for programs, so any other change comes from the user.
 pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
     let is_of_programs = scenario.program.is_some() || scenario.system.is_some();
     let is_chosen = scenario.settle < DEFAULT_SETTLE || (scenario.settle > DEFAULT_SETTLE && !is_of_programs);
@@ -85,17 +86,18 @@ impl Limit {
 }
 
 impl Summary {
-    /// Returns whether the run fails only for what more time may bring: an `unmet` invariant, or problems of
-    /// the judge.
+    /// Returns whether more time may remove the failure of this run.
+    /// That is so if an `eventually` invariant is `unmet`, or if time may remove every problem of the judge.
     pub(crate) fn is_only_late(&self, unmet: Option<&Violation>) -> bool {
         let has_failed = self.verdict == Verdict::Fail && !self.problems.is_empty();
         unmet.is_some() || (has_failed && self.problems.iter().all(is_eventual))
     }
 
-    /// Adds to the first problem which limit has decided it.
+    /// Appends a sentence to the first problem, if there is one, that says how long the run has waited.
     pub(crate) fn name_limit(&mut self, limit: Limit, scenario: &Scenario) {
         let Some(mut first) = self.list_findings().next() else { return };
         first.problem.text += &format!(". {}", limit.describe(scenario));
+        // Evidence is looked up by the content of a problem, so it must be stored again for the new text.
         self.problems.remove(0);
         self.insert_finding(0, first);
     }
@@ -112,7 +114,8 @@ pub struct Retries {
 }
 
 impl Retries {
-    /// Begins the retries after a wrong answer at this time. They end after `limit` at the latest.
+    /// Begins the retries after a wrong answer at `now`. They end after `limit` at the latest.
+    /// They end sooner if the answer stays the same for `chosen_settle`, or without one for the default time.
     pub fn new(limit: Span, chosen_settle: Option<Span>, now: Time) -> Retries {
         let quiet_time = match chosen_settle {
             Some(settle) => settle.max(MIN_RETRY_PAUSE),
@@ -122,7 +125,8 @@ impl Retries {
         Retries { limit, quiet_time, first_at: now, changed_at: now, last_at: now }
     }
 
-    /// Returns when to ask again, or `None` if the latest answer counts.
+    /// Returns when to ask again, or `None` if the latest answer is final.
+    /// An answer is final once it has stayed the same for the quiet time, or once the limit is reached.
     pub fn next_time(&self) -> Option<Time> {
         let deadline = self.first_at + self.limit;
         let is_quiet = self.last_at.since(self.changed_at) >= self.quiet_time;
@@ -130,8 +134,11 @@ impl Retries {
             return None;
         }
 
+        // The pause is three times the wait so far. It grows even if the answer keeps changing, because a
+        // long listing costs real time.
         let pause = Span::from_nanos(3 * self.waited().as_nanos()).clamp(MIN_RETRY_PAUSE, MAX_RETRY_PAUSE);
-        // The pauses grow even if the answer keeps changing, because a long listing costs real time.
+
+        // An answer that has never changed is asked for a last time just when the quiet time ends.
         let has_changed = self.changed_at > self.first_at;
         let latest = if has_changed { deadline } else { self.first_at + self.quiet_time };
         Some((self.last_at + pause).min(latest))

@@ -97,6 +97,9 @@ pub(crate) enum Entries {
 }
 
 /// Runs a cluster and judges it, as far as the caller needs.
+///
+/// The stages are: run until the final requests, summarize, wait if more time may remove the failure, check
+/// the recovery unless the run has failed, and add the warnings.
 pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> Outcome {
     run.settle();
 
@@ -120,7 +123,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
     let mut recovery = Recovery::default();
     if summary.is_only_late(unmet.as_ref()) {
         match load_limit {
-            // A load that went on has been the wait.
+            // The load was extended up to its limit, so the run has already had its extra time.
             Some(limit) => summary.name_limit(limit, scenario),
             None => recovery = Wait { cluster, scenario, figures }.extend_settling(&mut summary, unmet),
         }
@@ -140,7 +143,8 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
     Outcome::Summary(Box::new(summary), Box::new(recovery))
 }
 
-/// Screens a run, and again for as long as it looks wrong and its settling can be extended.
+/// Returns the verdict without the cost of a summary.
+/// While the run fails and its settling can be extended, it settles longer and is judged again.
 fn screen(run: &mut dyn Run) -> Verdict {
     let mut verdict = run.screen();
     while verdict == Verdict::Fail && run.settle_longer() {

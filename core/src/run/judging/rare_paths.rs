@@ -57,8 +57,9 @@ pub(crate) fn list_unknown_paths(scenario: &Scenario, summary: &Summary) -> Vec<
     warnings
 }
 
-/// Returns the drawn settings of a run, the rare paths that it took, and those that a pass has left out, as
-/// (label, text).
+/// Returns the rows of a report about what the seed has varied, each as (label, text).
+/// They name the drawn settings, the rare paths that the run took and, if it passed, those that were not
+/// tried. Empty rows are left out, and a run of programs has none.
 pub fn describe_variation(scenario: &Scenario, summary: &Summary) -> Vec<(&'static str, String)> {
     if scenario.program.is_some() {
         return Vec::new();

@@ -112,8 +112,9 @@ impl PastFaults {
             || scenario.client_count() < self.members.present_count()
     }
 
-    /// Returns whether a correct cluster may never serve again: a fault or a lossy network lasts forever, or
-    /// half of the disks are gone.
+    /// Returns whether a correct cluster may never serve again.
+    /// That is so if a fault other than a join lasts forever. With several nodes, it is also so if the
+    /// network loses or limits messages, or if at least half of the nodes have lost their disks.
     pub fn excuses_outage(&self, scenario: &Scenario) -> bool {
         let mut permanent = self.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
         if permanent.any(|fault| !matches!(fault.fault, FaultKind::Join(_))) {
@@ -205,7 +206,8 @@ impl Recovery {
     }
 
     /// Adds problems that were certain at `ended`, when the run had this digest.
-    /// Observers get no later event.
+    /// Observers get no later event. `stop_at` keeps all findings so far, unless the check is interrupted.
+    /// Any warning is dropped, because the check now fails.
     pub fn add_certain(&mut self, problems: Vec<(Problem, Evidence)>, ended: Time, digest: Option<Digest>) {
         for (problem, evidence) in problems {
             self.findings.push(Finding { problem, evidence: Some(evidence) });
@@ -216,8 +218,9 @@ impl Recovery {
         self.warning = None;
     }
 
-    /// Adds the problems that have stopped the check, if there are any. They replace the findings that may be
-    /// their consequence.
+    /// Adds the problems that have stopped the check at `ended`, if there are any.
+    /// Earlier findings may be their consequence, so only those from `add_certain` are kept. After an
+    /// interruption, none is kept.
     pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
         let Some((first, _)) = problems.first() else { return };
         let is_interrupted = ProblemKind::of(first) == Some(ProblemKind::Interrupted);
@@ -273,6 +276,7 @@ impl Recovery {
 
 /// Checks that a cluster has kept its data, and serves again.
 /// Does nothing if the workload has no plan for that.
+/// Also does nothing if the load cannot have missed anything, unless the verdict rests on the plan.
 pub fn check_recovery<W: Workload>(
     scenario: &Scenario,
     config: &W::Config,
@@ -297,8 +301,9 @@ pub(crate) fn check_recovery_of_roles<W: Workload>(
     check_cluster(scenario, roles, past, &mut TypedCluster::<W> { config, plan, cluster })
 }
 
-/// Returns false for a cluster that has failed its final requests, or did not serve even before its faults.
-/// Each is reported as such.
+/// Returns whether the run shows that the cluster could serve at all, so that recovery can be checked.
+/// A cluster that failed all its final requests, or did not serve even before its faults, is reported for
+/// that instead.
 fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> bool {
     if shape.has_final_request {
         return history.iter().any(|entry| entry.phase == Phase::Final && entry.has_result);
@@ -307,7 +312,8 @@ fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> boo
         return true;
     }
 
-    // Servers were ready when the run began, so a request that a fault has met says nothing against them.
+    // No request had a result. Servers were ready when the run began, so that says nothing against them if a
+    // fault met even the first request. With client programs, the end of that request counts.
     let chances =
         history.iter().map(|entry| if past.has_client_programs { entry.completed } else { entry.invoked });
     let Some(first_chance) = chances.min() else { return false };
@@ -334,7 +340,8 @@ fn check_cluster(
     let mut recovery = Recovery::default();
     let mut warning = rounds.describe_silence();
 
-    // The judges of workloads with a final request expect no write after it.
+    // Judge the history again only if the plan has reads. The judges of workloads with a final request expect
+    // no write after that request.
     let mut findings = Vec::new();
     if shape.read_count > 0 {
         match cluster.judge_again(past) {
@@ -369,6 +376,7 @@ fn check_cluster(
         return recovery;
     }
 
+    // The evidence has positions in the history, but reports need the numbers that traces use.
     let numbers = cluster.operation_indices();
     for evidence in findings.iter_mut().filter_map(|finding| finding.evidence.as_mut()) {
         evidence.renumber(&numbers);
@@ -387,6 +395,7 @@ fn follow_plan(
     let may_lose_writes = !past.wipes.is_empty() || past.excuses_outage(scenario);
     let reads: Vec<_> = (0..shape.read_count).map(PlannedRequest::Read).collect();
     rounds.read(&reads, if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
+    // This follows the reads, because a server that has served one of them counts as ready.
     if !unready.is_empty() {
         require_ready(&unready, &rounds.cluster.list_outlines())?;
     }

@@ -95,7 +95,9 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         if N::Workload::memory().is_some() { None } else { N::Workload::final_request() }
     }
 
-    /// Returns for each node the position of its latest final read that has an answer, or else of its first.
+    /// Returns for each node the position in the history of the final read that counts.
+    /// That is its latest one that succeeded, or else its first. The map is empty if the workload has no
+    /// final request that can be repeated.
     fn find_final_answers(&self) -> BTreeMap<NodeId, usize> {
         let mut answers = BTreeMap::new();
         for (position, entry) in self.sim.history().iter().enumerate() {
@@ -122,7 +124,8 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         positions
     }
 
-    /// Returns what the judge says about the history, or about its entries at these positions.
+    /// Returns what the judge says about the entries at these `positions`, or about the whole history.
+    /// `figures` names the figures that are needed; `None` stands for all.
     fn judge_history(&self, positions: Option<&[usize]>, figures: Option<&[&str]>) -> Summary {
         let SimulatedCluster { sim, scenario, .. } = self;
         let faults = sim.fault_history();
@@ -231,6 +234,8 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
         self.sim.is_at_rest()
     }
 
+    /// Plays a round with the write of the recovery plan and the final read, as far as the workload has them.
+    /// The invariants are checked after each event.
     fn run_round(&mut self, round: Round<'_>) -> Result<(), WaitError> {
         let mut write = None;
         if !round.writers.is_empty()
@@ -247,6 +252,7 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
             return Ok(());
         }
 
+        // The simulation has stopped early. If no problem has stopped it, its events are used up.
         let recovery = cluster.finish(Recovery::default());
         Err(if recovery.has_failed() {
             WaitError::Failed(Box::new(recovery))
@@ -297,7 +303,8 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
     }
 }
 
-/// Writes, pauses, and sends the read to its nodes. Returns `None` if the simulation stops before the end.
+/// Sends `write` to the round's writers, runs until the round ends, and sends `read` to its nodes.
+/// The first round begins by waiting for the faults to end. Returns `None` if the simulation stops early.
 fn play_round<Q: Clone, A: Clone>(
     cluster: &mut dyn EndedCluster<Q, A>,
     round: Round<'_>,

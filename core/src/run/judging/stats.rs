@@ -79,6 +79,7 @@ fn is_informative(reason: &Reason) -> bool {
 }
 
 impl Stats {
+    /// Counts the operations of a history by outcome and by name, and records how the final requests ended.
     pub(crate) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> Stats {
         let mut stats = Stats { final_answers: FinalAnswers::from_history::<W>(history), ..Stats::default() };
         let mut load_reads = ResponseCounts::default();

@@ -162,8 +162,8 @@ impl Summary {
         Summary { reached, ..self }
     }
 
-    /// Deals with what the judge did not see: fails the run if final answers are missing, and warns of
-    /// everything else that was left out. Returns the number of new warnings.
+    /// Accounts for what the judge did not see, and returns the number of warnings that this adds.
+    /// Missing final answers may fail the run. Each of the judge's "not checked" rows becomes a warning.
     pub(crate) fn check_coverage(&mut self, scenario: &Scenario) -> u64 {
         let earlier_count = self.warnings.len();
         let excused = require_final_answers(self, scenario);
@@ -178,6 +178,7 @@ impl Summary {
         (self.warnings.len() - earlier_count) as u64
     }
 
+    /// Stores the counters of the disks, and adds a row about them unless all are zero.
     pub(crate) fn set_disk_counters(&mut self, disk: DiskCounters) {
         self.disk = disk;
         if disk != DiskCounters::default() {
@@ -310,8 +311,8 @@ pub fn list_nodes_without_clients(scenario: &Scenario, inner: &NodeSet) -> BTree
     inner.iter().chain(crate::scenario::groups::nodes_without_clients(scenario)).collect()
 }
 
-/// Like [`summarize`], but the `excused` nodes need not answer the final request. If one does, its answer is
-/// judged.
+/// Judges a history like [`summarize`], but the `excused` nodes need not answer the final request.
+/// If such a node does answer, its answer is judged.
 pub fn summarize_excusing<W: Workload>(
     mut excused: BTreeSet<NodeId>,
     config: &W::Config,
@@ -327,6 +328,7 @@ pub fn summarize_excusing<W: Workload>(
         }
     }
 
+    // The judge gets a history without responses of the wrong type. Those become problems of their own.
     let mut masked_history = Cow::Borrowed(history);
     let mut wrong_answers = Vec::new();
     for (index, entry) in history.iter().enumerate() {
@@ -339,6 +341,7 @@ pub fn summarize_excusing<W: Workload>(
         }
     }
 
+    // Through its context, the judge records the operations that it cites, and learns the excused nodes.
     let citations = CitationLog::default();
     let fault_log =
         &WithCitations { faults: run_context.fault_log, citations: &citations, excused: &excused };
@@ -405,8 +408,11 @@ struct WorkloadResult {
 }
 
 impl WorkloadResult {
+    /// Builds a summary with the workload's figures and the common ones. A wrong answer fails the run.
+    /// The fields that describe the run itself, such as `faults` and `ended`, are left empty.
     fn into_summary(self, node_count: u32, counters: Counters) -> Summary {
         let Judged { strict, maelstrom, problems, figures, metrics: measured, times, mut rows } = self.judged;
+        // A judge without rows of its own gets one for each figure.
         if rows.is_empty() {
             rows = measured.iter().map(|(name, metric)| (*name, format_metric(*metric))).collect();
         }
@@ -422,6 +428,7 @@ impl WorkloadResult {
             ));
         }
 
+        // Figures with a time limit in their name are computed on demand, from `times`.
         let mut metrics = Vec::new();
         for figure in self.declared_figures.iter().filter(|figure| figure.unit != Unit::Within) {
             let measurement = measured.iter().find(|(name, _)| *name == figure.name);

@@ -78,6 +78,7 @@ pub fn add_warnings(summary: &mut Summary, warnings: impl IntoIterator<Item = (S
         summary.warnings.push(text.clone());
         summary.warning_kinds.insert(text, kind);
     }
+    // Rebuild the whole list of topics, because other code adds warnings without a kind.
     let topic_of = |text| summary.warning_kinds.get(text).map_or(WarningTopic::Nodes, |kind| kind.topic);
     summary.warning_topics = summary.warnings.iter().map(topic_of).collect();
 }
@@ -92,7 +93,7 @@ struct NemesisTiming {
 }
 
 impl NemesisTiming {
-    /// Returns what brings faults into the run.
+    /// Returns what the user can change so that the nemesis injects faults before the load ends.
     fn advice(self) -> &'static str {
         if self.delay.is_zero() {
             "Shorten the interval (--nemesis-interval), or run longer"
@@ -129,6 +130,7 @@ enum Warning<'a> {
 }
 
 impl Warning<'_> {
+    /// Returns the kind under which reports group this warning with similar ones.
     fn kind(&self) -> WarningKind {
         use WarningTopic::{Faults, LeftOut, Nodes};
         let variant = discriminant(self);
@@ -225,8 +227,9 @@ impl Summary {
         self
     }
 
-    /// Adds a warning for each setting that the protocol does not use as written. Call it before
-    /// [`with_run_warnings`](Summary::with_run_warnings), which counts them.
+    /// Adds a warning for each setting that the protocol does not use as written, and for each listed rare
+    /// path about which no node has asked.
+    /// Call it before [`with_run_warnings`](Summary::with_run_warnings), which counts the warnings.
     pub(crate) fn with_setting_warnings(mut self, scenario: &Scenario, review: &SettingsReview) -> Summary {
         let name = &scenario.protocol.name;
         self.warnings.extend(review.warnings.iter().map(|warning| format!("protocol.{name}.{warning}")));
@@ -241,12 +244,13 @@ impl Summary {
         self.with_warnings(newer_warnings, scenario)
     }
 
-    /// Adds the warnings, and the figures `all_warnings` and `warnings`. The latter counts only the kinds of
-    /// warnings of the first release. `newer_warnings` says how many of the warnings that are already listed
-    /// are of newer kinds.
+    /// Adds the warnings about a run, and the figures `all_warnings` and `warnings`.
     ///
-    /// This is the last step of every engine, so it also fails a run in which nodes did not answer the final
-    /// request.
+    /// The figure `warnings` counts only the kinds that the first release had, so that saved bounds keep
+    /// holding. `newer_warnings` says how many of the warnings that are already listed are of other kinds.
+    ///
+    /// This is the last step of every engine. So it also fails a run in which nodes did not answer the final
+    /// request, and adds the row of varied settings and the figures for idle messages.
     pub fn with_warnings(mut self, mut newer_warnings: u64, scenario: &Scenario) -> Summary {
         newer_warnings += self.check_coverage(scenario);
         self.list_varied_settings(scenario);
@@ -319,6 +323,7 @@ impl Summary {
                 }
                 FaultEffect::None(_) | FaultEffect::TookEffect => None,
             };
+            // The faults of the nemesis follow the written ones, and are reported by kind.
             if index >= scenario.faults.len() {
                 nemesis_faults.push((fault, cause));
             } else if let Some(cause) = cause {
@@ -380,8 +385,8 @@ impl Summary {
         None
     }
 
-    /// Returns whether the figure `warnings` counts this fault without effect.
-    /// Stored scenarios bound that figure, so the answer is fixed.
+    /// Returns whether the figure `warnings` counts a fault that had no effect for this cause.
+    /// Saved scenarios have bounds on that figure, so these cases must not change.
     fn is_counted(&self, fault: &Fault, cause: NoEffectCause) -> bool {
         use NoEffectCause::{MissedSyncs, NoStalls, NodesAbsent, NodesIdle, NotBegun};
         match fault.fault {
@@ -429,6 +434,7 @@ fn warn_by_kind(
         let of_kind = faults.iter().filter(|(fault, _)| kind.can_draw(&fault.fault));
         let causes: Vec<_> = of_kind.map(|(_, cause)| *cause).collect();
         if causes.is_empty() {
+            // A swarm or a reactive nemesis need not use each of its kinds in every run.
             let skips_kinds = nemesis.kinds.contains(&NemesisKind::Swarm) || nemesis.is_reactive();
             if !skips_kinds {
                 warnings.push(Warning::NoFaultsOfKind { kind, timing });

@@ -64,7 +64,10 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
     }
 }
 
-/// Returns the message for the first seed that fails. Otherwise prints what the pass leaves out.
+/// Runs the scenario with each seed. The error is the message with which the test fails.
+///
+/// That happens at the first seed that fails, if the nodes are not deterministic, or if there are no seeds or
+/// most have no verdict. Otherwise this prints how many seeds had no verdict or a warning.
 #[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
 fn check_seeds(
     protocol: &dyn Protocol,

@@ -337,6 +337,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             if !self.sim.process_next(time) {
                 return time;
             }
+            // This instant has an event. Process the others that it has, and try the next instant.
             self.after_event();
             self.run_through(time);
         }

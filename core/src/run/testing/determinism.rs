@@ -33,6 +33,7 @@ pub(crate) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
 }
 
 /// Repeats a run a few times, and returns both versions of the first event that differs.
+/// Returns `None` if all repetitions are alike.
 pub fn find_differing_event(run: &dyn Fn(&mut dyn Observer)) -> Option<String> {
     let first = transcribe(run);
     for _ in 0..MAX_REPETITIONS {

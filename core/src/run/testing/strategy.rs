@@ -161,7 +161,7 @@ impl Storm {
         self.protocol.run(&self.scenario, None, None)
     }
 
-    /// Returns the scenario.
+    /// Returns the scenario. If its rare paths are random, the first call runs it to write them out.
     pub fn scenario(&self) -> &Scenario {
         if !self.scenario.protocol.draws_rare_paths() {
             return &self.scenario;
@@ -206,6 +206,8 @@ impl Strategy for Storms {
     type Tree = StormTree;
     type Value = Storm;
 
+    /// Draws a seed, and makes a storm of it: a walk, chains of faults, or the plain scenario.
+    /// The first storm is also checked for determinism.
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let Storms { template, checks_determinism, has_walks, is_first_storm } = self;
         let _quiet = QuietThread::begin();
@@ -230,7 +232,10 @@ impl Strategy for Storms {
     }
 }
 
-/// Returns the walk of a batch, for most seeds of a nemesis that does not limit its faults.
+/// Runs a batch of walks (short runs with faults at steps), and returns the failing or else the last one.
+///
+/// Returns `None` if the case should be an ordinary storm: without a nemesis, with one that limits its
+/// faults, for one in `UNWALKED_SHARE` seeds, and if the search finds no walk with a verdict.
 fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWalk> {
     let is_limited = scenario.nemesis.as_ref()?.max_faults.is_some();
     if is_limited || Key::new(scenario.seed, "walked").stream().below(UNWALKED_SHARE) == 0 {
@@ -243,8 +248,10 @@ fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWal
     if verdict == Verdict::Unknown { None } else { Some(chosen) }
 }
 
-/// Returns the scenario with chains of faults at steps in place of its nemesis, for some seeds of one that
-/// reacts.
+/// Returns the scenario with its nemesis replaced by chains of faults that begin at the steps of nodes.
+///
+/// This applies to one in `CHAINED_SHARE` seeds, and only if the nemesis is reactive, does not limit its
+/// faults, and has kinds that can be chained. Otherwise the result is `None`.
 fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Scenario> {
     let nemesis =
         scenario.nemesis.as_ref().filter(|nemesis| nemesis.is_reactive() && nemesis.max_faults.is_none())?;
@@ -259,6 +266,7 @@ fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<S
     let replicas = scenario.members().iter().collect();
     let scripts = Chains { absences, unit: nemesis.interval, period, replicas }.draw(scenario.seed);
 
+    // Only a run shows when the steps happen. Its faults are then written into the scenario.
     let calm = Scenario { nemesis: None, ..scenario.clone() };
     let driver = to_driver(&calm, scripts, Clients::Simulated, None).into_shared();
     let steering = Steering { driver: Some(driver), ..Steering::default() };

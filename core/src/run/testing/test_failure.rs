@@ -32,14 +32,16 @@ pub(crate) fn is_failure(scenario: &Scenario, summary: &Summary) -> bool {
 }
 
 /// Returns the message for a scenario whose run [is a failure](is_failure), and saves the scenario.
-/// `node_type` is as code names it.
+/// The message has a test that repeats the run, the diagram, the verdict and the next commands. `node_type`
+/// is the type of the node as that test must write it.
 pub(crate) fn describe_failure(
     protocol: &dyn Protocol,
     node_type: &str,
     scenario: &Scenario,
     summary: &Summary,
 ) -> String {
-    // Bounds were written for the original run. A smaller one may miss them even after the fix.
+    // Keep the bounds only if a missed bound is the failure. They were written for the original run, so a
+    // smaller one may miss them even after the fix.
     let mut expect = Expect::default();
     if summary.verdict == Verdict::Pass {
         expect.bounds.clone_from(&scenario.expect.bounds);
@@ -72,6 +74,7 @@ pub(crate) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Ti
     draw(protocol, scenario, &Focus::new(Some(&Evidence::at(until, Vec::new())), &[]))
 }
 
+/// Runs the scenario again, and returns the diagram of the part in `focus`.
 fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> String {
     let _quiet = QuietThread::begin();
     let _names = crate::run::search::protocol::role_names::show_role_names(protocol, scenario);
@@ -103,8 +106,8 @@ pub(crate) fn describe_verdict(scenario: &Scenario, summary: &Summary) -> String
 
 /// Returns the type of a node as a test can write it.
 ///
-/// A test has imported its node, so that has no paths: `Log<Entry, true>`. Of roles it usually knows only an
-/// alias, so these have paths.
+/// A test has imported a plain node, so its type is written without paths: `Log<Entry, true>`. For a node
+/// with roles, a test usually knows only an alias, so the types of the roles keep their paths.
 pub(crate) fn type_in_code<N: Node>() -> String {
     let test_crate = find_test_crate();
     let mut code = String::new();

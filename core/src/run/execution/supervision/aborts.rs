@@ -17,7 +17,8 @@ pub(super) fn release() {
     IS_PENDING.store(false, Ordering::Relaxed);
 }
 
-/// Installs the signal handler. After an error, an abort ends the process at once.
+/// Installs a handler of SIGABRT that wakes the `watchdog`, and blocks the aborting thread until `release` is
+/// called or `MAX_POLLS` have passed. If this returns an error, an abort ends the process at once.
 #[cfg(unix)]
 pub(super) fn hold_back(watchdog: std::thread::Thread) -> std::io::Result<()> {
     use std::io::{self, Read as _, Write as _};
@@ -49,11 +50,12 @@ pub(super) fn hold_back(watchdog: std::thread::Thread) -> std::io::Result<()> {
     super::spawn_and_wait(1 << 16, Box::new(open_barrier_later))?;
 
     register(SIGABRT, signal_writer)?;
-    // This makes the pipe non-blocking, so the loop ends when it is full.
+    // Registering makes the pipe non-blocking, so the loop ends when the pipe is full.
     register(SIGABRT, barrier_writer.try_clone()?)?;
     while barrier_writer.write(&[0; 4_096]).is_ok() {}
 
-    // The standard library has this call only for sockets, but it works for any file.
+    // Make the full pipe blocking again, so that the signal handler waits. The standard library has this call
+    // only for sockets, but it works for any file.
     UnixStream::from(OwnedFd::from(barrier_writer)).set_nonblocking(false)
 }
 

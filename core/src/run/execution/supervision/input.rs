@@ -37,7 +37,9 @@ impl Repeater {
         Ok(Repeater(sender))
     }
 
-    /// Returns words such as "the timer `Repair`", or `None` if no observer sees the call in time.
+    /// Repeats a run up to a call of a handler, and describes the input of that call: "the timer `Repair`".
+    /// Returns `None` if the repetition diverges or does not reach the call within `timeout`, or if the stack
+    /// of another thread overflows meanwhile.
     pub(super) fn describe_input(
         &self,
         recipe: Recipe,
@@ -84,6 +86,8 @@ struct InputFinder {
 }
 
 impl InputFinder {
+    /// Describes the event as the input of the call. Returns `None` if it is of another kind or node.
+    /// The first start of a node gets no description either.
     fn describe_event(&self, event: &TraceEvent<'_>) -> Option<String> {
         let (node, text) = match (self.call.input, *event) {
             (InputKind::Start, TraceEvent::Start(node, 1..)) => (node, "its restart".to_owned()),
@@ -113,12 +117,14 @@ impl Observer for InputFinder {
     }
 
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        // The event that delivers a request has only the index of its operation, so keep the text for it.
         if let TraceEvent::Invoke(operation, _, node, request, _) = *event
             && node == self.call.node
         {
             self.requests.insert(operation, describe_payload(request, MAX_CHARS));
         }
 
+        // The call is identified by the number of events up to it.
         if !event.is_annotation() {
             self.events += 1;
         }

@@ -89,11 +89,13 @@ pub struct StuckHandler {
     thread_name: Option<String>,
 }
 
-/// Sets the function that reports a stuck handler, and returns the exit code of the process.
+/// Sets the function that reports a stuck handler. That function returns the exit code of the process.
 pub fn report_stuck_handlers_with(reporter: fn(&StuckHandler) -> u8) {
     *lock(&REPORTER) = reporter;
 }
 
+/// Reports a stuck call of a handler, and ends the process with the reporter's exit code.
+/// If the run can be repeated, `repeater` first repeats it to find the input of that call.
 pub(super) fn end_process(
     run: &SupervisedRun,
     call: HandlerCall,
@@ -114,6 +116,7 @@ pub(super) fn end_process(
         title: symptom.to_title(),
         message: symptom.describe(call, input.as_deref().unwrap_or(call.input.describe())),
         seed: run.seed,
+        // The scenario alone does not repeat a run that was reseeded.
         scenario: recipe.filter(|recipe| recipe.reseed.is_none()).map(|recipe| recipe.scenario),
         thread_name: run.thread.name.clone(),
     };
@@ -137,6 +140,8 @@ pub(super) fn warn(run: &SupervisedRun, call: HandlerCall, symptom: Symptom) {
     ));
 }
 
+/// Prints a stuck handler with the command that repeats its test, and saves its scenario if it has one.
+/// Returns the exit code of a failed test program.
 fn report_in_test(stuck: &StuckHandler) -> u8 {
     let mut text = format!("\nFAIL  seed {}: {}\n", stuck.seed, stuck.message);
     text += "      A handler cannot be stopped, so this ends all tests of the process.\n\n";

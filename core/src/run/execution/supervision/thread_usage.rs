@@ -122,6 +122,7 @@ impl NodeThread {
         }
     }
 
+    /// Reads the usage of this thread from `/proc`. Returns `None` if that is not possible.
     pub(super) fn measure(&self) -> Option<Usage> {
         let stat = Stat::read(self.stat_file.as_ref()?)?;
         // A signal is blocked while its handler runs.

@@ -14,11 +14,13 @@ pub(super) struct WaitClock {
 }
 
 impl WaitClock {
-    /// Returns the part that counts of the `real_time` since the last call. Without `/proc`, all does.
+    /// Returns how much of `real_time`, the time since the last call, counts as waiting.
+    /// Without `/proc`, all of it counts.
     pub(super) fn advance(&mut self, real_time: Duration) -> Duration {
         ProcessUsage::measure().map_or(real_time, |usage| self.advance_with(real_time, usage))
     }
 
+    /// Returns `real_time`, but at most the CPU time that each other runnable thread got since the last call.
     fn advance_with(&mut self, real_time: Duration, usage: ProcessUsage) -> Duration {
         let last_cpu_time = self.last_cpu_time.replace(usage.cpu_time).unwrap_or(usage.cpu_time);
         let used = usage.cpu_time.saturating_sub(last_cpu_time);

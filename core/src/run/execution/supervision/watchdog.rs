@@ -47,8 +47,10 @@ pub(super) struct Delay {
 }
 
 impl Delay {
-    /// Counts a poll that has found the same call running. Returns what is wrong with it, if anything.
-    /// `waited` is the time since the last poll that counts if the call is asleep.
+    /// Counts a poll that has found the same call running, and returns the call's symptom, if it has one.
+    ///
+    /// `usage` is `None` if the thread cannot be measured. `waited` is the time since the last poll, which
+    /// counts only if the thread is asleep. `limit` is the maximum CPU time of a call.
     fn count_poll(&mut self, usage: Option<Usage>, waited: Duration, limit: Duration) -> Option<Symptom> {
         self.polls += 1;
         let Some(usage) = usage else { return self.judge_without_usage(limit) };
@@ -87,6 +89,7 @@ impl Delay {
         }
 
         let limit = limit * REAL_TIME_FACTOR;
+        // Polls decide only if no measurement of this call has succeeded.
         let is_late = self.first_usage.is_none() && POLL_INTERVAL * self.polls >= limit;
         if is_late { Some(Symptom::RealTime(limit)) } else { None }
     }
@@ -110,6 +113,8 @@ fn spawn_threads(limit: Duration) -> std::io::Result<()> {
     aborts::hold_back(watchdog)
 }
 
+/// Returns the maximum CPU time of a call, from the environment or by default.
+/// Zero turns the watchdog off. An invalid value prints a warning, and gives the default.
 #[expect(clippy::disallowed_methods, reason = "the limit changes no run")]
 fn read_limit() -> Duration {
     let Ok(text) = std::env::var(LIMIT_VARIABLE) else { return DEFAULT_LIMIT };
@@ -122,6 +127,8 @@ fn read_limit() -> Duration {
     Duration::from_nanos(limit.as_nanos())
 }
 
+/// Polls the runs forever, and ends the process with a report when a handler is stuck or aborts.
+/// A handler that only waits gets a warning, once per process.
 fn watch(limit: Duration, repeater: &Repeater) {
     let mut has_warned = false;
     let mut abort_polls = 0;
@@ -140,6 +147,7 @@ fn watch(limit: Duration, repeater: &Repeater) {
         if aborts::is_pending() {
             abort_polls += 1;
         }
+        // No handler has been blamed for the abort by now, so let it end the process.
         if abort_polls == ABORT_POLLS && aborts::is_pending() {
             name_aborting_runs();
             aborts::release();
@@ -159,12 +167,13 @@ fn poll_runs(limit: Duration) -> Vec<StuckCall> {
     let mut stuck = Vec::new();
     for run in lock(&RUNS).iter() {
         let mut delay = lock(&run.delay);
-        // An abort cannot wait for the next round.
+        // `poll` marks the running call, and returns true only if that call was already marked. An abort
+        // cannot wait for the next round, so an extra poll marks its call now.
         if aborts::is_pending() && !run.status.poll() {
             *delay = Delay::default();
         }
 
-        // The second poll shows that the measurement belongs to the same call.
+        // The poll after the measurement shows that the measurement belongs to the same call.
         if run.status.poll()
             && let usage = run.thread.measure()
             && run.status.poll()

@@ -19,7 +19,8 @@ pub(crate) struct LoadExtender<'s, N: Node<Workload: Workload>> {
 }
 
 impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
-    /// Makes a new simulation stop at the end of its load, if its workload may extend that.
+    /// Returns the extender for a simulation that has not started.
+    /// If the workload may extend its load, this also makes the simulation stop at the end of that load.
     pub(crate) fn attach(scenario: &'s Scenario, load: &'s ConfigOf<N>, sim: &mut JudgedSim<'_, N>) -> Self {
         let mut extender = LoadExtender { scenario, load, load_end: None, limit: None };
         if N::Workload::LOAD_EXTENSION.is_some() {
@@ -30,9 +31,13 @@ impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
         extender
     }
 
-    /// Schedules the next operations, or else the time to settle. Returns false if the run is over.
+    /// Continues a simulation that has reached the end of its load. Returns false if the run is over.
+    ///
+    /// Schedules the further operations that the workload asks for, or the time to settle if it asks for
+    /// none. If the load has already gone on for too long, sets `limit` and ends the run.
     pub(crate) fn go_on(&mut self, sim: &mut JudgedSim<'_, N>) -> bool {
         let Some(extend) = N::Workload::LOAD_EXTENSION else { return false };
+        // `load_end` stays `None` unless more operations follow, so the call after settling ends the run.
         let Some(load_end) = self.load_end.take() else { return false };
 
         let faults = sim.fault_history();
@@ -43,6 +48,7 @@ impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
             return true;
         };
 
+        // The load may go on for `settle`, and longer only if the user has not chosen that time.
         let more = if find_chosen_settle(self.scenario).is_some() { Span::ZERO } else { DEFAULT_QUIET_TIME };
         if load_end >= faults.storm_end + self.scenario.settle + more {
             self.limit = Some(Limit::Load(more));

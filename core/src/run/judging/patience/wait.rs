@@ -60,8 +60,12 @@ enum WaitEnd {
 }
 
 impl Wait<'_> {
-    /// Gives a failed run more time, and replaces its summary if that helps.
-    /// The result has the failures of another kind that this has revealed.
+    /// Gives a failed run more time to settle, and replaces `summary` if the run then no longer fails.
+    /// `unmet` is the `eventually` invariant that does not hold yet, if there is one.
+    ///
+    /// A run gets no more time if its nodes are at rest, or if the user has chosen `settle`. If a limit ends
+    /// the wait, the first problem names that limit. The result has findings only if the wait has revealed
+    /// another failure than the original one.
     pub(crate) fn extend_settling(&mut self, summary: &mut Summary, unmet: Option<Violation>) -> Recovery {
         if self.cluster.is_at_rest() {
             return Recovery::default();
@@ -75,6 +79,7 @@ impl Wait<'_> {
             WaitEnd::Decided(late) if late.verdict == Verdict::Fail => return self.to_failure(&late),
             WaitEnd::Decided(late) => {
                 let needed = format_span(late.ended.since(late.storm_end));
+                // The digest and Maelstrom's verdict stay those of the run without the wait.
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
                 let text = format!(
                     "the nodes were right only {needed} after the faults; to demand that sooner, set `settle`"
@@ -92,7 +97,10 @@ impl Wait<'_> {
         Recovery::default()
     }
 
-    /// Judges the events that follow the check of recovery, and keeps writing while some are missing.
+    /// Judges the events that the check of recovery has caused, and keeps writing while some are missing.
+    ///
+    /// Returns `recovery` if the judge finds no failure, and otherwise a failed check. If lasting faults may
+    /// explain the missing events, `recovery` only gets a warning.
     pub(crate) fn await_events(&mut self, mut recovery: Recovery, past: &PastFaults) -> Recovery {
         let summary = self.cluster.summarize(Entries::All, None, self.figures);
         match self.retry(Assessment { summary, unmet: None }, &past.survivors()) {
@@ -112,12 +120,14 @@ impl Wait<'_> {
         }
     }
 
-    /// Judges again after longer and longer pauses. Each pause begins with a write to the `writers`.
+    /// Judges the run again after longer and longer pauses, for as long as more time may remove its problems.
+    /// `latest` is the assessment before the first pause. Each pause begins with a write to the `writers`.
     fn retry(&mut self, mut latest: Assessment, writers: &[NodeId]) -> WaitEnd {
         let chosen_settle = find_chosen_settle(self.scenario);
         let mut retries = Retries::new(DEFAULT_PATIENCE, chosen_settle, self.cluster.end());
         let mut earlier_state = None;
         while latest.summary.is_only_late(latest.unmet.as_ref()) {
+            // The retries end early if the state stays the same, so record whether it has changed.
             let state = self.hash_state(&latest);
             match earlier_state.replace(state) {
                 None => {}
@@ -125,7 +135,7 @@ impl Wait<'_> {
                 Some(_) => retries.note_other_answer(self.cluster.end()),
             }
 
-            // The answers take a moment, which would only clutter the report.
+            // Round down to whole seconds. The moment that the answers take would only clutter the report.
             let waited = Span::from_secs(retries.waited().as_millis() / 1000);
             let Some(until) = retries.next_time() else {
                 let limit =
@@ -144,7 +154,10 @@ impl Wait<'_> {
         WaitEnd::Decided(latest.summary)
     }
 
-    /// Runs a round and judges. Returns a failure if the nodes do not stay right afterwards.
+    /// Runs a round, and returns what the judge and the invariants then say.
+    ///
+    /// If the round has no writers and the run no longer fails, the run is judged again after each of the
+    /// `CONFIRMATION_PAUSES`. The first of these assessments that fails is returned instead.
     fn assess_after(&mut self, round: Round<'_>) -> Result<Assessment, WaitError> {
         // A wait with writes is for events, which cannot be taken back. States can be right by chance.
         let needs_confirmation = round.writers.is_empty();
@@ -165,6 +178,7 @@ impl Wait<'_> {
         Ok(first)
     }
 
+    /// Checks the `eventually` invariants, and judges the history with each node's latest final answer.
     fn assess(&mut self) -> Assessment {
         let unmet = self.cluster.find_unmet_invariant();
         let summary = self.cluster.summarize(Entries::Current, unmet.as_ref().map(to_problem), self.figures);

@@ -67,6 +67,8 @@ pub(super) trait CheckedCluster {
 
     fn await_nodes(&mut self) -> Option<Vec<NodeId>>;
 
+    /// Sends a request of the plan to each target, and returns how each operation has ended.
+    /// Returns `None` if the cluster cannot run on.
     fn ask(
         &mut self,
         request: PlannedRequest,
@@ -76,6 +78,7 @@ pub(super) trait CheckedCluster {
 
     fn describe(&self, request: PlannedRequest) -> String;
 
+    /// Returns an acknowledged write that the reads lack, if the plan can look for one.
     fn find_lost_write(&self) -> Option<(Problem, Citation)>;
 
     fn resolve(&self, citation: Citation) -> Evidence;
@@ -186,6 +189,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
     }
 
     fn judge_again(&self, past: &PastFaults) -> Result<Vec<Finding>, Problem> {
+        // The judge gets no faults, events or counters, and no figure is requested.
         let context =
             RunContext { storm_end: past.storm_end, ended: self.now(), ..RunContext::new(&past.members) };
         let history = self.cluster.history();

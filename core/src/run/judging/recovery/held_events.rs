@@ -77,6 +77,7 @@ impl HeldEvents {
         });
         let length: usize = lines[..count].iter().map(|line| line.len()).sum();
 
+        // The replay counts the inputs again, to find the state that belongs to each.
         let states = HeldStates { input_count: 0, ..self.states.unwrap_or_default() };
         // A payload that cannot be written as JSON ends the replay, as it would end a trace.
         _ = replay_trace(&trace[..length], &mut Replay { observer, states });

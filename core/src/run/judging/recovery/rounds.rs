@@ -66,6 +66,8 @@ pub(super) struct Rounds<'a> {
 }
 
 impl<'a> Rounds<'a> {
+    /// Prepares the rounds, and notes from the history which nodes have served during the run.
+    /// `roles` has the members of each role, sorted.
     pub(super) fn new(
         scenario: &Scenario,
         roles: &[Vec<NodeId>],
@@ -82,6 +84,7 @@ impl<'a> Rounds<'a> {
             }
         }
 
+        // Each node that has served counts as silent until it answers a request of the check.
         let mut silent = IndexMap::default();
         let mut last_write = None;
         let mut last_server = None;
@@ -109,8 +112,10 @@ impl<'a> Rounds<'a> {
         }
     }
 
-    /// Sends each request to every node, and repeats it until a node has served it and, unless they are
-    /// ignored, no write is lost.
+    /// Sends each request to every node, in rounds, until some node has served each of them.
+    ///
+    /// The rounds also go on while a node seems dead and, with `LostWrites::Fail`, while the reads lack an
+    /// acknowledged write. The error has the problem that remains at the deadline.
     pub(super) fn read(
         &mut self,
         requests: &[PlannedRequest],
@@ -134,14 +139,17 @@ impl<'a> Rounds<'a> {
             }
 
             let Some(failure) = failure else { return Ok(()) };
+            // Only a round in which no further read was served leads to a pause, or to the end of the check.
             if progress.served_count == served_before {
                 self.back_off(failure)?;
             }
         }
     }
 
-    /// Sends the reads that no node has served yet, or else all of them again, and stops at one that no node
-    /// serves. Returns that outage, unless the read was served in an earlier round.
+    /// Sends one round of reads: those that no node has served yet, or all of them if none is left.
+    ///
+    /// The round stops at the first read that no node serves, and returns that outage as a problem. There is
+    /// no problem if all reads are served, or if that read was served in an earlier round.
     fn read_round(
         &mut self,
         requests: &[PlannedRequest],
@@ -166,19 +174,20 @@ impl<'a> Rounds<'a> {
                 progress.served_count += 1;
             }
 
-            // To wait for the same timeouts at each request would take long.
+            // Leave out the nodes that timed out, because waiting for them at each read would take long.
             nodes = entries.iter().filter(|entry| !has_timed_out(entry)).map(|entry| entry.node).collect();
         }
         Ok(None)
     }
 
-    /// Sends a write to the node that served last, and then to one node after the other, until one
-    /// acknowledges it.
+    /// Sends a write to one node after the other until one acknowledges it, and fails at the deadline.
+    /// Each round begins with the node that served last. Without any nodes, there is nothing to check.
     pub(super) fn write(&mut self) -> Result<(), CheckError> {
         self.begin_step();
         let others = self.nodes.iter().copied().filter(|node| Some(*node) != self.last_server);
         let nodes: Vec<NodeId> = self.last_server.into_iter().chain(others).collect();
 
+        // `nodes` never changes, so the loop ends only by a success or an error.
         let mut attempts = 0..;
         while !nodes.is_empty() {
             let mut entries = Vec::new();
@@ -206,6 +215,7 @@ impl<'a> Rounds<'a> {
         Some(format!("after the faults, {nodes} did not answer. The verdict covers only the other nodes"))
     }
 
+    /// Resets the backoff for a new step of reads or writes, and leaves that step at least one timeout.
     fn begin_step(&mut self) {
         self.futile_count = 0;
         self.round_start = self.cluster.now();
@@ -213,13 +223,16 @@ impl<'a> Rounds<'a> {
         self.deadline = self.deadline.max(self.round_start + self.base_timeout);
     }
 
-    /// Plans the next round, or returns the failure of the last one if the time is over.
+    /// Schedules the next round after a pause that doubles each time.
+    /// Returns the given failure as an error instead if the round that has just ended began at or after the
+    /// deadline.
     fn back_off(&mut self, (problem, citation): (Problem, Citation)) -> Result<(), CheckError> {
         if self.round_start >= self.deadline {
             return Err(CheckError::Failed(problem, Box::new(citation)));
         }
         let now = self.cluster.now();
         let pause = self.doubled(FIRST_PAUSE).min(MAX_PAUSE);
+        // The last round begins at the deadline, or now if that has passed.
         self.round_start = (now + pause).min(self.deadline).max(now);
         self.futile_count += 1;
         Ok(())
@@ -231,6 +244,7 @@ impl<'a> Rounds<'a> {
     }
 
     /// Sends a request to these nodes in the present round, and notes which of them answer.
+    /// Returns their operations. The timeout doubles with each round that has made no progress.
     fn ask(&mut self, request: PlannedRequest, nodes: &[NodeId]) -> Result<Vec<Attempt>, CheckError> {
         let start = self.round_start.max(self.cluster.now());
         // Requests that have failed together are spread out, in case they have obstructed each other.
@@ -255,7 +269,8 @@ impl<'a> Rounds<'a> {
         Ok(entries)
     }
 
-    /// Describes the operations of a round, of which none was served.
+    /// Returns the problem for a round in which no node has served a request. `entries` must not be empty.
+    /// The text quotes the outcome at the node that served last, or else at the first node.
     fn describe_outage(&self, kind: ProblemKind, entries: &[Attempt]) -> (Problem, Citation) {
         let last = entries.iter().find(|entry| Some(entry.node) == self.last_server).unwrap_or(&entries[0]);
         let outcome = match &last.outcome {
@@ -280,6 +295,8 @@ impl<'a> Rounds<'a> {
         (Problem::new(kind, text), Citation::of(last.invoked).with_all(self.last_write).with_nodes(nodes))
     }
 
+    /// Returns a problem for the first node that served during the run, but has not answered since.
+    /// `request` is only quoted in the text.
     fn find_dead_node(&self, request: PlannedRequest) -> Option<(Problem, Citation)> {
         let (node, last_success) = self.silent.iter().min()?;
         let request = self.cluster.describe(request);

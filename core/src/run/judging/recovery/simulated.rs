@@ -59,6 +59,7 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
 
     /// Runs until `end`, and until all operations have ended.
     /// Returns `None` if the simulation stops before that.
+    /// Then `problem` says why, unless the events are used up.
     fn advance_to(&mut self, end: Time) -> Option<()> {
         let EndedSim { sim, abort, problem } = self;
         sim.postpone_end(end);
@@ -74,6 +75,7 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
         });
 
         sim.report_logs();
+        // Running out of events is no failure of the nodes, so it sets no problem.
         if problem.is_some() || matches!(outcome, Ok(RunOutcome::MaxEvents(_))) {
             return None;
         }
@@ -108,6 +110,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, Response
     fn await_nodes(&mut self) -> Option<Vec<NodeId>> {
         let end_of_faults = self.sim.prepare_continuation(MAX_EVENTS);
         self.advance_to(end_of_faults)?;
+        // Only a cluster with client hosts has servers that must get ready.
         let Some(hosts) = self.sim.client_hosts() else { return Some(Vec::new()) };
         hosts.begin_check(self.now());
         while self.sim.client_hosts()?.requests_wait_until() > self.now() {

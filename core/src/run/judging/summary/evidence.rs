@@ -81,6 +81,7 @@ impl Summary {
         self.evidence_table.by_problem.get(problem)
     }
 
+    /// Stores the evidence for each cited problem, and for each node whose final requests all failed.
     pub(super) fn resolve_citations(
         &mut self,
         citations: IndexMap<Problem, Citation>,
@@ -154,6 +155,8 @@ impl ErasedEntry<'_> {
         }
     }
 
+    /// Returns the entry as evidence shows it. `position` is its index in the history.
+    /// The workload's own descriptions are preferred. Long texts are cut, and long bodies are left out.
     fn to_cited(&self, position: usize) -> CitedOperation {
         let Entry { client, node, request, phase, invoked, completed, ref outcome } = self.entry;
         let (response, outcome_text) = match outcome {
@@ -267,10 +270,12 @@ impl<'a> CitationResolver<'a> {
         CitationResolver { entry_at, positions, final_requests, ended, described: IndexMap::default() }
     }
 
-    /// Returns the evidence for a citation. An operation that the history does not have is left out.
+    /// Returns the evidence for a citation: its operations, nodes and keys, and when the problem was certain.
+    /// An operation is left out if the history does not have it, or if it began after that time.
     pub(super) fn resolve(&mut self, citation: Citation) -> Evidence {
         let Citation { mut references, mut earliest, nodes: other_nodes, keys, silent_node, proof } =
             citation;
+        // The proof of a node's silence is its last final request, or else the end of the run.
         if let Some(node) = silent_node {
             match self.final_requests.get(&node) {
                 Some(&invoked) => {
@@ -281,23 +286,25 @@ impl<'a> CitationResolver<'a> {
         }
 
         let mut cited = self.look_up_all(references);
+
+        // The problem is certain once all that it needs from each operation is known.
         let mut certain_at = earliest;
-        for citation in &cited {
-            certain_at = certain_at.max(self.known_at(citation.role, &citation.operation));
+        for reference in &cited {
+            certain_at = certain_at.max(self.known_at(reference.role, &reference.operation));
         }
-        cited.retain(|citation| citation.operation.invoked <= certain_at);
+        cited.retain(|reference| reference.operation.invoked <= certain_at);
 
         // The node of the offending operation comes first.
-        let offending = cited.iter().position(|citation| citation.role == Role::Offending);
+        let offending = cited.iter().position(|reference| reference.role == Role::Offending);
         let offender = match offending {
             Some(position) => Some(cited[position].operation.node),
             None => other_nodes.first().copied(),
         };
         let mut nodes: IndexSet<_> = offender.into_iter().collect();
-        nodes.extend(cited.iter().map(|citation| citation.operation.node));
+        nodes.extend(cited.iter().map(|reference| reference.operation.node));
         nodes.extend(other_nodes.into_iter().take(MAX_OTHER_NODES));
 
-        let request_keys: IndexSet<&Value> = cited.iter().flat_map(|citation| &citation.keys).collect();
+        let request_keys: IndexSet<&Value> = cited.iter().flat_map(|reference| &reference.keys).collect();
         let keys = keys.unwrap_or_else(|| request_keys.into_iter().cloned().collect());
 
         // A proof is dropped if the history lacks one of its operations.
@@ -307,11 +314,12 @@ impl<'a> CitationResolver<'a> {
             Some(proof)
         });
 
-        let operations = cited.into_iter().map(|citation| citation.operation).collect();
+        let operations = cited.into_iter().map(|reference| reference.operation).collect();
         Evidence { certain_at, nodes: nodes.into_iter().collect(), keys, operations, offending, proof }
     }
 
     /// Returns the operations of these references, in the order of their invocations.
+    /// An operation that the history does not have is left out.
     fn look_up_all(&mut self, mut references: Vec<Reference>) -> Vec<ResolvedReference> {
         // Of two references to one operation, the first counts.
         references.sort_by_key(|reference| reference.invoked);
@@ -340,6 +348,7 @@ impl<'a> CitationResolver<'a> {
         }
     }
 
+    /// Returns the operation with this invocation and the keys of its request, if the history has it.
     fn look_up(&mut self, invoked: HistoryIndex) -> Option<(CitedOperation, Vec<Value>)> {
         let index = self.positions.binary_search_by_key(&invoked, |(invoked, _)| *invoked).ok()?;
         let (_, position) = self.positions[index];

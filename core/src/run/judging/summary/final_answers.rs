@@ -39,6 +39,7 @@ pub(crate) struct FinalAnswers {
 }
 
 impl FinalAnswers {
+    /// Collects how the final requests of a history have ended.
     pub(crate) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> FinalAnswers {
         let mut answers = FinalAnswers::default();
         let mut failures = IndexMap::default();
@@ -60,6 +61,7 @@ impl FinalAnswers {
             return answers;
         }
 
+        // A failure does not count if the node answered another final request, or may have left on request.
         for entry in history {
             let has_answered = entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_));
             let may_have_left =
@@ -74,7 +76,7 @@ impl FinalAnswers {
         answers
     }
 
-    /// Forgets the failures of the nodes that clients never use.
+    /// Forgets the failures of the nodes that clients never use, and records whether no other node is left.
     pub(super) fn excuse_unused(&mut self, context: &RunContext<'_>) {
         self.has_only_unused = self.has_final_request() && context.survivors().present_count() == 0;
         self.failures.retain(|(node, _)| !context.fault_log.excuses_silence(*node));
@@ -89,6 +91,7 @@ impl FinalAnswers {
         *self != FinalAnswers::default()
     }
 
+    /// Returns whether no final answer is missing. That is also so if the workload has no final request.
     pub(crate) fn is_complete(&self) -> bool {
         self.failures.is_empty() && !self.is_unasked && !self.has_only_unused
     }
@@ -115,7 +118,8 @@ impl Summary {
 /// Fails the run if a node gave no answer to its final request although it could have.
 /// Returns warnings about the other nodes without an answer.
 ///
-/// A second call does nothing.
+/// The verdict becomes unknown if permanent faults have left no final state to judge. Does nothing if the run
+/// already has a problem, or on a second call.
 pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<(String, WarningKind)> {
     let answers = summary.stats.final_answers.clone();
 
@@ -148,7 +152,10 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
     judge_failures(summary, &answers, &faults)
 }
 
-/// Fails the run for each failed final request that has no excuse. Returns warnings about the others.
+/// Fails the run for each failed final request that has no excuse.
+///
+/// If all have an excuse, returns warnings about them. But if permanent faults have kept every node from
+/// answering, the verdict becomes unknown.
 fn judge_failures(
     summary: &mut Summary,
     answers: &FinalAnswers,
@@ -207,8 +214,12 @@ fn judge_failures(
 
 /// Lets a run pass whose only problem is that some nodes refused their final request with a definite error,
 /// as the followers of a server may. Returns the warning that says so.
+///
+/// The verdict is unknown instead if no write was acknowledged. Any other run stays as it is, and the result
+/// is `None`.
 pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     let FinalAnswers { request, has_success, failures, .. } = &mut summary.stats.final_answers;
+    // Some node must have answered, and there must be no more problems than refusals to explain them.
     let is_excused = *has_success
         && summary.problems.iter().all(|problem| ProblemKind::of(problem) == Some(ProblemKind::Silent))
         && (1..=failures.len()).contains(&summary.problems.len())
@@ -255,6 +266,7 @@ struct PermanentFaults {
 }
 
 impl PermanentFaults {
+    /// Collects the nodes and links that the run's faults or the scenario's network impair forever.
     fn new(scenario: &Scenario, summary: &Summary) -> PermanentFaults {
         let mut permanent = PermanentFaults {
             members: scenario.members(),
@@ -283,8 +295,9 @@ impl PermanentFaults {
         permanent
     }
 
-    /// Returns whether the node is impaired, or has no majority: itself and the healthy nodes to which it has
-    /// links in both directions. It may need a majority of a role, too.
+    /// Returns whether permanent faults may keep a node from answering.
+    /// That is so if the node is impaired, or if it cannot reach a majority of the cluster or of some role
+    /// with a quorum. The node counts toward a majority to which it belongs.
     fn excuses(&self, node: NodeId) -> bool {
         if self.impaired.is_empty() && self.cuts.is_empty() {
             return false;

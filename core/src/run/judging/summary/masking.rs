@@ -20,7 +20,8 @@ pub(super) struct Unmasked {
     masked_problems: Vec<Problem>,
 }
 
-/// Masks a summary whose verdict is decided. Kinds, times and figures stay as they are.
+/// Applies `mask` to every text of a summary that may quote a program. The verdict must be decided.
+/// Kinds, times and figures stay as they are. The summary keeps its original for `find_unmasked`.
 pub fn mask_summary(summary: &mut Summary, mask: &dyn Fn(&str) -> String) {
     let original = summary.clone();
     let mask_problem = |problem: &Problem| Problem { text: mask(&problem.text), ..problem.clone() };
@@ -34,6 +35,7 @@ pub fn mask_summary(summary: &mut Summary, mask: &dyn Fn(&str) -> String) {
     summary.warning_kinds = original.warning_kinds.iter().map(|(text, kind)| (mask(text), *kind)).collect();
     summary.programs.mask(mask);
 
+    // Evidence is looked up by the content of its problem, so the keys must be masked, too.
     let table = &mut summary.evidence_table;
     for (problem, evidence) in std::mem::take(&mut table.by_problem) {
         table.by_problem.entry(mask_problem(&problem)).or_insert(evidence);
@@ -48,12 +50,14 @@ pub fn mask_summary(summary: &mut Summary, mask: &dyn Fn(&str) -> String) {
 }
 
 /// Returns the originals of a masked summary and of one of its problems. Nothing of them may be shown.
+/// Returns `None` if the summary is not masked, or did not have this problem when it was masked.
 pub fn find_unmasked<'a>(summary: &'a Summary, problem: &Problem) -> Option<(&'a Summary, &'a Problem)> {
     let Unmasked { summary, masked_problems } = summary.evidence_table.unmasked.as_deref()?;
     let position = masked_problems.iter().position(|masked| masked == problem)?;
     Some((summary, &summary.problems[position]))
 }
 
+/// Masks the outcomes and responses of the cited operations.
 /// Requests need no mask, because they are those of the scenario.
 fn mask_evidence(evidence: &mut Evidence, mask: Mask<'_>) {
     let of_proof = evidence.proof.iter_mut().flat_map(|proof| proof.operations_mut());
@@ -63,6 +67,7 @@ fn mask_evidence(evidence: &mut Evidence, mask: Mask<'_>) {
     }
 }
 
+/// Masks the strings in a value. Returns `None` if the value cannot be converted to JSON and back.
 fn mask_value(value: Value, mask: Mask<'_>) -> Option<Value> {
     let original: Json = value.read().ok()?;
     let masked = mask_strings(&original, mask);

@@ -178,7 +178,7 @@ fn format_excerpt(heading: &str, lines: &[String]) -> String {
 }
 
 impl ProgramIncidents {
-    /// Adds an error, unless an earlier one has the same last line.
+    /// Adds an error, unless an earlier one has the same last line or `MAX_ERRORS` are already kept.
     pub fn add_error(&mut self, mut error: ProgramError) {
         // A node may repeat an error for each message. Keep only the last occurrence.
         if let Some((last_line, earlier_lines)) = error.stderr.split_last()
@@ -221,7 +221,9 @@ impl ProgramIncidents {
         }
     }
 
-    /// Returns the quotes that explain a problem. Those of no check explain all problems but those of checks.
+    /// Returns the quotes that explain a problem.
+    /// A quote that belongs to a check explains only the problem of that check. Every other quote explains
+    /// all problems that do not come from checks.
     pub fn quotes_of(&self, problem: &Problem) -> Vec<&LogQuote> {
         let is_check = ProblemKind::of(problem) == Some(ProblemKind::Check);
         let mut quotes = Vec::new();
@@ -237,8 +239,9 @@ impl ProgramIncidents {
         quotes
     }
 
-    /// Masks all that may quote a program. The pattern names each field, so that a new one is not forgotten.
+    /// Masks every text that may quote a program.
     pub(super) fn mask(&mut self, mask: Mask<'_>) {
+        // The pattern names each field, so that a new one is not forgotten.
         let ProgramIncidents {
             failures,
             errors,
@@ -282,6 +285,7 @@ impl ProgramIncidents {
         }
     }
 
+    /// Formats the quotes of logs, then the stderr of failed processes, then the errors that were survived.
     fn excerpts(&self) -> impl Iterator<Item = String> {
         let tails = self.failures.iter().filter_map(ProgramFailure::excerpt);
         let quotes = self.quotes.iter().map(|quote| format_excerpt(&quote.heading, &quote.lines));
@@ -291,6 +295,7 @@ impl ProgramIncidents {
 
 impl Summary {
     /// Adds the incidents of programs to a judged run. Their excerpts of stderr become the first stories.
+    /// A run that has passed keeps no errors and no quotes.
     #[doc(hidden)]
     pub fn set_programs(&mut self, mut programs: ProgramIncidents) {
         if self.verdict == Verdict::Pass {

@@ -153,6 +153,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
     /// Sets the protocol's configuration.
     pub fn config(mut self, config: &N::Config) -> Self {
+        // The rare paths are stored in the configuration, so carry them over to the new one.
         let rare_paths = self.scenario.protocol.list_rare_paths();
         self.scenario.protocol.config = Raw::of_config(config);
         self.scenario.protocol.set_rare_paths(&rare_paths);
@@ -211,6 +212,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// If a setting is invalid. The message names it.
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
+        // Writing and reading the scenario validates the settings as those of a file.
         let text = self.scenario.to_concise_json();
         let validated = or_panic(read(of::<N>(), "the cluster", &text));
         let scenario = explicit_schedule(of::<N>(), &validated);

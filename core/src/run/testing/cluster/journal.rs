@@ -58,6 +58,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     }
 
     /// Replays the run so far, and panics if the replay has a different digest.
+    /// Does nothing if the check is turned off, if a node has panicked, or if no step was made since the last
+    /// check.
     #[track_caller]
     pub(super) fn assert_deterministic(&self) {
         let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
@@ -86,8 +88,9 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         sim.digest()
     }
 
-    /// Returns a fresh simulator with its notes, which has run as far as the present one, but with the
-    /// present deviations of the scenario. It logs its sends.
+    /// Replays the run so far in a fresh simulator, and returns that simulator and the notes of its nodes.
+    /// The replay uses the scenario's current deviations, and logs its sends so that messages can be picked.
+    /// The next check of determinism is not skipped.
     pub(super) fn rebuild_sim(&self) -> (Simulation<'static, N>, LogQueue) {
         let mut sim = build_sim::<N>(&self.scenario);
         let log = LogQueue::default();
@@ -99,6 +102,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         (sim, log)
     }
 
+    /// Starts a fresh simulator, and repeats the recorded steps with each command at its original place.
     fn play_journal(&self, sim: &mut Simulation<'_, N>) {
         let mut commands = self.journal.commands.iter().peekable();
         // A replay that diverges may panic.

@@ -63,6 +63,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// message is still open, as in the network profile "maelstrom".
     #[track_caller]
     pub fn pick(&mut self, condition: impl Fn(&InFlight<'_, N::Message>) -> bool) -> Picked {
+        // Picking needs a log of all sends, so the first pick repeats the run in a simulator that keeps one.
         if self.fates.is_none() {
             let (sim, log) = self.rebuild_sim();
             assert!(sim.digest() == self.digest(), "{}", self.describe_nondeterminism());
@@ -95,6 +96,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             self.change_fates(&[(message, Fate::Due(earliest.max(self.now + NANOSECOND)))]);
         }
 
+        // Until the message has arrived, postpone all others that are due no later, or else take a step.
         while let Some(due) = self.find_due(message) {
             let mut delays = Vec::new();
             let mut until = due;
@@ -152,6 +154,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// If the message has arrived or is lost.
     #[track_caller]
     pub fn lose_message(&mut self, message: Picked) {
+        // This call only checks that the message is still in flight or held.
         self.pending_fate(message);
         self.change_fates(&[(message, Fate::Lost)]);
     }
@@ -173,7 +176,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.identify_in_flight().into_iter().find(|(_, other)| *other == Some(message)).map(|(due, _)| due)
     }
 
-    /// Returns the messages in flight in the order of their arrival, each with the time of that.
+    /// Returns the due time and the handle of each message in flight, in the order of arrival.
+    /// The handle is `None` for a message that cannot be picked.
     fn identify_in_flight(&self) -> Vec<(Time, Option<Picked>)> {
         let mut messages = Vec::new();
         // The messages of a batch have the same envelope and due time, so only their order tells them apart.
@@ -181,7 +185,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             let (due, envelope, _) = batch[0];
             let copies = self.list_copies_due(envelope, due);
 
-            // In the middle of an instant, the first ones have arrived.
+            // In the middle of an instant, the first copies have already arrived, and the batch is the rest.
+            // If fewer copies are known than the batch has, none can be identified.
             let arrived_count = copies.len().checked_sub(batch.len());
             for index in 0..batch.len() {
                 messages.push((due, arrived_count.map(|count| copies[count + index])));
@@ -204,7 +209,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         copies
     }
 
-    /// Returns the fates of the copies of a message. The simulator has the last word on their times.
+    /// Returns the fate of each copy of a message.
+    /// The test's changes say which copies are held or lost. The times of the others come from the simulator.
     fn list_fates(&self, sent: Sent) -> Vec<Fate> {
         let envelope = Envelope { src: sent.from, dst: sent.to, sent: sent.at };
         let arrivals = match self.sim.list_deliveries(envelope).get(sent.nth as usize - 1) {
@@ -216,6 +222,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let changed = self.fates.iter().flat_map(|fates| &fates.0).find(|(other, _)| *other == sent);
         let Some((_, fates)) = changed else { return arrivals.into_iter().map(Fate::Due).collect() };
 
+        // Both lists are in order of time, so each copy that arrives gets the simulator's matching time.
         let mut fates = fates.clone();
         for ((_, copy), due) in list_arrivals(&fates).into_iter().zip(arrivals) {
             fates[copy] = Fate::Due(due);
@@ -223,9 +230,11 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         fates
     }
 
-    /// Writes new fates into the scenario, and repeats the run with them.
+    /// Writes new fates into the scenario as deviations, and replaces the simulator by a replay with them.
+    /// Panics, and leaves the scenario as it was, if the changes would affect what has already happened.
     #[track_caller]
     fn change_fates(&mut self, changes: &[(Picked, Fate)]) {
+        // Group the changes by message. A change may add a copy, which lengthens the list of fates.
         let mut changed: Vec<(Sent, Vec<Fate>)> = Vec::new();
         for &(Picked { sent, copy }, fate) in changes {
             let mut fates = match changed.iter().position(|(other, _)| *other == sent) {
@@ -239,6 +248,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 
         let old_deviations = self.scenario.deviations.clone();
         for (sent, fates) in &changed {
+            // Replace the earlier deviations of this message. `Lose` only serves to name its injection point.
             let point = Deviation::Lose(*sent).injection_point();
             self.scenario.deviations.retain(|deviation| deviation.injection_point() != point);
             self.scenario.deviations.extend(to_deviations(*sent, fates));

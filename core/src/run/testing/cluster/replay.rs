@@ -33,6 +33,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         let storm_end = Time::ZERO + self.scenario.warmup + time_limit;
         let end = next_millisecond.max(storm_end);
 
+        // The new time limit covers the test so far and the whole load. It includes the warmup.
         let mut settings: serde_json::Value =
             serde_json::from_str(&self.scenario.workload.config.0).unwrap_or_default();
         settings["time_limit"] = format!("{}ms", end.as_nanos() / NANOS_PER_MILLI).into();
