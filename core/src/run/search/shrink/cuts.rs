@@ -177,7 +177,7 @@ fn near_faults(scenario: &Scenario, clues: &Clues, count: usize) -> Option<Scena
     Some(cut_at(&cut, round_up(last, 1)))
 }
 
-/// Rewrites each aimed fault so that it begins just before the sync or stall that it hit, and hits the first.
+/// Rewrites each aimed fault so that it begins late enough for the sync or stall that it hit to be the first.
 ///
 /// The run stays the same. Aimed faults that hit nothing are dropped. Returns `None` if no aimed fault has
 /// hit, or if all wait for their first event already.

@@ -57,7 +57,7 @@ impl FailingWalk {
     pub fn shorten(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<Scenario> {
         let base = &self.walks.scenario;
         let mut runs = protocol.trials(base);
-        // A walker uses the streams 1 and 2 of this key.
+        // A walker draws its first requests and its turns from the streams 1 and 2 of this key.
         let stream = &mut self.key.with(3).stream();
         let mut rarity = Rarity::default();
         let mut best_key = self.key;
