@@ -214,7 +214,7 @@ fn parse_bound(json: Raw) -> Result<Bound, ParseBoundError> {
     if let Ok(text) = serde_json::from_str::<String>(&json.0) {
         return text.parse();
     }
-    // A number is a bound without a sign, so it asks for equality.
+    // A number is a bound without a relation such as "<", so it asks for equality.
     match serde_json::from_str::<f64>(&json.0) {
         Ok(number) => number.to_string().parse(),
         Err(_) => Err(ParseBoundError(json.0)),
