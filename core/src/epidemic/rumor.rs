@@ -280,7 +280,7 @@ impl Sites {
 
 /// Returns the state of a site after a cycle. Only an infective site that had a contact changes.
 ///
-/// With feedback, a contact that was needed resets the site's counter. Every other contact counts, and may
+/// With feedback, a contact that was needed resets the site's counter. Any other contact counts, and may
 /// remove the site: with probability 1/k, or when the counter reaches k.
 fn next_state(site: Site, mongering: &Mongering, stream: &mut Stream) -> Site {
     let Site::Infective { count, contact } = site else { return site };

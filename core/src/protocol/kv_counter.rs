@@ -178,7 +178,7 @@ impl<D: Deltas> KvCounter<D> {
     /// Completes the update in flight: acknowledges its adds, and starts the next update.
     ///
     /// If reads waited for the update, fetches the other nodes' sums for them. After this node's write,
-    /// seq-kv no longer returns sums from before that write.
+    /// seq-kv returns sums that are at least as new as they were at that write.
     fn finish_update(&mut self, ctx: &mut Context<'_, Self>) {
         self.own_sum = self.updated_sum();
         let UpdateBatch { adds, reads, .. } = self.in_flight.take().unwrap_or_default();

@@ -185,7 +185,7 @@ impl Node for Swim {
                 let known_state = self.update_about(from);
                 self.handle_gossip(from, incarnation, updates, ctx);
 
-                // If this node had the sender down as suspected, dead or left, at the ping's incarnation or a
+                // If this node listed the sender as suspected, dead or left, at the ping's incarnation or a
                 // later one, the ack says so. The sender can then refute it.
                 let mut reply_updates = self.take_updates_for(from, ctx);
                 if let Some(update) = known_state

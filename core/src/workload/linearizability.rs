@@ -162,7 +162,7 @@ fn search_with_log<O: Object>(
         }
 
         // Charge the budget, and skip the node if a path that is at least as good has reached its state. A
-        // deferred node is exempt: it has been visited before, and still has its detours to try.
+        // deferred node is never skipped: it has been visited before, and still has its detours to try.
         let mut steps = 1 + object.take_steps() + agenda.take_steps();
         let mut is_new = true;
         if !node.is_deferred {

@@ -185,7 +185,7 @@ impl Relay {
         if peer.open_query.is_none() {
             ctx.set_timer(Timer::Patience(node), timeout);
         }
-        // If the hub misses this second deadline, the values also go to a third node.
+        // The hub has a separate deadline. If it misses that one, the values also go to a third node.
         if is_hub {
             ctx.set_timer(Timer::Overdue, self.schedule.ack_timeout(ctx.now(), self.config.period));
         }

@@ -142,8 +142,8 @@ impl Kind {
     pub fn implies(self, other: Kind) -> bool {
         match (self, other) {
             (Kind::Cycle(ordering, shape), Kind::Cycle(other_ordering, other_shape)) => {
-                // A cycle implies those with a later ordering or shape, but only within its family: G0 and
-                // G1c have no anti-dependency, and the other shapes have one or more.
+                // A cycle implies those whose ordering and shape are both the same or later, but only within
+                // its family: G0 and G1c have no anti-dependency, and the other shapes have one or more.
                 ordering <= other_ordering && shape <= other_shape && shape.has_rw() == other_shape.has_rw()
             }
             (Kind::IncompatibleOrder | Kind::DirtyUpdate, Kind::G1a) => true,

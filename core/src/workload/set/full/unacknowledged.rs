@@ -180,8 +180,8 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
         return;
     }
 
-    // A read stores its values in blocks, and successive reads of a node share all full blocks. Keep each
-    // node's last scanned blocks with the completion of their read, and skip those that recur.
+    // A read stores its values in blocks, and successive reads of a node usually share the full ones. Keep
+    // each node's last scanned blocks with the completion of their read, and skip those that recur.
     let mut last_blocks: Vec<Vec<(&[Value], HistoryIndex)>> = Vec::new();
     for read in reads {
         let previous = node_slot(&mut last_blocks, read.node);
