@@ -189,8 +189,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
 
     /// Finds an idle client for a closed-loop operation, and returns whether there is one.
     ///
-    /// If the scheduled client is busy and `when_busy` allows it, the operation is reassigned to another
-    /// worker. Otherwise the operation is made to wait, for its own worker or for any.
+    /// If the scheduled client is busy, an operation of the load is reassigned to an idle worker if
+    /// `when_busy` allows it. Failing that, the operation is made to wait, for its own worker or for any.
     fn reserve_idle_client(&mut self, operation: usize, members: &Members, now: Time) -> bool {
         let Operation { client: ClientId(scheduled), phase, .. } = self.schedule[operation];
         let worker = scheduled as usize % self.workers.len();
@@ -448,8 +448,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     }
 
     /// Records the outcome of an operation, frees its worker, and schedules a repeated final read if one is
-    /// due.
-    /// Returns `false` if the operation had already ended.
+    /// due. Returns `false` if the operation had already ended.
     fn complete(&mut self, operation: usize, outcome: Outcome<A>, now: Time) -> bool {
         let index = self.entry_indices[operation].expect("an operation ends after it was invoked");
         if !matches!(self.entries[index].outcome, Outcome::Open) {

@@ -223,7 +223,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Applies the effects of a handler up to its first blocking sync, and begins the syncs up to that one.
-    /// The later effects wait until that sync has finished. A deviation may then crash the node.
+    /// The later effects wait until that sync has finished.
+    /// If the handler has left unsynced writes, a deviation may crash the node before this returns.
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         if const { N::DURABILITY.needs_sync() } {

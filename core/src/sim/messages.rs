@@ -110,7 +110,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         };
 
         if self.fault_injector.is_some() {
-            // A lost message stays lost, but it still counts as an injection point.
+            // A lost message stays lost, but it still counts towards the `nth` of deviations.
             delivery = self.inject_message_fault(src, dst, delivery);
         }
 

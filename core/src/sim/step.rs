@@ -361,7 +361,7 @@ impl StepFinder {
         self.add_step(now, node, cause?, StepEvent::Input, format_args!("wakes up"))
     }
 
-    /// Returns the step of a file operation, or `None` if the operation changes nothing.
+    /// Returns the step of a file operation that changes a file. Syncs, reads and locks give `None`.
     fn see_file(&mut self, now: Time, node: NodeId, operation: &FileOperation) -> Option<Step> {
         let verb = match operation.call {
             FileCall::Create => "creates",

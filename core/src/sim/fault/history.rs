@@ -21,7 +21,7 @@ impl FaultHistory<'_> {
     /// Returns a fault as judges see it: its kind, its nodes, its start and end, and the links that it cuts.
     fn period_of(&self, fault: &Fault) -> FaultPeriod {
         let (from, to) = fault.period(self.storm_end);
-        // Judges also get the nodes of faults that leave their hosts running, which `Fault::hosts` omits.
+        // Judges also get the nodes of these faults, most of which `Fault::hosts` omits.
         let nodes = match &fault.fault {
             FaultKind::Skew(skew) => Some(&skew.nodes),
             FaultKind::Disk(disks) => Some(&disks.nodes),

@@ -86,8 +86,8 @@ impl Nemesis {
     /// Draws the faults that are planned in advance for a run with the nemesis "reactive".
     ///
     /// A third of the seeds get a swarm of those kinds that reactive rules cannot produce.
-    /// Independently, if the kinds include "action", two thirds of the seeds get frequent actions. Rules can
-    /// react to an action, and many failures need several actions in a row.
+    /// Independently, if the kinds include "action", two thirds of the seeds get about one to eight actions
+    /// per `interval`. They give the rules their cues, and many failures need several actions in a row.
     pub(super) fn draw_background(&self, seed: u64, storm_length: Span, members: &Members) -> Vec<Fault> {
         let mut kinds = self.kinds_to_mix();
         let stream = &mut Key::new(seed, "backdrop").stream();

@@ -148,8 +148,8 @@ impl Rule {
     /// Draws a rule for a chain, in which each rule fires only once.
     ///
     /// It starts from [`draw`](Rule::draw), and redraws the duration and the kind of cut. No later fault of
-    /// the rule ends its fault early, so the duration matters more. After a cue about the disk, the rule
-    /// usually takes a node down, and more often hits the node of the cue.
+    /// the rule ends its fault early, so its delay and its duration matter more. After a cue about the disk,
+    /// the rule usually takes a node down, and more often hits the node of the cue.
     pub(super) fn draw_step(
         cue: CueKind,
         effects: &[Effect],
@@ -166,7 +166,7 @@ impl Rule {
         let candidates = if needs_outage {
             outages
         } else if others.contains(&Effect::Cut) && scope.has_links_between_nodes() {
-            // Pauses and cuts cost no restart, so they are listed twice, which doubles their weight.
+            // Pauses and cuts cost no restart, so in a cluster all effects but outages get twice the weight.
             [effects, &others].concat()
         } else {
             effects.to_vec()

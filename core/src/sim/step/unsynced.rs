@@ -60,8 +60,8 @@ impl SyncWatch {
     /// written.
     /// `roles` has the nodes of each role.
     ///
-    /// Returns `None` if no node has unsynced data, or if in some role at least half of those nodes have
-    /// synced. The others are then slow replicas, or only write logs.
+    /// Returns `None` if no node has unsynced data, or if in some role at least half of the nodes that have
+    /// used their disks have synced. The others are then slow replicas, or only write logs.
     pub(crate) fn find_risk(&self, since: Time, roles: &[Vec<NodeId>]) -> Option<DiskUsers> {
         let mut all = DiskUsers::default();
         for role in roles {

@@ -50,7 +50,7 @@ impl WaitingLines {
 }
 
 /// Returns whether an anchor names this step.
-/// The anchor's number counts the steps of its kind, or all steps of the repetition if it names no kind.
+/// The anchor's number counts the steps of its kind. If it names no kind, the number is a step's `position`.
 pub(super) fn is_at(anchor: &Anchor, step: &Step, run: &RunState) -> bool {
     let is_the_step = match &anchor.step {
         Some(kind) => step.number == anchor.number && run.finder.kind_of(step) == kind,
