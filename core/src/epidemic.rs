@@ -129,8 +129,8 @@ pub fn answer_within(setting: &Setting, mut budget: Work) -> Result<Answer, NoAn
 /// Tries the exact method, and falls back to the approximation for push. Subtracts the multiply-adds from
 /// `budget`.
 ///
-/// For push, the exact method is skipped if one round could cost over twice the limit, unless the setting has
-/// only one round.
+/// Each method may spend at most `Work::DEFAULT`. For push, the exact method is skipped if one round could
+/// cost over twice that limit or over twice the budget, unless the setting has only one round.
 fn answer_with_budget(
     setting: &Setting,
     detail: AnswerDetail,

@@ -78,6 +78,7 @@ pub fn wrapped(text: &str, indent: usize) -> String {
 fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'b [Word<'a>]> {
     let mut lines = Vec::new();
     while !words.is_empty() {
+        // Even a deeply indented line gets a quarter of the full width.
         let width = widths[lines.len().min(1)].max(WIDTH / 4);
         let (line, rest) = words.split_at(count_words_of_line(words, width));
         lines.push(line);
@@ -89,6 +90,7 @@ fn fit_phrases<'a, 'b>(mut words: &'b [Word<'a>], widths: &'b [usize]) -> Vec<&'
 /// Returns how many of the words go into the next line, which has `width` columns.
 /// The line ends early at a comma, colon or semicolon in its last third, unless all words fit.
 fn count_words_of_line(words: &[Word<'_>], width: usize) -> usize {
+    // No line holds more words than it has columns, so the rest of a long text need not be wrapped.
     let candidates = &words[..words.len().min(WIDTH)];
     let mut fitting = wrap_first_fit(candidates, &[width as f64])[0].len();
     if words[0].is_empty() {

@@ -42,7 +42,8 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
         states.push(Mutex::new(worker));
     }
 
-    // The threads pass around only the slot of a result, so that their code does not depend on `T`.
+    // Results wait for delivery in a ring buffer. The threads pass around only a result's slot, its index in
+    // the ring, so that their code does not depend on `T`.
     let results: Mutex<Vec<Option<Box<T>>>> = Mutex::new(Vec::new());
     let run_into = &|slot: Slot, worker: usize, task| {
         let result = run(&mut lock(&states[worker]), task)?;
@@ -62,12 +63,12 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
         Some(Box::new(move |worker| run_into(slot, worker, task)) as Task<'_>)
     };
 
-    let mut value = None;
+    let mut break_value = None;
     run_tasks(&mut next_task, thread_count, &mut |slot| {
         let result = lock(&results)[slot].take().expect("a task has filled its slot");
-        deliver(*result).map_break(|last| value = Some(last))
+        deliver(*result).map_break(|value| break_value = Some(value))
     });
-    value
+    break_value
 }
 
 /// A task, which takes the index of its worker. With tasks in boxes and results in slots, the threads and

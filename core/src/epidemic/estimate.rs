@@ -78,11 +78,11 @@ impl Moments {
     /// First sums the squared deviations from `floor(mean)`, which is exact in integers and avoids
     /// cancellation. Then subtracts `remainder^2 / count` to get the squared deviations from the exact mean.
     fn standard_error(self) -> f64 {
-        // Sum the squared distances from the mean's floor in integers.
-        // In floats, the subtraction would cancel most digits.
         let count = u128::from(self.count);
         let floor = self.sum / count;
         let remainder = self.sum % count;
+        // The sum of (x - floor)^2 is `sum_of_squares - 2 * floor * sum + count * floor^2`, in which
+        // `count * floor` is `sum - remainder`.
         let squares_about_floor = self.sum_of_squares - floor * self.sum - floor * remainder;
 
         let squares_about_mean =

@@ -224,7 +224,7 @@ fn max_messages(setting: &Setting, count: u64) -> Result<u64, TrialsError> {
     let messages = nodes.checked_mul(per_node).ok_or(TrialsError::TooMuch)?;
 
     // For variances, the squared counts of messages, informed nodes and rounds are summed over all trials.
-    // The sums must fit into 128 bits.
+    // The sums must fit into 128 bits. `u32::MAX` is the bound on the rounds.
     let largest = u128::from(messages.max(nodes).max(u64::from(u32::MAX)));
     (largest * largest).checked_mul(count.into()).ok_or(TrialsError::TooMuch)?;
     Ok(messages)

@@ -161,8 +161,10 @@ impl<D: Deltas> Node for Counter<D> {
         }
     }
 
-    /// Merges and forwards gossiped totals, or handles a step of anti-entropy: a `Digest` that differs is
-    /// answered with all slots (`Differ`), and those with the slots that are newer here (`Repair`).
+    /// Merges and forwards gossiped totals, or handles a step of anti-entropy.
+    ///
+    /// If a `Digest` differs from this node's, the reply is a `Differ` with all slots. The reply to a
+    /// `Differ` is a `Repair` with the slots that are newer here.
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
         match message {
             Message::News(tally) => {
@@ -208,6 +210,7 @@ impl<D: Deltas> Counter<D> {
     fn add(&mut self, delta: i64, call: Call, ctx: &mut Context<'_, Self>) {
         let mut tally = self.disk.tallies.get(self.own_slot);
         let magnitude = delta.unsigned_abs();
+        // The version is `up + down`, so if it does not overflow, neither total does.
         let Some(version) = tally.version().checked_add(magnitude) else {
             ctx.reject(call, ErrorCode::Abort, format!("{delta} is more than this node can still count"));
             return;

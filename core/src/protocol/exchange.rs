@@ -109,6 +109,7 @@ pub(super) fn compare_sums(seen: &mut ValueSet, sums: &[u64]) -> Option<Differ> 
         fingerprints = seen.fingerprints_in(bucket_count, &buckets);
     }
 
+    // This cuts the list only if a single bucket is left, and is still too large.
     fingerprints.truncate(MAX_FINGERPRINTS);
     Some(Differ { of: bucket_count, buckets, have: fingerprints })
 }

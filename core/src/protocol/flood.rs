@@ -442,7 +442,7 @@ impl Flood {
     /// lost its disk.
     fn start_recovery(&mut self, ctx: &mut Context<'_, Flood>) {
         // The nonce and all sequence numbers stay below 2^53, because JSON readers that use floats would
-        // round larger numbers.
+        // round larger numbers. The first sequence number is below 2^52, which leaves room to count up.
         let nonce = ctx.rng().next_word() >> 11;
         let first_seq = ctx.rng().next_word() >> 12;
         self.next_seq = first_seq;

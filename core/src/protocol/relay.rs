@@ -207,7 +207,7 @@ impl Node for Relay {
 
     fn start(config: &Config, mut durable: Durable, ctx: &mut Context<'_, Relay>) -> Relay {
         // The nonce and all query ids stay below 2^53, because JSON readers that use floats would round
-        // larger numbers.
+        // larger numbers. The first query id is below 2^52, which leaves room to count up.
         let nonce = ctx.rng().next_word() >> 11;
         let next_query_id = ctx.rng().next_word() >> 12;
         // A blank disk takes the new nonce. Any other disk keeps the one that it has.

@@ -41,6 +41,8 @@ impl EarlyPhase {
             return Ok(None);
         }
 
+        // The kernel has a row for each number of informed nodes that a round can lead to.
+        // Row r is the state with `row_count - r` informed nodes.
         let row_count = max_informed * max_growth_factor;
         let candidates = setting.nodes - 1;
         let min_uninformed = setting.nodes - row_count;
@@ -50,7 +52,7 @@ impl EarlyPhase {
         let row_count = row_count as usize;
         let empty = Mass::empty(row_count, kernel.padding());
         let mut current = empty.clone();
-        // The last row is the state with one informed node.
+        // Only the source is informed.
         current.add(row_count - 1, 1.0);
         Ok(Some(EarlyPhase { kernel, current, next: empty, max_informed, row_count }))
     }

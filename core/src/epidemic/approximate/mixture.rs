@@ -62,8 +62,10 @@ impl Mixture {
             return;
         }
 
+        // Count at least half a node, to avoid a division by 0.
         let uninformed = (self.nodes - mean).max(0.5);
-        // The bin follows from ln(informed / uninformed). The factor `nodes` shifts the first bin to index 0.
+        // The bins divide the scale ln(informed / uninformed) evenly. With one informed node the ratio is
+        // about 1 / `nodes`, so the factor `nodes` puts that state at index 0.
         let index = (libm::log(mean / uninformed * self.nodes) / BIN_WIDTH).max(0.0) as usize;
         let last_index = self.bins.len() - 1;
         let bin = &mut self.bins[index.min(last_index)];

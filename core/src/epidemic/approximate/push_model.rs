@@ -31,13 +31,15 @@ impl PushModel {
         let p_arrive = 1.0 - setting.loss.as_f64();
         let p_miss = 1.0 - contacts * p_arrive / peers;
 
-        // P(a sender misses both of two nodes) - P(it misses one given node)^2, simplified to avoid
-        // floating-point cancellation.
+        // The covariance of a sender missing two given nodes is P(it misses both) - `p_miss`^2. It equals
+        // that of hitting them: p_arrive^2 * (c (c - 1) / (n (n - 1)) - c^2 / n^2) for c contacts of n peers.
+        // The form below avoids floating-point cancellation, and its first arm avoids 0 / 0 for one peer.
         let covariance = match setting.nodes - 1 - setting.contacts() {
             0 => -(0.0_f64),
             skipped => -contacts * p_arrive * p_arrive * skipped as f64 / (peers * peers * (peers - 1.0)),
         };
 
+        // The pair ratio is P(a sender misses both) / `p_miss`^2, which is 1 + `covariance` / `p_miss`^2.
         // If a sender reaches every peer, `p_miss` is 0. The ratio is then undefined, and is taken as 1.
         let reaches_all = contacts * p_arrive >= peers;
         let ln_p_miss = libm::log1p(-(contacts * p_arrive / peers).min(1.0));

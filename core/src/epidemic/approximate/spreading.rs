@@ -53,11 +53,12 @@ impl EpidemicState {
             if deliveries > 0.0 && deliveries < MIN_DELIVERIES_PER_SENDER {
                 return Err(NoAnswer::TooLarge);
             }
+            // Start in the middle phase, with all mass on exactly one informed node.
             middle.add(1.0, 0.0, 1.0);
         }
 
-        // `add_binomial` drops the tail of a distribution before 4 times `MAX_LATE_UNINFORMED`, so a table of
-        // 5 times that size is enough.
+        // A state enters the late phase with a mean of at most `MAX_LATE_UNINFORMED`. `add_binomial` cuts off
+        // its tail below 4 times that number, so a table of 5 times that size is enough.
         let late = Mass::empty(5 * MAX_LATE_UNINFORMED as usize, 0);
         let next_late = late.clone();
         let model = PushModel::new(setting);
@@ -145,8 +146,9 @@ impl EpidemicState {
         budget: &mut Work,
     ) -> Option<RoundsToAll> {
         loop {
-            // A geometric series with the ratio `p_miss` bounds what all later rounds add to the mean number
-            // of rounds.
+            // Each further round adds at most the mean number of uninformed nodes to the mean number of
+            // rounds. In the late phase, a round leaves at most the share `p_miss` of these nodes, so all
+            // further rounds add at most `uninformed / (1 - p_miss)`.
             let p_miss = self.model.p_missed_by(self.nodes - self.late.window().end as f64);
             if p_miss < 1.0 && self.summarize().uninformed < MAX_TAIL_ERROR * (1.0 - p_miss) {
                 return rounds_to_all(&states);

@@ -64,7 +64,10 @@ pub(super) fn run(setting: &Setting, rounds: Option<u32>, budget: &mut Work) -> 
 }
 
 impl StateEncoding {
-    /// Chooses the width and the number of digits. Fails if a state does not fit into 128 bits.
+    /// Chooses how to pack a state into 128 bits, and fails if it does not fit.
+    ///
+    /// Each digit is a count of nodes. One digit counts the uninformed nodes, and there is one more for each
+    /// round in which a node sends.
     fn new(setting: &Setting, batches: &Batches) -> Result<StateEncoding, NoAnswer> {
         let digit_bits = u64::BITS - setting.nodes.leading_zeros();
         let has_partial_round = batches.has_partial();

@@ -225,8 +225,9 @@ impl MarkovChain<'_> {
     /// `states` holds the state after each round so far.
     fn run_to_completion(&mut self, mut states: Vec<SpreadState>, budget: &mut Work) -> Option<RoundsToAll> {
         loop {
-            // `p_miss` only decreases in later rounds, so a geometric series bounds what these rounds add to
-            // the mean.
+            // Each further round adds at most the mean number of uninformed nodes to the mean number of
+            // rounds. A round leaves at most the share `p_miss` of these nodes, so all further rounds add at
+            // most `current.mean() / (1 - p_miss)`.
             let max_uninformed = self.current.window().end.saturating_sub(1);
             let p_miss = self.p_miss(max_uninformed);
             let is_tail_negligible = p_miss < 1.0 && self.current.mean() < MAX_TAIL_ERROR * (1.0 - p_miss);

@@ -163,6 +163,8 @@ impl Kernel {
     /// Computes the rows from `low` on that are not built yet, and charges their cost to `budget`.
     fn build_rows_from(&mut self, low: usize, budget: &mut Work) -> Result<(), NoAnswer> {
         if low < self.first_built_row {
+            // Estimate the multiply-adds for a row. It has about `fanout` entries, and with loss each entry
+            // is a sum of up to `fanout` terms.
             let entries_cost = if self.loss > 0.0 { self.fanout * self.fanout } else { 8 * self.fanout };
             let row_cost = entries_cost + 16;
             budget.spend(((self.first_built_row - low) * row_cost) as u64)?;
@@ -191,7 +193,8 @@ impl Kernel {
                 self.hits_pmf[arrived]
             };
 
-            // The transition leads to row `row - arrived`. Transitions to states below row 0 are not stored.
+            // The transition is stored in diagonal number `arrived`, at the row to which it leads,
+            // `row - arrived`. Transitions to states below row 0 are not stored.
             if arrived <= row {
                 self.diagonals[arrived * self.row_count + row - arrived] = probability;
             }

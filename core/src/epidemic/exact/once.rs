@@ -87,6 +87,9 @@ impl PushOnceChain {
 
     /// Computes a round. Returns the distribution of uninformed nodes after it.
     ///
+    /// A state in `active` is a pair: the numbers of uninformed nodes before and after the last round. Their
+    /// difference is the number of nodes that send now.
+    ///
     /// Updates `active` in place, by ascending number of uninformed nodes. An iteration writes only states
     /// with fewer uninformed nodes, which earlier iterations have already read.
     fn step(&mut self, budget: &mut Work) -> Result<Mass, NoAnswer> {

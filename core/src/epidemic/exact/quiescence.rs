@@ -13,6 +13,9 @@ use crate::epidemic::{Mode, NoAnswer, Sender, Setting};
 
 /// Returns the distribution of uninformed nodes when no node has anything left to send, and a bound on its
 /// relative error.
+///
+/// The order of sending does not affect which nodes are reached. So there are no rounds here: one informed
+/// node after the other sends all its messages.
 pub(super) fn final_distribution(setting: &Setting, budget: &mut Work) -> Result<(Mass, f64), NoAnswer> {
     let nodes = setting.nodes as usize;
     let mut batches = Batches::new(setting)?;

@@ -66,15 +66,16 @@ impl TrialRunner {
 
             // Apply the deliveries only now, so that all nodes have acted on the state at the start of the
             // round. If several reach one node, the first one counts.
-            let first_index = informed_count;
+            let old_count = informed_count;
             for Delivery { receiver, sender } in traffic.deliveries {
                 if infections[receiver].is_none() {
                     infections[receiver] = Some(Infection { round, sender });
                     informed_count += 1;
                 }
             }
-            if informed_count > first_index {
-                self.waves.push(Wave { round, count: (informed_count - first_index) as u32, first_index });
+            if informed_count > old_count {
+                let count = (informed_count - old_count) as u32;
+                self.waves.push(Wave { round, count, first_index: old_count });
             }
 
             // No node has anything left to send. Without a limit on rounds, only this ends the trial.

@@ -90,7 +90,7 @@ impl<D: Data> CrashStates<D> {
     }
 
     /// Returns the state with this number.
-    /// The number [`MAX_CRASH_STATES`] stands for the state with all writes.
+    /// The highest possible number, `MAX_STATES`, always stands for the state with all writes.
     pub(crate) fn get(&self, number: u32) -> D {
         let number = number as usize;
         match &self.states {
@@ -192,7 +192,8 @@ impl File {
         file
     }
 
-    /// Adds the different contents among `whole`, which has this file in each version.
+    /// Adds each distinct content of this file to `contents`, and records in `by_version` which content each
+    /// version has. `whole` has this file in each version.
     fn add_whole_contents(&mut self, whole: &[Option<&Json>]) {
         for version in 0..whole.len() {
             match self.contents.iter().position(|content| whole[content.version] == whole[version]) {

@@ -58,6 +58,7 @@ impl WriteChains {
 
         let write = u32::try_from(self.previous.len()).expect("a disk holds fewer than 2^32 values");
         ensure_capacity(&mut self.previous, write as usize + 1);
+        // Each append is a numbered write, and a stream's writes form a list that `previous` links backwards.
         // Link the new write to the stream's last one, and make it the last.
         self.previous.push(self.last[id.index()]);
         self.last[id.index()] = write;

@@ -76,7 +76,7 @@ impl Relay {
         let batches = self.build_batches(&mut peer, plan);
         let unreported_lengths = self.take_unreported_lengths(&mut peer);
         if plan.include == Include::Forwarded || !peer.is_behind(self.durable.lengths()) {
-            // Count all values as sent.
+            // Count all values as sent, so that those which `Forwarded` leaves out cause no further message.
             // If the peer lacks some, the reported stream lengths reveal the gap, and the peer sends a query.
             peer.sent.join(self.durable.lengths());
         }

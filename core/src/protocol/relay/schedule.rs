@@ -121,12 +121,14 @@ impl FlushSchedule {
 
         // Flushes are seen half a round trip late, and the message needs another half. So it must leave a
         // whole round trip plus `margin` before the next flush arrives here. `send_offset` is that moment,
-        // counted from the arrival of the last flush.
+        // counted from the arrival of the last flush. If the lead is a period or more, the message aims at a
+        // later flush, so only the remainder counts.
         let lead_time = (self.rtt() + margin).as_nanos() % period;
         let send_offset = period - lead_time;
         match send_offset.checked_sub(elapsed) {
             Some(0) => SendTime::Now,
             Some(wait) => SendTime::InSlot(Span::from_nanos(wait)),
+            // `send_offset` has passed. Wait for the next flush, but only until it is overdue.
             None => SendTime::Late(Span::from_nanos(deadline - elapsed)),
         }
     }

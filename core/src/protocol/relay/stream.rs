@@ -63,6 +63,7 @@ impl StreamInterner {
     }
 
     /// Interns a stream: returns its id, assigning the next free one if the stream is new.
+    /// An id is an index into `nodes` and `disks`. `order` lists the ids, sorted by stream.
     pub(super) fn intern(&mut self, stream: Stream) -> StreamId {
         match self.find(stream) {
             Ok(index) => self.order[index],
