@@ -440,7 +440,8 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             self.update_next_check();
         }
 
-        // The fast path: a queued event comes before anything else that is due.
+        // The fast path: before `next_check`, only queued events can be due. `unpack` returns `Ok` for the
+        // delivery of a message, and `Err` for any other event.
         if let Some((time, event)) = self.queue.pop_before(self.bounds.next_check) {
             self.prefetch();
             self.advance_to(time);

@@ -99,6 +99,7 @@ fn syntax_error(name: &str, text: &str, json: &str, error: &serde_json::Error) -
     let line_start: usize =
         json.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
     let offset = text.floor_char_boundary(line_start + error.column().saturating_sub(1));
+    // If the text ends too early, the parser has read all of it, whatever position it reports.
     let parsed_len = if error.is_eof() { json.len() } else { json.floor_char_boundary(offset) };
     // A hint for a common mistake replaces the parser's message, and may point to another position.
     let (offset, cause) = match lenient::diagnose(json, parsed_len) {

@@ -83,7 +83,7 @@ impl Scenario {
     pub fn setup<N: Node<Workload: Workload>>(&self) -> Setup<N> {
         let config = parse_config(&self.protocol.to_drawn(self.seed));
         let schedule = self.client_schedule_without::<N::Workload>(&self.nodes_of_inner_roles::<N>());
-        // `setup_for` does not know the workload, so its `memory` is replaced here.
+        // `setup_for` does not know the workload, so `memory`, which creates the clients' state, is set here.
         Setup { memory: N::Workload::memory, ..self.setup_for(config, schedule) }
     }
 

@@ -238,7 +238,7 @@ impl ClientWeights {
         let point = stream.below(self.running_totals.last().copied().unwrap_or(1));
         let node = self.running_totals.partition_point(|total| *total <= point) as u32;
 
-        // Client i belongs to node i mod the number of nodes.
+        // The node's clients are `node`, `node + node_count`, and so on, as far as these ids exist.
         let node_count = self.running_totals.len() as u32;
         let clients_of_node = self.client_count.saturating_sub(node).div_ceil(node_count);
         let client = match clients_of_node {

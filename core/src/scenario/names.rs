@@ -129,12 +129,12 @@ fn replace_names(document: &mut Cow<'_, Document>, paths: &[String], meanings: M
 /// Returns the path of the key `node` of each operation and anchor, such as "operations.0.node".
 /// Names are replaced only in that key, because the other strings of these entries are the user's data.
 fn list_single_nodes(document: &Document) -> Vec<String> {
-    let mut nodes = Vec::new();
+    let mut paths = Vec::new();
     for list in ["operations", ANCHORS_KEY] {
-        let paths = (0..).map(|index| format!("{list}.{index}.node"));
-        nodes.extend(paths.take_while(|path| document.root().find(path).is_some()));
+        let candidates = (0..).map(|index| format!("{list}.{index}.node"));
+        paths.extend(candidates.take_while(|path| document.root().find(path).is_some()));
     }
-    nodes
+    paths
 }
 
 /// Replaces each name in a list by its nodes. The list stays flat.

@@ -73,15 +73,15 @@ impl super::faults::FaultSchedule {
             return;
         }
 
-        // Record the hit. A fault that began halfway between the previous activity and this one would hit
-        // this one first, which lets the shrinker replace `nth` by 1.
+        // Record the hit. `since` is the start of the previous activity, or else of the fault. A fault that
+        // began halfway from then to now would hit this activity first, so the shrinker can set `nth` to 1.
         let WaitingFault { index, since, .. } = waiting;
         let halfway = Time::from_nanos(since.as_nanos().midpoint(now.as_nanos() + 1));
         self.hits.push(AimedHit { index, first_from: halfway.min(now) });
         self.waiting.retain(|other| other.index != index);
         self.untouched.touch(|other| other == index);
 
-        // The outage begins shortly before the activity ends, and before the storm does.
+        // The outage begins when 1 / `REMAINING_SHARE` of the activity is left, but before the storm ends.
         let length = due.since(now).as_nanos();
         let max_delay = self.storm_end.since(now).as_nanos() - 1;
         let delay = (length - length / REMAINING_SHARE).min(max_delay);

@@ -263,10 +263,10 @@ impl SendQueues {
         Some((Link::Regions(from, to), rate.time_for(bytes)))
     }
 
-    /// Schedules the next step of a message through the queues, and returns `None`.
+    /// Schedules the next step of a message through the queues, if one is left.
     ///
-    /// If no step is left, returns the message's slot and delivery for the caller to schedule, or `None` if
-    /// the message is lost.
+    /// Returns the slot and the delivery of a message that has passed all queues, for the caller to schedule.
+    /// Returns `None` for a message that is still in the queues, or is lost.
     pub(super) fn forward(
         &mut self,
         transit: Transit,
@@ -340,8 +340,8 @@ impl SendQueues {
     /// Queues a message at its sender's uplink.
     /// Returns the time until its last bit leaves, or `None` if it would wait too long.
     ///
-    /// On a shared uplink, a short message may overtake longer ones. The other messages that the node sends
-    /// at one instant form a batch, and end together.
+    /// On a shared uplink, a short message may overtake longer ones. Messages that do not overtake form a
+    /// batch if the node sends them at one instant, and all end with the last of them.
     fn enter_uplink(&mut self, transit: &mut Transit, duration: Span) -> Option<Span> {
         let Envelope { src, sent: now, .. } = transit.envelope;
         let link = self.links.entry(Link::Up(src)).or_default();

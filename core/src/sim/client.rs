@@ -328,7 +328,8 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         let previous = worker.client;
         let is_busy = worker.open_operation.is_some();
 
-        // The schedule numbers clients from 0. An id above the worker's current one is itself a fresh client.
+        // A scheduled id above the worker's current one is already a fresh client. Otherwise a busy worker
+        // takes its next id; the ids of one worker are `worker_count` apart.
         let scheduled_id = ClientId(scheduled.0 + self.first_client);
         if scheduled_id > previous {
             worker.client = scheduled_id;

@@ -137,7 +137,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         match host.state {
             NodeState::Up(_) => self.pass_request_to_node(operation),
-            // If the node was killed, a few requests wait for its restart.
+            // Only a killed node has a queue, in which up to `CAPACITY` inputs wait for its restart.
             NodeState::Down(_) => match self.backlogs.queue(node, CAPACITY) {
                 Some(queue) => queue.push(QueuedInput::Request { operation }),
                 None => self.drop_request(operation),

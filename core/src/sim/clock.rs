@@ -124,6 +124,7 @@ impl Clocks {
             }
         }
 
+        // The clock shows at least 1 ns, except at the virtual time 0.
         let earliest = now.min(Time::from_nanos(1));
         (skewed + Offset::from_nanos(step_nanos)).max(earliest)
     }

@@ -201,7 +201,7 @@ fn search(
         }
     }
 
-    // If no decision changes, every rerun fails as the original does.
+    // The last point needs no runs: with a new seed only after the end, every rerun fails like the original.
     let point = Point { from: Time::MAX, same: samples, other: 0, samples };
     points.push(IndexedPoint { index: instants.0.len(), point });
 
@@ -209,7 +209,8 @@ fn search(
     let decided = if fails_anyway(first) {
         PointOfNoReturn::FromTheStart
     } else {
-        bisect_steepest_step(&mut points, samples - first.same, measure_at)?
+        let total_rise = samples - first.same;
+        bisect_steepest_step(&mut points, total_rise, measure_at)?
     };
 
     points.sort_by_key(|indexed| indexed.index);

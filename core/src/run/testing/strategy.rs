@@ -243,7 +243,7 @@ fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWal
     }
 
     let chosen = Walks::new(scenario)?.search(protocol)?;
-    // Few requests of a walk succeed, and tests expect a verdict.
+    // Few requests of a walk succeed, so its run may have no verdict. Tests expect one, so drop such a walk.
     let verdict = protocol.run_for(&chosen.scenario, &[]).verdict;
     if verdict == Verdict::Unknown { None } else { Some(chosen) }
 }

@@ -40,8 +40,8 @@ pub(crate) fn describe_failure(
     scenario: &Scenario,
     summary: &Summary,
 ) -> String {
-    // Keep the bounds only if a missed bound is the failure. They were written for the original run, so a
-    // smaller one may miss them even after the fix.
+    // Keep the bounds only if the judge passes the run, which means that a missed bound is the failure. They
+    // were written for the original run, so a smaller one may miss them even after the fix.
     let mut expect = Expect::default();
     if summary.verdict == Verdict::Pass {
         expect.bounds.clone_from(&scenario.expect.bounds);
@@ -54,7 +54,7 @@ pub(crate) fn describe_failure(
     let needs = list_needed_variation(protocol, scenario, summary);
     let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
 
-    // The printed test has no anchors, because it cannot aim faults.
+    // The saved file also gets anchors. The printed test has none, because it cannot aim faults.
     let anchors = Some(find_anchors(protocol, scenario, None));
     let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
     let found = FoundRun { without_effect, ..FoundRun::default() };
@@ -119,7 +119,8 @@ pub(crate) fn type_in_code<N: Node>() -> String {
         let root_and_path = if N::LIST_ROLES.is_some() { part.split_once("::") } else { None };
         code += &match root_and_path {
             Some(("rumormill_node", _)) if name == "Roles<" => format!("rumormill::node::{name}"),
-            // These crates define their types in private modules.
+            // `None` is a part of a plain node, or a part without a path. The listed crates define their
+            // types in private modules, whose paths a test cannot write.
             None | Some(("rumormill_node" | "rumormill_core" | "std" | "core" | "alloc", _)) => {
                 name.to_owned()
             }

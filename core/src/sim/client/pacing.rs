@@ -178,8 +178,8 @@ impl Pacing {
     pub(in crate::sim) fn begin_next(&mut self, now: Time) {
         let Some(closed_loop) = &mut self.closed_loop else { return };
         let was_ready = closed_loop.ready.pop_front().is_some();
-        if !was_ready && let Some((time, _)) = self.upcoming.pop() {
-            closed_loop.lag = self.due.since(time);
+        if !was_ready && let Some((scheduled, _)) = self.upcoming.pop() {
+            closed_loop.lag = self.due.since(scheduled);
             // The statistics cover only the load phase.
             if closed_loop.load_remaining > 0 {
                 closed_loop.pace.late = closed_loop.lag;

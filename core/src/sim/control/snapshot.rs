@@ -69,7 +69,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         self.bounds.pauses_at = time;
-        // Otherwise `start_nodes` does this.
+        // The fast path must end at the pause. In a run that has not started, `start_nodes` sees to that.
         if self.has_started {
             self.update_next_check();
         }

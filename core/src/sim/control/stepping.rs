@@ -69,7 +69,7 @@ impl Stepper {
         };
         let before = std::mem::replace(&mut self.activity, activity);
 
-        // A handler has run if the latest call is another one than before the event.
+        // The event count at a call identifies that call, so a handler has run if this count has changed.
         let has_input = activity.events_at_call != before.events_at_call;
         if has_input {
             self.inputs[call.node.index()] = identify_input(event, call);
@@ -114,6 +114,7 @@ impl Stepper {
             | u64::from(has_synced) << 1
             | u64::from(input.is_some());
 
+        // The end of a sync has no input of its own, and takes the sender and type of the node's last input.
         let (sender, input_type) = self.inputs[node.index()];
         HandledStep {
             node,

@@ -177,8 +177,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             && disk.pending.is_empty()
             && let Some(effects) = disk.blocked_effects.take()
         {
-            // Once it is drained, `effects` becomes the simulator's outbox. The present one becomes the
-            // spare.
+            // Applying `effects` empties it and makes it the simulator's outbox. The outbox that it replaces
+            // is kept for the next blocking sync, which then need not allocate one.
             disk.spare_outbox = self.outbox.take();
             self.apply_blocked_effects(id, effects);
         }
@@ -236,7 +236,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let mut versions = disk.into_versions(self.node(id)?);
         let latest_hash = hash_of(versions.last()?);
         let is_watched = self.observer.as_ref().is_some_and(|attached| attached.observer.wants_logs());
-        let latest = if is_watched { versions.last().map(to_json) } else { None };
+        // The lost changes are listed only for an observer that wants logs.
+        let latest_json = if is_watched { versions.last().map(to_json) } else { None };
 
         let stream = &mut self.disks.key(id, self.now).stream();
         let state = match loss {
@@ -256,8 +257,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return Some((state, None));
         }
 
-        let changes = match latest {
-            Some(latest) => list_changes(&to_json(&state), &latest, Extent::Whole),
+        let changes = match latest_json {
+            Some(latest_json) => list_changes(&to_json(&state), &latest_json, Extent::Whole),
             None => Vec::new(),
         };
         Some((state, Some(LostWrites(changes))))

@@ -58,6 +58,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             attached.report_logs();
         }
 
+        // The hosts get a context like a handler. Its `Source` only seeds the random numbers.
         let env = self.env.for_handler(id, self.hosts[id.index()].incarnation, Source::Start, self.now);
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let input = hosts.handle(event, &mut Context::new(&self.config, env, &mut outbox));
@@ -155,7 +156,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 && let Some(attached) = &mut self.observer
             {
                 // The input has restarted the server on a node that stayed up. Rules and scripts see that as
-                // a restart of the node.
+                // a restart of the node, which is a start with an incarnation above 0.
                 attached.report_to_faults(self.now, &TraceEvent::Start(id, 1));
             }
         } else if let HostedInput::Message(message) = input {

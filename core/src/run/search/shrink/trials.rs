@@ -92,8 +92,9 @@ impl<'a> Trials<'a> {
 
     /// Lets all further candidates run with their whole time to settle. Returns `false` if they already did.
     ///
-    /// Outcomes of the shortened runs are forgotten, except for the rejections whose keys are in `decided`.
-    /// Which other candidates have been run ahead depends on the number of threads.
+    /// Outcomes of the shortened runs are forgotten, except for rejections that the search has already used,
+    /// whose keys are in `decided`. Other rejections come from runs made in advance, and keeping those would
+    /// make the result depend on the number of threads.
     pub(super) fn restore_settling(&mut self, decided: &IndexSet<u64>) -> bool {
         let was_short = self.runner.short_settle.take().is_some();
         if was_short {
@@ -188,7 +189,7 @@ fn find_short_settle(failing: &Scenario, summary: &Summary) -> Option<Span> {
         return Some(summary.ended.since(summary.storm_end) + eighth_of_run.max(MIN_OVERTIME));
     }
 
-    // Without final requests a system settles during its checks, and may fail then.
+    // A system keeps its whole time: even without final requests it settles during its checks, and may fail.
     if failing.system.is_none() && is_independent_of_settling(summary) { Some(Span::ZERO) } else { None }
 }
 

@@ -141,7 +141,8 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
 
         // Clients with state read only once, so they wait for the whole settling.
         let Setup { end, memory, .. } = self.stepped.shared.setup;
-        self.read_at = if memory().is_some() { end } else { self.faults_end };
+        let has_client_state = memory().is_some();
+        self.read_at = if has_client_state { end } else { self.faults_end };
         self.pause_and_read();
     }
 
@@ -164,8 +165,8 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
             return Verdict::Fail;
         }
 
-        // The final reads of earlier pauses came too soon, so the judge must not see them. They are removed
-        // from the back, which keeps the remaining indices valid.
+        // The latest reads begin at `first_entry`. Final reads before it came too soon, so the judge must not
+        // see them. They are removed from the back, which keeps the remaining indices valid.
         let sim = &cluster.sim;
         let mut history = Cow::Borrowed(sim.history());
         for index in (0..self.first_entry).rev() {
@@ -205,8 +206,9 @@ impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
         self.first_entry = stepped.cluster.sim.history().len();
         let at = self.read_at.max(stepped.now()) + Span::from_nanos(1);
         self.reads = stepped.send_reads(at, &self.walker.share_walk());
-        // Clients with state read only once, so all their operations may finish.
-        if memory().is_some() {
+        // Clients with state read only once, so wait without a deadline until their operations have ended.
+        let has_client_state = memory().is_some();
+        if has_client_state {
             while stepped.cluster.sim.has_unfinished_operations() && stepped.next_event(FAR_FUTURE) {}
         }
 
@@ -220,7 +222,8 @@ impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
 
 impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
     /// Sends the final requests at `at`, or the reads of the check of recovery if the workload has none.
-    /// Also records them in `walk`, and returns their indices among the operations.
+    /// Returns their indices among the operations. Also adds them to `walk.early_reads`, because a scenario
+    /// must repeat them if a handler does not return.
     fn send_reads(&mut self, at: Time, walk: &Mutex<Walk>) -> Range<usize> {
         let WalkSetup { setup, final_reads, excused, .. } = self.shared;
         let first = self.cluster.sim.operations().len();

@@ -24,9 +24,10 @@ impl Rarity {
         *count += 1.0;
         self.step_count += 1.0;
 
-        // The weight is the inverse frequency of the kind, divided by the mean of these so far.
-        let ratio = (self.step_count / *count).min(MAX_RATIO);
-        self.ratio_sum += ratio;
-        ratio * self.step_count / self.ratio_sum
+        // The weight is the inverse frequency of the kind, divided by its mean over all steps so far, which
+        // is `ratio_sum / step_count`.
+        let inverse_frequency = (self.step_count / *count).min(MAX_RATIO);
+        self.ratio_sum += inverse_frequency;
+        inverse_frequency * self.step_count / self.ratio_sum
     }
 }

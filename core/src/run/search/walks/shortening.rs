@@ -98,7 +98,8 @@ impl FailingWalk {
                 continue;
             }
 
-            // A walk of the same size is taken, too, because other turns may be needless in it.
+            // Only fewer faults improve the result. But the search also continues from a walk with equally
+            // many, because other turns may be needless in it.
             if fault_count < best_count {
                 improved_at = event_count;
                 best = Some(scenario);
@@ -126,11 +127,13 @@ fn draw_candidate(turns: &[Turn], stream: &mut Stream) -> Vec<Turn> {
     let end = turns.len().min(start + 1 + stream.below(max_length) as usize);
     candidate.drain(start..end);
 
+    // Retime up to two turns. An index beyond the shortened list changes nothing.
     for _ in 0..stream.below(3) {
         let index = stream.below(turns.len() as u64) as usize;
         let Some(turn) = candidate.get_mut(index) else { continue };
         turn.wait = scale(turn.wait, stream.pick_one(&[0.5, 0.9, 1.1, 2.0]));
         if let Cue::Step { skipped_count, .. } = &mut turn.cue {
+            // The turn now skips any number of equal steps, up to one more than before.
             *skipped_count = stream.below(*skipped_count as u64 + 2) as usize;
         }
     }

@@ -36,19 +36,20 @@ pub(super) struct Style {
 
 impl Style {
     pub(super) fn draw(walks: &Walks, stream: &mut Stream) -> Style {
-        // What a file lists happens at its own times, so the walks must come to meet it.
+        // Listed requests and faults keep their times. A random start lets some walks coincide with them.
         let scenario = &walks.scenario;
         let has_listed_events = scenario.operations.is_some() || !scenario.faults.is_empty();
-        let period = walks.period.end.since(walks.period.start);
-        let delay = if has_listed_events { scale(period, draw_share(stream)) } else { Span::ZERO };
+        let period_length = walks.period.end.since(walks.period.start);
+        let delay = if has_listed_events { scale(period_length, draw_share(stream)) } else { Span::ZERO };
 
-        // A round of messages has more steps in a larger cluster.
-        let size = (walks.nodes.len().clamp(3, 12) - 1) as f64 / 2.0;
+        // A round of messages has more steps in a larger cluster, so a walk gets more steps, and fewer turns
+        // per step. The factor is the number of a node's peers, relative to a cluster of three.
+        let size_factor = (walks.nodes.len().clamp(3, 12) - 1) as f64 / 2.0;
         Style {
             moves: draw_moves(&walks.moves, stream),
-            step_count: (size * draw_between(30.0, 1_000.0, stream)) as u32,
+            step_count: (size_factor * draw_between(30.0, 1_000.0, stream)) as u32,
             start: walks.period.start + delay,
-            turn_chance: draw_between(0.03, 0.4, stream) / size,
+            turn_chance: draw_between(0.03, 0.4, stream) / size_factor,
             request_chance: stream.pick_one(&[0.0, 0.3, 1.0]),
             end_chance: draw_between(0.1, 0.8, stream),
             request_gap: scale(walks.unit, draw_between(0.02, 2.0, stream)),

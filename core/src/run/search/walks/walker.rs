@@ -145,6 +145,7 @@ impl Course<'_> {
         let request_count = cluster.drawn_requests().len();
         let first =
             if stream.below(2) == 0 { 0 } else { stream.below(1 + request_count as u64 / 2) as usize };
+        // The next request to send is the last of `unsent`.
         self.unsent = (first..request_count).rev().collect();
 
         self.clock = Time::ZERO + self.walks.scenario.warmup;
@@ -212,6 +213,7 @@ impl Course<'_> {
                 deadline = deadline + turn.wait + scale(self.walks.unit, 0.3);
             }
 
+            // The turn follows the awaited step, once `skipped_count` equal steps have passed without a turn.
             while let Some(step) = self.next_step(deadline, cluster) {
                 if let Cue::Step { step: awaited, skipped_count } = cue
                     && awaited == step

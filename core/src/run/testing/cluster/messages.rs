@@ -72,8 +72,8 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             self.run_through(Time::from_nanos(due.as_nanos() - 1));
         }
 
-        // A cut for one instant needs no repetition of the run, but drops all that is due on the link then.
-        // So pick the message only if others are due with it, and if picking is possible.
+        // Cutting the link for one instant is cheap, but drops every message that is due on it then. Picking
+        // drops only one, but repeats the run, so it needs deterministic nodes and known arrival times.
         let is_due = |message: &InFlight<'_, _>| (message.from, message.to, message.due) == (from, to, due);
         let can_pick = self.journal.checks_determinism && self.scenario.profile == Profile::Ideal;
         if can_pick && self.in_flight().into_iter().filter(is_due).count() > 1 {

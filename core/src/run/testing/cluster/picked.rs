@@ -219,11 +219,12 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             Some(&Delivery::Twice(due, copy_due)) => vec![due.min(copy_due), due.max(copy_due)],
         };
 
-        let changed = self.fates.iter().flat_map(|fates| &fates.0).find(|(other, _)| *other == sent);
-        let Some((_, fates)) = changed else { return arrivals.into_iter().map(Fate::Due).collect() };
+        // `self.fates` has an entry only for the messages that the test has changed.
+        let changed = self.fates.iter().flat_map(|Fates(all)| all).find(|(other, _)| *other == sent);
+        let Some((_, chosen)) = changed else { return arrivals.into_iter().map(Fate::Due).collect() };
 
-        // Both lists are in order of time, so each copy that arrives gets the simulator's matching time.
-        let mut fates = fates.clone();
+        // The nth copy that the test lets arrive gets the time of the simulator's nth arrival.
+        let mut fates = chosen.clone();
         for ((_, copy), due) in list_arrivals(&fates).into_iter().zip(arrivals) {
             fates[copy] = Fate::Due(due);
         }
