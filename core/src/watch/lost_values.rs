@@ -115,6 +115,7 @@ impl<'a> LostValueTraces<'a> {
     }
 
     /// Records which values the response to a read of `node` contains, and which it lacks.
+    /// If a final read lacks a value, `failed_read_at` gets the time at which the read was sent.
     fn record_read(&mut self, node: NodeId, invoked_at: Time, now: Time, response: &dyn Payload) {
         let returned = self.reads.find_values(node, response);
         for (history, is_returned) in self.histories.iter_mut().zip(returned) {
@@ -260,8 +261,8 @@ impl ValueAtNode {
     fn explain_loss(&self) -> String {
         let verb = if self.evidence == Some(Evidence::Shown) { "had it" } else { "received it" };
         match (self.last_crash, self.evidence, self.reached_at) {
-            (_, _, Some(time)) if self.failed_read_at.is_some_and(|read| read < time) => {
-                format!("received it only at {}, after its final read was sent", format_seconds(time))
+            (_, _, Some(arrival)) if self.failed_read_at.is_some_and(|read_sent| read_sent < arrival) => {
+                format!("received it only at {}, after its final read was sent", format_seconds(arrival))
             }
             (Some((time, DiskAfterCrash::Kept)), ..) => {
                 let time = format_seconds(time);
@@ -274,8 +275,8 @@ impl ValueAtNode {
             (Some((time, DiskAfterCrash::Lost)), ..) => {
                 format!("{verb}, lost its disk at {}, and has not shown it since", format_seconds(time))
             }
-            (None, Some(Evidence::Sent), Some(time)) => {
-                format!("received it at {}, but never returned it in a read", format_seconds(time))
+            (None, Some(Evidence::Sent), Some(arrival)) => {
+                format!("received it at {}, but never returned it in a read", format_seconds(arrival))
             }
             (None, ..) => "had it, but its final read lacks it".to_owned(),
         }

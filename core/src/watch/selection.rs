@@ -105,7 +105,7 @@ impl Focus {
     pub fn with_kind(mut self, kind: &str) -> Focus {
         self.is_check = ProblemKind::from_kind(kind) == Some(ProblemKind::Check);
         self.compares_replicas = self.is_check || ProblemKind::from_kind(kind) == Some(ProblemKind::Disagree);
-        // A check that cites only earlier requests has found the problem by itself.
+        // A check is late if no cited request completes at or after its failure. Then no outcome shows it.
         let is_late_check = self.is_check && self.cited.iter().all(|cited| cited.completed < self.until);
         // The problem gets a row of its own unless the row of an offending outcome already shows it.
         let has_row = self.until.is_some() && (self.offending.is_none() || is_late_check) && !kind.is_empty();
@@ -291,10 +291,10 @@ impl Timeline {
         let candidates = candidates::find_candidates(&analysis);
         let proposals = rules::propose(&analysis, &candidates);
         let select = |max_rows: usize| {
-            let max_rows = analysis.count_free_rows(max_rows);
-            let chosen = choice::choose(&analysis, &CallPlaces::default(), &proposals, max_rows);
+            let event_rows = analysis.count_free_rows(max_rows);
+            let chosen = choice::choose(&analysis, &CallPlaces::default(), &proposals, event_rows);
             let layout = Layout::new(&analysis, &CallPlaces::default(), &chosen);
-            layout.to_selection(&CallRows::default(), max_rows)
+            layout.to_selection(&CallRows::default(), event_rows)
         };
         draw(&select, height)
     }

@@ -199,6 +199,7 @@ impl PerfettoEncoder {
         }
 
         for (group, track) in sorted(self.tracks.iter()) {
+            // `GROUPS` is in the order of the ids, which begin at 1.
             let (.., prefix) = GROUPS[group as usize - 1];
             self.add_metadata((group, track), "thread", &format!("{prefix}{track}"), track);
         }

@@ -27,8 +27,8 @@ impl<'a> LostValueTraces<'a> {
         let mut traces = LostValueTraces::new(values, members, final_reads_from);
         traces.histories.retain_mut(|history| {
             let name = label(&history.value.text());
-            // `given` is empty if the nodes emit events about their values. Then only the label can be
-            // compared.
+            // `given` has the values, and `values` has their labels at the same indices. `given` is empty if
+            // the nodes emit events about their values. Then only the label can be compared.
             let exact_match = recording.given.iter().position(|value| value == history.value);
             let index = exact_match.or_else(|| recording.values.iter().position(|value| *value == name));
             let Some(index) = index else { return false };

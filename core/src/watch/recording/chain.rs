@@ -36,6 +36,7 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
     for index in indices {
         let Envelope { src, sent, .. } = messages[index].passage;
         let inbox = inboxes.get(src.index()).map(Vec::as_slice).unwrap_or_default();
+        // A reply follows its cause in much less than the mean gap between arrivals at the sender.
         let mean_gap_nanos = recording.ended.since(since).as_nanos() / (inbox.len() as u64 + 1);
         let max_reply_gap = Span::from_nanos(mean_gap_nanos / REPLY_GAP_DIVISOR);
 
@@ -43,6 +44,7 @@ pub fn has_endless_chain(recording: &Recording, since: Time, node_count: u32) ->
         let arrived = &inbox[..inbox.partition_point(|cause| messages[*cause].at <= sent)];
         let causes =
             arrived.iter().rev().take_while(|&&cause| sent.since(messages[cause].at) < max_reply_gap);
+        // The shortest chain counts, so that the messages of a timer are not mistaken for a long chain.
         let shortest_chain = causes.map(|&cause| chain_lengths[cause]).min().unwrap_or(0);
 
         chain_lengths[index] = shortest_chain + 1;

@@ -41,6 +41,7 @@ impl LastLogLines {
         if self.recent.len() == MAX_RECORDED_LINES
             && let Some(oldest) = self.recent.pop_front()
         {
+            // The current count serves only to sort the lines of `earlier` in `finish`.
             self.earlier.insert(oldest.node, (self.count, oldest));
         }
         self.recent.push_back(RecordedLine { at, node, text: truncate(text), messages_before });

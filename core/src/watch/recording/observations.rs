@@ -29,11 +29,13 @@ impl Observations {
     pub fn from_recording(recording: &Recording) -> Observations {
         let arrivals = if recording.given.is_empty() { Vec::new() } else { list_arrivals(recording) };
 
-        // Without a value that was seen in a message, the times of arrival are only those of later reads.
+        // Idle messages are those sent after the last arrival. Its true time is known only if values were
+        // seen in messages, and not just in later reads.
         let has_readable_messages =
             recording.news.iter().any(|update| update.how.is_new() && update.message.is_some());
         let mut idle_messages = None;
         if has_readable_messages {
+            // Without arrivals, no message counts.
             let last_arrival = arrivals.last().map_or(Time::MAX, |(time, ..)| *time);
             let sent_after = recording.messages.iter().filter(|message| message.passage.sent > last_arrival);
             idle_messages = Some(sent_after.count() as u64);

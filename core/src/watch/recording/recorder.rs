@@ -225,6 +225,7 @@ impl Recorder {
 
         // Nodes that report their values do not report drops, so dropped messages are scanned in any case.
         let needs_values = self.values.count() > 0 && (self.basis == Basis::Observed || dropped.is_some());
+        // The first messages are always scanned, to learn which JSON paths hold values.
         if needs_values || self.recording.messages.len() < LEARNING_MESSAGES {
             self.claim_values_in(index, &body);
         }
@@ -334,6 +335,7 @@ impl Recorder {
     fn record_read(&mut self, invoked_at: Time, now: Time, node: NodeId, values: ValueMatches) {
         let diff = self.sightings.apply_read(invoked_at, now, node, &values);
         for value in diff.lacking {
+            // A value that the response lacks has no path in it, so the claim gets the empty path.
             let path = PathHash::IN_REQUEST;
             self.claims.push(Claim {
                 time: now,
@@ -465,7 +467,8 @@ impl Recorder {
         self.recording.lives.push((now, node, change));
     }
 
-    /// Records that a timer fires, up to `max_timers` times, and makes the timer the current input.
+    /// Records that a timer fires, up to `max_timers` times.
+    /// The current input becomes `Other`, so that the node's next events count for no message or request.
     fn record_timer(&mut self, now: Time, node: NodeId, timer: &dyn fmt::Debug) {
         if self.recording.firings.len() < self.max_timers {
             self.timer_name.clear();

@@ -102,21 +102,21 @@ impl Spread {
 /// Returns twice the median time from the acknowledgement of a value until 90 % of the nodes have it.
 /// The result is rounded up to a multiple of 100 ms, and is at least `MIN_GRACE_PERIOD`.
 fn grace_period(recording: &Recording, members: &Members, values: &[ValueSpread]) -> Span {
-    let threshold = members.present_count() - members.present_count() / 10;
-    let mut counts = vec![0; values.len()];
-    let mut times = Vec::new();
+    let most_nodes = members.present_count() - members.present_count() / 10;
+    let mut arrival_counts = vec![0; values.len()];
+    let mut spread_times = Vec::new();
     for update in recording.news.iter().filter(|update| update.how.is_new()) {
         let index = update.value as usize;
-        counts[index] += 1;
-        if counts[index] == threshold
+        arrival_counts[index] += 1;
+        if arrival_counts[index] == most_nodes
             && let Some(acknowledged) = values[index].acknowledged
         {
-            times.push(update.at.since(acknowledged));
+            spread_times.push(update.at.since(acknowledged));
         }
     }
 
-    times.sort_unstable();
-    let median = times.get(times.len() / 2).copied().unwrap_or_default();
+    spread_times.sort_unstable();
+    let median = spread_times.get(spread_times.len() / 2).copied().unwrap_or_default();
     let rounded_millis = (median + median).as_millis().next_multiple_of(100);
     Span::from_millis(rounded_millis).max(MIN_GRACE_PERIOD)
 }
@@ -173,6 +173,8 @@ enum PendingChange {
 }
 
 impl HolderTracker<'_> {
+    /// Creates a tracker in which no node has a value yet.
+    /// The wipes and the ends of the grace periods are its pending changes.
     fn new<'a>(
         recording: &Recording,
         members: &'a Members,
@@ -194,6 +196,7 @@ impl HolderTracker<'_> {
             }
         }
 
+        // The latest comes first, so that `pop` returns the next change.
         changes.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
         HolderTracker {
             members,

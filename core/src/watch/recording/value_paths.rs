@@ -63,6 +63,7 @@ impl ValuePaths {
         let mut matches = ValueMatches::default();
         let Ok(fields) = serde_json::from_str::<Fields<'_>>(body) else { return matches };
         for (key, item) in fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str())) {
+            // `IN_REQUEST` is the empty path, and so the root for any body.
             self.scan(item.get(), PathHash::IN_REQUEST.child(key), 0, values, &mut matches);
         }
         matches

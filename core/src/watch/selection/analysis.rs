@@ -361,7 +361,7 @@ impl<'a> Analysis<'a> {
         let is_down = match earlier.iter().rfind(|(_, life)| *life != Life::Pauses) {
             Some((_, life)) => matches!(life, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
             // A node that joins late is down until then.
-            None => matches!(later.first(), Some(&(at, Life::Starts)) if self.entries[at].at > Time::ZERO),
+            None => matches!(later.first(), Some(&(start, Life::Starts)) if self.entries[start].at > Time::ZERO),
         };
 
         if is_down {
@@ -388,10 +388,10 @@ impl<'a> Analysis<'a> {
     /// positions.
     pub(super) fn list_outage_before(&self, node: NodeId, position: usize) -> impl Iterator<Item = usize> {
         let lives = &self.lives[&node];
-        let earlier = lives[..lives.partition_point(|(at, _)| *at < position)].iter().rev();
+        let earlier = lives[..lives.partition_point(|(life_position, _)| *life_position < position)].iter().rev();
         earlier
             .take_while(|(_, life)| !matches!(life, Life::Starts | Life::Restarts | Life::Resumes))
-            .map(|(at, _)| *at)
+            .map(|(life_position, _)| *life_position)
     }
 
     /// Returns the position at which a node first goes down after `time`.
@@ -415,7 +415,7 @@ impl<'a> Analysis<'a> {
         let (_, later) = self.split_lives(node, position);
         later
             .iter()
-            .any(|&(at, life)| life == Life::LosesWrites && operation.is_on_file_of(&self.entries[at].body))
+            .any(|&(loss, life)| life == Life::LosesWrites && operation.is_on_file_of(&self.entries[loss].body))
     }
 
     /// Returns the positions at which a node reads the files that it has lost changes of, the latest first.
@@ -435,7 +435,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns the lines of the entry of lost writes at `position`, one for each loss.
-    /// The losses in files that the node later reads come first, and of those the one that is read last.
+    /// The losses in files that the node later reads come first, ordered by the last read, latest first.
     pub(super) fn list_losses(&self, position: usize) -> Vec<&'a str> {
         let reads = self.list_reads_after(position);
         let mut losses: Vec<&str> = self.entries[position].body.lines().collect();
@@ -498,8 +498,8 @@ fn is_disturbance(entry: &Entry, focus: &Focus) -> bool {
     }
 }
 
-/// Returns the words by which long lists are searched: those of the followed values, or else the numbers that
-/// cited requests write.
+/// Returns the words that decide which items of a long list a label shows.
+/// These are the words of the followed values, or else the first few numbers in the cited requests.
 fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
     if !values.is_empty() {
         return values.iter().flat_map(|value| words(value)).map(str::to_owned).collect();
@@ -554,7 +554,7 @@ fn mark_cited(requests: &mut [Request], entries: &[Entry], texts: &Texts, focus:
         by_operation.entry(request.operation).or_default().push(index);
     }
 
-    for (position, cited) in focus.cited.iter().enumerate() {
+    for (cited_index, cited) in focus.cited.iter().enumerate() {
         let Some(indices) = by_operation.get(&cited.index) else { continue };
 
         // An operation can have several requests, such as a poll and then its commit.
@@ -572,8 +572,8 @@ fn mark_cited(requests: &mut [Request], entries: &[Entry], texts: &Texts, focus:
 
         if let Some(index) = best_match {
             requests[index].role =
-                if focus.offending == Some(position) { Role::Offending } else { Role::Cited };
-            requests[index].cited = Some(position);
+                if focus.offending == Some(cited_index) { Role::Offending } else { Role::Cited };
+            requests[index].cited = Some(cited_index);
         }
     }
 }
@@ -641,9 +641,9 @@ fn find_write_of(value: &str, writes: &[&Request], texts: &Texts) -> Option<Writ
         words(value).all(|word| words(&label).any(|other| other == word))
     })?;
 
-    let values = hash_numbers(value);
-    let text = if values.is_empty() { Some(value.to_owned()) } else { None };
-    Some(Written { since: write.invoke, values, text })
+    let numbers = hash_numbers(value);
+    let text = if numbers.is_empty() { Some(value.to_owned()) } else { None };
+    Some(Written { since: write.invoke, values: numbers, text })
 }
 
 /// Returns the hashes of the numbers in a text.

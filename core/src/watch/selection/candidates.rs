@@ -143,8 +143,9 @@ impl Candidate {
         Candidate { position, subject, nodes: Vec::new() }
     }
 
-    /// Adds a copy to a message. In a large cluster, only one receiver gets a lane: the offender, or else one
-    /// whose copy is dropped.
+    /// Adds a copy to a message.
+    /// `nodes` has the sender and the one receiver that is sure to get a lane. The offender is preferred as
+    /// that receiver, and then a node whose copy is dropped.
     fn add_copy(&mut self, copy: Series, dst: NodeId, fate: Fate, offender: Option<NodeId>) {
         let Subject::Messages(copies) = &mut self.subject else { unreachable!("only messages have copies") };
         copies.push(copy);

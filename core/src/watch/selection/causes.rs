@@ -80,7 +80,7 @@ fn list_events(
         }
     }
 
-    // What else the failing step has sent is no cause, but says what it was doing.
+    // The messages of the failing step are no causes, but say what it was doing. They get a middle distance.
     if distance == 0 {
         for &effect in &step.effects {
             if entries[effect].event.is_message() {
@@ -94,7 +94,7 @@ fn list_events(
         if !is_timer || distance == 0 {
             events.push((distance, input));
         } else if !entries[input].changes.is_empty() {
-            // The messages of a timer usually say what it has changed.
+            // A timer with effects is put farther away, because its messages usually say what it has changed.
             let penalty = if step.effects.is_empty() { 0 } else { 2 * EARLIER };
             events.push((distance + penalty, input));
         }
@@ -227,22 +227,22 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
         return Vec::new();
     }
 
-    let mut to_copies = Vec::new();
-    let mut to_others = Vec::new();
+    let mut replies_to_carriers = Vec::new();
+    let mut replies_to_withholders = Vec::new();
     for step in steps.list.iter().filter(|step| analysis.focus.nodes.first() == Some(&step.node)) {
         let Some(input) = step.input else { continue };
         let sender = analysis.entries[input].event.actor();
-        let receivers = step.effects.iter().filter_map(|effect| steps.find_by_input(*effect));
-        let replies = receivers.filter(|reply| Some(steps.list[*reply].node) == sender);
+        let receiving_steps = step.effects.iter().filter_map(|effect| steps.find_by_input(*effect));
+        let replies = receiving_steps.filter(|reply| Some(steps.list[*reply].node) == sender);
 
         if analysis.has_mention(input) {
-            to_copies.extend(replies);
+            replies_to_carriers.extend(replies);
         } else if analysis.withholds_value(input) {
-            to_others.extend(replies);
+            replies_to_withholders.extend(replies);
         }
     }
 
-    to_copies.into_iter().rev().take(FEW).chain(to_others.into_iter().take(FEW)).collect()
+    replies_to_carriers.into_iter().rev().take(FEW).chain(replies_to_withholders.into_iter().take(FEW)).collect()
 }
 
 /// Returns whether nothing ties a step to the failure.

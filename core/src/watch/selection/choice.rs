@@ -53,7 +53,8 @@ pub fn choose<'a>(
     // The cited requests are shown even if they alone exceed the limit.
     let max_rows = max_rows.max(choice.count_rows());
     choice.take(faults, max_rows);
-    // At first, each of these stages leaves a third of the free rows, so that neither crowds out the other.
+    // The first two stages are the causes and the context. At first, each leaves a third of the free rows, so
+    // that neither crowds out the other.
     for stage in &stages[..2] {
         let free_rows = max_rows.saturating_sub(choice.count_rows());
         choice.take(stage, max_rows - free_rows / 3);

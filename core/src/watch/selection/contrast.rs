@@ -144,7 +144,8 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
                 starts.push(Start { node, is_restart, lines: Vec::new() });
             }
             Event::Ends { node, outcome: Outcome::Ok, .. } => _ = starting.swap_remove(&node),
-            // A request at time 0 follows the first start.
+            // A first start ends at its own instant. Lines that follow a request of that instant are no part
+            // of the start.
             Event::Arrives { node, .. } if starting.get(&node).is_some_and(|(_, end)| at == end) => {
                 starting.swap_remove(&node);
             }
@@ -164,11 +165,11 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
 /// Returns the positions of the lines that a node logs at any start, and that therefore explain nothing.
 /// These are the lines of a start whose kind also occurs in a first start, or in a start of a harmless run. A
 /// line with a count is exempt in a restart that logs few lines, because it says what was recovered.
-fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[HarmlessRun<'_>]) -> IndexSet<usize> {
-    let mut kinds = IndexSet::default();
-    for HarmlessRun { entries, texts } in neighbours {
+fn find_banners(entries: &[Entry], texts: &Texts, harmless_runs: &[HarmlessRun<'_>]) -> IndexSet<usize> {
+    let mut banner_kinds = IndexSet::default();
+    for HarmlessRun { entries, texts } in harmless_runs {
         let lines = find_starts(entries).into_iter().flat_map(|start| start.lines);
-        kinds.extend(lines.map(|line| texts.at(line).kind));
+        banner_kinds.extend(lines.map(|line| texts.at(line).kind));
     }
 
     let mut banners = IndexSet::default();
@@ -176,12 +177,12 @@ fn find_banners(entries: &[Entry], texts: &Texts, neighbours: &[HarmlessRun<'_>]
         for line in &lines {
             let text = texts.at(*line);
             if !is_restart {
-                kinds.insert(text.kind);
+                banner_kinds.insert(text.kind);
             }
 
             let has_count = text.numbers.iter().any(|number| number.is_count);
             let tells_recovery = is_restart && lines.len() <= FEW && has_count;
-            if kinds.contains(&text.kind) && !tells_recovery {
+            if banner_kinds.contains(&text.kind) && !tells_recovery {
                 banners.insert(*line);
             }
         }

@@ -36,7 +36,7 @@ impl EventKind {
         }
 
         let data = text.or_else(|| string_field(&fields, "base64")).unwrap_or_default();
-        // Sizes fall into two classes for each doubling.
+        // The logarithm of the square is 2 * log2(size), which gives two classes for each doubling.
         let size_class = (data.len() as u64).max(1).pow(2).ilog2();
         EventKind(hash_of(&(outer_type, size_class)))
     }

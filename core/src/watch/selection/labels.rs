@@ -108,7 +108,7 @@ impl Labeller<'_> {
     /// Labels a JSON object: its type becomes the head, and its other data become fields such as "term 3".
     /// `depth` is 0 for a whole message, and grows with each level of nesting.
     fn label_object(self, fields: &Fields<'_>, depth: usize) -> Label {
-        // In nested objects, keys such as "op" and "t" are usually data.
+        // In nested objects, only the first key, "type", counts. Keys such as "op" and "t" are usually data.
         let type_keys = if depth == 0 { &TYPE_KEYS[..] } else { &TYPE_KEYS[..1] };
         let tag = type_keys.iter().find_map(|key| Some((*key, as_string(fields.get(*key)?.get())?)));
         let tag_key = tag.as_ref().map(|(key, _)| *key);
@@ -120,6 +120,7 @@ impl Labeller<'_> {
         let mut texts = Vec::new();
         for (key, value) in shown.iter().take(MAX_FIELDS) {
             let value = self.field(value.get(), depth + 1);
+            // A sole field with a generic name is shown without that name, as in "broadcast 3".
             if tag.is_some() && shown.len() == 1 && CONTENT_KEYS.contains(&key.as_str()) {
                 texts.push(value);
             } else if needs_quotes(key) {
@@ -192,8 +193,8 @@ impl Labeller<'_> {
         let mut texts = Vec::new();
         let mut has_gap = false;
         for (index, item) in items.iter().enumerate() {
-            let is_at_end = items.len() <= MAX_LIST_ITEMS || index == 0 || index + 2 >= items.len();
-            let text = if is_at_end {
+            let is_always_shown = items.len() <= MAX_LIST_ITEMS || index == 0 || index + 2 >= items.len();
+            let text = if is_always_shown {
                 Some(self.field(item.get(), depth + 1))
             } else if texts.len() < MAX_LIST_ITEMS {
                 self.followed_field(item.get(), depth + 1)
@@ -242,8 +243,9 @@ impl Labeller<'_> {
         if let Some(text) = string_field(packet, "text") {
             let label = self.label_text(&text);
             // A head without letters, such as "[1]", is no type, so the type of the packet takes its place.
-            let has_type = label.head.is_empty() || label.head.contains(char::is_alphabetic);
-            let label = if has_type { label } else { Label { head: name, fields: vec![label.to_string()] } };
+            // An empty head stays: the label then consists of fields.
+            let is_usable = label.head.is_empty() || label.head.contains(char::is_alphabetic);
+            let label = if is_usable { label } else { Label { head: name, fields: vec![label.to_string()] } };
             return (label, Content::Readable);
         }
 
@@ -305,7 +307,7 @@ impl Labeller<'_> {
     /// is shown whole if it has an object. Any other document gives `None`.
     fn label_document(self, document: &RawValue) -> Option<Label> {
         if let Ok(fields) = serde_json::from_str::<Fields<'_>>(document.get()) {
-            // Some programs send whole lines of the Maelstrom protocol.
+            // Some programs send whole lines of the Maelstrom protocol: "src", "dest", "body", perhaps "id".
             let is_line = fields.contains_key("src") && fields.len() <= 4;
             if is_line
                 && let Some(body) = fields.get("body")
@@ -335,7 +337,8 @@ impl Labeller<'_> {
         Some(label)
     }
 
-    /// Labels the text of a packet, without HTTP's headers and the length prefixes of Redis' protocol (RESP).
+    /// Labels the text of a packet. Of an HTTP message, it shows the first line without the version, and the
+    /// body.
     fn label_text(self, text: &str) -> Label {
         let first_line = text.lines().next().unwrap_or_default();
         if !first_line.contains("HTTP/1.") {
@@ -402,6 +405,7 @@ fn label_binary(name: String, data: &[u8]) -> (Label, Content) {
         fields.push(format!("\"{}\"", truncate_field(&strings.join(" "))));
     }
 
+    // Each string lowers the number of bytes that count as few.
     let max_hex_bytes = MAX_HEX_BYTES / (1 + strings.len());
     if (1..=max_hex_bytes).contains(&tail.len()) {
         fields.push(tail.iter().fold("0x".to_owned(), |text, byte| text + &format!("{byte:02x}")));
@@ -525,9 +529,9 @@ fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
     let mut offset = 0;
     for run in data.split(|byte| !(b' '..=b'~').contains(byte)) {
         // After the first string, a run of letters and digits also counts if the byte before is its length.
-        let has_length = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
-        let is_counted = has_length && run.iter().all(u8::is_ascii_alphanumeric);
-        if strings.len() < MAX_FIELDS && (is_counted || run.windows(MIN_WORD_BYTES).any(has_one_case)) {
+        let follows_length = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
+        let is_prefixed_word = follows_length && run.iter().all(u8::is_ascii_alphanumeric);
+        if strings.len() < MAX_FIELDS && (is_prefixed_word || run.windows(MIN_WORD_BYTES).any(has_one_case)) {
             strings.extend(str::from_utf8(run));
             tail = &data[offset + run.len()..];
         }

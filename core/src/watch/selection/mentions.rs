@@ -105,8 +105,9 @@ struct NumberNames {
 }
 
 impl NumberNames {
-    /// Goes through a run in order, and notes under which names numbers appear before any request has had
-    /// them, and which names writes use.
+    /// Goes through a run in order, and classifies the names of numbers, such as "term" in "term 3".
+    /// If a message or a note has a number before any request has had it, its name is `foreign`. If that
+    /// number is also a followed one, it is `premature`.
     fn new(entries: &[Entry], texts: &Texts, followed: &[Written]) -> NumberNames {
         let mut names = NumberNames::default();
         let mut requested = IndexSet::default();

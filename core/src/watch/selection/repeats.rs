@@ -273,10 +273,12 @@ impl Pace {
             times.windows(2).map(|pair| pair[1].as_nanos().abs_diff(pair[0].as_nanos())).collect();
         let mut sorted: Vec<u64> = intervals.iter().copied().filter(|interval| *interval > 0).collect();
         sorted.sort_unstable();
+        // The usual interval is the median of those that are not zero.
         let usual = if times.len() >= MIN_PERIODIC { sorted.get(sorted.len() / 2).copied() } else { None };
 
         let pace = Pace { intervals, usual, is_regular: false };
         let usual_count = sorted.iter().filter(|interval| pace.is_usual(**interval)).count();
+        // `MIN_PERIODIC` counts events, which are one more than the intervals between them.
         Pace { is_regular: usual_count + 1 >= MIN_PERIODIC && 2 * usual_count >= sorted.len(), ..pace }
     }
 

@@ -493,6 +493,7 @@ impl<'a> RowWriter<'a> {
     /// Returns the row for a gap of time between the events at the positions `after` and `before`.
     /// The row says "without a message" only if the run has messages, all were kept, and none is in the gap.
     fn gap(&self, after: usize, before: usize, gap: Span) -> Row {
+        // Rows are not strictly in the order of positions, so `after` may be the greater one.
         let between = &self.analysis.entries[after.min(before)..before];
         // Messages at the instant at which the gap begins do not count.
         let has_message = between.iter().any(|entry| entry.event.is_message() && entry.at > between[0].at);
@@ -623,9 +624,12 @@ impl<'a> RowWriter<'a> {
         if has_request {
             self.shown.requests += 1;
         }
+
+        // If the outcome has a row of its own, only that row is marked as offending.
+        let is_last_row = end == request.end;
         Row {
             operation: Some(request.operation),
-            is_offending: request.role == Role::Offending && end == request.end,
+            is_offending: request.role == Role::Offending && is_last_row,
             ..self.new_row(position, self.shape_request(request, position), Label::plain(text), &remarks)
         }
     }
@@ -736,7 +740,7 @@ impl<'a> RowWriter<'a> {
     fn fault(&mut self, index: usize, items: &[Item<'_>]) -> Row {
         let period = self.analysis.faults[&index];
         let mut text = describe_beginning(period.fault, &self.analysis.cluster).unwrap_or_default();
-        // The row says when the fault ends, unless the end has a row of its own.
+        // The row says when the fault ends, unless the end has a row of its own. A second item is the end.
         if let Some(end) = period.end.filter(|end| items.len() > 1 || !self.positions.contains(end)) {
             text += &format!(" until {}", self.time(end));
         }

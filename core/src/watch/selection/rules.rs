@@ -45,17 +45,17 @@ pub struct Proposals<'a> {
 /// Within a stage, the rules take turns, so that each gets its most telling candidates shown.
 pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> Proposals<'a> {
     let rules = Rules::new(analysis, candidates);
-    let mut faults = rules.faults();
+    let mut fault_groups = rules.faults();
     // Only the first groups of faults come before everything else. The others wait for the second stage.
-    let other_faults = faults.split_off(FIRST_FAULTS.min(faults.len())).concat();
-    let faults = [faults.concat(), rules.hang()].concat();
+    let other_faults = fault_groups.split_off(FIRST_FAULTS.min(fault_groups.len())).concat();
+    let first_faults = [fault_groups.concat(), rules.hang()].concat();
     let arrivals = rules.at_positions(&analysis.arrivals);
     let (lines, more_lines) = rules.new_kinds(is_line);
     let (notes, _) = rules.new_kinds(is_use_of_resource);
 
     let stages = [
         in_turns([
-            in_turns(faults.iter().map(|fault| list_disk_steps(&rules, fault))),
+            in_turns(first_faults.iter().map(|fault| list_disk_steps(&rules, fault))),
             rules.at_positions(&analysis.fatal_line),
             lines,
             notes,
@@ -65,12 +65,12 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
             if analysis.focus.is_check { arrivals.clone() } else { Vec::new() },
         ]),
         in_turns([rules.suspects(), more_lines, rules.rare_lines(), other_faults, rules.related_requests()]),
-        rules.ends_of(&faults),
+        rules.ends_of(&first_faults),
     ];
 
     // If a judge has found the problem, the arrivals come directly after the faults. A check may be about
     // anything, so its arrivals only take turns with the other rules of the first stage.
-    let faults = if analysis.focus.is_check { faults } else { [faults, arrivals].concat() };
+    let faults = if analysis.focus.is_check { first_faults } else { [first_faults, arrivals].concat() };
     let cited = rules.requests(|request| request.role >= Role::Cited);
     Proposals { cited, faults, stages, rest: rules.nearest }
 }
@@ -361,6 +361,7 @@ impl<'a> Rules<'a> {
 
         let mut groups =
             group_by(list, |candidate| (texts.at(candidate.position).template, self.novelty(candidate)));
+        // The first of each group is its example. What stays in `groups` becomes the second list.
         let examples = self.vary(groups.iter_mut().map(|group| group.remove(0)).collect());
 
         // The lines that a node logs at once count as one piece of news, and so do its file operations.
@@ -371,7 +372,8 @@ impl<'a> Rules<'a> {
         });
 
         groups.retain(|group| !group.is_empty());
-        // Without a passing run, all that the cited requests cause is new, so it takes turns with the rest.
+        // Examples that are tied to a request take turns with the others. Without a passing run, all that the
+        // cited requests cause is new, and would crowd the others out.
         let tied_and_others = group_by(in_turns(bursts), |candidate| self.is_tied(candidate));
         (in_turns(tied_and_others), in_turns(groups))
     }

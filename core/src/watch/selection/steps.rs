@@ -147,7 +147,8 @@ impl Steps {
     fn classify(&mut self, analysis: &Analysis<'_>) {
         let series: IndexMap<usize, Series> =
             analysis.repeats.series.iter().map(|series| (series.position, *series)).collect();
-        // For each step, the key in `counts` that gives its frequency.
+        // `counts` has two sorts of keys: the kinds of steps, and the outlines of messages. `count_keys` has,
+        // for each step, the key that gives its frequency.
         let mut count_keys = Vec::with_capacity(self.list.len());
         let mut counts: IndexMap<u64, usize> = IndexMap::default();
         let mut previous_kinds = IndexMap::default();
@@ -165,7 +166,8 @@ impl Steps {
             let has_news = match message {
                 Some(message) if is_of_transport(analysis, message) => false,
                 Some(message) => {
-                    // A heartbeat that has often had the same outcome is no news, however late it is.
+                    // A late or overtaken message is no news if equal ones have often had the same outcome,
+                    // unless it carries a followed value.
                     let copy = (step.node, sender, analysis.texts.at(message).hash, outcome_kind);
                     let count = copy_counts.entry(copy).or_default();
                     *count += 1;

@@ -124,7 +124,7 @@ impl Text {
             outline: if format == TextFormat::Json { hash_outline(&text) } else { hash_of(&template) },
             frame: hash_frame(&label),
             identifiers: if content == Content::Readable { find_identifiers(&text) } else { Vec::new() },
-            // Of binary data, only the strings count, and not the size or the hexadecimal bytes.
+            // The fields of binary data are its size, its strings and hexadecimal bytes. Only strings count.
             numbers: find_numbers(if content == Content::Words { &label.fields[1] } else { &text }),
             kind: if format == TextFormat::Json {
                 EventKind::of_message(&strip_frame(body))
@@ -155,7 +155,8 @@ fn hash_outline(label: &str) -> u64 {
     hash_of(&EventKind::of_line(&text))
 }
 
-/// Returns the first `MAX_NUMBERS` words with a digit, each named by the last word without one before it.
+/// Returns the first `MAX_NUMBERS` words that have a digit, as hashes.
+/// The name of a number is the last word without a digit before it, as in "term 3", or 0 if there is none.
 pub(super) fn find_numbers(text: &str) -> Vec<Number> {
     let mut name = 0;
     let mut numbers = Vec::new();

@@ -363,6 +363,7 @@ impl Timeline {
     /// When the room runs out, a focused timeline discards its oldest traffic, and any other timeline keeps
     /// no more. A pinned entry is never discarded later, and is kept even before the window begins.
     fn push_traffic(&mut self, at: Time, event: Event, body: Body<'_>) {
+        // `is_below(n)` says whether less than 1/n of the room is used.
         if !self.traffic.is_below(1) && self.focus.is_some() {
             self.discard_oldest();
         }
@@ -501,8 +502,9 @@ impl Timeline {
         }
     }
 
-    /// Moves the last entry above the lines that its node has just logged. The lines of a step are reported
-    /// before its file operations, but those about a damaged file follow the read.
+    /// Moves the last entry, a read of a file, above the lines that its node has logged at the same instant.
+    /// A step reports its log lines before its file operations. But a line about a damaged file is a result
+    /// of the read, and so belongs below it.
     fn move_above_lines(&mut self) {
         for index in (1..self.entries.len()).rev() {
             let [.., line, entry] = &mut self.entries[..=index] else { return };
@@ -512,6 +514,7 @@ impl Timeline {
                 return;
             }
 
+            // The entries change places, while the serial numbers stay in order.
             std::mem::swap(&mut line.serial, &mut entry.serial);
             std::mem::swap(line, entry);
         }

@@ -185,6 +185,7 @@ impl<'a> LaneLayout<'a> {
     fn header(&self, has_legend: bool) -> Option<String> {
         let pitch = self.pitch?;
         let Selection { names, rows, .. } = self.selection;
+        // The last name extends into the columns of the text, and so takes room from the legend.
         let last_width = names.last().map_or(0, |name| pitch.max(name.len() + 1));
         let name_width = pitch - 1;
         let names: String = names.iter().map(|name| format!("{name:<name_width$} ")).collect();
@@ -220,6 +221,7 @@ impl<'a> LaneLayout<'a> {
         for (number, text) in texts.iter().enumerate() {
             // Further lines are indented, so that they do not look like rows.
             let (time, indent) = if number == 0 { (&*row.time, 0) } else { ("", MARGIN) };
+            // The time is right-aligned in `time_width` columns, and cut off if it is longer.
             let time = self.colour.paint(Ink::Dim, &format!("{time:>0$.0$}", self.time_width));
 
             let mut lanes = String::new();

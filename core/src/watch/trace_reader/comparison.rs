@@ -25,7 +25,7 @@ pub fn is_same_event(a: &str, b: &str) -> bool {
         }
     }
 
-    // Earlier versions have shortened the list of losses, which the digest does not cover.
+    // The text lists the losses. It is no part of the digest, and older traces have it in a shortened form.
     if a.get("kind").is_some_and(|kind| kind == "writes_lost") {
         a.remove("text");
         b.remove("text");

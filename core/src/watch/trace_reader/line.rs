@@ -321,7 +321,7 @@ impl Payload for TracePayload<'_> {
     }
 }
 
-/// Returns whether a JSON text contains the value at any depth.
+/// Returns whether a JSON text contains the value at any depth. Fields named "type" are not searched.
 fn mentions(json: &str, value: &Value) -> bool {
     if Value::parse(json).is_ok_and(|parsed| parsed == *value) {
         return true;

@@ -17,18 +17,19 @@ pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<
     let loss = analysis.lives[&node].iter().find(|(position, life)| {
         *life == Life::LosesWrites && entries[*position].at == entries[crash.position].at
     });
+    // The latest read comes first.
     let reads = loss.map(|(position, _)| analysis.list_reads_after(*position)).unwrap_or_default();
     let losses = loss.map_or("", |(position, _)| &entries[*position].body);
 
-    let mut last = list_last_operations(rules, node, crash.position);
+    let mut last_operations = list_last_operations(rules, node, crash.position);
     // Operations on the files that are read later lead, and those on other files with losses follow.
-    last.sort_by_key(|operation| {
+    last_operations.sort_by_key(|operation| {
         let entry = rules.entry(operation);
         let is_read = reads.iter().any(|read| entry.paths.contains(&entries[*read].paths[0]));
         (!is_read, !entry.is_on_file_of(losses))
     });
 
-    [rules.at_positions(reads.first()), last, rules.at_positions(reads.iter().take(FEW))].concat()
+    [rules.at_positions(reads.first()), last_operations, rules.at_positions(reads.iter().take(FEW))].concat()
 }
 
 /// Returns the last file operation of each kind between a node's restart and its crash, the latest first.
