@@ -139,6 +139,7 @@ impl<W: Write> Observer for Transcript<W> {
             return;
         }
 
+        // This counts the events in the window. One event may take several lines.
         self.lines_written += count;
         let mut fields = EventFields::from_event(event);
         // The simulator reports a kill as a crash. Only the fault that began last tells them apart.

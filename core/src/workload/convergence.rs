@@ -220,8 +220,8 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
     }
 
     /// Returns what the run has not tested, in words that continue "not checked:".
-    /// That is a node that acknowledged none of many updates, or else conflicts, if only one node
-    /// acknowledged updates. Returns `None` if neither is the case.
+    /// If a node acknowledged none of its many updates, the text names that node. Otherwise, if only one node
+    /// acknowledged updates, it says that no conflict was tested. Returns `None` if neither is the case.
     fn omission(&self) -> Option<String> {
         let updated: IndexSet<NodeId> = self.acknowledged.iter().map(|(node, _)| *node).collect();
         for (node, count) in &self.unacknowledged_counts {

@@ -145,7 +145,8 @@ fn search_with_log<O: Object>(
     while let Some(mut node) = agenda.take_next() {
         let Some(end) = ends.get(node.next_end) else { return Linearization::Valid(node.state.value) };
 
-        // Progress refills the budget, and from time to time lets the search forget old states.
+        // Each new end refills a share of the budget, so that `REMEMBERED_ENDS` ends refill all of it. After
+        // every `REMEMBERED_ENDS` ends, the search forgets the states and nodes that lie further back.
         if node.next_end > furthest_end {
             furthest_end = node.next_end;
             budget = max_steps.min(budget.saturating_add(max_steps / REMEMBERED_ENDS as u64));
@@ -179,10 +180,10 @@ fn search_with_log<O: Object>(
             continue;
         }
 
-        let previous = node.state.value;
+        let previous_value = node.state.value;
         let logged_node = if log.is_some() { Some(node.clone()) } else { None };
         end.push_successors(object, &unended, node, &mut successors);
-        successors.retain(|next| !object.is_dead_end(previous, next, end));
+        successors.retain(|next| !object.is_dead_end(previous_value, next, end));
 
         if let Some(log) = &mut log
             && let Some(node) = &logged_node
@@ -323,9 +324,10 @@ fn op_ends<O: Object>(object: &O, ops: &[Op<O::Action>]) -> Result<EndsAndSlots<
 
     let mut pending: Vec<Option<usize>> = Vec::new();
     let mut ends: Vec<_> = Vec::new();
+    // How many more pending operations the ends may store in total.
     let mut room = MAX_PENDING + MAX_PENDING_PER_OP * ops.len();
     for OpEvent { time, op, is_end } in events {
-        // Each end stores the pending operations, and every second event is an end.
+        // An end stores up to one operation per slot. Half of the events are ends, so charge half for each.
         room = room.checked_sub(pending.len() / 2).ok_or(TooConcurrent { op })?;
         if !is_end {
             match pending.iter_mut().find(|slot| slot.is_none()) {
@@ -474,7 +476,8 @@ impl<A: Copy + Ord> OpEnd<A> {
 
         let mut has_detours = !available.is_empty();
         for (index, update) in unplaced.iter().enumerate() {
-            // An agenda that defers detours tries only them at the second visit, and all others at the first.
+            // If the agenda defers detours, the deferred copy tries only the detours, and the first visit
+            // only the other updates.
             let is_detour = self.is_detour(update, node);
             has_detours |= is_detour;
             if O::Agenda::DEFERS_DETOURS && is_detour != node.is_deferred {
@@ -484,9 +487,9 @@ impl<A: Copy + Ord> OpEnd<A> {
             let PendingUpdate { action, certainty, slot, .. } = **update;
             let Some(value) = object.apply(action, current) else { continue };
 
-            // Of equal updates, try only the one that ends first: the others can still be placed later. The
-            // first visit of an agenda that defers detours does not skip, since the earlier update may be a
-            // detour.
+            // Of equal updates, try only the one that ends first, which also comes first in `unplaced`. The
+            // others can still be placed later. If detours are deferred, the first visit tries all equal
+            // updates, because the one that ends first may be a detour that this visit leaves out.
             let skips_equals = !O::Agenda::DEFERS_DETOURS || is_detour;
             if skips_equals && unplaced[..index].iter().any(|earlier| earlier.is_equal_to(update)) {
                 continue;

@@ -53,7 +53,8 @@ impl<M: Model> Workload for Linearizable<M> {
         })
     }
 
-    /// Plans some reads and, if the history has an update, a new update that the first of the reads follows.
+    /// Plans some reads and, if the history has an update, a new update.
+    /// The first of the reads also serves to read that update back.
     fn recovery_plan(_: &Load, history: &[EntryOf<Self>]) -> Option<RecoveryPlan<M::Request, M::Response>> {
         let mut plan = RecoveryPlan {
             reads: recovery_reads::<M>(history),
@@ -61,7 +62,8 @@ impl<M: Model> Workload for Linearizable<M> {
             ..RecoveryPlan::default()
         };
 
-        // Each attempt draws a new update. If its sample has none, it repeats one of the history.
+        // Each attempt draws some random requests, and sends the first update among them. If all are reads,
+        // it repeats the first update of the history.
         if let Some(entry) = history.iter().find(|entry| !M::is_read(&entry.request)) {
             let known = entry.request.clone();
             plan.write = Some(Box::new(move |attempt| {

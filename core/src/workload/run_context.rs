@@ -82,8 +82,8 @@ impl<'a> RunContext<'a> {
 
     /// Returns the members that must answer a final read.
     ///
-    /// This leaves out the nodes that went down permanently. It also leaves out a node that clients never
-    /// use, unless that node has given a final answer.
+    /// This leaves out the nodes that went down permanently, and those whose silence the fault log excuses.
+    /// It excuses a node that clients never use and that has given no final answer.
     pub fn survivors(&self) -> Members {
         let dead_nodes = NodeSet::from_nodes(self.permanently_down().into_iter().map(|(node, _)| node));
         let excused =
@@ -98,7 +98,7 @@ impl<'a> RunContext<'a> {
 
     /// Returns whether an operation that `node` acknowledged at `acknowledged_at` is allowed to be lost.
     /// That is so if `wipes` has a disk loss of the node within the grace period after that time, or if the
-    /// user accepts that a power loss takes what was acknowledged then.
+    /// user allows a power loss to undo the operations that were acknowledged at that time.
     #[doc(hidden)]
     pub fn is_in_grace(&self, wipes: &DowntimeIndex, node: NodeId, acknowledged_at: Time) -> bool {
         if let Some(grace) = self.grace

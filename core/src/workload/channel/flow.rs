@@ -268,7 +268,8 @@ impl<'a> Flow<'a> {
     ///
     /// That is the message which was the oldest missing one when the storm ended, as long as it has not
     /// arrived. It counts only if the sender accepted a later message after all faults had ended.
-    /// Otherwise the added traffic could deliver it, and so hide a missing retransmission timer.
+    /// Otherwise the added messages would be the first since the faults. They could prompt the transport to
+    /// resend the missing one, which would hide that the transport has no retransmission timer.
     pub(super) fn find_stuck(&self) -> Option<&'a Sending> {
         let oldest = self.find_undelivered()?;
         let storm_end = self.context.storm_end;

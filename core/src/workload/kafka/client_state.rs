@@ -115,6 +115,7 @@ impl ClientSession<Request, Response> for Consumers {
             (Request::Send { key, .. }, Response::SendOk { offset }) => {
                 raise_offset(&mut self.max_offsets, key, *offset)
             }
+            // A client switches to other keys by listing their committed offsets, but ignores those offsets.
             (Request::ListCommittedOffsets { keys }, Response::ListCommittedOffsetsOk { .. }) => {
                 self.clients.entry(client).or_default().subscribe(keys);
             }

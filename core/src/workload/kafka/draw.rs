@@ -127,6 +127,7 @@ pub(super) fn draw(
 ///
 /// Maelstrom also crashes a client at the start of the run. That crash has no effect, so it is left out.
 fn crash_clients(operations: &mut [Operation<Request>], client_count: u32, stream: &mut Stream) {
+    // All clients share one sequence of crashes, so n clients need crashes n times as often as one.
     let max_interval = MAX_CRASH_INTERVAL.as_nanos() / u64::from(client_count);
     let mut incarnations = vec![0; client_count as usize];
     let mut next_crash = Time::ZERO + Span::from_nanos(stream.below(max_interval));
@@ -136,7 +137,7 @@ fn crash_clients(operations: &mut [Operation<Request>], client_count: u32, strea
             next_crash = next_crash + Span::from_nanos(stream.below(max_interval).max(1));
         }
 
-        // Each incarnation of a client has its own range of ids.
+        // With 5 clients, client 2 has the ids 2, 7, 12 and so on, so no id is used again.
         let ClientId(worker) = operation.client;
         operation.client = ClientId(worker + incarnations[worker as usize] * client_count);
     }
@@ -182,9 +183,9 @@ impl LogKeyPool {
         }
     }
 
-    /// Draws the keys that a client polls from now on: one random key and, with probability 1/3, all recently
-    /// written keys. Maelstrom adds the keys with unseen messages instead, but those keys are not known
-    /// before the run.
+    /// Draws a `ListCommittedOffsets` request, whose keys the client polls from then on.
+    /// They are one random key and, with probability 1/3, all keys written since the previous call. Maelstrom
+    /// adds the keys with unseen messages instead, but those keys are not known before the run.
     fn draw_assign(&mut self, stream: &mut Stream) -> Request {
         let mut keys = vec![self.slots[self.draw_slot(stream)].key];
         let recent_keys = std::mem::take(&mut self.recent_keys);

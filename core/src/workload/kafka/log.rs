@@ -175,7 +175,7 @@ impl<'a> KeyLog<'a> {
     }
 
     /// Returns the indexes of the messages that lie strictly between the messages `from` and `to` in log
-    /// order.
+    /// order. The position of a message is the highest rank that it owns, as in `distance`.
     /// The result is empty if `to` is not after `from`, or if the position of either is unknown.
     pub(super) fn messages_between(&self, from: usize, to: usize) -> &[usize] {
         match (self.messages[from].owned_ranks, self.messages[to].owned_ranks) {

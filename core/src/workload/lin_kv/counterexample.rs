@@ -80,7 +80,7 @@ fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
     matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
 
-/// Adds to `conflict` a possible writer of each non-null value that its operations read, unless it has one.
+/// Extends `conflict` so that it has a possible writer of each non-null value that its operations read.
 /// Of several writers, takes the one that ended last; a writer without a response counts as the latest.
 /// `conflict` holds indexes into `ops`. The result is sorted by invocation.
 fn with_writers(ops: &[Op], mut conflict: Vec<usize>) -> Vec<usize> {

@@ -41,11 +41,12 @@ fn refute(
     max_steps: u64,
     relax: &dyn Fn(Excerpt) -> Excerpt,
 ) -> Option<(Excerpt, usize)> {
-    for count in EXCERPT_ENDS {
-        let start = ends.len().checked_sub(count + 1)?;
-        let excerpt = relax(excerpt(ops, ends[start], until));
-        let part: Vec<Op> = excerpt.iter().map(|(_, op)| *op).collect();
-        match search(&part, max_steps) {
+    for end_count in EXCERPT_ENDS {
+        // The excerpt covers the last `end_count` ends, so it begins after the end that precedes them.
+        let preceding_end = ends.len().checked_sub(end_count + 1)?;
+        let excerpt = relax(excerpt(ops, ends[preceding_end], until));
+        let excerpt_ops: Vec<Op> = excerpt.iter().map(|(_, op)| *op).collect();
+        match search(&excerpt_ops, max_steps) {
             Linearization::Valid(_) => {}
             Linearization::Invalid(op) => return Some((excerpt, op)),
             Linearization::GaveUp(_) => return None,
@@ -81,6 +82,7 @@ pub(super) fn excerpt(ops: &[Op], after: u64, until: u64) -> Excerpt {
         if op.invoked > after && ended.is_some() {
             excerpt.push((index, *op));
         } else if !op.action.is_read_only() {
+            // An update that is open at `after` may take effect before or in the excerpt, so it joins both.
             if op.invoked < after {
                 past_updates.push((index, op));
             }

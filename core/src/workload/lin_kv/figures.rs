@@ -263,14 +263,14 @@ fn judge_within(
     let mut problems = Vec::new();
     let key_texts = keys.iter().map(|history| history.key.text().into_owned()).collect();
     let mut with_unchecked_refusals = Vec::new();
-    let mut undecided = Vec::new();
+    let mut undecided_problems = Vec::new();
     for key_history in &keys {
         let KeyHistory { key, ops, .. } = key_history;
         strict.indeterminate_count +=
             ops.iter().filter(|op| op.certainty == Certainty::Indeterminate).count() as u64;
-        let (check, key_verdict, final_value) = check_key(key_history, max_steps, run_context);
+        let (strict_check, key_maelstrom, final_value) = check_key(key_history, max_steps, run_context);
 
-        match check {
+        match strict_check {
             KeyCheck::Linearizable => {}
             KeyCheck::RefusalsUndecided => with_unchecked_refusals.push(*key),
             KeyCheck::Impossible(problem) => {
@@ -279,20 +279,20 @@ fn judge_within(
             }
             KeyCheck::Undecided(problem) => {
                 strict.undecided.push((*key).clone());
-                undecided.push(problem);
+                undecided_problems.push(problem);
             }
         }
 
-        if key_verdict != Verdict::Pass {
+        if key_maelstrom != Verdict::Pass {
             maelstrom_failures.push((*key).clone());
         }
 
-        maelstrom = maelstrom.max(key_verdict);
-        results.insert(result_name(key, &key_texts), KeyResult::new(key_verdict, final_value.as_ref()));
+        maelstrom = maelstrom.max(key_maelstrom);
+        results.insert(result_name(key, &key_texts), KeyResult::new(key_maelstrom, final_value.as_ref()));
     }
 
     // Added only now, so that the report lists all violations before the undecided keys.
-    problems.append(&mut undecided);
+    problems.append(&mut undecided_problems);
     let reason = match maelstrom {
         Verdict::Unknown => Some("the search for an order gave up on a key".to_owned()),
         Verdict::Pass | Verdict::Fail => None,

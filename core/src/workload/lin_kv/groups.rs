@@ -87,7 +87,8 @@ impl RequestDraws {
     /// Returns the request on `key` that these random numbers select for a client with this role.
     fn to_request(&self, role: Role, key: Value) -> Request {
         let [value, to] = self.values.map(Value::from);
-        // A writer maps the draw to 3..=5: one third writes, two thirds compare-and-sets.
+        // `self.request_type` is uniform in 0..=5, and the second `match` says what each number selects.
+        // A writer maps it to 3..=5: one third writes, two thirds compare-and-sets.
         let request_type = match role {
             Role::Reader => 0,
             Role::Writer => 3 + self.request_type % 3,

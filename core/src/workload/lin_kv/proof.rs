@@ -39,7 +39,7 @@ pub(super) fn cite(
     citation.with_all(decisive_rejections(history, failing, rejected))
 }
 
-/// Returns the invocations of the rejected updates without whose rejection `failing` might have been legal.
+/// Returns the invocations of the updates whose late rejection is needed to prove that `failing` is illegal.
 /// An update that was still open when `failing` ended could have explained its response. The violation is
 /// then certain only once that update is rejected. Returns at most `MAX_CITED_REJECTIONS`, the latest first.
 fn decisive_rejections(
@@ -52,10 +52,10 @@ fn decisive_rejections(
     late.retain(|entry| entry.invoked < end && end < entry.completed);
     late.sort_by_key(|entry| entry.completed);
 
-    // The rejections become known one by one, and those from `start` on are still open. Search for the first
-    // `start` at which the open ones can no longer explain the response.
-    let starts: Vec<usize> = (0..late.len()).collect();
-    let needed_count = starts.partition_point(|start| is_legal_if_open(history, &late[*start..], end));
+    // Once the first `count` rejections are known, only the updates in `late[count..]` are still open. Search
+    // for the lowest `count` at which those can no longer explain the response.
+    let counts: Vec<usize> = (0..late.len()).collect();
+    let needed_count = counts.partition_point(|count| is_legal_if_open(history, &late[*count..], end));
     late[..needed_count].iter().rev().take(MAX_CITED_REJECTIONS).map(|entry| entry.invoked).collect()
 }
 

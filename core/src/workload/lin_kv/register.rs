@@ -137,10 +137,11 @@ impl Object for Register<'_> {
             return None;
         }
 
-        let updates = unplaced.iter().filter(|update| end.is_always_tried(update));
+        // Any other update needs its input only if its result is needed. `add_predecessors` covers that.
+        let always_tried = unplaced.iter().filter(|update| end.is_always_tried(update));
         let mut needed: Vec<u32> =
             choices.unplaced_reads().filter_map(RegisterAction::required_value).collect();
-        needed.extend(updates.filter_map(|update| update.action.required_value()));
+        needed.extend(always_tried.filter_map(|update| update.action.required_value()));
 
         let pending = unplaced.iter().map(|update| update.action);
         let actions: Vec<RegisterAction> = pending.chain(unended.iter().map(|(_, action)| *action)).collect();

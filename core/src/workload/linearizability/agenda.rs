@@ -105,10 +105,11 @@ impl Agenda for FairAgenda {
         }
 
         // The last end, the last 2, the last 4 and so on each get the same share of the attempts.
+        // The highest exponent is `ilog2 + 1`, so that the widest choice includes all ends.
         let count = self.waiting.len() as u64;
         let exponent = self.stream.below(u64::from(count.ilog2()) + 2);
-        let range = count.min(1 << exponent);
-        let position = (count - 1 - self.stream.below(range)) as usize;
+        let candidate_count = count.min(1 << exponent);
+        let position = (count - 1 - self.stream.below(candidate_count)) as usize;
 
         let (_, nodes) = &mut self.waiting[position];
         let (_, node) = nodes.pop_first().expect("an end is listed only while it has nodes");

@@ -158,7 +158,7 @@ impl<'a> Detection<'a> {
                     }
                 }
 
-                // The return of a node that has left is not timed.
+                // The return is not timed if the node left at any point, even after a failure.
                 if absence.to < Time::MAX && !absence.includes_leave {
                     self.measure_join(absence.node, absence.to, &timeline, liveness);
                 }
@@ -373,7 +373,7 @@ impl<'a> Detection<'a> {
     }
 
     /// Returns a table with a header and a line for each kind of delay that was measured, or no lines at all.
-    /// `delays` has one entry for each variant of `Delay`, in that order.
+    /// `delays` is `self.delays` converted to `Times`: one entry for each variant of `Delay`, in that order.
     fn delay_rows(&self, delays: &[Times]) -> Vec<(&'static str, String)> {
         let unnoticed = self.unnoticed;
         let join_delays = &self.delays[Delay::JoinKnown as usize];

@@ -211,7 +211,7 @@ impl NodeLiveness<'_> {
         }
 
         // A paused node loses its queued requests if it goes down before it resumes. So the request counts as
-        // lost if the node's next outage comes before its next resume or restart.
+        // lost if the node's next outage comes before its next resume. A restart counts as a resume, too.
         log.next_resume(node, delivered_at) > self.next_absence(node, delivered_at)
     }
 

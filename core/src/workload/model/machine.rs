@@ -76,6 +76,8 @@ pub(super) fn start<M: Model>() -> Box<dyn Machine> {
 }
 
 impl<M: Model> Machine for IndexSet<M> {
+    /// Returns the id of the state after the request, or `None` if the model gives another response.
+    /// The id of a state is its index in this set, to which new states are added.
     fn apply(&mut self, state: u32, entry: &ModelEntry<'_>) -> Option<u32> {
         let before = &self[state as usize];
         let mut after = before.clone();

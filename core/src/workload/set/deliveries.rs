@@ -346,7 +346,8 @@ impl PropagationLog {
     }
 
     /// Returns the sorted times in which values reached `SHARES[share]` percent of the nodes.
-    /// Leaves out values that never did. A time that depends on a read is `UNKNOWN`, which sorts last.
+    /// Leaves out values that never did. If a read was the first to show the value at one of these nodes,
+    /// the time is finite but not known. It is then given as `UNKNOWN`, which sorts last.
     fn finite_times_to(&self, share: usize) -> Vec<Span> {
         let mut times = Vec::new();
         for (index, track) in self.values.values().enumerate() {

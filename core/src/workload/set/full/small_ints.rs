@@ -10,7 +10,7 @@ use crate::base::value::Value;
 pub(super) struct SmallIntIndex(Vec<u32>);
 
 impl SmallIntIndex {
-    /// Creates the table.
+    /// Creates the table. Entry `n` is 1 + the index of the element `n`, or 0 if there is no such element.
     /// Leaves out large integers, so that its size stays proportional to the number of elements.
     pub(super) fn new(elements: &Elements<'_>) -> SmallIntIndex {
         const MAX_SLOTS_PER_ELEMENT: usize = 4;
@@ -35,6 +35,7 @@ impl SmallIntIndex {
         }
 
         match value.as_index().and_then(|integer| self.0.get(integer)) {
+            // An entry is 1 + the index, or 0 if the integer is not an element.
             Some(entry) => entry.checked_sub(1).map(|index| index as usize),
             None => find_by_hash(elements, value),
         }

@@ -190,14 +190,17 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
                 continue;
             }
 
-            // A block that is not full is copied for each read. Skip the start that it has in common with its
-            // predecessor, unless this read completed earlier and may thus be the first to show it.
+            // A block that is not full is copied for each read. If it begins with the block last scanned at
+            // this index, skip those values, unless this read completed earlier and may thus be the first to
+            // show them.
             let new_values = match previous.get(index) {
                 Some((scanned, completed)) if *completed <= read.completed => {
                     block.strip_prefix(*scanned).unwrap_or(block)
                 }
                 Some(_) | None => block,
             };
+
+            // Remember this block in place of the old one, and forget the blocks after it.
             previous.truncate(index);
             previous.push((block, read.completed));
 

@@ -54,6 +54,7 @@ impl VisibilityMatrix {
     /// `add_invoked` has, for each element, the history index of the first request to add it.
     pub(super) fn new(add_invoked: Vec<u64>, reads: &[Read<'_>], scope: IndexScope) -> VisibilityMatrix {
         let element_count = add_invoked.len();
+        // Both `u32::MAX` and 0 mean "no read yet" here. The fields that start at 0 store a rank plus 1.
         VisibilityMatrix {
             scope,
             add_invoked,

@@ -140,8 +140,8 @@ impl<'a> GrowingReads<'a> {
     /// `rank` is that read's invocation rank plus 1.
     fn record_missing(&mut self, rank: u32, matrix: &mut VisibilityMatrix) {
         let GrowingReads { add_count, missing, present, completed, .. } = self;
-        // Each element whose add was invoked since the previous read completed counts as missing until a read
-        // shows it.
+        // Elements are numbered in the order of their adds, and earlier calls have handled the first
+        // `add_count`. Each further one that was invoked by now stays in `missing` until a read shows it.
         while matrix.add_invoked.get(*add_count).is_some_and(|index| index < completed) {
             missing.push(*add_count as u32);
             *add_count += 1;
