@@ -252,6 +252,7 @@ impl PropagationTimes {
     /// acknowledgement and from its request.
     ///
     /// `None` means that the write never reached all nodes.
+    /// `Some(UNKNOWN)` means that it did, but that the time is not known.
     /// The `elapsed_to_all` figures start empty; see [`with_elapsed`](Self::with_elapsed).
     pub fn new(times: Vec<(Option<Span>, Option<Span>)>) -> PropagationTimes {
         PropagationTimes {

@@ -36,6 +36,7 @@ impl Key {
             i += 1;
         }
 
+        // The constant is 2^64 divided by the golden ratio, as in SplitMix64.
         Key(mix(seed ^ 0x9E37_79B9_7F4A_7C15)).with(word)
     }
 
@@ -301,6 +302,8 @@ impl OccurrenceCounter {
         if self.slow_lookups <= MAX_SLOW_LOOKUPS {
             count_equal(candidates, pair)
         } else {
+            // The table covers the whole instant. The count is the same, because no pair in front of
+            // `scan_start` equals this one.
             self.table.count(previous, pair)
         }
     }

@@ -14,6 +14,7 @@ pub fn is_deceptive(c: char) -> bool {
 
 /// Escapes control characters and invisible characters that reorder text.
 /// Text from a node or a file may contain such characters, which must not reach the terminal.
+/// A character that stands for a non-UTF-8 byte of a file name is written as that byte, such as `\xff`.
 pub fn printable(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {

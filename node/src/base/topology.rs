@@ -62,6 +62,7 @@ impl Topology {
     pub fn neighbours(self, node: NodeId, count: u32) -> Vec<NodeId> {
         match self {
             Topology::Line => grid(node, count, 1),
+            // The width is the square root of `count`, rounded up.
             Topology::Grid => grid(node, count, (count - 1).isqrt() + 1),
             Topology::Ring => ring(node, count),
             Topology::Tree | Topology::Tree2 => tree(node, count, 2),
@@ -236,6 +237,7 @@ impl Adjacency {
     }
 
     /// Like [`new`](Adjacency::new), but draws random links from the seed, if there is one.
+    /// `Total` needs no lists of neighbours, so an empty adjacency stands for it.
     pub fn with_seed(topology: Topology, members: &Members, seed: Option<u64>) -> Adjacency {
         let mut adjacency = Adjacency::default();
         if topology == Topology::Total {

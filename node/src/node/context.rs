@@ -146,15 +146,16 @@ impl<'a, N: Node> Context<'a, N> {
 
         if k >= available || 2 * (target_len - start) > members.id_count() as usize {
             // All candidates or over half of all ids are needed, so random draws would mostly hit picked
-            // nodes. Shuffle instead. The candidates stand at the end of the list, which saves an allocation.
+            // nodes. Instead, append all ids to `list`, which saves an allocation, and keep the first
+            // candidates among them. The ids are shuffled unless all candidates are kept.
             let old_len = list.len();
             list.extend((0..members.id_count()).map(NodeId));
             if k < available {
                 self.rng().shuffle(&mut list[old_len..]);
             }
 
-            let (old, new) = list.split_at_mut(old_len);
-            candidates.move_to_front(new, &old[start..]);
+            let (earlier, all_ids) = list.split_at_mut(old_len);
+            candidates.move_to_front(all_ids, &earlier[start..]);
             list.truncate(target_len);
             return;
         }
@@ -303,11 +304,13 @@ impl<'a> PeerCandidates<'a> {
         if self.is_member(self.me) {
             count -= 1;
         }
+        // If no other node is excluded, `except` is `me`, which must not be subtracted twice.
         if self.except != self.me && self.members.contains(self.except) {
             count -= 1;
         }
         for node in picked {
-            // `picked` may hold ids beyond the cluster, which only `members.contains` is sure to reject.
+            // `self.contains` tests for a candidate, but may accept an id beyond the cluster, which `picked`
+            // can hold. `members.contains` rejects such an id.
             if self.contains(*node) && self.members.contains(*node) {
                 count -= 1;
             }

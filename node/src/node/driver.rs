@@ -234,7 +234,7 @@ impl<N: Node> Driver<N> {
         }
 
         for (_, timer) in std::mem::take(&mut self.sync_timers) {
-            // As in the simulator, the end of a sync moves an equal timer that is pending.
+            // As in the simulator, the timer of a sync replaces an equal timer that is pending.
             self.timers.cancel(timer);
             self.handle(Input::Timer(timer), Source::timer(&timer), HandlerTime::on_time(now));
         }
@@ -301,7 +301,7 @@ impl<N: Node> Driver<N> {
     /// The timer of a background sync is due at once.
     /// That is safe, because the effects of its handler are queued behind the store.
     fn queue_actions(&mut self, outbox: Outbox<N>, time: HandlerTime) {
-        // A node without durable state need not implement `durable`.
+        // A node that never syncs is stored after each handler, unless it has no durable state.
         self.needs_store = !N::DURABILITY.needs_sync() && size_of::<N::Durable>() > 0;
         if const { !N::DURABILITY.needs_sync() } {
             self.queue_effects(outbox, time);

@@ -67,8 +67,8 @@ impl Rejection {
     /// [`Crash`](ErrorCode::Crash), since the request may have been executed. The original code is kept as a
     /// prefix of the text: `error 1001: out of stock`.
     pub fn from_code(code: u64, text: String) -> Rejection {
-        // A `Crash` whose text already looks like "error 1001: ..." also needs a prefix, or `code_and_text`
-        // would return 1001 for it.
+        // A known code keeps its text, with one exception: a `Crash` whose text already looks like
+        // "error 1001: ..." gets a prefix with its own code. Otherwise `code_and_text` would return 1001.
         match ErrorCode::from_number(code) {
             Some(known) if known != ErrorCode::Crash || parse_custom_code(&text).is_none() => {
                 Rejection { code: known, text }

@@ -154,8 +154,10 @@ fn mask_path(path: &str) -> String {
 /// For example, "log12" gives "log", while "abc123", "x7k" and "aXbQ" give "".
 fn find_stem(word: &str) -> &str {
     let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
+    // A word counts as hexadecimal if digits follow at least three hex digits. So "db1" and "feed" do not.
     let is_hexadecimal = stem != word && stem.len() > 2 && stem.chars().all(|c| c.is_ascii_hexdigit());
-    // In a name such as WiredTiger, at least two small letters follow each capital.
+    // Mixed case looks random, unless at least two small letters follow each capital, as in WiredTiger.
+    // A stem without capitals passes that test, too.
     let is_camel_case = stem.split(|c: char| c.is_ascii_uppercase()).skip(1).all(|part| part.len() >= 2);
     let is_random = !is_camel_case && stem.contains(|c: char| c.is_ascii_lowercase());
     if is_hexadecimal || is_random || stem.contains(|c: char| c.is_ascii_digit()) { "" } else { stem }

@@ -236,6 +236,7 @@ impl<N: Node> Outbox<N> {
         let is_blocking = timer.is_none();
         self.syncs.push(SyncRequest { effects_before, receivers_before, state, timer });
         if is_blocking {
+            // Replies are inserted at `next_reply`, ahead of other effects.
             self.next_reply = effects_before;
         }
     }

@@ -136,6 +136,7 @@ impl SwitchState {
                 RarePathChances::Listed(chances) => chances.get(name).copied(),
             };
 
+            // If the chances are listed, a path that the list lacks is never taken.
             let chance = chance.unwrap_or(Chance::NEVER);
             let path =
                 RarePathUse { name, chance, taken_count: 0, name_hash, last_handler: 0, question_count: 0 };

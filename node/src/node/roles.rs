@@ -79,7 +79,8 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     /// If `R` is not one of these roles.
     #[track_caller]
     pub fn nodes_of<R: Role>(ctx: &Context<'_, impl Node<Config = A::Config>>) -> Vec<NodeId> {
-        let Some(ids) = Self::find_ids(TypeId::of::<R>(), ctx.config(), 0) else {
+        let first_id = 0;
+        let Some(ids) = Self::find_ids(TypeId::of::<R>(), ctx.config(), first_id) else {
             panic!("`{}` is not a role of this cluster", R::NAME)
         };
         let members = ctx.nodes();

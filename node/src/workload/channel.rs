@@ -113,7 +113,8 @@ impl Inbox {
         let (size, rest) = rest.split_first_chunk()?;
         let message = Message { id: u32::from_le_bytes(*id), size: u32::from_le_bytes(*size) };
 
-        // A damaged size must not make the inbox wait for bytes that never come.
+        // The content is drawn from the id and the size, so its first four bytes are a checksum of both.
+        // Check them first: a damaged size must not make the inbox wait for bytes that never come.
         let checksum = rest.first_chunk::<4>()?;
         let has_valid_header = message.draw_content().take(checksum.len()).eq(*checksum);
         if has_valid_header {

@@ -148,6 +148,7 @@ fn check_internal_consistency<'a>(history: &History<'a, Lists>, evidence: &mut E
                             "{reader} read key {} as {seen:?}, which contradicts its own earlier steps",
                             expected.key
                         );
+                        // Elle does not check a read that directly follows a read of null in this key.
                         let in_elle = if expected.was_null { InElle::Missed } else { InElle::Reported };
                         evidence.report_with(Kind::Internal, &[txn], text, in_elle);
                     }
@@ -311,12 +312,12 @@ impl<'a, 'k> ListVersions<'a, 'k> {
         // A reader comes before the writer of the first element that it did not see. That element is unknown
         // if the read ends with one that the longest list lacks.
         for read in &self.accesses.reads {
-            let length = match observed_list(read).last() {
+            let first_unseen = match observed_list(read).last() {
                 None => Some(0),
                 Some(last) => self.indexes.get(last).map(|index| index + 1),
             };
-            if let Some(length) = length {
-                self.link_to_next_writer(read.txn, Dependency::Rw, length, evidence);
+            if let Some(index) = first_unseen {
+                self.link_to_next_writer(read.txn, Dependency::Rw, index, evidence);
             }
         }
 

@@ -53,8 +53,10 @@ pub(super) fn cite<S: Store>(history: &History<'_, S>, anomaly: &Anomaly) -> Cit
 
 /// Returns the transaction that a witness stands for: the named one, the writer of a value, or a reader of
 /// it.
-/// Lists show the order of versions in their reads, so they need no writer, and registers need no reader. The
-/// result is then `None`, as it is if there is no such transaction. A reader among `cited` is preferred.
+/// A reader among `cited` is preferred. Returns `None` if there is no such transaction.
+///
+/// Reads prove the order of a list's versions, and writes that of a register's. So the result is also `None`
+/// for a write to a list, and for a read of a register.
 fn find_witness<S: Store>(history: &History<'_, S>, witness: &Witness, cited: &[usize]) -> Option<usize> {
     match witness {
         Witness::Txn(txn) => Some(*txn),

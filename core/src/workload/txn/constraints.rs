@@ -118,6 +118,7 @@ impl<'a> Constraints<'a> {
     pub(super) fn known_graph(&self) -> Result<OrderedGraph<EdgeCause>, EdgeCycle<EdgeCause>> {
         let timelines = &self.graph.timelines;
         // Each position on a timeline is a vertex, with edges to its transaction and to the next position.
+        // One more position ends each timeline. Transactions without a successor lead there.
         let mut line_starts = Vec::new();
         let mut vertex_count = self.txn_vertex_count();
         for line in &timelines.lines {
@@ -147,6 +148,7 @@ impl<'a> Constraints<'a> {
             }
         }
 
+        // A transaction's number is also the vertex of its commit.
         let mut by_response: Vec<usize> = (0..self.txn_count()).collect();
         by_response.sort_by_key(|txn| self.txns[self.graph.txn_ids[*txn]].completed);
         OrderedGraph::new(incoming, &by_response)
@@ -190,8 +192,8 @@ impl<'a> Constraints<'a> {
     /// edges.
     /// Fails with the cycle that they would close. `id` becomes part of the cause of each new edge.
     ///
-    /// The write edge and the anti-dependencies can be tried separately: a cycle through both has a shortcut
-    /// from the newer writer's begin to its commit.
+    /// The write edge and the anti-dependencies can be tried separately. A cycle through both passes the
+    /// newer writer's begin and its commit. An edge joins those two, so the write edge alone closes a cycle.
     pub(super) fn probe(
         &self,
         (pair, id): (VersionPair, usize),

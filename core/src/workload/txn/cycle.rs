@@ -142,6 +142,7 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         self.goal = self.filter.state(link.from, None);
         self.search_id += 1;
         self.queue.clear();
+        // The path begins with one edge, `link`, which leads from the goal to `start`.
         self.visit(self.goal, CycleEdge::Link(link), start, 1);
 
         while let Some(state) = self.queue.pop_front() {
@@ -207,11 +208,11 @@ impl<'g, 'a> CycleSearch<'g, 'a> {
         let Some(start) = timelines.first_successor(txn) else { return &[] };
         let line = &timelines.lines[start.line];
 
-        // Transactions after the goal can lead back to it only if the goal is in a cycle.
-        // Otherwise skip them.
-        let is_goal_in_cycle = self.component_sizes[self.components[self.goal]] > 1;
+        // The goal has an edge to each transaction after it on its timeline. One that led back to the goal
+        // would share its component. So if the goal is alone in its component, skip those transactions.
+        let is_goal_alone = self.component_sizes[self.components[self.goal]] <= 1;
         let mut end = match timelines.first_successor(self.filter.txn(self.goal)) {
-            Some(after_goal) if after_goal.line == start.line && !is_goal_in_cycle => after_goal.index,
+            Some(after_goal) if after_goal.line == start.line && is_goal_alone => after_goal.index,
             Some(_) | None => line.len(),
         };
 

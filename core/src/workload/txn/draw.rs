@@ -41,7 +41,8 @@ impl TxnKeyPool {
     fn draw_step<S: Store>(&mut self, stream: &mut Stream) -> Step<S> {
         loop {
             let is_read = stream.below(2) == 0;
-            // The logarithm of a uniform number makes each slot twice as likely as the one before it.
+            // Draw a number from 1 to `2^slots - 1`. Of these, `2^i` have the integer logarithm `i`, so each
+            // slot is twice as likely as the one before it.
             let index = (1 + stream.below((1 << self.slots.len()) - 1)).ilog2() as usize;
             let slot = &mut self.slots[index];
             let key = Value::from(slot.key);

@@ -91,7 +91,8 @@ fn cycle_anomaly(
 /// Returns how Elle would report the cycle: under its kind, or only as an unclassified cycle.
 ///
 /// Elle ignores a real-time edge if a data dependency connects the same two transactions.
-/// The cycle then has another kind than the one that Elle searched for, which remains unclassified.
+/// A cycle with such an edge then lacks the kind that Elle searched for, so Elle leaves it unclassified.
+/// Cycles of the shape G1c always count as reported.
 fn cycle_in_elle(graph: &Graph<'_>, cycle: &Cycle<'_>) -> InElle {
     match cycle.kind {
         Kind::Cycle(TxnOrdering::Realtime, shape)
@@ -187,7 +188,8 @@ pub(super) fn witnesses(steps: &[(usize, CycleEdge<'_>)]) -> Vec<Witness> {
             witnesses.push(Witness::Txn(later_txn));
         }
 
-        // Without a proof of its own, the order of two versions is that of their writers.
+        // Without a proof of its own, the order of two versions is that of their writers. An anti-dependency
+        // leads from a reader to the newer writer, so the older writer must be added.
         if link.dependency == Dependency::Rw
             && link.proof.is_none()
             && let Some(before) = link.before
@@ -226,8 +228,8 @@ pub(super) fn describe_edge(
 }
 
 /// Explains a dependency between the transactions named `from` and `to`.
-/// Adds how the order of the two versions is known, if that is from other accesses or because no read shows
-/// the newer one.
+/// If the link has a `proof` of the order of its two versions, the text names the proof's transactions.
+/// Otherwise, if no read shows the newer version, the text says so.
 fn describe_link(txns: &[Transaction], link: &TxnLink<'_>, from: &str, to: &str, write_verb: &str) -> String {
     let TxnLink { key, before, after, .. } = link;
     let text = match (link.dependency, before) {

@@ -94,6 +94,7 @@ pub(super) fn judge_within<S: Store>(
 
     // Only a history without another violation needs the search. A value that was written twice rules the
     // search out, because its reads cannot be attributed to one write.
+    // The search adds a sentence to `unchecked` for each model that it cannot decide.
     let mut unchecked = Vec::new();
     let mut found_by_search = None;
     if violations.is_empty() && history.duplicate_write.is_none() {
@@ -104,6 +105,7 @@ pub(super) fn judge_within<S: Store>(
     }
     let omission = if unchecked.is_empty() { None } else { Some(unchecked.join(". Also ")) };
 
+    // Only acknowledged transactions have a latency. A history without any proves nothing.
     let latencies = latencies(&history.txns);
     let verdict = if !violations.is_empty() {
         Verdict::Fail

@@ -146,6 +146,8 @@ impl Kind {
                 // its family: G0 and G1c have no anti-dependency, and the other shapes have one or more.
                 ordering <= other_ordering && shape <= other_shape && shape.has_rw() == other_shape.has_rw()
             }
+            // As in Elle, the first two count as dirty reads. A future read is a cycle of one transaction
+            // that reads from itself, and a lost update is write skew on a single key.
             (Kind::IncompatibleOrder | Kind::DirtyUpdate, Kind::G1a) => true,
             (Kind::FutureRead, Kind::Cycle(_, Shape::G1c)) => true,
             (Kind::LostUpdate, Kind::Cycle(_, Shape::G2)) => true,

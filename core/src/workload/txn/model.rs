@@ -296,7 +296,8 @@ pub(super) fn strongest(models: &[Model]) -> Vec<Model> {
 ///
 /// Real time includes session order, because a client runs one transaction at a time.
 pub(super) fn required_ordering(models: &[Model]) -> TxnOrdering {
-    // A model requires an ordering if it forbids even a cycle of only writes and that ordering.
+    // G0 is the cycle whose other edges are all write dependencies. Every model that requires an ordering
+    // forbids at least this cycle with it.
     for ordering in [TxnOrdering::Realtime, TxnOrdering::Process] {
         if models.iter().any(|model| model.forbids(Kind::Cycle(ordering, Shape::G0))) {
             return ordering;

@@ -121,16 +121,18 @@ impl<C: Copy> OrderedGraph<C> {
     }
 
     /// Returns the cycle that the current search has found, starting with the edge that was probed.
-    /// `first` is the edge by which the backward search reached the probed edge's target. From there, the
-    /// edges that the search recorded lead forward to that target again.
-    fn trace_cycle(&self, first: Edge<C>) -> EdgeCycle<C> {
-        let mut cycle = vec![first];
-        let mut vertex = first.to;
-        while vertex != first.from {
+    /// `from_target` is the edge out of the probed edge's target at which the backward search stopped. From
+    /// its end, the edges that the search recorded lead forward to that target again.
+    fn trace_cycle(&self, from_target: Edge<C>) -> EdgeCycle<C> {
+        let mut cycle = vec![from_target];
+        let mut vertex = from_target.to;
+        while vertex != from_target.from {
             let (_, edge) = self.visits[vertex].expect("the search has visited each vertex of its path");
             cycle.push(edge);
             vertex = edge.to;
         }
+
+        // The last edge is the probed one. Move it to the front.
         cycle.rotate_right(1);
         cycle
     }
@@ -166,7 +168,8 @@ impl<C: Copy> OrderedGraph<C> {
             end = self.places[end].next;
         }
 
-        // Widen the range until its labels are sparse: the gap must be at least the number of vertices.
+        // The `count` vertices divide the labels between `anchor` and `end` into `count + 1` gaps.
+        // Widen the range until each gap is at least `count + 1` wide.
         while end != head && self.label(end) - base < (count + 1).pow(2) {
             end = self.places[end].next;
             count += 1;

@@ -24,6 +24,7 @@ pub(super) fn plan<S: Store>(
     let Some(&(last_key, _)) = writes.last() else { return RecoveryPlan::default() };
 
     let key = last_key.clone();
+    // The new value is greater than all that were written to the key, so that a read can tell it from them.
     let last_key_values = writes.iter().filter(|(key, _)| *key == last_key).map(|(_, value)| *value);
     let mut plan = RecoveryPlan::writing(last_key_values, move |value| Request::Txn {
         txn: vec![Step::Write { key: key.clone(), value }],

@@ -133,6 +133,7 @@ fn refute(constraints: &Constraints<'_>) -> Option<Refutation> {
             let id = lemmas.len();
             let forward_cycle = constraints.probe((pair, id), &mut graph).err();
             let backward_cycle = constraints.probe((pair.reversed(), id), &mut graph).err();
+            // A lemma's `otherwise` is the cycle that rules out the reverse order. An assumption has none.
             let lemma = match (forward_cycle, backward_cycle) {
                 (None, None) if may_assume => {
                     may_assume = false;
@@ -175,9 +176,9 @@ fn list_version_pairs(constraints: &Constraints<'_>) -> Option<Vec<VersionPair>>
 }
 
 /// Completes a refutation with a pair of versions that closes a cycle in either order.
-/// `forward` is the cycle of `pair`, and `backward` that of its reverse. The worse cycle becomes the last
-/// lemma's reason against its order. The milder one is what the store probably did, so it becomes the
-/// refutation's cycle.
+/// `forward` is the cycle of `pair`, and `backward` that of its reverse. The store probably chose the order
+/// with the milder cycle, so that order becomes the last lemma, and its cycle that of the refutation. The
+/// worse cycle is the lemma's reason against the other order.
 fn conclude(
     constraints: &Constraints<'_>,
     mut lemmas: Vec<Lemma>,

@@ -123,7 +123,7 @@ impl<'c, 'a> Search<'c, 'a> {
             for neighbours in sorted.windows(2) {
                 let pair = VersionPair { key, older: neighbours[0], newer: neighbours[1] };
                 self.spend(1 + versions[pair.older].readers.len())?;
-                // An earlier pair of this loop may have reversed this one.
+                // Choices in this loop move writers, so `sorted` may be outdated. Check both directions.
                 if !constraints.is_satisfied(pair, &self.graph)
                     && !constraints.is_satisfied(pair.reversed(), &self.graph)
                 {
@@ -144,6 +144,7 @@ impl<'c, 'a> Search<'c, 'a> {
     /// If one order would close a cycle, takes the other. If both are possible, `Mode::Infer` does nothing,
     /// and `Mode::Guess` takes the one that moves fewer vertices.
     fn choose(&mut self, pair: VersionPair, mode: Mode) -> Result<(), NoOrder> {
+        // The number that `record` will give to this choice.
         let id = self.choices.len();
         let (pair, basis) = match self.constraints.probe((pair, id), &mut self.graph) {
             Err(cycle) => (pair.reversed(), self.basis_of(&cycle)),
@@ -152,6 +153,7 @@ impl<'c, 'a> Search<'c, 'a> {
                 Ok(_) if mode == Mode::Infer => return Ok(()),
                 Ok(reversed_moves) => {
                     let guess = if reversed_moves < moves { pair.reversed() } else { pair };
+                    // A guess rests only on itself.
                     (guess, Basis { guesses: BTreeSet::from([id]), ..Basis::default() })
                 }
             },
@@ -182,6 +184,7 @@ impl<'c, 'a> Search<'c, 'a> {
                 return Err(NoOrder::Impossible(self.txns_behind(&basis)));
             };
 
+            // A guess is among its own dependents, so this undoes the guess, too.
             for dependent in std::mem::take(&mut self.choices[guess].dependents) {
                 self.choices[dependent].is_undone = true;
                 self.remove_edges(dependent);

@@ -83,8 +83,9 @@ pub(super) fn find_contradiction<'a>(versions: &mut [VersionTimes<'a>]) -> Optio
     versions.sort_by_key(|version| (version.first_ended.is_none(), version.first_ended));
     let ended_count = versions.partition_point(|version| version.first_ended.is_some());
 
-    // Among `versions[..=i]`, `latest[i]` is the index of the one with the greatest `last_began`. If a
-    // version is before any of them, it is before that one. So one comparison for each version is enough.
+    // A version is in a cycle if it is also before one of the versions that are older than it. Of those, only
+    // the one with the greatest `last_began` needs a check. To find that one, `latest[i]` holds the index of
+    // the version with the greatest `last_began` in `versions[..=i]`.
     let mut latest: Vec<usize> = Vec::with_capacity(ended_count);
     for index in 0..ended_count {
         let version = &versions[index];

@@ -12,6 +12,7 @@ type Links = Vec<BTreeSet<u32>>;
 
 /// Draws the links of a random topology with `count` nodes.
 /// Returns the neighbours of each node, in ascending order.
+/// Without a `seed`, the draws depend only on `count`. A topology that is not random gets no links.
 pub(super) fn draw_links(topology: Topology, count: u32, seed: Option<u64>) -> Vec<Vec<NodeId>> {
     let mut links: Links = vec![BTreeSet::new(); count as usize];
     let key = Key::new(u64::from(count), "topology");

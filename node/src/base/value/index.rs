@@ -60,7 +60,8 @@ impl Index {
             self.prev.clear();
         }
 
-        // Link each new position into its chain, and add its fingerprint to its group's sum.
+        // Each new position becomes the head of its chain, and the old head becomes its entry in `prev`.
+        // Its fingerprint is added to the sum of its group of chains. After a rebuild, all positions are new.
         let start = self.prev.len();
         let Index { heads, sums, .. } = self;
         self.prev.extend((start as u32..).zip(&self.hashes[start..]).map(|(pos, hash)| {
@@ -150,15 +151,16 @@ impl Index {
         remote: &[u64],
         value_at: impl Fn(u32) -> T,
     ) -> (Vec<T>, Vec<u64>) {
+        // Put all positions in the buckets into `matches`, and then remove those that the peer has.
         self.find_buckets(modulus, buckets);
-        let mut missing = Vec::new();
+        let mut remote_only = Vec::new();
         for hash in remote {
             match find_position(&self.hashes, &self.heads, &self.prev, *hash) {
                 Some(pos) => self.matches.remove(pos),
-                None => missing.push(*hash),
+                None => remote_only.push(*hash),
             }
         }
-        (self.matches.map(value_at), missing)
+        (self.matches.map(value_at), remote_only)
     }
 
     /// Stores the positions of all values in the given buckets in `matches`.

@@ -45,6 +45,8 @@ impl IndexedValues {
         let Some(integer) = value.as_index().filter(|integer| *integer < self.small_ints.len()) else {
             return self.insert_slow(value);
         };
+
+        // An entry is the integer's position plus 1, or 0 if the integer is absent.
         match self.small_ints[integer].checked_sub(1) {
             Some(pos) => (pos, false),
             None => {
@@ -89,7 +91,7 @@ impl IndexedValues {
         (pos, true)
     }
 
-    /// Grows `small_ints`, and enters the integers that it now covers.
+    /// Grows `small_ints`, and enters the integers that it now covers, each as its position plus 1.
     /// Their hash table entries remain, but are no longer used.
     fn grow_small_ints(&mut self, new_len: usize) {
         let old_len = self.small_ints.len();

@@ -42,6 +42,8 @@ impl ValueSizes {
         sum.bytes
     }
 
+    /// Returns the size of the value with this identity, which seeds the draw.
+    /// A stream draws durations, not sizes, so one nanosecond stands for one byte.
     fn draw_size(&self, identity: i128) -> ByteSize {
         let bytes_as_span = match self.distribution {
             Distribution::Constant(size) => return size,

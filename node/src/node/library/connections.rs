@@ -186,7 +186,8 @@ impl<M: Clone> Connections<M> {
                 && ends.receiver.is_none()
                 && self.closed_ids.get(&from) != Some(&ends.sender);
             if !opens_connection {
-                // The frame belongs to a connection that this node no longer has.
+                // The frame belongs to a connection that this node no longer has, so `Close` returns its ids,
+                // swapped. If the peer knew no id of this node, 0 is a placeholder.
                 let ends = Ends { sender: ends.receiver.unwrap_or(0), receiver: Some(ends.sender) };
                 ctx.send(from, Frame::Close { ends });
                 return arrivals;

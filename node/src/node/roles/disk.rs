@@ -53,7 +53,8 @@ pub(super) fn write_role(
     files: &mut Files,
 ) -> serde_json::Result<()> {
     if durability != Durability::FilesOnSync {
-        // Inside a list of one element, a state that is a list itself is never torn.
+        // If a file is a list, a crash may keep only some of its new elements. A nested list is kept whole,
+        // so the state is wrapped in a list of one element.
         files.insert(role.to_owned(), to_raw_value(&[state])?);
     } else if let Ok(fields) = serde_json::from_str::<Files>(state.get()) {
         files.extend(fields.into_iter().map(|(name, file)| (format!("{role}/{name}"), file)));

@@ -127,8 +127,8 @@ impl RoleLayout {
     pub fn find_problem(&self, members: &Members) -> Option<String> {
         for (index, role) in self.0.iter().enumerate() {
             let name = role.name;
-            // A node is named by its role and a number. So the name of a role must not end in a digit, nor
-            // give the ids of nodes and clients, such as "n0" and "c0".
+            // A node is named by its role and a number, so the name of a role must not end in a digit.
+            // The roles "n" and "c" would give names such as "n0" and "c0", the ids of nodes and clients.
             let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
                 && name.ends_with(|c: char| c.is_ascii_alphabetic());
             if !is_word || ["n", "c"].contains(&name) {
@@ -144,6 +144,7 @@ impl RoleLayout {
                 return Some(format!("the `count` of the role `{name}` is 0; each role needs a node"));
             }
             if role.ids.start >= members.id_count() {
+                // The cluster must reach up to the first id of the last role.
                 let needed = u64::from(self.0.last()?.ids.start) + 1;
                 return Some(format!("no node is left for the role `{name}`; use at least {needed} nodes"));
             }

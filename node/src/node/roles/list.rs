@@ -99,8 +99,9 @@ fn assert_unused<N: Node>(durable: &N::Durable) {
         return;
     }
 
-    // A difference proves nothing if two defaults differ, too, as when a library puts a random id or the time
-    // in them. An `Opaque` is exempt, because it is never stored outside a simulation.
+    // The state differs from the default, which is an error with two exceptions. Two new defaults may differ
+    // from each other, too, as when a library puts a random id or the time in them. And a state may contain
+    // an `Opaque`, which is never stored outside a simulation.
     let is_comparable = !has_opaque_parts(durable) && hash_default() == hash_default();
     assert!(
         !is_comparable,

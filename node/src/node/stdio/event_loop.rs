@@ -55,6 +55,7 @@ pub fn serve_with_data(
 ) -> Result<(), Failure> {
     assert!(host.node.node().is_none(), "a node gets its folder before `init`");
     // A service's late answer to an earlier incarnation must not match a request of this one.
+    // So each start gets its own range of 2^32 message ids.
     host.writer.next_msg_id += folder.starts() << 32;
     serve(Stdio { folder: Some(folder), ..host }, input, output, log)
 }

@@ -261,8 +261,8 @@ impl<'a> Serializer for &'a mut Counter {
         self.add_type(name)
     }
 
-    /// Counts `{"name": value}` inside a field. Otherwise the variant is the `type` of the body, and the
-    /// struct in `value` has the fields.
+    /// Counts `{"name": value}` if the body's fields have begun (`is_flat`). Otherwise the variant is the
+    /// `type` of the body, and the struct in `value` has the fields.
     #[inline]
     fn serialize_newtype_variant<T: ?Sized + Serialize>(
         self,
@@ -279,7 +279,8 @@ impl<'a> Serializer for &'a mut Counter {
         value.serialize(self)
     }
 
-    /// Begins `{"name": {...}}` inside a field. Otherwise the variant is the `type` of the body.
+    /// Begins `{"name": {...}}` if the body's fields have begun (`is_flat`). Otherwise the variant is the
+    /// `type` of the body.
     #[inline]
     fn serialize_struct_variant(
         self,
@@ -298,9 +299,11 @@ impl<'a> Serializer for &'a mut Counter {
     #[inline]
     fn serialize_struct(self, name: &'static str, _: usize) -> Result<Items<'a>, Error> {
         if name.starts_with(RAW_PREFIX) {
+            // serde_json passes raw JSON as a struct, which has no braces of its own.
             self.nest(0)
         } else if self.is_flat || self.bytes == 0 {
-            // A struct inside a field. `nest` refuses a struct that is the payload itself.
+            // If the body's fields have begun (`is_flat`), the struct is inside one. If nothing was counted
+            // yet, the struct is the payload itself, which `nest` refuses.
             self.nest("{}".len())
         } else {
             // The type has been counted, so this is the struct inside the payload's newtype variant.

@@ -167,6 +167,7 @@ impl CheckedVariants {
     pub const ALL: CheckedVariants = CheckedVariants(u64::MAX);
 
     /// Returns whether this is the first payload of its variant, and marks the variant as checked.
+    /// A mark is one of 64 bits, which the variant's discriminant selects.
     /// In enums with more than 64 variants, some variants share a mark.
     #[inline(always)]
     pub fn is_first<T>(&mut self, payload: &T) -> bool {
