@@ -250,7 +250,7 @@ impl<S: Store> Node for Logger<S> {
             (LogAccess::Idle, _) => {}
             (LogAccess::Write(entry), Ok(_)) if index == self.next_index => self.handle_append(entry, ctx),
             // The entry is beyond the end of the log, so it cannot be executed yet.
-            // Catch up, and then write at the end again.
+            // Catch up, and then write at the end again: this is the highest count of conflicts that does so.
             (LogAccess::Write(_), Ok(_)) => {
                 self.conflicts = MAX_CONFLICTS_AT_END;
                 self.fetch_entries(FIRST_READ_SIZE, ctx);

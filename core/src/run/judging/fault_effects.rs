@@ -155,7 +155,8 @@ impl FaultedRun<'_> {
         let has_syncs = self.summary.disk.syncs > 0;
         match &fault.fault {
             FaultKind::Partition(_) | FaultKind::Cut { .. } => {
-                if self.summary.cut_by.get(index) != Some(&0) {
+                let dropped_count = self.summary.cut_by.get(index);
+                if dropped_count != Some(&0) {
                     return None;
                 }
                 self.why_no_traffic().or(Some(NoEffectCause::DropsNothing))
@@ -178,6 +179,7 @@ impl FaultedRun<'_> {
             | FaultKind::Join(nodes)
             | FaultKind::PauseClients(nodes)
             | FaultKind::Suspend(nodes) => self.find_absence(nodes),
+            // A step of the nodes' clocks needs only virtual time. The other such faults need programs.
             program_fault!()
                 if !self.has_programs && FaultNeed::of(&fault.fault) != Some(FaultNeed::VirtualTime) =>
             {

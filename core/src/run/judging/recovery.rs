@@ -312,15 +312,16 @@ fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> boo
         return true;
     }
 
-    // No request had a result. Servers were ready when the run began, so that says nothing against them if a
-    // fault met even the first request. With client programs, the end of that request counts.
-    let chances =
+    // No request had a result. The servers were ready at the start, so the faults may be to blame if one had
+    // begun when the first request was sent or, with client programs, when the first request ended.
+    let moments =
         history.iter().map(|entry| if past.has_client_programs { entry.completed } else { entry.invoked });
-    let Some(first_chance) = chances.min() else { return false };
-    past.faults.iter().any(|fault| fault.at <= first_chance.at)
+    let Some(earliest) = moments.min() else { return false };
+    past.faults.iter().any(|fault| fault.at <= earliest.at)
 }
 
 /// Sends the requests of the plan, and turns their outcome into findings or a warning.
+/// Findings replace everything else: a result that has some is neither a success, undecided nor a warning.
 fn check_cluster(
     scenario: &Scenario,
     roles: &RoleMembers,
@@ -340,8 +341,8 @@ fn check_cluster(
     let mut recovery = Recovery::default();
     let mut warning = rounds.describe_silence();
 
-    // Judge the history again only if the plan has reads. The judges of workloads with a final request expect
-    // no write after that request.
+    // Judge the history again only if the plan has reads. It has none if a final request has read everything,
+    // and the judge of such a workload does not expect the plan's write after that request.
     let mut findings = Vec::new();
     if shape.read_count > 0 {
         match cluster.judge_again(past) {

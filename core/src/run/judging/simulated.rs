@@ -142,7 +142,8 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         summary.evidence_table.roles_with_quorum = scenario.members_by_role::<N>().with_quorum;
 
         if N::Workload::final_request().is_none() {
-            // Nodes may refuse the requests of a load that goes on.
+            // No final answer can be missing then. The final phase has only other requests, such as those of
+            // an extended load, and nodes may refuse them.
             summary.stats.final_answers = FinalAnswers::default();
         }
         if summary.verdict == Verdict::Unknown && self.is_decided_by_invariants() {

@@ -87,17 +87,19 @@ impl Stats {
         for Entry { request, outcome, phase, .. } in history {
             let is_read = W::is_read(request);
             stats.all.add::<W>(outcome);
+            // Unlike the tallies, `failed` also counts the errors that Maelstrom takes as indeterminate.
             stats.failed += u64::from(matches!(outcome, Outcome::Fail(_)));
             stats.changes += u64::from(!is_read);
             stats.by_f.entry(W::function(request)).or_default().add::<W>(outcome);
 
             if *phase == Phase::Storm {
                 let counts = if is_read { &mut load_reads } else { &mut load_writes };
-                counts.add(match outcome {
+                let has_result = match outcome {
                     Outcome::Ok(_) => true,
                     Outcome::Fail(reason) | Outcome::Info(reason) => is_informative(reason),
                     Outcome::Open => false,
-                });
+                };
+                counts.add(has_result);
             }
         }
 

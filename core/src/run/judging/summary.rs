@@ -370,6 +370,7 @@ pub fn summarize_excusing<W: Workload>(
 
     let mut summary = result.into_summary(run_context.members.present_count(), counters);
     let ended = run_context.ended;
+    // The failed final requests of the excused nodes, which `run_context` now knows, do not count.
     if !excused.is_empty() && !history.is_empty() {
         summary.stats.final_answers.excuse_unused(run_context);
     }

@@ -317,7 +317,8 @@ impl Summary {
         let mut nemesis_faults = Vec::new();
         for (index, (fault, effect)) in self.faults.iter().zip(fault_effects(self, scenario)).enumerate() {
             let cause = match effect {
-                // A fault that a failure has cut short needs no advice.
+                // A fault that a failure has cut short needs no advice. It still gets a warning if the figure
+                // `warnings` counts it, because that figure must not change.
                 FaultEffect::None(cause) if !self.stopped_at_failure() || self.is_counted(fault, cause) => {
                     Some(cause)
                 }

@@ -167,9 +167,9 @@ impl Observer for ExplicitRecorder {
             // A request has a fate once it has been sent.
             && self.run.record.fate_of(index).is_none()
         {
-            // A client without state is recorded as the one that it replaced: if 5 run at a time, client 7
-            // becomes client 2. Its request keeps the scheduled form, because the sent form may be padded for
-            // an external program.
+            // If clients have no state, `turns` says how many run at a time, and new ones replace old ones.
+            // With 5, client 7 replaces client 2, and is recorded as 2. Its request keeps the scheduled form,
+            // because the sent form may be padded for an external program.
             let (client, request) = match self.schedule.turns {
                 Some(count) => (client % count, self.schedule.operations[index].request.clone()),
                 None => (client, Raw(request.body())),

@@ -105,7 +105,7 @@ fn run_if_passing(
     neighbour: &Scenario,
     failing: &Timeline,
 ) -> Option<(Time, Timeline)> {
-    // Of a long run it keeps the end, as the timeline of the failure does.
+    // A focused timeline keeps the end of a long run, as that of the failing run does.
     let mut events = Timeline::focused(&Focus::default());
     events.packets = failing.packets.as_ref().map(|packets| packets.to_empty());
     let summary = run_with_timeline(protocol, neighbour, &mut events);

@@ -315,7 +315,8 @@ impl Shrinker {
     /// setting.
     fn pass_from(&self, first_index: usize) -> ShrinkPass {
         let mut steps = plan_for(&self.smallest).iter().copied().enumerate().skip(first_index);
-        match steps.find(|(_, step)| self.polished.is_none() || step.is_in_every_round()) {
+        let is_first_round = self.polished.is_none();
+        match steps.find(|(_, step)| is_first_round || step.is_in_every_round()) {
             Some((index, PlanStep::Cut(cut))) => ShrinkPass::Cut(index, cut),
             Some((index, PlanStep::List(pass))) => {
                 let length = pass.list.positions(&self.smallest, &self.clues, pass.entries).len();

@@ -133,7 +133,7 @@ impl Observer for InputFinder {
             let description = if now == self.call.at { self.describe_event(event) } else { None };
             _ = self.sender.send(description);
 
-            // The handler would be next, and the process is about to end.
+            // Returning would call the stuck handler again, so this thread sleeps until the process ends.
             loop {
                 std::thread::park();
             }

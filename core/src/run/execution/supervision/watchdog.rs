@@ -59,6 +59,8 @@ impl Delay {
             return Some(if usage.has_faulted { Symptom::StackOverflow } else { Symptom::Abort });
         }
 
+        // `asleep` sums all sleep, and leads only to a warning. `blocked` leaves out the sleep that may be a
+        // wait for someone to read the output, and ends the process.
         if usage.is_asleep {
             self.asleep += waited;
             if !usage.may_wait_for_reader {

@@ -135,7 +135,7 @@ impl Wait<'_> {
                 Some(_) => retries.note_other_answer(self.cluster.end()),
             }
 
-            // Round down to whole seconds. The moment that the answers take would only clutter the report.
+            // The wait includes the latency of requests, so it is rounded down to seconds for the report.
             let waited = Span::from_secs(retries.waited().as_millis() / 1000);
             let Some(until) = retries.next_time() else {
                 let limit =

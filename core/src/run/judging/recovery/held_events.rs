@@ -37,6 +37,8 @@ struct HeldStates {
 impl HeldEvents {
     /// Begins to keep the events of a cluster with these members.
     pub fn new(members: &Members) -> HeldEvents {
+        // The events are kept as a trace in memory. Its replay checks them against the header's node ids, so
+        // the other fields are placeholders.
         let header = Header {
             trace: FORMAT,
             version: "",

@@ -131,6 +131,7 @@ impl<'a> Rounds<'a> {
         loop {
             let served_before = progress.served_count;
             let mut failure = self.read_round(requests, &mut progress)?;
+            // Followers may ignore requests, so a silent node is dead only if several others have answered.
             if failure.is_none() && progress.do_followers_answer {
                 failure = self.find_dead_node(requests[0]);
             }
@@ -251,12 +252,14 @@ impl<'a> Rounds<'a> {
         let spread =
             if self.futile_count == 0 { Span::ZERO } else { self.doubled(FIRST_PAUSE).min(MAX_PAUSE) };
         let gap_nanos = spread.as_nanos() / nodes.len() as u64;
+        // The first request is sent 1 ns after `start`, and each further one a gap later.
         let targets: Vec<_> = (0..)
             .zip(nodes)
             .map(|(index, node)| (start + Span::from_nanos(1 + index * gap_nanos), *node))
             .collect();
 
-        // A correct node may need longer than the timeout of the load for every request.
+        // A correct node may need longer than the timeout of the load for every request. The doubled timeout
+        // ends at the deadline, but is never shorter than that of the load.
         let timeout = self.doubled(self.base_timeout).min(self.deadline.since(start)).max(self.base_timeout);
         let entries = self.cluster.ask(request, &targets, timeout).ok_or(CheckError::Stopped)?;
         for entry in entries.iter().filter(|entry| has_answer(entry)) {

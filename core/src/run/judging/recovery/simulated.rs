@@ -135,6 +135,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, Response
         timeout: Span,
     ) -> Option<Vec<Entry<RequestOf<N>, ResponseOf<N>>>> {
         let operations = self.sim.add_final_requests(request, effect, targets, timeout);
+        // Even with the present as its end, the run goes on until the new operations have ended.
         self.advance_to(self.now())?;
         operations.map(|operation| self.sim.operation(operation).cloned()).collect()
     }

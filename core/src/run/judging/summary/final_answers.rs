@@ -215,8 +215,8 @@ fn judge_failures(
 /// Lets a run pass whose only problem is that some nodes refused their final request with a definite error,
 /// as the followers of a server may. Returns the warning that says so.
 ///
-/// The verdict is unknown instead if no write was acknowledged. Any other run stays as it is, and the result
-/// is `None`.
+/// The verdict is unknown instead if the workload has the figure `acknowledged`, and it is 0. Any other run
+/// stays as it is, and the result is `None`.
 pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
     let FinalAnswers { request, has_success, failures, .. } = &mut summary.stats.final_answers;
     // Some node must have answered, and there must be no more problems than refusals to explain them.
@@ -234,8 +234,8 @@ pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
         abbreviate_nodes(&nodes)
     );
 
-    let has_writes = summary.metric("acknowledged") != Some(Metric::Count(0));
-    summary.verdict = if has_writes { Verdict::Pass } else { Verdict::Unknown };
+    let is_nothing_acknowledged = summary.metric("acknowledged") == Some(Metric::Count(0));
+    summary.verdict = if is_nothing_acknowledged { Verdict::Unknown } else { Verdict::Pass };
     summary.problems.clear();
     Some((warning, WarningKind::of(&Excuse::Refusal)))
 }

@@ -81,7 +81,8 @@ impl Part {
         self.cut_off = true;
     }
 
-    /// Adds the result of a run.
+    /// Counts a run, and its failure if it has one.
+    /// For a new kind of failure, `first` keeps the run's deviations, and `place` its number in this part.
     pub(super) fn add(&mut self, failure: Option<Failure>) {
         self.runs += 1;
         let Some(Failure { class, fingerprint, deviations: first }) = failure else { return };

@@ -104,6 +104,7 @@ pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Valu
 
     let certain_at = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);
     let has_lost_store = stores.iter().any(|store| store.has_lost_all_by(certain_at));
+    // Without `values`, `copies` has tracked the increments of a counter.
     copies.has_lost_all_copies()
         || (values.is_empty() && has_lost_store && summary.problems.iter().all(may_be_lost_data))
 }
@@ -132,7 +133,7 @@ fn may_be_lost_data(problem: &Problem) -> bool {
         Behind, ConflictingCommit, InventedCommit, MissingCommit, NoOrder, NonmonotonicPoll, PollSkip,
         WrittenTwice,
     };
-    // The anomalies of logs and transactions have no such kind.
+    // Any problem without a `ProblemKind` may be lost data. That includes anomalies of logs and transactions.
     ProblemKind::of(problem).is_none_or(|kind| {
         matches!(
             kind,

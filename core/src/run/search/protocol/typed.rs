@@ -146,6 +146,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
         let counter = Traffic::new(scenario.nodes, setup.network.regions.clone(), caller_observer);
         Some(traffic.insert(counter.with_value_sizes(setup.value_sizes)))
     } else {
+        // The cast only shortens the lifetime of the trait object to that of the other branch.
         caller_observer.map(|observer| observer as &mut dyn Observer)
     };
 

@@ -79,7 +79,8 @@ impl Clues {
         nodes.sort_unstable();
         nodes.dedup();
 
-        // A check that cites requests runs at the end, as a final request does.
+        // If only the final requests show the violation, the time of its cause in the storm is unknown. A
+        // check that cites requests runs at the end, too.
         let is_check = summary.worst_kind() == Some(ProblemKind::Check);
         let needs_final_requests = cited.iter().any(|operation| operation.is_final || is_check);
         Clues {

@@ -106,8 +106,9 @@ impl<'a> Controls<'a> {
         if has_faults(candidate.scenario) && self.holds(Control::EnoughLoad, candidate) {
             return true;
         }
-        // The candidate may fail only for lack of requests. That is excused if the original misses this
-        // control, too, and has no more successful requests.
+
+        // From here on, the candidate may fail merely for lack of requests. If the original needs its faults,
+        // that is excused only if it has too few successful requests itself, and the candidate has as many.
         if self.holds(Control::NeedsFaults, self.original) {
             return self.keeps_successes(candidate) && !self.holds(Control::EnoughLoad, self.original);
         }
@@ -137,6 +138,7 @@ impl<'a> Controls<'a> {
 
             let first: Vec<_> = self.original.record.list_successes().into_iter().take(1).collect();
             let single = with_only_requests(original, &first);
+            // The idle run acknowledges no request, which `is_shown_by` may demand. So it gets a weaker test.
             !self.symptom.is_absent_from(&idle, &summary)
                 || self.symptom.is_shown_by(&single, &self.run(&single))
         })

@@ -25,17 +25,17 @@ pub(super) fn without_idle_time(scenario: &Scenario) -> Option<Scenario> {
 
 /// Returns whether a candidate with the same requests and faults is worth its run.
 ///
-/// Only the candidates of a system are ever skipped, because each costs a boot: those whose largest gain in
-/// time is from 1 ms up to `LEAST_SHIFT`, unless a fault becomes much shorter.
+/// Only the candidates of a system are ever skipped, because each costs a boot. One is skipped if the most by
+/// which it reduces a time or a duration is from 1 ms up to `LEAST_SHIFT`, and no fault becomes much shorter.
 pub(super) fn is_worth_a_run(scenario: &Scenario, candidate: &Scenario) -> bool {
     if scenario.system.is_none() {
         return true;
     }
 
     let times = list_times(scenario).into_iter().zip(list_times(candidate));
-    let shift = times.map(|(old, new)| old.since(new)).max().unwrap_or_default();
-    // Below a millisecond, it only rounds times, or changes something else.
-    let is_small_shift = (MILLISECOND..LEAST_SHIFT).contains(&shift);
+    let max_shift = times.map(|(old, new)| old.since(new)).max().unwrap_or_default();
+    // A candidate that shifts less than 1 ms is run: it rounds times, or simplifies something else.
+    let is_small_shift = (MILLISECOND..LEAST_SHIFT).contains(&max_shift);
     !is_small_shift || scenario.faults.iter().zip(&candidate.faults).any(is_much_shorter)
 }
 

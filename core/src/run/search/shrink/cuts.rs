@@ -91,10 +91,12 @@ impl Cut {
                 advance_faults(scenario, &clues.record.structural_steps, count, skipped)?
             }
             Cut::AtViolation => until_violation(scenario.clone(), clues),
-            // A violation with a time but no cited request stopped the run, so nothing went wrong earlier.
+            // A violation that has a time but cites no request, such as a panic, has stopped the run at once.
+            // So an earlier part of the storm cannot show it.
             Cut::Beginning(_) if clues.certain_at.is_some() && !clues.has_citations => return None,
-            Cut::Beginning(n) => cut_at(scenario, time_at_fraction(scenario, 1, n)?),
-            Cut::End(n) => from_time(scenario, time_at_fraction(scenario, n - 1, n)?)?,
+            // These keep the first or the last of so many equal parts of the storm.
+            Cut::Beginning(parts) => cut_at(scenario, time_at_fraction(scenario, 1, parts)?),
+            Cut::End(parts) => from_time(scenario, time_at_fraction(scenario, parts - 1, parts)?)?,
         };
 
         if is_gain(scenario, &cut) { Some(cut.into()) } else { None }

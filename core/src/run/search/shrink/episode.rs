@@ -36,6 +36,9 @@ pub(super) enum Extent {
 
 /// Returns the requests and faults that probably cause a failure, moved to the start of the load.
 ///
+/// A narrow episode has only the suspected requests and their faults. A wide or a warm one adds up to two
+/// earlier requests, and in a cold one the anchors count from the ends of their requests.
+///
 /// The requests of `scenario` must have the times at which they were sent. Returns `None` if it has no
 /// system, has deviations or no suspected request, or if `extent` does not apply to it.
 pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> Option<Candidate> {
@@ -43,9 +46,9 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         return None;
     }
 
-    let operations = scenario.operations.as_deref()?;
+    let listed = scenario.operations.as_deref()?;
     let mut kept = list_suspects(scenario, clues);
-    let suspect_at = kept.iter().map(|index| operations[*index].at).min()?;
+    let suspect_at = kept.iter().map(|index| listed[*index].at).min()?;
     let mut faults = select_faults(scenario, clues, &kept, suspect_at, extent);
     // A fault that begins after the first suspect needs the request whose step it has hit.
     for fault in &faults {
@@ -59,11 +62,12 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         kept.extend(list_sent_before(scenario, suspect_at).into_iter().take(2));
     }
 
-    let mut operations: Vec<_> = kept.into_iter().map(|index| operations[index].clone()).collect();
+    let mut operations: Vec<_> = kept.into_iter().map(|index| listed[index].clone()).collect();
     let first = operations.iter().map(|operation| operation.at).min()?;
 
-    // The episode will move earlier by `shift`, so that at most one margin precedes its first request. A
-    // fault that would then begin before the load begins with the load instead, and keeps its end.
+    // The episode will move earlier by `shift`, so that at most one margin precedes its first request. The
+    // time `load_start + shift` will then be the start of the load. A fault that begins before that time is
+    // made to begin at it, and keeps its end.
     let mut shift = first.since(load_start(scenario) + MARGIN);
     for fault in &mut faults {
         let at = fault.at.max(load_start(scenario) + shift);
@@ -71,7 +75,7 @@ pub(super) fn to_episode(scenario: &Scenario, clues: &Clues, extent: Extent) -> 
         fault.at = at;
     }
 
-    // The earlier requests go in front, one margin apart. Each takes that margin from the shift.
+    // Each warm-up request reduces the shift by one margin, and is sent at the resulting start of the load.
     if extent == Extent::Warm {
         let client = operations.iter().find(|operation| operation.at == first)?.client;
         for mut earlier in choose_warm_up(scenario, client, first)? {
@@ -171,9 +175,8 @@ fn select_faults(
         fates.iter().any(|fate| fault.at <= fate.ended && end_of(fault).is_none_or(|end| end > fate.sent))
     };
 
-    let (mut selected, mut later): (Vec<&Fault>, Vec<&Fault>) =
-        scenario.faults.iter().partition(is_concurrent);
-    later.retain(|fault| fault.at > suspect_at);
+    let (mut selected, others): (Vec<&Fault>, Vec<&Fault>) = scenario.faults.iter().partition(is_concurrent);
+    let mut later: Vec<&Fault> = others.into_iter().filter(|fault| fault.at > suspect_at).collect();
     later.sort_by_key(|fault| fault.at);
 
     if selected.iter().all(|fault| fault.at <= suspect_at) && !later.is_empty() {

@@ -30,6 +30,9 @@ fn list_settings(scenario: &Scenario) -> impl Iterator<Item = Setting> {
 
 impl Shrinker {
     /// Returns where the search is, or `None` at the fixed point.
+    ///
+    /// `pass` counts the steps of the plan, and then the settings. `place` has the length and the start of a
+    /// list's range, or the number of a setting's undecided candidates. Unused numbers are 0.
     pub(super) fn position(&self) -> Option<SearchPosition> {
         let (pass, place) = match &self.pass {
             ShrinkPass::Cut(index, _) => (*index, [0, 0]),

@@ -129,7 +129,8 @@ impl<'a> Search<'a> {
         // The evidence names operations by their indices in the run. This maps them to those in the scenario.
         let positions: IndexMap<usize, usize> = run_indices.iter().copied().zip(0..).collect();
         let is_program = scenario.program.is_some();
-        // Only the candidates of programs are observed, so only they have fates to compare.
+        // The record says what became of each request. The runs of candidates have one only for programs, so
+        // for nodes in Rust no request of the original record is kept either.
         let observed = if is_program { &run_indices[..] } else { &[] };
         let record = record.select(observed.iter().copied());
         let clues = Clues::from_run(self.protocol, summary, |index| positions.get(&index).copied())
@@ -146,6 +147,7 @@ impl<'a> Search<'a> {
         let original = Subject { scenario, lost_after_wipes: lost.as_deref(), record: &record };
         let reference =
             self.reference.and_then(|(protocol, name)| Reference::unchecked(protocol, name, scenario));
+        // If runs are not repeatable, a candidate must fail twice, so that none is accepted by chance.
         let required_failures = if self.is_repeatable { 1 } else { 2 };
         let fault_free = &FaultFreeVerdicts::default();
 
@@ -414,8 +416,8 @@ impl SearchState<'_> {
     /// Runs the smallest scenario in full, side by side with its controls, and returns that run.
     ///
     /// If a control is missed or the failure does not show, goes back to an earlier scenario and returns
-    /// `None`. The search then goes on with that control for each candidate, or with the whole time to
-    /// settle. Returns an error if the scenario cannot be read back, or if its runs are not deterministic.
+    /// `None`. From then on, each candidate must meet the missed control, or gets the whole time to settle.
+    /// Returns an error if the scenario cannot be read back, or if its runs are not deterministic.
     fn check_result(&mut self) -> Result<Option<FullRun>, SearchError> {
         let checkpoint = self.accepted.last().expect("the original scenario stays");
         let subject = checkpoint.subject();
@@ -431,8 +433,10 @@ impl SearchState<'_> {
 
         let runs: Vec<FullRun> =
             runs.into_iter().collect::<Result<_, _>>().map_err(SearchError::Unreadable)?;
-        // Two runs of nodes in Rust must be identical. A program may have made only one run.
-        let digests = [runs[0].0.digest, runs[runs.len() - 1].0.digest];
+        // Nodes in Rust have run twice, and must have the same digest. A program may have run only once.
+        let (first_summary, _) = &runs[0];
+        let (last_summary, _) = &runs[runs.len() - 1];
+        let digests = [first_summary.digest, last_summary.digest];
         if digests[0] != digests[1] && subject.scenario.program.is_none() {
             return Err(SearchError::NotDeterministic(digests));
         }

@@ -371,7 +371,7 @@ fn shrink_cluster_shape(scenario: &Scenario) -> Vec<Scenario> {
         candidates.push(copy);
     }
 
-    // Let each node have one client, with the same number as the node.
+    // Let each node have one client, with the same number as the node, if that lowers some client's number.
     let with_client_of_node =
         |operation: &ExplicitOperation| ExplicitOperation { client: operation.node.0, ..operation.clone() };
     let operations = scenario.operations.as_deref().unwrap_or_default();
@@ -526,8 +526,10 @@ fn narrow_to_requests(scenario: &Scenario, fault: &Fault) -> Vec<Fault> {
     periods.into_iter().map(to_fault).collect()
 }
 
-/// Returns earlier ends of the storm, the earliest first: right after the last step begins, and right after
-/// the last fault ends.
+/// Returns earlier ends of the storm, the earliest first. Each saves more than 1 ms.
+///
+/// They are the next whole millisecond after the last request, fault or deviation begins, and the one after
+/// the last fault ends, if that is later.
 fn earlier_storm_ends(scenario: &Scenario) -> Vec<Time> {
     let Some(end) = storm_end(scenario) else { return Vec::new() };
     let last_start = start_times(scenario).into_iter().fold(load_start(scenario), Time::max);

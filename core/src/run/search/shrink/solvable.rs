@@ -30,15 +30,16 @@ impl<'a> Reference<'a> {
         Reference::unchecked(protocol, name, failing).filter(|reference| reference.passes(failing))
     }
 
-    /// Like [`new`](Reference::new), but runs nothing.
+    /// Like [`new`](Reference::new), but does not check that the protocol passes `failing`.
     /// Returns `None` if the scenario is not valid for the protocol.
     pub(super) fn unchecked(
         protocol: &'a dyn Protocol,
         name: &str,
         failing: &Scenario,
     ) -> Option<Reference<'a>> {
-        let choice = Choice { name: name.to_owned(), config: Raw("{}".to_owned()) };
-        let scenario = Scenario { protocol: choice, expect: Expect::default(), ..failing.clone() };
+        let bare_choice = Choice { name: name.to_owned(), config: Raw("{}".to_owned()) };
+        let scenario = Scenario { protocol: bare_choice, expect: Expect::default(), ..failing.clone() };
+        // Reading the scenario back validates it, and fills in the protocol's default settings.
         let choice = read(protocol, "the reference", &scenario.to_concise_json()).ok()?.protocol;
         Some(Reference { protocol, choice })
     }

@@ -49,7 +49,8 @@ pub(super) fn cut_at(scenario: &Scenario, end: Time) -> Scenario {
     cut
 }
 
-/// Sets the time limit. Faults end with the storm, so their durations are corrected to say so.
+/// Sets the time limit so that the storm ends at `end`.
+/// A fault of finite duration that is active then would end with the storm, so it is shortened to match.
 pub(super) fn set_storm_end(scenario: &mut Scenario, end: Time) {
     let assignment = format!("time_limit={}", end.since(load_start(scenario)));
     let set_limit = |settings: &mut Document| settings.set(&assignment).expect("settings are an object");
