@@ -318,17 +318,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Kills the process of a node.
     /// Unlike after a crash, a limited number of inputs are queued for it until it restarts.
     fn kill(&mut self, id: NodeId) {
-        let earlier_crashes = self.faults.crashes.len();
+        let crash_count_before = self.faults.crashes.len();
         // The kernel sees the running node once more, before `take_down` drops it.
         if self.hosts[id.index()].down_faults == 0 {
             self.notify_kernel(id, KernelEvent::Kill(None));
         }
 
-        // If the node was running, `take_down` records a crash, which is also a kill.
+        // If the node was running, `take_down` appends an entry to `crashes`. Copy that entry to `kills`.
         self.take_down(id, DataLoss::Nothing);
-        self.faults.kills.extend(&self.faults.crashes[earlier_crashes..]);
+        self.faults.kills.extend(&self.faults.crashes[crash_count_before..]);
 
         self.backlogs.open_queue(id);
+        // The kernel outlives the process, and learns here that the process is gone.
         self.notify_kernel(id, KernelEvent::Wake);
     }
 
@@ -395,6 +396,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
+        // A paused host queues its start in its inbox. Do not queue a second one.
         let is_down = matches!(host.state, NodeState::Down(_));
         if is_down && !host.has_queued_start() {
             self.start_or_defer(id);

@@ -92,7 +92,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             observer.report_send(self.now, src, &dst, &message);
         }
 
-        // `None` if neither bandwidth nor the size of messages is limited.
+        // `None` if neither bandwidth nor the size of messages is limited. Otherwise the sender's queue
+        // refuses the message, or gives its `transit` (its progress through the queues) and its delay so far.
         let queued = self.send_queues.as_mut().map(|queues| queues.send(envelope, &message));
         let mut delivery = match queued {
             None => planned,

@@ -300,12 +300,13 @@ impl Network {
 
         let delivery = match link.fixed_latency {
             // Nothing is drawn, so `sends` need not count the message.
-            // No later one needs the count: a link is fixed for a whole instant.
+            // Later messages do not miss it, because a link's settings do not change within an instant.
             Some(latency) => Delivery::Once(start + self.profile.quantize(latency)),
             None => {
                 let pair = pack_ids(src.0, dst.0);
                 // The random key consists of the link, the time, and the number of earlier messages on this
                 // link at this instant. So messages on other links do not change the draw.
+                // `sends` counts keys of two words, of which a link needs only the first.
                 self.sends.record((pair, 0));
                 let occurrence = match may_repeat {
                     MayRepeat::No => 0,

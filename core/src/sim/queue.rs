@@ -305,7 +305,8 @@ impl<T: Copy> Queue<T> {
             return;
         }
 
-        // An insertion sort is tried first, unless it has recently given up.
+        // An insertion sort is tried first. After it has given up, it is skipped for `SORT_BACKOFF` sorts,
+        // which `sort_backoff` counts down.
         let is_sorted = self.sort_backoff == 0 && insertion_sort(&mut self.sort_keys);
         if !is_sorted {
             self.sort_keys.sort_unstable();

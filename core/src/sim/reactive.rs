@@ -43,7 +43,8 @@ pub fn list_faults<N: Node, W>(sim: &Sim<'_, N, W>, planned_count: usize) -> Lis
     list_scheduled(&sim.faults, &sim.network, planned_count)
 }
 
-/// Returns the first `planned_count` faults of the schedule and its reactions, with what each has affected.
+/// Returns the first `planned_count` faults of the schedule, followed by those that were added as reactions
+/// during the run. The result also says how many messages each has dropped, and which have had no effect.
 fn list_scheduled(schedule: &FaultSchedule, network: &Network, planned_count: usize) -> ListedFaults {
     let mut indices: Vec<usize> = (0..planned_count).collect();
     indices.extend(&schedule.from_reactor);

@@ -392,13 +392,14 @@ impl StepFinder {
     ) -> Option<Step> {
         let name = read_type(body);
         // The type of a packet is "protocol:port". Any other type is that of a message.
+        // `transport` is `None` for a packet that is not a step, but still passes its task on to the
+        // receiver.
         let transport = match name.split_once(':').map(|(protocol, _port)| protocol) {
             Some("tcp") => Some(Transport::Segment),
             Some("udp") => Some(Transport::Datagram),
             Some("tcp_open") => Some(Transport::Handshake),
             Some("tcp_ack" | "tcp_keepalive") => return None,
-            // These packets are not steps, but they pass their task on, because programs go on when they
-            // arrive.
+            // These packets have no data, but programs go on when they arrive.
             Some("tcp_accept" | "tcp_close" | "tcp_reset" | "udp_refused") => None,
             Some(_) | None => Some(Transport::Message),
         };
@@ -412,7 +413,8 @@ impl StepFinder {
             (PacketHost::Node(sender), PacketHost::Node(_)) if transport.is_some() => {
                 self.find_cause(sent, sender)
             }
-            // A packet without data begins no task, so it counts only if its sender had an input.
+            // Unlike `find_cause`, this infers no cause: a packet without data is ignored unless work of its
+            // sender is recorded for that instant.
             (PacketHost::Node(sender), PacketHost::Node(_)) => self.nodes.get(&sender)?.causes.find(sent)?,
             _ => None,
         };
@@ -518,6 +520,7 @@ impl StepFinder {
             None if self.tasks.len() == MAX_NAMES => return None,
             None => self.tasks.insert_full(self.name.clone(), 0).0,
         };
+        // `tasks` maps each name to the number of its repetitions so far.
         self.tasks[task] += 1;
 
         if self.repetitions.len() == MAX_REPETITIONS {
@@ -536,6 +539,7 @@ impl StepFinder {
             latest: None,
         });
 
+        // Indices count the forgotten repetitions, too, so they stay valid when the oldest one is dropped.
         Some(self.forgotten_count + self.repetitions.len() - 1)
     }
 
@@ -564,6 +568,8 @@ impl StepFinder {
             found.latest = Some((at, actor));
             found.position += 1;
         }
+        // `number` is the step's ordinal among those of its kind in this repetition, from 1. `repetition` is
+        // the repetition's ordinal within its task.
         let number = found.count(kind);
         let Repetition { task, class, number: repetition, position, request, .. } = *found;
 
@@ -573,7 +579,8 @@ impl StepFinder {
         if number == 1 {
             *frequency += 1;
         }
-        let is_rare_in_task = frequency.saturating_mul(RARITY) <= self.tasks[task];
+        let repetition_count = self.tasks[task];
+        let is_rare_in_task = frequency.saturating_mul(RARITY) <= repetition_count;
         let is_rare = is_rare_in_task || self.is_rare_task(task, class);
         Some(Step { at, node, event, class, repetition, number, position, is_rare, request, task, kind })
     }

@@ -107,7 +107,9 @@ impl<'a> DurableCopies<'a> {
         }
         for extents in self.slots.values_mut() {
             let wiped_extent = extents.swap_remove(&node).unwrap_or(0);
-            // An increment is lost if the wiped node knew more of the slot than any other node does.
+            // A slot of a counter holds the increments that one node has accepted, and an extent is how much
+            // of them a node knows. An increment is lost if the wiped node knew more than any other node
+            // does.
             self.has_lost_increment |=
                 wiped_extent > 0 && extents.values().all(|extent| *extent < wiped_extent);
         }
@@ -129,6 +131,7 @@ impl<'a> DurableCopies<'a> {
 impl Observer for DurableCopies<'_> {
     fn see(&mut self, _: Time, event: &TraceEvent<'_>) {
         match event {
+            // Without values to track, this observer tracks the increments of counters.
             TraceEvent::Event(node, event) if self.values.is_empty() => self.record_increments(*node, *event),
             TraceEvent::Event(node, event) => self.record_report(*node, *event),
             TraceEvent::Deliver(envelope, message) => self.record_receipt(envelope.dst, *message),
@@ -167,6 +170,8 @@ impl IntactDisks {
 impl Observer for IntactDisks {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
         match event {
+            // A wiped node counts as intact again after a message from an intact node, which may restore its
+            // data.
             TraceEvent::Deliver(envelope, _)
                 if self.intact.nodes.contains(&envelope.src) && self.all.contains(&envelope.dst) =>
             {

@@ -120,6 +120,7 @@ impl Part {
 }
 
 /// Returns whether an event passes the filter [`Part::value`].
+/// An event with a body passes if the body mentions `value`. Responses, timers and annotations never pass.
 fn matches_value(event: &TraceEvent<'_>, fields: &EventFields<'_>, value: &Value) -> bool {
     if event.is_annotation() || matches!(event, TraceEvent::Response(..) | TraceEvent::Timer(..)) {
         return false;

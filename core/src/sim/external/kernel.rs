@@ -12,9 +12,9 @@ use crate::workload::EventCollector;
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Gives an event to the [kernel](Node::kernel) of a node, if it has one.
-    /// Returns whether the kernel has consumed the event.
+    /// Returns whether the kernel has consumed the event, so that a message need not wait for the restart.
     ///
-    /// Callers pass [`KernelEvent::Kill`] without a node. If the node is up, this function fills it in.
+    /// Callers pass `KernelEvent::Kill(None)`. If the node is up, the kernel gets `Kill(Some(node))` instead.
     #[inline(always)]
     pub(in crate::sim) fn notify_kernel(&mut self, id: NodeId, event: KernelEvent<'_, N>) -> bool {
         if const { !N::IS_EXTERNAL } {

@@ -192,17 +192,18 @@ fn draw_aimed(
 ) -> Vec<Fault> {
     let CycleTimes { at, lasts, gap, max_wait } = times;
     let nodes = draw_targets(members, stream);
-    let mut range = stream.pick_one(&AIM_RANGES);
+    // The outage hits the `nth` sync or stall after `at`, and waits for it for at most `max_wait`.
+    let mut max_nth = stream.pick_one(&AIM_RANGES);
 
     let mut faults = Vec::new();
     if during == Activity::Stall {
         let stalls = draw_stalls(nodes.clone(), stream);
-        // The range counts system calls, of which only one in `one_in` stalls, but `nth` counts stalls.
-        range = range.div_ceil(stalls.one_in.into());
+        // `AIM_RANGES` counts system calls here, but `nth` counts stalls, and one call in `one_in` stalls.
+        max_nth = max_nth.div_ceil(stalls.one_in.into());
         faults.push(Fault { at, lasts: Some(lasts), fault: FaultKind::Stall(stalls) });
     }
 
-    let nth = 1 + stream.below(range) as u32;
+    let nth = 1 + stream.below(max_nth) as u32;
     // The nodes stay down for at most the length of the cycle's gap.
     let down = shorten(gap, stream);
     let aimed = AimedFault { fault: outage, nodes, during, nth, down };

@@ -338,6 +338,7 @@ impl Nemesis {
         let random_start = Time::ZERO + stream.span(min_delay, max_delay);
         let mut at = match (profile, kind) {
             (Profile::Maelstrom, NemesisKind::Partition) => Time::ZERO,
+            // Processes start at time 0, and must have started before they can be killed or suspended.
             (Profile::Maelstrom, NemesisKind::Kill | NemesisKind::Suspend) => Time::from_nanos(1),
             _ => random_start,
         };

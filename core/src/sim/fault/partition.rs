@@ -227,8 +227,8 @@ fn cut_ring(ring: &NodeSet, id_count: u32) -> Cut {
         len += 1;
     }
 
-    // A node needs floor(len / 2) peers for a majority, so it hears half that many on each side, rounded
-    // down.
+    // A node needs `len / 2` peers for a majority, so it hears half that many on each side. If the division
+    // rounds down, `is_heard_on_ring` adds the missing peer.
     Cut::Ring { place, len, reach: len / 4 }
 }
 

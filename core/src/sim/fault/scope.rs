@@ -125,7 +125,8 @@ impl FaultScope {
     /// Returns `None` if the fault would hit a node or connections outside the scope.
     pub(crate) fn draw_at(&self, kind: NemesisKind, node: NodeId, stream: &mut Stream) -> Option<FaultKind> {
         let mut fault = draw_settings(kind, to_set(&[node]), stream);
-        // A silent drop depends on the node's links in the scope, and keeps only the moment that was drawn.
+        // A silent drop hits connections, so the scope's links decide whether it is allowed and whom it
+        // covers. Of the drawn settings only `on` is kept, the moment that the drop waits for.
         if let FaultKind::SilentDrop(tcp) = fault {
             return Some(FaultKind::SilentDrop(TcpFault { on: tcp.on, ..self.connections_of(node)? }));
         }

@@ -101,6 +101,8 @@ impl Nemesis {
         }
 
         if has_actions {
+            // This is the longest mean gap between actions. `draw_series` may halve it a few times, and
+            // leaves one or two more gaps for each action itself.
             let interval = Span::from_nanos(self.interval.as_nanos() / 4);
             let often = Nemesis { kinds: Vec::new(), interval, max_faults: None, ..*self };
             let window = to_fault_window(storm_length);

@@ -157,7 +157,9 @@ impl KindRow {
         ROWS.iter().find(|row| row.kind == kind).expect("each kind has a row")
     }
 
-    /// Returns the row of the kind that draws a fault, or draws the most similar ones.
+    /// Returns the row of the kind that draws a fault.
+    /// A fault that no kind draws borrows a row: `Join` that of a kind that keeps nodes down, and `Busy` that
+    /// of a kind that pauses. Where several kinds draw a fault, one of them stands for all.
     pub fn of_fault(fault: &FaultKind) -> &'static KindRow {
         KindRow::of(match fault {
             FaultKind::Partition(_)

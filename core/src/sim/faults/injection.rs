@@ -180,7 +180,7 @@ impl FaultInjector {
         1
     }
 
-    /// Notes that the recorded input at `index` changed the durable state.
+    /// Sets `bears` on the recorded input at `index`, which means that the input changed the durable state.
     /// If the input is a message, also marks the point at which it was sent: the latest one on that link that
     /// was due at the time of the input.
     fn mark_state_changed(&mut self, index: usize) {
@@ -390,7 +390,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Adds the crash, wipe or pause of deviation number `index` to the fault schedule, starting at the
     /// current input.
     ///
-    /// The fault ends at `storm_end` at the latest. From then on, the deviation is only recorded as an event.
+    /// The fault ends at `storm_end` at the latest. A deviation at or after `storm_end` adds no fault, and is
+    /// only recorded as an event.
     fn inject_node_fault(&mut self, index: usize, deviation: &Deviation) {
         self.record_rare(TraceEvent::Deviates(index, deviation), deviation);
         let Some((requested_side, fault)) = deviation.to_node_fault() else { return };
@@ -402,7 +403,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let fault_index = self.faults.push(fault);
         let (side, loss) = match deviation.disk_event() {
-            // The number of a state holds only until the next input, so the fault begins at once.
+            // `state` selects one of the states that a crash could leave on the disk right now. The next
+            // input may change those, so the fault begins at once.
             Some(DiskEvent::Write { state }) => (Side::Before, DataLoss::AllButState(state)),
             Some(DiskEvent::Sync) | None => (requested_side, DataLoss::AllUnsynced),
         };

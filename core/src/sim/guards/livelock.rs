@@ -63,8 +63,8 @@ struct Waves {
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns whether this instant has too many messages in flight, or too many waves (rounds of events,
-    /// each caused by the one before). Also begins the next wave, by queueing the marker for its end. A timer
-    /// storm counts as a livelock, too.
+    /// each caused by the one before). A timer storm counts as a livelock, too.
+    /// The event loop calls this once an instant has had more than `threshold` events.
     #[cold]
     #[inline(never)]
     pub(in crate::sim) fn is_livelocked(&mut self) -> bool {
@@ -76,7 +76,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             *waves = Waves { time: self.now, ..Waves::default() };
         }
 
-        // Begin a new wave only if an event has happened since the last wave ended.
+        // If no wave is under way and an event has happened since the last one ended, begin the next. Its
+        // marker goes behind the pending events of this instant, and `end_wave` counts it when it is popped.
         if !waves.is_end_queued && instant_events > waves.events_at_boundary {
             waves.is_end_queued = true;
             waves.events_at_boundary = instant_events;

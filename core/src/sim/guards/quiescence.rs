@@ -49,8 +49,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Counts the messages in flight that were sent at `cutoff` or earlier.
     ///
-    /// `slots` caches where in `in_flight` they can be. The plain version visits all slots, as many as the
-    /// busiest moment of the run needed, at each hop: that is quadratic in the number of nodes.
+    /// `slots` caches where in `in_flight` they can be. Without the cache, each hop would visit as many slots
+    /// as the busiest moment of the run needed, which is quadratic in the number of nodes.
     fn count_sent_until(&self, cutoff: Time, slots: &mut Vec<u32>) -> usize {
         /// Number of free slots that are cached in addition to one for each message.
         const SPARE_SLOTS: usize = 16;

@@ -114,7 +114,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let max_events = self.bounds.event_limit;
         if has_too_many_timers(projected, max_events) {
             pace.storm = Some(TimerStorm { at: self.now, node, delay, projected, max_events });
-            // The event loop then calls `is_livelocked`, so it needs no check of its own.
+            // With a threshold of 0, the event loop calls `is_livelocked` at once, which reports the storm.
             self.livelock.threshold = 0;
         }
     }

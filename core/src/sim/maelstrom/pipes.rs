@@ -83,7 +83,8 @@ impl Pipes {
         let min_delay = MIN_PIPE_DELAY.as_nanos() << doublings;
         let after_own_delay = now + Span::from_nanos(min_delay + rng.below(min_delay));
 
-        // The message follows the previous one after a gap, unless the pipe is already far behind.
+        // The message follows the previous one after a random gap. The gap is cut so that it delays the
+        // message to at most `MAX_QUEUE_DELAY` from now, but it is never negative, which keeps the order.
         let after_previous = pipe.leaves_at + Span::from_nanos(1 + rng.below(MAX_PIPE_GAP.as_nanos()));
         let queue_limit = pipe.leaves_at.max(now + MAX_QUEUE_DELAY);
         pipe.leaves_at = after_own_delay.max(after_previous.min(queue_limit));

@@ -50,8 +50,9 @@ impl BusiestFinder {
     }
 
     /// Adds a message to the sliding window, and drops the oldest one if the window is full.
-    /// If the sender now has more messages than the busiest node, it takes that place, and the former busiest
-    /// node is returned.
+    /// `shares` counts, for each node, the messages in the window that it has sent or received. If the
+    /// sender's count now exceeds that of the busiest node, the sender takes that place, and the former
+    /// busiest node is returned. A node never becomes the busiest by receiving.
     #[inline]
     pub(super) fn add(&mut self, Envelope { src, dst, .. }: Envelope) -> Option<NodeId> {
         if self.recent.len() == self.window

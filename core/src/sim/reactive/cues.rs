@@ -157,15 +157,17 @@ impl CueFinder {
         // doubling.
         let size_class = (body.body_length() as u64).max(1).pow(2).ilog2();
         self.message_count += 1;
-        let count = self.message_count;
-        let previous = self.latest.insert((src, dst, size_class), count);
+        let number = self.message_count;
+        // Messages are alike if they have the same link and size class. `latest` has the number of the latest
+        // message of each such kind.
+        let previous = self.latest.insert((src, dst, size_class), number);
 
         // A message is recent if at most `memory` others have followed. Older entries are removed only when
         // the map has grown large, so that few messages pay for the scan.
         let memory = MEMORY * self.peer_count as u64;
         if self.latest.len() as u64 > MIN_KEPT_KINDS.max(2 * memory) {
-            self.latest.retain(|_, latest| count - *latest <= memory);
+            self.latest.retain(|_, latest| number - *latest <= memory);
         }
-        previous.is_none_or(|previous| count - previous > memory)
+        previous.is_none_or(|previous| number - previous > memory)
     }
 }

@@ -162,6 +162,7 @@ impl Reactor {
         has_writes: bool,
     ) -> Option<Reactor> {
         let mut stream = Key::new(seed, "reactive").stream();
+        // The durations of bursts and faults are multiples or shares of this unit.
         let unit = nemesis.interval;
         let scope = scope.unwrap_or_else(|| FaultScope::all(members));
         let effects = draw_effects(nemesis, &scope, &mut stream);
@@ -190,7 +191,8 @@ impl Reactor {
             }
             effects.truncate(kept_count);
 
-            // A single kind of outage counts twice, because it may be quick or long.
+            // If exactly one effect is an outage, list it twice, so that rules pick it twice as often. It
+            // stands for two kinds of faults: quick outages and long ones.
             let outages: Vec<Effect> = effects.iter().copied().filter(|effect| effect.is_outage()).collect();
             if let [outage] = outages[..] {
                 effects.push(outage);
@@ -339,8 +341,8 @@ impl Reactor {
         self.faults_left -= 1;
         self.restarts_left = self.restarts_left.saturating_sub(count_restarts(&fault));
 
-        // The hosts of programs are told the end of such a fault when it begins, so the rule must not end it
-        // early with its next fault.
+        // The hosts of programs are told the end of such a fault when it begins, so it must not end early. A
+        // rule that does not move ignores cues while its fault lasts, so `end_reaction` below has no effect.
         if matches!(fault, FaultKind::CutClients(_) | program_fault!()) {
             rule.moves = false;
         }
@@ -373,6 +375,7 @@ impl Reactor {
         // In case the next rule waits for the clock, give that cue at a random time during this fault or
         // shortly after it.
         burst.tick = if next_turn < burst.rules.len() {
+            // The mean delay is the middle of a period that covers the fault and a quarter of `patience`.
             let gap = Span::from_nanos(lasts.as_nanos() / 2 + patience.as_nanos() / 8);
             now + draw_around(gap, &mut self.stream)
         } else {

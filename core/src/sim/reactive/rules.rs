@@ -95,6 +95,7 @@ pub(in crate::sim) fn draw_share(
     max_halvings: u64,
     stream: &mut Stream,
 ) -> Span {
+    // Halve `unit` fewer than `max_halvings` times, and then draw uniformly between the result and its half.
     let halvings = min_halvings + stream.below(max_halvings - min_halvings);
     let longest = unit.as_nanos() >> halvings;
     Span::from_nanos(longest - stream.below(longest / 2 + 1))
@@ -147,9 +148,10 @@ impl Rule {
 
     /// Draws a rule for a chain, in which each rule fires only once.
     ///
-    /// It starts from [`draw`](Rule::draw), and redraws the duration and the kind of cut. No later fault of
-    /// the rule ends its fault early, so its delay and its duration matter more. After a cue about the disk,
-    /// the rule usually takes a node down, and more often hits the node of the cue.
+    /// It starts from [`draw`](Rule::draw), and redraws the duration and the kind of cut. Except for a quick
+    /// outage, the fault lasts at least a quarter of `unit`, and no later fault of the rule ends it early.
+    /// After a cue about the disk, the rule usually takes a node down, and more often hits the node of the
+    /// cue.
     pub(super) fn draw_step(
         cue: CueKind,
         effects: &[Effect],
@@ -166,7 +168,8 @@ impl Rule {
         let candidates = if needs_outage {
             outages
         } else if others.contains(&Effect::Cut) && scope.has_links_between_nodes() {
-            // Pauses and cuts cost no restart, so in a cluster all effects but outages get twice the weight.
+            // Effects such as pauses and cuts cost no restart. So if links between nodes can be cut, all
+            // effects but outages are listed twice, which doubles their weight.
             [effects, &others].concat()
         } else {
             effects.to_vec()

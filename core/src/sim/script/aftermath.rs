@@ -87,8 +87,8 @@ impl Watch {
         // The first step is the start of the watched task, so its node is the one that restarts or acts.
         let task_steps = self.steps.iter().filter(|step| is_same_repetition(step, first));
         let (own, mut others): (Vec<Step>, Vec<Step>) = task_steps.partition(|step| step.node == first.node);
-        // Other steps are interrupted only if the usual tasks are known. They then include the requests and
-        // timers that went differently than usual.
+        // Without `usual_tasks`, the caller wants only the node's own steps interrupted. With them, `others`
+        // also gets the steps of the requests and timers that went differently than usual.
         match &interruptions.usual_tasks {
             Some(tasks) => others.extend(self.list_unusual_steps(tasks, finder)),
             None => others.clear(),
@@ -142,7 +142,8 @@ impl Watch {
         let mut pairs = Vec::new();
         for turn in 0..effects.len() {
             for step in &steps {
-                // Steps on the disk begin with the second effect, and other steps with the first.
+                // Each step goes through all effects in rotation. Steps on the disk begin with the second,
+                // which is a crash if the hunt has both kills and crashes. Other steps begin with the first.
                 let first_effect = if step.uses_disk() { 1 } else { 0 };
                 let (effect, lasts) = &effects[(first_effect + turn) % effects.len()];
                 if can_interrupt(effect, step, scope) {
@@ -165,6 +166,7 @@ impl Watch {
         let task = finder.task_of(step).to_owned();
         let kind = finder.kind_of(step).to_owned();
         ObservedPair {
+            // This name is for reports, as in "add after restart of db". The anchor needs the plain name.
             task: if is_same_repetition(step, first) {
                 task.clone()
             } else {

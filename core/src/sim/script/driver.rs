@@ -243,9 +243,9 @@ impl RunState {
         Some(step)
     }
 
-    /// Returns the nodes that have used their disks for a write, if `step` acknowledges it and too few have
-    /// synced.
-    /// Returns `None` for any other step. Only nodes that the scope may take down are considered.
+    /// Returns the nodes that have used their disks since a write request was sent, if a crash could lose it.
+    /// That is so if `step` is the response to the write, and too few of those nodes have synced. Returns
+    /// `None` otherwise. Only nodes that the scope may take down are considered.
     pub(super) fn find_risk(&self, step: &Step) -> Option<DiskUsers> {
         let (TaskClass::Request(ReadOrWrite::Changes), StepEvent::Response(sent)) = (step.class, step.event)
         else {
@@ -349,8 +349,8 @@ fn swap(node: NodeId, [one, other]: [NodeId; 2]) -> NodeId {
 }
 
 /// Returns the crashes of an [`Effect::PowerLoss`].
-/// The nodes that have not synced the write crash for a hundredth of `lasts`. Those that have synced it stay
-/// down for all of `lasts`, so that they cannot bring the write back meanwhile.
+/// The nodes that have not synced the write crash for a hundredth of `lasts`. Those that have synced it crash
+/// one tick later and stay down for all of `lasts`, so that they cannot bring the write back meanwhile.
 fn to_power_losses(users: DiskUsers, at: Time, lasts: Span) -> Vec<Fault> {
     let mut faults = Vec::new();
     if !users.unsynced.is_empty() {

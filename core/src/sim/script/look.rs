@@ -282,7 +282,8 @@ impl Look {
             return self.own.end_request(server, load);
         }
 
-        // If a later request is served, the look's own request is stuck, or its backoff is needless.
+        // If a request is served that was sent after the look's own latest one, the look's request is stuck,
+        // or its backoff is needless.
         let is_overtaken = server.is_some() && request.is_later;
         if is_overtaken && self.own.is_satisfied() {
             Progress::HasEnded
@@ -311,11 +312,15 @@ impl Look {
 
 impl OwnRequests {
     /// Returns whether the next request should come from this client, which talks to this node.
+    /// `self.node` is the node that has served the look's latest request, or at first the one that the fault
+    /// has hit.
     fn wants(&self, client: u32, node: NodeId) -> bool {
         match self.phase {
-            // The last read goes to the node that the fault has hit, until that node serves again.
+            // The last read goes to the node that the fault has hit, which is `unheard` until it serves
+            // again.
             LookPhase::ReadElsewhere if self.unheard.is_some() => Some(node) == self.unheard,
-            // After a failure the clients take turns, because perhaps only a leader serves.
+            // After a failure the clients take turns by number, because perhaps only a leader serves. After
+            // the highest number none is wanted, so `choose_client` starts again with the lowest.
             _ if self.failure_count > 0 => Some(client) > self.latest_client,
             LookPhase::Read | LookPhase::Write => Some(node) == self.node,
             LookPhase::ReadElsewhere => Some(node) != self.node,
@@ -343,6 +348,8 @@ impl OwnRequests {
         self.phase = match (self.phase, server) {
             (LookPhase::Read, Some(_)) => LookPhase::Write,
             (LookPhase::Write, Some(_)) => LookPhase::ReadElsewhere,
+            // In the last phase, a look that is not satisfied still waits for the node that the fault has
+            // hit, so even a read that another node has served counts as a failure.
             (LookPhase::Read | LookPhase::Write, None) | (LookPhase::ReadElsewhere, _) => {
                 let backoff =
                     FIRST_BACKOFF.as_nanos().saturating_mul(3_u64.saturating_pow(self.failure_count));

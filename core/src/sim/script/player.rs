@@ -142,8 +142,8 @@ impl Player {
                 // Steps do not count before the previous fault has begun. A line that interrupts an observed
                 // restart also ignores them until the outage is over: a request that the outage ends has
                 // steps with the same names as the reconnect that the line waits for.
-                let awaits_end_of_outage =
-                    self.pair.is_some() && self.faults.acting.is_none() && now < self.faults.end;
+                let interrupts_restart = self.pair.is_some() && self.faults.acting.is_none();
+                let awaits_end_of_outage = interrupts_restart && now < self.faults.end;
                 if awaits_end_of_outage || now < self.faults.latest_begin {
                     return;
                 }
@@ -215,12 +215,13 @@ impl Player {
     }
 
     /// Begins the rest that follows a round: a fixed time, or a look that checks for recovery.
-    /// After the last round there is no rest, unless that round asks for a look.
+    /// A round names the rest that comes before it, so this is the rest of the next round. After the last
+    /// round, the player repeats that round's own rest (`self.rest`) if it is a look, and otherwise goes idle
+    /// forever.
     fn begin_rest(&mut self, now: Time, run: &RunState) {
         self.faults.acting = None;
         let rest = match (self.rounds.next_rest(), self.rest) {
             (Some(rest), _) => rest,
-            // A look also follows the last round.
             (None, Rest::UntilRecovery(_)) => self.rest,
             (None, Rest::For(_)) => {
                 self.enter(PlayerState::Ending, Time::MAX);
@@ -305,8 +306,11 @@ impl Player {
                     return;
                 };
 
+                // The index was chosen before the number of pairs was known, so it wraps around.
                 let pair = &pairs[(interruption.index % pairs.len() as u64) as usize];
                 self.aim_at_pair(line, pair, earliest, run);
+                // When the task was watched, the step came this long after its start, so wait that much
+                // longer.
                 last_chance + pair.delay
             }
         };

@@ -61,7 +61,8 @@ impl SyncWatch {
     /// `roles` has the nodes of each role.
     ///
     /// Returns `None` if no node has unsynced data, or if in some role at least half of the nodes that have
-    /// used their disks have synced. The others are then slow replicas, or only write logs.
+    /// used their disks have synced. The data then counts as safe: the nodes that have not synced are taken
+    /// to be slow replicas, or to write only logs.
     pub(crate) fn find_risk(&self, since: Time, roles: &[Vec<NodeId>]) -> Option<DiskUsers> {
         let mut all = DiskUsers::default();
         for role in roles {

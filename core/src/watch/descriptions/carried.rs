@@ -95,6 +95,7 @@ fn string_field(fields: &Fields<'_>, key: &str) -> Option<String> {
 /// Any string that ends with a bracket is tried as such a text. Lists that look like tuples become objects.
 pub(crate) fn expand_debug_texts(state: Json) -> Json {
     match state {
+        // Such a string does not count as a whole state, so depth 1 keeps the name before its braces.
         Json::String(text) if text.ends_with(['}', ')', ']']) => parse_debug(&text, "", 1),
         Json::Array(items) => to_list_or_tuple(items.into_iter().map(expand_debug_texts).collect()),
         Json::Object(fields) => {

@@ -26,7 +26,9 @@ pub(super) fn format_row(now: Time, event: &TraceEvent<'_>) -> String {
 
     let drop_cause = match *event {
         TraceEvent::Drop(_, cause, message) => drop_cause_name(message, cause),
+        // This event has the kind "resume". The column `why` tells it from a resume of a node that is up.
         TraceEvent::PauseEnds(_) => cause_name(Cause::Down),
+        // The kind "drop_request" without a cause means that the node is down. Only "unread" is written.
         TraceEvent::RequestDropped(..) => "",
         _ => dropped.map_or("", cause_name),
     };

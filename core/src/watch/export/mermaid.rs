@@ -197,6 +197,7 @@ impl Diagram {
                 _ = writeln!(text, "  {log}");
             }
             let Some(line) = self.lines.get(index) else { break };
+            // `ALL` is a placeholder, because the participants were not yet known when the note was added.
             _ = writeln!(text, "  {}", line.replace("over ALL:", &format!("over {all_participants}:")));
         }
         Ok(text)

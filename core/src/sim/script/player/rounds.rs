@@ -62,8 +62,9 @@ impl RoundQueue {
 
     /// Lets other rounds go first, because the steps that the open rounds wait for have not come.
     ///
-    /// The open rounds move to the back of the anchored rounds at the front of the queue. On the second miss
-    /// in a row they are dropped instead, if a barrier or another round without an anchor waits behind those.
+    /// The queue begins with a series of rounds that have anchors, and the first `OPEN_ROUNDS` of them are
+    /// open. The open rounds move to the end of that series. On the second miss in a row they are dropped
+    /// instead, if a round without an anchor, such as a barrier, waits behind the series.
     pub(super) fn defer_open_rounds(&mut self) {
         let anchored_count = self.rounds.iter().map_while(find_anchor).count();
         let open_count = anchored_count.min(OPEN_ROUNDS);
