@@ -156,6 +156,17 @@ impl<S: Store> Liar for FaultyStore<S> {
 
 test_liars!(FaultyStore<Lists>, FaultyStore<Registers>);
 
+/// A step of the cycle G0 rests on the longest read of key 12. A member of the cycle reads that key, too, but
+/// in another order.
+#[test]
+fn a_cycle_cites_the_read_that_gives_the_order_of_a_contradictory_list() {
+    let scenario = FaultyStore::<Lists>::scenario(SHOWS_HALVES, 23);
+    let summary = super::evidence::check_run::<FaultyStore<Lists>>(&scenario, "contradictory reads");
+    for kind in ["G0", "incompatible-order"] {
+        assert!(summary.problems.iter().any(|problem| problem.kind == kind), "{:?}", summary.problems);
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn the_report_of_a_pass_says_what_a_model_leaves_out() {

@@ -212,6 +212,9 @@ impl<'a, 'k> ListVersions<'a, 'k> {
                     txns[pair[0].txn], txns[pair[1].txn]
                 );
                 evidence.report(Kind::IncompatibleOrder, &[pair[0].txn, pair[1].txn], text);
+
+                let longest = reads[reads.len() - 1];
+                evidence.order_sources.insert(self.key, longest.txn);
             }
         }
 

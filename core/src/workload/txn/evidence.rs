@@ -20,6 +20,9 @@ pub struct Evidence<'a> {
     pub(super) has_self_link: bool,
     /// The versions whose order `links` may leave open. Filled only with [`Rigour::Strict`].
     pub(super) unordered: Vec<KeyVersions<'a>>,
+    /// For each key whose reads contradict each other, the transaction whose read gives the order of its
+    /// versions.
+    pub(super) order_sources: IndexMap<&'a Value, usize>,
 }
 
 /// Committed versions of one key, in no particular order.
@@ -100,6 +103,17 @@ pub(super) enum Witness {
     Read(Value, Value),
     /// The write of this value to this key, in a store whose reads do not show the order of writes.
     Write(Value, Value),
+}
+
+impl Witness {
+    /// Replaces a witness about a key in `order_sources` by the transaction that gives its order.
+    /// Another read of such a key may show the same value in another order.
+    pub(super) fn resolve_contradiction(&mut self, order_sources: &IndexMap<&Value, usize>) {
+        let (Witness::Read(key, _) | Witness::Write(key, _)) = &*self else { return };
+        if let Some(&txn) = order_sources.get(key) {
+            *self = Witness::Txn(txn);
+        }
+    }
 }
 
 /// A dependency: one transaction came before another.

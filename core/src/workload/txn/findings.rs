@@ -34,6 +34,10 @@ impl TxnFindings {
             }
         }
 
+        for witness in anomalies.iter_mut().flat_map(|anomaly| &mut anomaly.witnesses) {
+            witness.resolve_contradiction(&evidence.order_sources);
+        }
+
         anomalies.sort_by_key(|anomaly| (anomaly.kind, anomaly.txns.len()));
         let has_link = !evidence.links.is_empty() || evidence.has_self_link;
         TxnFindings { anomalies, is_graph_empty: !has_link && !graph.timelines.has_edges() }
