@@ -275,7 +275,9 @@ impl<'a> ClientCursors<'a> {
             let is_uncertain = self.uncertain_keys.contains(&key.as_str());
             let was_empty = self.empty_keys.swap_remove(key.as_str());
             if messages.is_empty() {
+                // This says nothing about the cursor, so an uncertain one stays uncertain.
                 self.empty_keys.insert(key);
+                continue;
             }
 
             for (position, (_, message)) in messages.iter().enumerate() {

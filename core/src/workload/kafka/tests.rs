@@ -320,6 +320,13 @@ fn a_skip_after_a_failed_poll_passes_strictly() {
 }
 
 #[test]
+fn a_skip_after_a_failed_poll_and_an_empty_one_passes() {
+    assert_passes(
+        "c1 n0 poll k@0 = k 0:1\n c1 n0 poll k@1 fail\n c1 n0 poll k@2 = k\n c1 n0 poll k@2 = k 4:3",
+    );
+}
+
+#[test]
 fn sends_of_one_client_must_get_increasing_offsets() {
     assert_fails(
         "c1 n0 send k 4 = 9\n c1 n0 send k 5 = 8\n c2 n0 poll k@5 = k 8:5 9:4",
