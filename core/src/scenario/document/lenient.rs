@@ -19,10 +19,6 @@ pub(super) fn to_strict_json(text: &str) -> String {
         let (token, after_token) = unread.split_at(len);
         match kind {
             TokenKind::Blank => push_spaces(token, &mut json),
-            TokenKind::ZeroWidth => {
-                push_spaces(token, &mut json);
-                trailing_comma = None;
-            }
             TokenKind::TypographicString => {
                 push_with_plain_quotes(token, &mut json);
                 trailing_comma = None;
@@ -48,10 +44,8 @@ pub(super) fn to_strict_json(text: &str) -> String {
 }
 
 enum TokenKind {
-    /// A comment or white space.
+    /// A comment, white space, or a byte order mark.
     Blank,
-    /// A byte order mark or a space without width.
-    ZeroWidth,
     TypographicString,
     Comma,
     ClosingBracket,
@@ -68,9 +62,9 @@ fn classify_token(c: char, text: &str) -> (TokenKind, usize) {
         '#' => (TokenKind::Blank, line_len(text)),
         '/' if text.starts_with("//") => (TokenKind::Blank, line_len(text)),
         '/' if text.starts_with("/*") => {
-            (TokenKind::Blank, text.find("*/").map_or(text.len(), |end| end + 2))
+            (TokenKind::Blank, text[2..].find("*/").map_or(text.len(), |end| end + "/**/".len()))
         }
-        '\u{feff}' | '\u{200b}' => (TokenKind::ZeroWidth, c.len_utf8()),
+        '\u{feff}' | '\u{200b}' => (TokenKind::Blank, c.len_utf8()),
         _ if c.is_whitespace() => (TokenKind::Blank, c.len_utf8()),
         _ if TYPOGRAPHIC_QUOTES.contains(&c) => (TokenKind::TypographicString, typographic_string_len(text)),
         _ => (TokenKind::Other, c.len_utf8()),
@@ -192,6 +186,8 @@ mod tests {
         for (text, expected) in [
             ("{ \"a\": 1, // one\n}", "{ \"a\": 1        \n}"),
             ("[1, /* two\n */ 2, ]", "[1,       \n    2  ]"),
+            ("[1 /*/ two */]", "[1           ]"),
+            ("[1,\u{200b}]", "[1    ]"),
             ("{ # none\n}", "{       \n}"),
             ("{\u{a0}\"a\":\u{a0}1 }", "{  \"a\":  1 }"),
             ("{ “a”: „b” }", "{   \"a\"  :   \"b\"   }"),
