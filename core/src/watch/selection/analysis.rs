@@ -361,7 +361,9 @@ impl<'a> Analysis<'a> {
         let is_down = match earlier.iter().rfind(|(_, life)| *life != Life::Pauses) {
             Some((_, life)) => matches!(life, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
             // A node that joins late is down until then.
-            None => matches!(later.first(), Some(&(start, Life::Starts)) if self.entries[start].at > Time::ZERO),
+            None => {
+                matches!(later.first(), Some(&(start, Life::Starts)) if self.entries[start].at > Time::ZERO)
+            }
         };
 
         if is_down {
@@ -388,7 +390,8 @@ impl<'a> Analysis<'a> {
     /// positions.
     pub(super) fn list_outage_before(&self, node: NodeId, position: usize) -> impl Iterator<Item = usize> {
         let lives = &self.lives[&node];
-        let earlier = lives[..lives.partition_point(|(life_position, _)| *life_position < position)].iter().rev();
+        let earlier =
+            lives[..lives.partition_point(|(life_position, _)| *life_position < position)].iter().rev();
         earlier
             .take_while(|(_, life)| !matches!(life, Life::Starts | Life::Restarts | Life::Resumes))
             .map(|(life_position, _)| *life_position)
@@ -413,9 +416,9 @@ impl<'a> Analysis<'a> {
         }
 
         let (_, later) = self.split_lives(node, position);
-        later
-            .iter()
-            .any(|&(loss, life)| life == Life::LosesWrites && operation.is_on_file_of(&self.entries[loss].body))
+        later.iter().any(|&(loss, life)| {
+            life == Life::LosesWrites && operation.is_on_file_of(&self.entries[loss].body)
+        })
     }
 
     /// Returns the positions at which a node reads the files that it has lost changes of, the latest first.

@@ -242,7 +242,12 @@ fn list_replies(analysis: &Analysis<'_>, steps: &Steps) -> Vec<usize> {
         }
     }
 
-    replies_to_carriers.into_iter().rev().take(FEW).chain(replies_to_withholders.into_iter().take(FEW)).collect()
+    replies_to_carriers
+        .into_iter()
+        .rev()
+        .take(FEW)
+        .chain(replies_to_withholders.into_iter().take(FEW))
+        .collect()
 }
 
 /// Returns whether nothing ties a step to the failure.

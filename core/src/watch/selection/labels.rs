@@ -529,7 +529,8 @@ fn printable_strings(data: &[u8]) -> (Vec<&str>, &[u8]) {
     let mut offset = 0;
     for run in data.split(|byte| !(b' '..=b'~').contains(byte)) {
         // After the first string, a run of letters and digits also counts if the byte before is its length.
-        let follows_length = !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
+        let follows_length =
+            !strings.is_empty() && run.len() > 1 && usize::from(data[offset - 1]) == run.len();
         let is_prefixed_word = follows_length && run.iter().all(u8::is_ascii_alphanumeric);
         if strings.len() < MAX_FIELDS && (is_prefixed_word || run.windows(MIN_WORD_BYTES).any(has_one_case)) {
             strings.extend(str::from_utf8(run));
