@@ -59,8 +59,9 @@ impl ClientAssignment {
         let clients = u64::from(clients);
         let client = match self {
             ClientAssignment::InTurn => turn % clients,
-            // As in Maelstrom, a round has one turn for each client and a last one for the nemesis. The first
-            // client takes that turn, too: 3 clients send in the order 0, 1, 2, 0, and then start over.
+            // As in Maelstrom, a round has one turn for each client and a last one for the nemesis. The
+            // nemesis is never idle, so the first client takes that turn, too: 3 clients send in the order
+            // 0, 1, 2, 0, and then start over.
             ClientAssignment::Rotating => turn % (clients + 1) % clients,
             ClientAssignment::Random => stream.below(clients),
         };

@@ -44,7 +44,7 @@ pub(super) fn to_strict_json(text: &str) -> String {
 }
 
 enum TokenKind {
-    /// A comment, white space, or a byte order mark.
+    /// A comment, white space, a space without width, or a byte order mark.
     Blank,
     TypographicString,
     Comma,

@@ -148,10 +148,10 @@ impl Rule {
 
     /// Draws a rule for a chain, in which each rule fires only once.
     ///
-    /// It starts from [`draw`](Rule::draw), and redraws the duration and the kind of cut. Except for a quick
-    /// outage, the fault lasts at least a quarter of `unit`, and no later fault of the rule ends it early.
-    /// After a cue about the disk, the rule usually takes a node down, and more often hits the node of the
-    /// cue.
+    /// It starts from [`draw`](Rule::draw), and redraws the duration and the kind of cut. No later fault of
+    /// the rule ends its fault early. The mean duration is at least a quarter of `unit`, except for a quick
+    /// outage. After a cue about the disk, the rule usually takes a node down, and more often hits the node
+    /// of the cue.
     pub(super) fn draw_step(
         cue: CueKind,
         effects: &[Effect],

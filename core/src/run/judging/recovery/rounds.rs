@@ -259,7 +259,7 @@ impl<'a> Rounds<'a> {
             .collect();
 
         // A correct node may need longer than the timeout of the load for every request. The doubled timeout
-        // ends at the deadline, but is never shorter than that of the load.
+        // is cut off at the deadline, but is never shorter than that of the load.
         let timeout = self.doubled(self.base_timeout).min(self.deadline.since(start)).max(self.base_timeout);
         let entries = self.cluster.ask(request, &targets, timeout).ok_or(CheckError::Stopped)?;
         for entry in entries.iter().filter(|entry| has_answer(entry)) {
