@@ -1,8 +1,6 @@
 //! Every way of judging a scenario gives the same verdict: a single run at each level of detail, the reruns
 //! of `explore` and `why`, a `Cluster`, and the screening of walks.
 
-use std::collections::BTreeSet;
-
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
@@ -19,7 +17,7 @@ use rumormill_core::{NodeId, Value, ValueSet};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-/// What is wrong with a [`Sharer`]. Each flaw is decided at another stage of the pipeline.
+/// What is wrong with a [`Sharer`]. Together, the flaws reach every stage of the pipeline.
 #[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
 enum Flaw {
     None,
@@ -212,10 +210,15 @@ proptest! {
 
 #[test]
 fn each_stage_of_the_pipeline_decides_a_flaw() {
-    let mut fingerprints = BTreeSet::new();
-    for flaw in [Flaw::None, Flaw::Panics, Flaw::WrongAnswer, Flaw::Silent, Flaw::ReadOnly] {
-        let is_new = fingerprints.insert(assert_all_agree(&to_scenario(flaw, 1, &[restart_all()])));
-        assert!(is_new, "{flaw:?} has one of {fingerprints:?}");
+    assert_eq!(assert_all_agree(&to_scenario(Flaw::None, 1, &[restart_all()])), None);
+    for (flaw, kind) in [
+        (Flaw::Panics, "panic"),
+        (Flaw::WrongAnswer, "wrong answer"),
+        (Flaw::Silent, "never arrived"),
+        (Flaw::ReadOnly, "no final write"),
+    ] {
+        let fingerprint = assert_all_agree(&to_scenario(flaw, 1, &[restart_all()])).unwrap();
+        assert!(fingerprint.starts_with(&format!("broadcast: {kind}")), "{flaw:?}: {fingerprint}");
     }
 
     // These pass with a warning, which fails the run only if the scenario allows none.
@@ -228,6 +231,7 @@ fn each_stage_of_the_pipeline_decides_a_flaw() {
 }
 
 /// A screening leaves out the check of recovery, so it cannot see [`Flaw::ReadOnly`].
+/// It has no warnings either, which are all that [`Flaw::Late`] and [`Flaw::Echoes`] cause.
 #[test]
 fn a_batch_of_walks_fails_if_and_only_if_its_scenario_does() {
     let _quiet = QuietPanics::begin();
