@@ -55,7 +55,7 @@ struct LastLines {
 }
 
 impl LastLines {
-    /// Returns the kept lines, after one line such as "[3 lines left out]" for each node that has lost some.
+    /// Returns the kept lines, after one line such as `[3 lines left out]` for each node that has lost some.
     fn into_lines(self) -> Vec<LogLine> {
         let mut lines = Vec::new();
         for (node, (at, count)) in self.left_out {

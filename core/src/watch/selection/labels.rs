@@ -156,7 +156,7 @@ impl Labeller<'_> {
         truncate_field(&text)
     }
 
-    /// Shows a list of records, such as the entries of a log, by one of them: "[5 more, {term 1}, 4 more]".
+    /// Shows a list of records, such as the entries of a log, by one of them: `[5 more, {term 1}, 4 more]`.
     /// It is the last record that has the followed values, or else the last one. `items` must not be empty.
     fn records(self, items: &[&RawValue], depth: usize) -> String {
         let index = self.find_followed(items).unwrap_or(items.len() - 1);
@@ -183,7 +183,7 @@ impl Labeller<'_> {
     }
 
     /// Shows a JSON list. A long one keeps its first item, its last two, and a few with a followed value.
-    /// For example, "[0, .., 40, .., 498, 499]". A long list of objects is shown by one record instead.
+    /// For example, `[0, .., 40, .., 498, 499]`. A long list of objects is shown by one record instead.
     fn list(self, items: &[&RawValue], depth: usize) -> String {
         let length: usize = items.iter().map(|item| item.get().len()).sum();
         if items.len() > 1 && length > MAX_RECORDS_BYTES && items[0].get().starts_with('{') {

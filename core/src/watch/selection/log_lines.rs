@@ -81,7 +81,7 @@ fn from_json(line: &str) -> Option<String> {
 }
 
 /// Returns a line of plain text without the timestamp, the quiet level and the node's name at its start.
-/// For example, "[12:00:07.250 n1 term=3] won" becomes "[term=3] won". Long hexadecimal ids are shortened.
+/// For example, `[12:00:07.250 n1 term=3] won` becomes `[term=3] won`. Long hexadecimal ids are shortened.
 fn from_words(line: &str, node: &str) -> String {
     let line = split_python_prefix(line);
     let all: Vec<&str> = line.split_whitespace().collect();
