@@ -64,11 +64,10 @@ impl WarningKind {
 
     /// Returns the kind of all warnings with this topic and this cause.
     pub fn about<T: Hash>(topic: WarningTopic, cause: &T) -> WarningKind {
-        WarningKind {
-            topic,
-            is_about_drawn_kind: false,
-            cause: hash_of(&(std::any::type_name::<T>(), cause)),
-        }
+        // Stored hunts have a hash of the kind, by which `merge` groups their warnings. The names in that
+        // hash have no folder `judging`.
+        let type_name = std::any::type_name::<T>().replace("::run::judging::", "::run::");
+        WarningKind { topic, is_about_drawn_kind: false, cause: hash_of(&(type_name, cause)) }
     }
 }
 
@@ -478,5 +477,17 @@ fn advice_for(cause: NoEffectCause) -> &'static str {
         NoServer => "Try another seed",
         NoLookups | FixedAddress => "Let the programs reach each other by name, and not by address",
         NoChild => "For a program with a single process, use kill",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_kind_has_the_hash_with_which_released_versions_have_stored_it() {
+        let cause = NoEffectCause::NotBegun;
+        let stored = hash_of(&("rumormill_core::run::fault_effects::NoEffectCause", cause));
+        assert_eq!(WarningKind::of(&cause).cause, stored);
     }
 }
