@@ -176,8 +176,10 @@ impl Observer for ReachCounter {
             }
             TraceEvent::Invoke(operation, .., effect) => {
                 self.reach.requests += 1;
-                for writes in self.later_writes.iter_mut().filter(|_| effect == ReadOrWrite::Changes) {
-                    _ = writes.insert(operation);
+                if effect == ReadOrWrite::Changes
+                    && let Some(writes) = &mut self.later_writes
+                {
+                    writes.insert(operation);
                 }
             }
             TraceEvent::Response(operation, _, _, response) => {
