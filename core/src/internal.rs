@@ -55,6 +55,7 @@ pub use crate::run::search::explicit::{
     ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults,
 };
 pub use crate::run::search::explore::recovery::can_crash_in_recovery;
+pub use crate::run::search::lasting_outage::{LastingOutage, OutageChoice};
 pub use crate::run::search::lookahead::{Lookahead, with_lookahead};
 pub use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
 pub use crate::run::search::outdated::{find_unasked_path, find_unknown_setting};
@@ -68,10 +69,12 @@ pub use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
 pub use crate::run::testing::determinism::find_differing_event;
 use crate::scenario::document::Document;
 pub use crate::scenario::file::{FoundRun, ScenarioFile};
+pub use crate::scenario::gone_nodes::JudgedFaults;
 use crate::scenario::links::{Link, Links};
 pub use crate::scenario::names::{is_usable_name, with_node_names};
 pub use crate::scenario::needs::check_fault_needs;
 use crate::scenario::regions::Regions;
+pub use crate::scenario::roles::RoleMembers;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::scenario::system::{SystemChoices, with_drawn_system};
 pub use crate::scenario::system::{roles_of, to_driver};
@@ -200,6 +203,11 @@ pub fn estimated_round_trips(regions: &Regions) -> Vec<Span> {
 /// Describes a fault by its kind and its targets, without its index.
 pub fn describe_fault(fault: &crate::sim::fault::Fault) -> String {
     crate::watch::descriptions::fault_without_index(fault)
+}
+
+/// Lets a network lose no more messages at random, for the check of recovery.
+pub fn end_random_loss(network: &mut crate::sim::network::Network) {
+    network.set_random_loss(crate::sim::network::RandomLoss::Off);
 }
 
 /// Returns the indices of the faults that change links, but have applied to no message.

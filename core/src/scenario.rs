@@ -31,6 +31,7 @@ pub mod draw;
 pub mod expect;
 pub(crate) mod failure_text;
 pub(crate) mod file;
+pub(crate) mod gone_nodes;
 mod graph;
 pub mod groups;
 #[doc(hidden)]
@@ -45,6 +46,7 @@ pub(crate) mod saved_program;
 pub(crate) mod system;
 #[cfg(feature = "cli")]
 pub mod tested_program;
+mod tolerance;
 mod types;
 mod validation;
 pub(crate) mod variation;
@@ -446,11 +448,6 @@ impl Scenario {
         }
     }
 
-    /// Returns the nodes that a fault takes down or stops for the rest of the run.
-    pub fn permanently_down(&self) -> NodeSet {
-        NodeSet::from_nodes(self.faults.iter().filter_map(Fault::permanently_down).flat_map(NodeSet::iter))
-    }
-
     /// Returns the number of clients: `concurrency`, or else one per node.
     pub fn client_count(&self) -> u32 {
         self.drawn_concurrency().unwrap_or(self.nodes)
@@ -482,10 +479,5 @@ impl Scenario {
         let mut document = self.to_document();
         document.remove_keys_equal_to(&defaults.to_document(), &["network"]);
         document
-    }
-
-    fn to_document(&self) -> Document {
-        let json = serde_json::to_string(self).expect("a scenario can be written as JSON");
-        Document::parse("the scenario", &json).expect("a serialized scenario is valid JSON")
     }
 }

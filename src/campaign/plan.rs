@@ -14,13 +14,14 @@ use rumormill_core::internal::{FailingWalk, FaultScope, SharedDriver, to_driver,
 
 use super::hunt::Hunt;
 use super::settings::{NodeKind, Settings};
-use super::strategies::{self, nemesis, steps, stress, swarm};
+use super::strategies::{self, lasting_outages, nemesis, steps, stress, swarm};
 use super::strategy::{Refusal, Strategy};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::failure::Failure;
+use crate::report::warnings::WarningGroup;
 use crate::results::hunt_result::{Calibrated, HuntResult, NotTried};
 use crate::results::step_coverage::{StepCoverage, StepFault};
 use crate::run::{Protocol, Summary};
@@ -110,6 +111,8 @@ pub(super) struct PlannedRun {
     /// The number of walks that it stands for.
     pub(super) walk_count: u64,
     pub(super) failing_walk: Option<Arc<FailingWalk>>,
+    /// What its strategy has noticed in another run. It counts only if this one passes.
+    pub(super) warning: Option<WarningGroup>,
 }
 
 /// A fault at a step, as the row `steps` counts it.
@@ -139,6 +142,7 @@ impl PlannedRun {
             trials: Vec::new(),
             walk_count: 0,
             failing_walk: None,
+            warning: None,
         }
     }
 
@@ -266,9 +270,12 @@ impl Plan {
         }
 
         // A costly system may get only one run, and steps find the most in it.
-        // Other nodes first meet all kinds.
-        let openers: &[&str] =
-            if given.nodes.has_disks() { &[steps::NAME] } else { &[nemesis::NAME, swarm::NAME] };
+        // Other nodes first meet all kinds, and then lose their leader.
+        let openers: &[&str] = if given.nodes.has_disks() {
+            &[steps::NAME]
+        } else {
+            &[nemesis::NAME, swarm::NAME, lasting_outages::NAME]
+        };
         let openers: Vec<_> =
             (0..strategies.len()).filter(|index| openers.contains(&strategies[*index].0)).collect();
 

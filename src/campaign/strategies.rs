@@ -7,6 +7,7 @@ mod acknowledgements;
 mod actions;
 mod client_pauses;
 mod failovers;
+pub(super) mod lasting_outages;
 mod long_outages;
 pub(super) mod nemesis;
 mod one_kind;
@@ -20,12 +21,13 @@ pub(super) mod walks;
 type Entry = (&'static str, fn(&Planner<'_>) -> Offer);
 
 /// Of those whose turn comes at once, the first in this list gets the earlier seed.
-pub(super) const ALL: [Entry; 11] = [
+pub(super) const ALL: [Entry; 12] = [
     (steps::NAME, steps::offer),
     ("failovers", failovers::offer),
     (nemesis::NAME, nemesis::offer),
     (swarm::NAME, swarm::offer),
     (walks::NAME, walks::offer),
+    (lasting_outages::NAME, lasting_outages::offer),
     ("client pauses", client_pauses::offer),
     ("resumed actions", actions::offer),
     (stress::NAME, stress::offer),

@@ -1,8 +1,8 @@
 //! A type-erased workload for external programs: its requests, the parsing of responses, and the verdict.
 
 use rumormill_core::internal::{
-    EndedCluster, PastFaults, Recovery, WarningKind, check_recovery, list_nodes_without_clients,
-    resolve_citation, summarize_excusing,
+    EndedCluster, JudgedFaults, PastFaults, Recovery, WarningKind, check_recovery,
+    list_nodes_without_clients, resolve_citation, summarize_excusing,
 };
 
 use super::sized_values::to_sized_text;
@@ -200,7 +200,7 @@ impl<W: Workload> ErasedWorkload for Typed<W> {
             wipes: &observed.wipes,
             crashes: &observed.crashes,
             grace: Some(grace.period),
-            fault_log: &grace.apply_to(faults, &history),
+            fault_log: &grace.apply_to(JudgedFaults { history: faults, scenario }, &history),
             storm_end,
             ended: observed.ended,
             messages: observed.counters.sent.saturating_sub(observed.counters.services),

@@ -64,6 +64,7 @@ mod pictures;
 mod pipeline;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod programs;
+mod progress;
 mod protocols;
 mod races;
 mod regions;

@@ -5,6 +5,7 @@ pub(crate) mod fault_effects;
 pub(crate) mod figures;
 pub(crate) mod patience;
 pub(crate) mod pipeline;
+pub(crate) mod progress;
 pub(crate) mod rare_paths;
 pub(crate) mod recovery;
 pub(crate) mod simulated;

@@ -4,6 +4,7 @@
 pub(crate) mod anchors;
 pub(crate) mod explicit;
 pub mod explore;
+pub(crate) mod lasting_outage;
 pub(crate) mod lookahead;
 pub(crate) mod neighbours;
 pub(crate) mod outdated;

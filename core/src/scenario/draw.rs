@@ -48,6 +48,17 @@ impl Scenario {
     /// Returns the faults of the file, then those that the nemesis draws for `time_limit` after the warm-up.
     /// No random choice is left open.
     pub fn drawn_faults(&self, time_limit: Span) -> Vec<Fault> {
+        let mut faults = self.resolve_listed_faults();
+        if let Some(nemesis) = &self.nemesis {
+            for fault in nemesis.draw(self.seed, time_limit, &self.members(), self.profile) {
+                faults.push(Fault { at: fault.at + self.warmup, ..fault });
+            }
+        }
+        faults
+    }
+
+    /// Returns the faults of the file, with their random choices made.
+    pub(super) fn resolve_listed_faults(&self) -> Vec<Fault> {
         let members = self.members();
         // For each start time, the number of faults seen so far that start then. The number is passed to
         // `resolve`, so that simultaneous faults draw independently.
@@ -57,12 +68,6 @@ impl Scenario {
             let count = counts.entry(fault.at).or_default();
             faults.push(fault.resolve(self.seed, &members, *count));
             *count += 1;
-        }
-
-        if let Some(nemesis) = &self.nemesis {
-            for fault in nemesis.draw(self.seed, time_limit, &members, self.profile) {
-                faults.push(Fault { at: fault.at + self.warmup, ..fault });
-            }
         }
         faults
     }

@@ -1,15 +1,16 @@
-//! All that a scenario file says: its [`Scenario`], and the keys that change no run.
+//! All that a scenario file says: its [`Scenario`], and the keys that are no fields of it.
 //!
-//! Users can build a `Scenario` with a literal, so it gets no new field. Such keys belong here instead.
+//! Users can build a `Scenario` with a literal, so it gets no new field. New keys belong here instead.
 
 use std::borrow::Cow;
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::document::{Document, Item, ScenarioError};
-use super::{Scenario, names, rest};
+use super::{Scenario, names, rest, tolerance};
 use crate::base::time::Span;
 use crate::sim::script::AnchoredFault;
 
@@ -18,6 +19,7 @@ const FOUND_KEY: &str = "found";
 
 /// The contents of a scenario file.
 #[derive(Clone, Debug, JsonSchema)]
+#[schemars(transform = add_tolerates)]
 #[schemars(rename = "Scenario", description = "A seeded run and its expected results.", deny_unknown_fields)]
 pub struct ScenarioFile {
     /// What decides the run.
@@ -58,6 +60,7 @@ impl ScenarioFile {
         let mut document = Cow::Borrowed(&*expanded);
         let anchors = take_key(&mut document, ANCHORS_KEY)?;
         let found = take_key(&mut document, FOUND_KEY)?;
+        let tolerates = take_key(&mut document, tolerance::KEY)?;
 
         let root = document.get("").expect("the root of a document always exists");
         let mut scenario: Scenario = root.map_err(offer_own_keys)?;
@@ -65,6 +68,10 @@ impl ScenarioFile {
         // The default timeout depends on other keys, so serde cannot fill it in.
         if document.root().child("timeout").is_none_or(Item::is_null) {
             scenario.timeout = scenario.default_timeout();
+        }
+
+        if let Some(count) = tolerates {
+            scenario.read_tolerates(count).map_err(|error| expanded.locate_error(error))?;
         }
 
         match scenario.find_error() {
@@ -103,6 +110,17 @@ impl ScenarioFile {
     }
 }
 
+/// Adds the key `tolerates`, which is no field of [`Scenario`], to the schema of a file.
+fn add_tolerates(schema: &mut Schema) {
+    let properties = schema.get_mut("properties").expect("a scenario is an object");
+    properties[tolerance::KEY] = json!({
+        "description": "How many nodes may be down or cut off forever, while the others must still serve. \
+                        Hunts and property tests then take up to so many away.",
+        "type": "integer",
+        "minimum": 0
+    });
+}
+
 /// Reads an optional key of the root object, and removes it from the document.
 fn take_key<T: DeserializeOwned>(
     document: &mut Cow<'_, Document>,
@@ -114,13 +132,17 @@ fn take_key<T: DeserializeOwned>(
     Ok(value)
 }
 
-/// Adds `anchors` and `found` to the allowed keys of an error about an unknown key of the root object.
-/// `Scenario` does not know these two keys. Other errors are returned unchanged.
+/// Adds `anchors`, `found` and `tolerates` to the allowed keys of an error about an unknown key of the root object.
+/// `Scenario` does not know these keys. Other errors are returned unchanged.
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
     // Only the root object has the key `$schema`.
     if error.allowed.iter().any(|key| key == "$schema") {
-        let allowed: Vec<_> =
-            error.allowed.iter().map(String::as_str).chain([ANCHORS_KEY, FOUND_KEY]).collect();
+        let allowed: Vec<_> = error
+            .allowed
+            .iter()
+            .map(String::as_str)
+            .chain([ANCHORS_KEY, FOUND_KEY, tolerance::KEY])
+            .collect();
         let complete = ScenarioError::unknown_name("key", &error.path, &allowed);
         error.text = complete.text;
         error.allowed = complete.allowed;

@@ -44,8 +44,8 @@ pub(crate) fn parse_roles(names: &[String]) -> Vec<(&str, NodeSet)> {
 }
 
 /// The members of each role, for the judges. The default is that of a cluster without roles.
-#[derive(Default)]
-pub(crate) struct RoleMembers {
+#[derive(Clone, Debug, Default)]
+pub struct RoleMembers {
     pub(crate) all: Vec<Vec<NodeId>>,
     /// The roles of which a correct cluster may need a majority: those without clients, or else all.
     pub(crate) with_quorum: Vec<Vec<NodeId>>,

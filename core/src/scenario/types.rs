@@ -113,7 +113,9 @@ impl Scenario {
 
         let config = variation::read_settings(settings, read_settings)
             .map_err(|error| document.locate_error(error.under_key(name).under_key("protocol")))?;
-        Ok(Scenario { protocol: Choice { name: name.clone(), config }, ..self.clone() })
+        let mut scenario = Scenario { protocol: Choice { name: name.clone(), config }, ..self.clone() };
+        scenario.set_tolerates(self.tolerates());
+        Ok(scenario)
     }
 
     fn check_requests(&self, document: &Document, round_trip: RequestRoundTrip) -> Result<(), ScenarioError> {

@@ -62,6 +62,15 @@ impl Delivery {
 /// Index of a fault in the schedule.
 pub type FaultIndex = usize;
 
+/// Whether links lose messages at random. A link that loses every message does so in either case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RandomLoss {
+    /// Links lose messages as the scenario says.
+    On,
+    /// The check of recovery is running.
+    Off,
+}
+
 /// The state of the network.
 #[derive(Clone, Debug)]
 pub struct Network {
@@ -76,8 +85,9 @@ pub struct Network {
     static_overrides: Vec<Override>,
     regions: Option<Arc<RegionLinks>>,
     edges: Option<Arc<EdgeLatencies>>,
-    /// Whether all links have the same properties at present.
+    /// Whether all links have the properties of `base` at present.
     is_uniform: bool,
+    random_loss: RandomLoss,
     /// Link settings from active faults.
     /// Sorted by the index of the fault, because the last one that matches a link applies.
     overrides: BTreeMap<FaultIndex, Override>,
@@ -164,6 +174,7 @@ impl Network {
                 && config.regions.is_none()
                 && config.edges.is_none()
                 && config.pair_latency.is_zero(),
+            random_loss: RandomLoss::On,
             overrides: BTreeMap::new(),
             used_overrides: BitSet::default(),
             cuts: BTreeMap::new(),
@@ -192,11 +203,21 @@ impl Network {
         self.is_direct = self.profile == Profile::Ideal && self.cuts.is_empty();
 
         self.overrides.remove(&fault);
+        self.update_uniformity();
+    }
+
+    pub(crate) fn set_random_loss(&mut self, random_loss: RandomLoss) {
+        self.random_loss = random_loss;
+        self.update_uniformity();
+    }
+
+    fn update_uniformity(&mut self) {
         self.is_uniform = self.static_overrides.is_empty()
             && self.overrides.is_empty()
             && self.regions.is_none()
             && self.edges.is_none()
-            && self.pair_latency.is_zero();
+            && self.pair_latency.is_zero()
+            && (self.random_loss == RandomLoss::On || self.base.loss == ChanceThreshold::NONE);
     }
 
     /// Returns the fault that cuts the link now. If there are several, returns the first in the schedule.
@@ -246,6 +267,10 @@ impl Network {
                 apply(change);
                 self.used_overrides.insert(*fault);
             }
+        }
+
+        if self.random_loss == RandomLoss::Off && loss != Chance::ALWAYS.threshold() {
+            loss = ChanceThreshold::NONE;
         }
         LinkModel::new(latency, loss, duplicate)
     }

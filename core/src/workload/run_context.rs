@@ -75,9 +75,25 @@ impl<'a> RunContext<'a> {
 
     crate::former_name!(gone => permanently_down(self: &Self) -> Vec<(NodeId, Time)>);
 
-    /// Returns the times at which nodes lost their disks. Going down permanently counts as losing the disk.
+    /// Returns the times at which nodes lost their disks.
+    /// A node that is gone loses its disk then, and also whatever it stores later, while it is cut off.
     pub(super) fn disk_losses(&self) -> DowntimeIndex {
-        DowntimeIndex::new(&[self.wipes, &self.permanently_down()].concat())
+        let mut gone = self.permanently_down();
+        gone.sort_unstable();
+        DowntimeIndex { gone, ..DowntimeIndex::new(self.wipes) }
+    }
+
+    /// Returns what the nodes that are gone may have taken with them.
+    pub(super) fn departures(&self) -> Departures {
+        let gone = NodeSet::from_nodes(self.permanently_down().into_iter().map(|(node, _)| node));
+        // Programs do not say where a value is. They have the grace period instead.
+        if gone.is_empty() || self.grace.is_some() {
+            return Departures::default();
+        }
+
+        let outages = self.wipes.iter().chain(self.crashes).filter(|(node, _)| !gone.contains(*node));
+        let last_outage = outages.map(|(_, time)| *time).max();
+        Departures { gone, last_outage }
     }
 
     /// Returns the members that must answer a final read.
@@ -122,22 +138,49 @@ impl<'a> RunContext<'a> {
     }
 }
 
+/// The nodes that are gone forever, and the last time at which one of the others went down.
+#[derive(Debug, Default)]
+pub(super) struct Departures {
+    gone: NodeSet,
+    last_outage: Option<Time>,
+}
+
+impl Departures {
+    /// Returns whether `node` is gone, and may have had the last copy of a write.
+    ///
+    /// `find_copy_time` says when a remaining node first reported that it had the write. Such a copy is safe only
+    /// if no remaining node went down afterwards, since it need not have been on a disk yet.
+    pub(super) fn may_have_taken(&self, node: NodeId, find_copy_time: impl FnOnce() -> Option<Time>) -> bool {
+        self.gone.contains(node) && find_copy_time().is_none_or(|time| self.last_outage >= Some(time))
+    }
+}
+
 /// Times at which nodes went down, sorted by node and time for binary search.
 #[derive(Debug)]
-pub struct DowntimeIndex(Vec<(NodeId, Time)>);
+pub struct DowntimeIndex {
+    outages: Vec<(NodeId, Time)>,
+    /// The outages without an end.
+    gone: Vec<(NodeId, Time)>,
+}
 
 impl DowntimeIndex {
     /// Creates the index from the nodes and times, in any order.
     pub fn new(outages: &[(NodeId, Time)]) -> DowntimeIndex {
         let mut outages = outages.to_vec();
         outages.sort_unstable();
-        DowntimeIndex(outages)
+        DowntimeIndex { outages, gone: Vec::new() }
     }
 
-    /// Returns the first time at or after `from` at which the node went down.
+    /// Returns the first time at or after `from` at which the node went down, or was gone.
     pub fn next_outage(&self, node: NodeId, from: Time) -> Option<Time> {
-        let index = self.0.partition_point(|outage| *outage < (node, from));
-        let &(down_node, time) = self.0.get(index)?;
-        if down_node == node { Some(time) } else { None }
+        let gone_at = find_next(&self.gone, node, Time::ZERO).map(|since| since.max(from));
+        find_next(&self.outages, node, from).into_iter().chain(gone_at).min()
     }
+}
+
+/// Returns the first time of a node in a sorted list that is not before `from`.
+fn find_next(times: &[(NodeId, Time)], node: NodeId, from: Time) -> Option<Time> {
+    let index = times.partition_point(|entry| *entry < (node, from));
+    let &(found, time) = times.get(index)?;
+    if found == node { Some(time) } else { None }
 }

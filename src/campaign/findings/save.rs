@@ -38,7 +38,7 @@ pub(crate) struct SavedFile {
 
 /// Writes a scenario to a file, with all random choices written out.
 pub(crate) fn write(subject: Subject, scenario: &Scenario, path: &Path) -> Result<(), Failure> {
-    let document = to_document(&explicit(subject.protocol, scenario))?;
+    let document = to_document(&explicit(subject.protocol, scenario));
     let text = format_new_file(document, subject.to_saved_program().as_ref());
     let to_failure = |error| Failure::io(&format!("{}: cannot write the scenario", path.display()), &error);
     atomic_file::write(path, text.as_bytes()).map_err(to_failure)
@@ -92,7 +92,7 @@ pub(crate) fn save_failure_of_hunt(
 
 /// Saves a scenario that still draws from its seed. Writing its choices out would need a run that ends.
 pub(crate) fn save_as_drawn(scenario: &Scenario) -> Result<PathBuf, Failure> {
-    Ok(save_text(scenario, &to_document(scenario)?.root().pretty(), Path::new(FOLDER))?.path)
+    Ok(save_text(scenario, &to_document(scenario).root().pretty(), Path::new(FOLDER))?.path)
 }
 
 fn save_text(scenario: &Scenario, text: &str, folder: &Path) -> Result<SavedFile, Failure> {
@@ -140,9 +140,8 @@ pub(crate) fn format_new_file(mut document: Document, program: Option<&SavedProg
     with_program(document, program).root().pretty()
 }
 
-pub(crate) fn to_document(scenario: &Scenario) -> Result<Document, Failure> {
-    let json = serde_json::to_string(scenario).map_err(Failure::internal)?;
-    Document::parse("the scenario", &json).map_err(Failure::internal)
+pub(crate) fn to_document(scenario: &Scenario) -> Document {
+    ScenarioFile { scenario: scenario.clone(), anchors: None, found: FoundRun::default() }.to_document()
 }
 
 /// Makes a name safe for file names on any system.

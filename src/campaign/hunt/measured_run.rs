@@ -85,6 +85,10 @@ impl MeasuredRun {
             }
         }
 
+        if run.outcome.verdict == Verdict::Pass {
+            run.outcome.warnings.extend(planned.warning);
+        }
+
         for failure in &mut run.failures {
             failure.walk.clone_from(&planned.failing_walk);
         }

@@ -40,7 +40,7 @@ struct ExploreSettings {
 /// Returns the manifest of this exploration, and a sweep [`Point`] for each number of deviations.
 pub(super) fn build_manifest(scope: &ExploreScope<'_>) -> (Manifest, Vec<Point>) {
     let ExploreScope { loaded, base, bounds, shard, .. } = scope;
-    let scenario = save::to_document(base).expect("a scenario can be written as JSON");
+    let scenario = save::to_document(base);
     let scenario = with_program(scenario, tested_program::program_of(loaded).as_ref());
     let to_raw = |text: serde_json::Result<String>| {
         Raw(text.expect("the settings of an exploration can be written as JSON"))

@@ -173,7 +173,7 @@ impl Settings {
 
 /// Returns a scenario as a document, without its expectations: they describe the unchanged run.
 fn to_document_without_expect(scenario: &Scenario) -> Document {
-    let mut document = save::to_document(scenario).expect("a scenario can be written as JSON");
+    let mut document = save::to_document(scenario);
     document.remove_key("expect");
     document.remove_key("$schema");
     document

@@ -4,10 +4,11 @@
 //! A power loss of any node counts, because a client may have sent its request to another node than the one
 //! that the history names.
 
+use rumormill_core::internal::JudgedFaults;
+
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::sim::fault::FaultHistory;
 use crate::workload::{Entry, FaultLog, FaultPeriod};
 
 /// How much a run's programs may lose.
@@ -23,7 +24,7 @@ pub struct Grace {
 /// The faults of a run, with the losses that are forgiven.
 #[derive(Debug)]
 pub(super) struct ForgivingFaultLog<'a> {
-    faults: FaultHistory<'a>,
+    faults: JudgedFaults<'a>,
     grace: &'a Grace,
     /// When the operations ended that were open during a power loss.
     /// Their responses may have been on their way.
@@ -43,7 +44,7 @@ impl Grace {
 
     pub(super) fn apply_to<'a, Q, A>(
         &'a self,
-        faults: FaultHistory<'a>,
+        faults: JudgedFaults<'a>,
         history: &[Entry<Q, A>],
     ) -> ForgivingFaultLog<'a> {
         let interrupted =

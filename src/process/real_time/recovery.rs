@@ -4,7 +4,9 @@ use std::borrow::Cow;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rumormill_core::internal::{EndedCluster, HeldEvents, PastFaults, Recovery};
+use rumormill_core::internal::{
+    EndedCluster, HeldEvents, PastFaults, Recovery, RoleMembers, end_random_loss,
+};
 
 use super::{Runner, RunnerEvent};
 use crate::base::id::NodeId;
@@ -27,6 +29,7 @@ impl Runner<'_> {
     ) -> io::Result<(Recovery, HeldEvents)> {
         let past = PastFaults {
             members: self.members.clone(),
+            roles: RoleMembers::default(),
             faults: self.faults.clone(),
             wipes: self.wipes.clone(),
             storm_end,
@@ -37,6 +40,7 @@ impl Runner<'_> {
 
         self.observer.held = Some(HeldEvents::new(&self.members));
         self.is_checking = true;
+        end_random_loss(&mut self.network);
 
         // The warnings of a run describe what Maelstrom would see.
         let of_run = std::mem::take(&mut self.violations);

@@ -12,7 +12,7 @@ use super::agenda::Agenda;
 use super::log_patterns::{ForbiddenLine, LogPatterns};
 use super::scripts::Scripts;
 use super::{Event, write_to_log};
-use crate::base::id::NodeId;
+use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::rounded::format_time;
 use crate::base::text::printable;
@@ -61,6 +61,7 @@ pub(super) struct Faults {
     pub(super) list: Vec<Fault>,
     /// The indices of those that this module carries out, and that have had no effect so far.
     pub(super) untouched: BTreeSet<usize>,
+    pub(super) permanently_down: NodeSet,
     /// Whether deviations or a lossy network disturb the run, too.
     pub(super) has_unlisted: bool,
 }
@@ -93,6 +94,7 @@ impl Site {
         let faults = Faults {
             list: setup.faults.clone(),
             untouched: BTreeSet::new(),
+            permanently_down: scenario.permanently_down(),
             has_unlisted: is_lossy || !setup.deviations.is_empty(),
         };
 
@@ -136,8 +138,7 @@ impl Site {
 
     /// Returns whether a node's server has exited as its role allows, or is down forever.
     pub(super) fn is_gone(&self, node: NodeId) -> bool {
-        let is_down = |fault: &Fault| fault.permanently_down().is_some_and(|nodes| nodes.contains(node));
-        self.nodes[node.index()].has_left || self.faults.list.iter().any(is_down)
+        self.nodes[node.index()].has_left || self.faults.permanently_down.contains(node)
     }
 
     pub(super) fn has_faults(&self) -> bool {

@@ -11,9 +11,9 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
-    SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits, check_simulation,
-    excuse_refusals, list_faults, lock_driver, move_requests, run_with_guard, set_disk_counters,
-    stop_evidence, to_driver, with_driver, with_next_observer, with_reactor,
+    RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
+    check_simulation, excuse_refusals, list_faults, lock_driver, move_requests, run_with_guard,
+    set_disk_counters, stop_evidence, to_driver, with_driver, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -556,6 +556,7 @@ impl SingleRun<'_> {
 
         let past = PastFaults {
             members: run.list_served_members(),
+            roles: RoleMembers::default(),
             faults: sim.faults().to_vec(),
             wipes: run.list_wipes(sim),
             storm_end: run.storm_end,

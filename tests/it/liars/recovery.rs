@@ -110,22 +110,24 @@ fn a_node_that_does_not_recover_fails_with_the_figures_of_one_that_does() {
 }
 
 #[test]
-fn a_fault_that_lasts_forever_excuses_an_outage_but_no_loss() {
+fn a_node_that_is_gone_excuses_an_outage_but_no_loss_of_data() {
     let partition = r#"{ "at": "1s", "for": "ever", "fault": { "partition": [["n0"], ["rest"]] } }"#;
-    for keys in [
-        format!(r#""faults": [{CRASH}, {partition}]"#),
-        format!(r#""faults": [{CRASH}], "network": {{ "loss": 0.5 }}"#),
-    ] {
-        let summary = run_text::<Leader>(&scenario(IS_DEAD, &keys));
-        assert_eq!(summary.verdict, Verdict::Pass);
-        assert!(
-            summary.warnings.iter().any(|warning| warning.contains("no node served")),
-            "{:?}",
-            summary.warnings
-        );
+    let keys = format!(r#""faults": [{CRASH}, {partition}]"#);
+    let summary = run_text::<Leader>(&scenario(IS_DEAD, &keys));
+    assert_eq!(summary.verdict, Verdict::Pass);
+    assert!(
+        summary.warnings.iter().any(|warning| warning.contains("no node served")),
+        "{:?}",
+        summary.warnings
+    );
 
-        assert_eq!(run_text::<Leader>(&scenario(FORGETS, &keys)).verdict, Verdict::Fail);
-    }
+    assert_eq!(run_text::<Leader>(&scenario(FORGETS, &keys)).verdict, Verdict::Fail);
+}
+
+#[test]
+fn lost_messages_excuse_no_outage() {
+    let keys = format!(r#""faults": [{CRASH}], "network": {{ "loss": 0.5 }}"#);
+    assert_eq!(run_text::<Leader>(&scenario(IS_DEAD, &keys)).verdict, Verdict::Fail);
 }
 
 #[test]

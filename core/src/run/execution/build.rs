@@ -3,8 +3,8 @@
 use super::supervision::Supervision;
 use crate::node::Node;
 use crate::scenario::Scenario;
+use crate::scenario::gone_nodes::JudgedFaults;
 use crate::scenario::variation::to_rare_path_switch;
-use crate::sim::fault::FaultHistory;
 use crate::sim::{Setup, Sim};
 use crate::workload::{EventCollector as _, RunContext, Workload};
 
@@ -41,16 +41,16 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
 /// Collects the judge's inputs other than the history: members, faults, times and the message count.
 pub(crate) fn to_run_context<'a, N: Node<Workload: Workload>>(
     sim: &'a JudgedSim<'_, N>,
-    faults: &'a FaultHistory<'a>,
+    faults: &'a JudgedFaults<'a>,
 ) -> RunContext<'a> {
     let counters = sim.counters();
     RunContext {
-        members: faults.members,
+        members: faults.history.members,
         wipes: sim.wipes(),
         crashes: sim.crashes(),
         grace: None,
         fault_log: faults,
-        storm_end: faults.storm_end,
+        storm_end: faults.history.storm_end,
         ended: sim.now(),
         messages: counters.sent.saturating_sub(counters.services),
     }

@@ -1,7 +1,9 @@
 //! The check that a cluster has recovered: after a run, clients read what they wrote, asking every node, and
 //! write once more.
 //!
-//! The check begins when all results of the run have been taken, so it changes no figure. Only if it finds a
+//! The check begins when all results of the run have been taken, so it changes no figure. The network loses
+//! no message at random meanwhile, so loss excuses nothing.
+//! Only if it finds a
 //! problem do its events count as part of the run, for the digest and for observers. This module knows no
 //! engine and no particular workload.
 
@@ -9,6 +11,7 @@ use std::borrow::Cow;
 use std::mem::discriminant;
 
 use super::Summary;
+use super::progress::Progress;
 use super::summary::Finding;
 use super::warnings::WarningKind;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
@@ -17,7 +20,7 @@ use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::scenario::Scenario;
 use crate::scenario::roles::RoleMembers;
-use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::fault::Fault;
 use crate::sim::{Digest, Observer};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::remarks::Remark;
@@ -79,6 +82,8 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
 pub struct PastFaults {
     /// Members of the cluster.
     pub members: Members,
+    /// The members of each role of Rust nodes.
+    pub roles: RoleMembers,
     /// The faults, including those that deviations have added.
     pub faults: Vec<Fault>,
     /// Nodes that lost their disks, each with the time.
@@ -103,31 +108,57 @@ pub struct RecoveryLimit {
 }
 
 impl PastFaults {
-    /// Returns whether the load may have missed something: the damage of a fault, or a node that no client
-    /// has asked.
+    /// Returns whether the load may have missed something: the damage of a fault or of a lost message, or a
+    /// node that no client has asked.
     fn needs_check(&self, scenario: &Scenario) -> bool {
         !self.faults.is_empty()
+            || is_lossy(scenario)
             || self.has_deviations
             || self.has_client_programs
             || scenario.client_count() < self.members.present_count()
     }
 
     /// Returns whether a correct cluster may never serve again.
-    /// That is so if a fault other than a join lasts forever. With several nodes, it is also so if the
-    /// network loses or limits messages, or if at least half of the nodes have lost their disks.
     pub fn excuses_outage(&self, scenario: &Scenario) -> bool {
-        let mut permanent = self.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
-        if permanent.any(|fault| !matches!(fault.fault, FaultKind::Join(_))) {
-            return true;
+        self.find_excuse(scenario).is_some()
+    }
+
+    /// Returns a sentence that says why a correct cluster may never serve again, or `None` if it must serve.
+    pub(crate) fn find_excuse(&self, scenario: &Scenario) -> Option<String> {
+        let progress = Progress::new(scenario, &self.roles);
+        if !progress.is_demanded() {
+            return Some(progress.describe());
         }
 
-        let network = &scenario.network;
-        let mut losses = network.links.iter().filter_map(|link| link.loss).chain([network.loss]);
-        let is_lossy = losses.any(|loss| loss != Chance::NEVER) || network.has_send_limits();
+        // A single node needs no other node and no message.
+        let members: Vec<NodeId> = self.members.iter().collect();
+        if members.len() == 1 {
+            return None;
+        }
 
-        let wiped_count = self.members.iter().filter(|node| self.is_wiped(*node)).count();
-        let node_count = self.members.present_count() as usize;
-        node_count > 1 && (is_lossy || 2 * wiped_count >= node_count)
+        let mut quorums = self.roles.with_quorum.iter().chain([&members]);
+        if quorums.any(|nodes| self.has_lost_half_of_disks(nodes, &progress)) {
+            return Some("Half of the disks are lost, which may be the cause".to_owned());
+        }
+        if scenario.network.has_send_limits() {
+            return Some("The limits of the network may be the cause".to_owned());
+        }
+        None
+    }
+
+    /// Returns whether some of these nodes were wiped, and at least half were wiped or are gone.
+    fn has_lost_half_of_disks(&self, nodes: &[NodeId], progress: &Progress) -> bool {
+        let lost_count =
+            nodes.iter().filter(|node| self.is_wiped(**node) || progress.is_gone(**node)).count();
+        nodes.iter().any(|node| self.is_wiped(*node)) && 2 * lost_count >= nodes.len()
+    }
+
+    /// Adds a sentence to the problem of a cluster that has stopped, if it had to do without some nodes.
+    fn mention_gone_nodes(&self, problem: &mut Problem, scenario: &Scenario) {
+        let progress = Progress::new(scenario, &self.roles);
+        if progress.has_gone_nodes() {
+            problem.text += &format!(". {}", progress.describe());
+        }
     }
 
     fn find_deadline(&self, scenario: &Scenario) -> Time {
@@ -146,23 +177,25 @@ impl PastFaults {
         format!("Nodes have {settle} and another {more} to recover; --settle extends that")
     }
 
-    /// Returns whether a role that may need a majority has lost half of its disks.
-    fn has_wiped_quorum(&self, roles: &RoleMembers) -> bool {
-        roles.with_quorum.iter().any(|role| {
-            let wiped_count = role.iter().filter(|node| self.is_wiped(**node)).count();
-            2 * wiped_count >= role.len()
-        })
-    }
-
     fn is_wiped(&self, node: NodeId) -> bool {
         self.wipes.iter().any(|(wiped, _)| *wiped == node)
     }
 
     /// Returns the members that are not down forever.
-    pub(crate) fn survivors(&self) -> Vec<NodeId> {
-        let gone: Vec<_> = self.faults.iter().filter_map(Fault::permanently_down).collect();
-        self.members.iter().filter(|node| gone.iter().all(|nodes| !nodes.contains(*node))).collect()
+    pub(crate) fn survivors(&self, scenario: &Scenario) -> Vec<NodeId> {
+        self.members.clone().without(&scenario.permanently_down()).iter().collect()
     }
+}
+
+/// Returns whether some link of the scenario's network loses messages.
+fn is_lossy(scenario: &Scenario) -> bool {
+    let mut losses = vec![Some(scenario.network.loss)];
+    losses.extend(scenario.network.links.iter().map(|link| link.loss));
+    if let Some(regions) = &scenario.regions {
+        losses.push(regions.loss);
+        losses.extend(regions.pairs.iter().map(|pair| pair.loss));
+    }
+    losses.into_iter().flatten().any(|loss| loss != Chance::NEVER)
 }
 
 /// The result of the check. The default is that of a check that was not needed.
@@ -283,22 +316,11 @@ pub fn check_recovery<W: Workload>(
     past: &PastFaults,
     cluster: &mut dyn EndedCluster<W::Request, W::Response>,
 ) -> Recovery {
-    check_recovery_of_roles::<W>(scenario, &RoleMembers::default(), config, past, cluster)
-}
-
-/// Like [`check_recovery`], for nodes that may have roles.
-pub(crate) fn check_recovery_of_roles<W: Workload>(
-    scenario: &Scenario,
-    roles: &RoleMembers,
-    config: &W::Config,
-    past: &PastFaults,
-    cluster: &mut dyn EndedCluster<W::Request, W::Response>,
-) -> Recovery {
     let Some(plan) = W::recovery_plan(config, &cluster.history()) else { return Recovery::default() };
     if !plan.needs_verdict && !past.needs_check(scenario) {
         return Recovery::default();
     }
-    check_cluster(scenario, roles, past, &mut TypedCluster::<W> { config, plan, cluster })
+    check_cluster(scenario, past, &mut TypedCluster::<W> { config, plan, cluster })
 }
 
 /// Returns whether the run shows that the cluster could serve at all, so that recovery can be checked.
@@ -322,18 +344,13 @@ fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> boo
 
 /// Sends the requests of the plan, and turns their outcome into findings or a warning.
 /// Findings replace everything else: a result that has some is neither a success, undecided nor a warning.
-fn check_cluster(
-    scenario: &Scenario,
-    roles: &RoleMembers,
-    past: &PastFaults,
-    cluster: &mut dyn CheckedCluster,
-) -> Recovery {
+fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn CheckedCluster) -> Recovery {
     let shape = cluster.shape();
     if !is_checkable(shape, past, &cluster.list_outlines()) {
         return Recovery::default();
     }
 
-    let mut rounds = Rounds::new(scenario, &roles.all, past, cluster);
+    let mut rounds = Rounds::new(scenario, past, cluster);
     let setback = follow_plan(shape, past, scenario, &mut rounds).err();
 
     // Warnings are alike if the check has ended in the same way.
@@ -352,22 +369,22 @@ fn check_cluster(
     }
 
     match setback {
-        Some(CheckError::Failed(problem, _))
-            if past.excuses_outage(scenario) || past.has_wiped_quorum(roles) =>
-        {
-            warning = Some(format!("{}; faults that last forever may be the cause", problem.text));
-        }
         Some(CheckError::Failed(mut problem, citation)) => {
-            problem.text += &format!(". {}", past.describe_limit(scenario));
-            let evidence = cluster.resolve(*citation);
-            findings.push(Finding { problem, evidence: Some(evidence) });
+            if let Some(excuse) = past.find_excuse(scenario) {
+                warning = Some(format!("{}. {excuse}", problem.text));
+            } else {
+                past.mention_gone_nodes(&mut problem, scenario);
+                problem.text += &format!(". {}", past.describe_limit(scenario));
+                let evidence = cluster.resolve(*citation);
+                findings.push(Finding { problem, evidence: Some(evidence) });
+            }
         }
         Some(CheckError::Stopped) => {
             warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
         }
         None if recovery.undecided.is_some() => {}
         None => {
-            recovery.has_succeeded = !past.faults.is_empty() && !past.survivors().is_empty();
+            recovery.has_succeeded = !past.faults.is_empty() && !past.survivors(scenario).is_empty();
             recovery.awaits_events = shape.is_judged_by_events;
         }
     }
@@ -393,7 +410,9 @@ fn follow_plan(
     rounds: &mut Rounds<'_>,
 ) -> Result<(), CheckError> {
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
-    let may_lose_writes = !past.wipes.is_empty() || past.excuses_outage(scenario);
+    // A store that accepts stale reads need not copy a write before it acknowledges it.
+    let may_lose_writes =
+        !past.wipes.is_empty() || !scenario.list_gone_nodes().is_empty() || past.excuses_outage(scenario);
     let reads: Vec<_> = (0..shape.read_count).map(PlannedRequest::Read).collect();
     rounds.read(&reads, if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
     // This follows the reads, because a server that has served one of them counts as ready.

@@ -9,7 +9,7 @@ use super::patience::Limit;
 use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
 use super::pipeline::{Entries, Run, SettledCluster};
-use super::recovery::{EndedCluster, EndedSim, PastFaults, Recovery, check_recovery_of_roles};
+use super::recovery::{EndedCluster, EndedSim, PastFaults, Recovery, check_recovery};
 use super::summary::{FinalAnswers, list_nodes_without_clients, screen_history, summarize_excusing};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
@@ -18,7 +18,9 @@ use crate::node::{Invariants, Node, RequestOf, SettingsReview, Violation};
 use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
 use crate::run::execution::run_to_end::{Ending, run_to_end, stop_evidence, to_problem};
 use crate::scenario::Scenario;
+use crate::scenario::gone_nodes::JudgedFaults;
 use crate::sim::aimed_faults::aimed_hits;
+use crate::sim::network::RandomLoss;
 use crate::sim::reactive::{ListedFaults, list_faults};
 use crate::sim::{Observer, SerializationCheck, Setup};
 use crate::workload::{Outcome, Phase, Problem, ReadOrWrite, Verdict, Workload};
@@ -85,6 +87,10 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         }
     }
 
+    pub(crate) fn judged_faults(&self) -> JudgedFaults<'_> {
+        JudgedFaults { history: self.sim.fault_history(), scenario: self.scenario }
+    }
+
     /// Returns whether clients have asked nothing, so that the invariants decide what the judge cannot.
     fn is_decided_by_invariants(&self) -> bool {
         self.sim.history().iter().all(|entry| entry.phase == Phase::Final) && N::invariants().can_fail()
@@ -128,7 +134,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
     /// `figures` names the figures that are needed; `None` stands for all.
     fn judge_history(&self, positions: Option<&[usize]>, figures: Option<&[&str]>) -> Summary {
         let SimulatedCluster { sim, scenario, .. } = self;
-        let faults = sim.fault_history();
+        let faults = self.judged_faults();
         let mut summary = summarize_excusing::<N::Workload>(
             list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>()),
             self.load,
@@ -139,7 +145,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
             figures,
         );
         summary.number_operations(|| select(&sim.operation_indices(), positions).into_owned());
-        summary.evidence_table.roles_with_quorum = scenario.members_by_role::<N>().with_quorum;
+        summary.evidence_table.roles = scenario.members_by_role::<N>();
 
         if N::Workload::final_request().is_none() {
             // No final answer can be missing then. The final phase has only other requests, such as those of
@@ -174,7 +180,7 @@ impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
             return Verdict::Fail;
         }
 
-        let faults = self.sim.fault_history();
+        let faults = self.judged_faults();
         let context = to_run_context(&self.sim, &faults);
         screen_history::<N::Workload>(self.load, history, self.sim.collector(), &context)
     }
@@ -277,6 +283,7 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
         let history = self.sim.fault_history();
         PastFaults {
             members: history.members.clone(),
+            roles: self.scenario.members_by_role::<N>(),
             faults: history.faults.to_vec(),
             wipes: self.sim.wipes().to_vec(),
             storm_end: history.storm_end,
@@ -288,14 +295,14 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
 
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery {
         self.invariants = Invariants::new();
-        let roles = self.scenario.members_by_role::<N>();
+        self.sim.set_random_loss(RandomLoss::Off);
         let mut cluster = EndedSim::new(&mut self.sim, None);
-        let recovery =
-            check_recovery_of_roles::<N::Workload>(self.scenario, &roles, self.load, past, &mut cluster);
+        let recovery = check_recovery::<N::Workload>(self.scenario, self.load, past, &mut cluster);
         cluster.finish(recovery)
     }
 
     fn sends_forever(&mut self) -> bool {
+        self.sim.set_random_loss(RandomLoss::On);
         self.sim.sends_forever(MAX_EVENTS_AFTER_END)
     }
 

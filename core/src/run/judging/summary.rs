@@ -36,7 +36,7 @@ pub(crate) mod programs;
 pub(crate) use evidence::Finding;
 pub use evidence::resolve_citation;
 use evidence::{CitationResolver, ErasedEntry, EvidenceTable};
-pub(crate) use final_answers::{FinalAnswers, dead_links};
+pub(crate) use final_answers::FinalAnswers;
 pub use final_answers::{describes_state, excuse_refusals, require_final_answers};
 pub use masking::{find_unmasked, mask_summary};
 

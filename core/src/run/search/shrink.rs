@@ -38,7 +38,7 @@ pub(crate) mod record;
 mod rejections;
 pub(crate) mod search;
 mod sites;
-mod solvable;
+pub(super) mod solvable;
 pub(crate) mod times;
 mod trials;
 

@@ -8,6 +8,7 @@ use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, RequestOf};
 use crate::sim::fault::TransitionKind;
 use crate::sim::faults::FaultSchedule;
+use crate::sim::network::RandomLoss;
 use crate::sim::observer::AttachedObserver;
 use crate::sim::pending::ScheduledEvent;
 use crate::sim::{Observer, Sim};
@@ -62,6 +63,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.bounds.max_events = self.counters.events.saturating_add(event_budget);
         self.bounds.event_limit = u64::MAX;
         self.faults.cancel_future_faults().max(self.end())
+    }
+
+    pub(crate) fn set_random_loss(&mut self, random_loss: RandomLoss) {
+        self.network.set_random_loss(random_loss);
     }
 
     /// Returns the time up to which a run that has ended has processed all events.

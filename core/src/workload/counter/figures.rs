@@ -121,6 +121,7 @@ impl Adds {
     ) -> Adds {
         let mut adds = Adds::default();
         let wipes = run_context.disk_losses();
+        let departures = run_context.departures();
         for op in history {
             let Request::Add { delta } = op.request else { continue };
             adds.attempts += 1;
@@ -130,7 +131,9 @@ impl Adds {
                     adds.sum += i128::from(delta);
 
                     let interval = (op.invoked.at, op.completed.at);
-                    let is_lost = ledger.is_lost(op.node, delta, interval, &wipes);
+                    let is_lost = ledger.is_lost(op.node, delta, interval, &wipes)
+                        || departures
+                            .may_have_taken(op.node, || ledger.find_copy_time(op.node, delta, interval));
                     if is_lost || run_context.is_in_grace(&wipes, op.node, op.completed.at) {
                         adds.forgiven.push(ForgivenAdd { delta, node: op.node });
                     } else if delta != 0 {

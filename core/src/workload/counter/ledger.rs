@@ -117,21 +117,17 @@ impl Ledger {
     }
 
     /// Records that `node` has learned all adds of `slot` up to the version `extent`.
-    /// Does nothing if `node` owns the slot.
+    /// Does nothing if `node` owns the slot, or goes down permanently.
     pub fn learn(&mut self, time: Time, node: NodeId, slot: Slot, extent: u64) {
         let SlotLog { adds, replicated, learned_counts } = self.slots.entry(slot).or_default();
-        if node == slot.node {
+        // An add need not reach a node that goes down permanently, and is not safe there.
+        if node == slot.node || self.permanently_down.contains(node) {
             return;
         }
 
         // Note the time if no node other than the owner had learned this version before.
         if replicated.last().is_none_or(|(_, max_extent)| *max_extent < extent) {
             replicated.push((time, extent));
-        }
-
-        // An add need not reach a node that goes down permanently.
-        if self.permanently_down.contains(node) {
-            return;
         }
 
         // Count the node for each add that is new to it. `learned` is the number of adds it knew before.
@@ -178,6 +174,25 @@ impl Ledger {
     fn arrivals(&self, node: NodeId, delta: i64, (from, until): (Time, Time)) -> Option<&Arrivals> {
         let add = self.slot_logs(node).find_map(|log| log.matching_adds(delta, from, until).next())?;
         Some(&add.arrivals)
+    }
+
+    /// Returns when another node first had all adds of `delta` that `node` accepted in `from..=until`.
+    /// `None` if none ever had, or if `node` has reported no such add.
+    pub(super) fn find_copy_time(
+        &self,
+        node: NodeId,
+        delta: i64,
+        (from, until): (Time, Time),
+    ) -> Option<Time> {
+        let mut latest = None;
+        for log in self.slot_logs(node) {
+            if let Some(add) = log.matching_adds(delta, from, until).last() {
+                let index = log.replicated.partition_point(|(_, extent)| *extent < add.extent);
+                let (time, _) = log.replicated.get(index)?;
+                latest = latest.max(Some(*time));
+            }
+        }
+        latest
     }
 
     /// Returns the logs of the slots that `node` owns.

@@ -118,7 +118,7 @@ impl Examiner<'_, '_> {
     }
 
     fn has_lasting_faults(&self) -> bool {
-        // Any role may need any other, and a lossy network also lies between roles of one node each.
+        // Any role may need any other, and the limits of a network also lie between roles of one node each.
         let mut whole = self.run.past.clone();
         whole.members = self.run.scenario.members();
         whole.excuses_outage(self.run.scenario)

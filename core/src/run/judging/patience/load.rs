@@ -6,6 +6,7 @@ use crate::base::time::{Span, Time};
 use crate::node::Node;
 use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
 use crate::scenario::Scenario;
+use crate::scenario::gone_nodes::JudgedFaults;
 use crate::workload::{RunContext, Workload};
 
 /// The state of a [load that goes on](Workload::LOAD_EXTENSION).
@@ -40,7 +41,7 @@ impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
         // `load_end` stays `None` unless more operations follow, so the call after settling ends the run.
         let Some(load_end) = self.load_end.take() else { return false };
 
-        let faults = sim.fault_history();
+        let faults = JudgedFaults { history: sim.fault_history(), scenario: self.scenario };
         let context = RunContext { ended: sim.end(), ..to_run_context(sim, &faults) };
         let operations = extend(self.load, sim.history(), sim.collector(), &context);
         let Some(last_at) = operations.last().map(|operation| operation.at) else {
@@ -50,7 +51,7 @@ impl<'s, N: Node<Workload: Workload>> LoadExtender<'s, N> {
 
         // The load may go on for `settle`, and longer only if the user has not chosen that time.
         let more = if find_chosen_settle(self.scenario).is_some() { Span::ZERO } else { DEFAULT_QUIET_TIME };
-        if load_end >= faults.storm_end + self.scenario.settle + more {
+        if load_end >= faults.history.storm_end + self.scenario.settle + more {
             self.limit = Some(Limit::Load(more));
             return false;
         }

@@ -103,18 +103,19 @@ impl Wait<'_> {
     /// explain the missing events, `recovery` only gets a warning.
     pub(crate) fn await_events(&mut self, mut recovery: Recovery, past: &PastFaults) -> Recovery {
         let summary = self.cluster.summarize(Entries::All, None, self.figures);
-        match self.retry(Assessment { summary, unmet: None }, &past.survivors()) {
+        match self.retry(Assessment { summary, unmet: None }, &past.survivors(self.scenario)) {
             WaitEnd::Decided(late) if late.verdict == Verdict::Fail => self.to_failure(&late),
             WaitEnd::Decided(_) => recovery,
-            WaitEnd::Expired(late, _) if past.excuses_outage(self.scenario) => {
-                let text = format!("{}; faults that last forever may be the cause", late.problems[0].text);
+            WaitEnd::Expired(mut late, limit) => {
+                let Some(excuse) = past.find_excuse(self.scenario) else {
+                    late.name_limit(limit, self.scenario);
+                    return self.to_failure(&late);
+                };
+
+                let text = format!("{}. {excuse}", late.problems[0].text);
                 recovery.warning = Some((text, WarningKind::of(&"missing events")));
                 recovery.withdraw_success();
                 recovery
-            }
-            WaitEnd::Expired(mut late, limit) => {
-                late.name_limit(limit, self.scenario);
-                self.to_failure(&late)
             }
             WaitEnd::Stopped(stopped) => stopped,
         }

@@ -67,18 +67,16 @@ pub(super) struct Rounds<'a> {
 
 impl<'a> Rounds<'a> {
     /// Prepares the rounds, and notes from the history which nodes have served during the run.
-    /// `roles` has the members of each role, sorted.
     pub(super) fn new(
         scenario: &Scenario,
-        roles: &[Vec<NodeId>],
         past: &PastFaults,
         cluster: &'a mut dyn CheckedCluster,
     ) -> Rounds<'a> {
         let history = cluster.list_outlines();
-        let mut nodes = past.survivors();
+        let mut nodes = past.survivors(scenario);
 
         // A role that got no request in the run gets none now.
-        for role in roles {
+        for role in &past.roles.all {
             if history.iter().all(|entry| role.binary_search(&entry.node).is_err()) {
                 nodes.retain(|node| role.binary_search(node).is_err());
             }

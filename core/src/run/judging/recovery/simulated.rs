@@ -8,6 +8,7 @@ use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
 use crate::run::execution::panics::{RunEnd, catch_node_panic};
 use crate::run::execution::run_to_end::{Guard, stop_evidence};
+use crate::sim::network::RandomLoss;
 use crate::sim::{Digest, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Problem, ReadOrWrite};
 
@@ -20,16 +21,19 @@ const READINESS_INTERVAL: Span = Span::from_millis(100);
 /// A check of a cluster of these nodes.
 type Check<'c, N> = &'c dyn Fn(&mut dyn EndedCluster<RequestOf<N>, ResponseOf<N>>) -> Recovery;
 
-/// Runs a check on a simulation that has ended. `abort` may stop it after any event.
+/// Runs a check on a simulation that has ended, without random loss. `abort` may stop it after any event.
 /// The invariants of the nodes are not checked.
 pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: &mut Sim<'a, N, W>,
     abort: Option<Guard<'_, 'a, N, W>>,
     check: Check<'_, N>,
 ) -> Recovery {
+    sim.set_random_loss(RandomLoss::Off);
     let mut cluster = EndedSim::new(sim, abort);
     let recovery = check(&mut cluster);
-    cluster.finish(recovery)
+    let recovery = cluster.finish(recovery);
+    sim.set_random_loss(RandomLoss::On);
+    recovery
 }
 
 /// A simulation that has ended, and runs on.

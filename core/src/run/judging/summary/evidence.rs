@@ -15,6 +15,7 @@ use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::wire::Payload;
 use crate::node::{ErrorCode, Rejection};
+use crate::scenario::roles::RoleMembers;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::citation::{Reference, Role};
 use crate::workload::evidence::{CitedOperation, OutcomeKind};
@@ -38,8 +39,8 @@ pub struct EvidenceTable {
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
     /// The rare paths about which the nodes have asked.
     pub(crate) rare_paths: Vec<RarePathUse>,
-    /// The members of each role of which a node may need a majority to answer its final request.
-    pub(crate) roles_with_quorum: Vec<Vec<NodeId>>,
+    /// The members of each role. A node may need them to answer its final request.
+    pub(crate) roles: RoleMembers,
     /// The original, if the summary is masked.
     pub(super) unmasked: Option<Arc<Unmasked>>,
 }

@@ -1,20 +1,15 @@
 //! The rule that nodes answer the final request. It holds for every workload and in both engines, because a
 //! judge that looks only at the answers would pass a cluster that gives none.
 //!
-//! A correct node may need a quorum for its answer.
-//! So a node is excused if the scenario keeps it from reaching a majority forever.
+//! A correct node may need others for its answer, so it is [excused](Progress::excuses_silence) if too many are gone.
 
 use super::Summary;
-use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{Members, NodeId, NodeSet, abbreviate_nodes};
-use crate::base::ratio::Chance;
-use crate::base::time::Span;
+use crate::base::hash::IndexMap;
+use crate::base::id::{NodeId, abbreviate_nodes};
+use crate::run::judging::progress::Progress;
 use crate::run::judging::warnings::{WarningKind, WarningTopic};
 use crate::scenario::Scenario;
-use crate::sim::fault::FaultKind;
-use crate::sim::network::{LinkOverride, Override};
 pub use crate::sim::outcomes::describes_state;
-use crate::workload::fault_period::CutLinks as _;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{
     EntryOf, Evidence, Metric, Outcome, Phase, Problem, Reason, RunContext, Verdict, Workload,
@@ -134,8 +129,8 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
     }
 
     summary.stats.final_answers.is_judged = true;
-    let faults = PermanentFaults::new(scenario, summary);
-    if answers.is_unasked && faults.members.iter().all(|node| faults.impaired.contains(&node)) {
+    let progress = Progress::new(scenario, &summary.evidence_table.roles);
+    if answers.is_unasked && scenario.members().iter().all(|node| progress.is_gone(node)) {
         summary.verdict = Verdict::Unknown;
         let text = "all nodes are down or paused forever, so none was asked for its final state";
         summary.add_missing_answer(ProblemKind::NoFinalAnswer, text.to_owned(), None);
@@ -149,7 +144,7 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
         return Vec::new();
     }
 
-    judge_failures(summary, &answers, &faults)
+    judge_failures(summary, &answers, &progress)
 }
 
 /// Fails the run for each failed final request that has no excuse.
@@ -159,7 +154,7 @@ pub fn require_final_answers(summary: &mut Summary, scenario: &Scenario) -> Vec<
 fn judge_failures(
     summary: &mut Summary,
     answers: &FinalAnswers,
-    faults: &PermanentFaults,
+    progress: &Progress,
 ) -> Vec<(String, WarningKind)> {
     let FinalAnswers { request, has_success, failures, .. } = answers;
     let mut excused = Vec::new();
@@ -167,7 +162,7 @@ fn judge_failures(
     for (node, reason) in failures {
         match reason {
             Reason::Rejected(error) if describes_state(error.code) => refusing.push(*node),
-            _ if faults.excuses(*node) => excused.push(*node),
+            _ if progress.excuses_silence(*node) => excused.push(*node),
             Reason::Rejected(error) => {
                 let code = error.code.number();
                 let text =
@@ -189,8 +184,9 @@ fn judge_failures(
     let mut warnings = Vec::new();
     if !excused.is_empty() {
         let text = format!(
-            "{} did not answer the final `{request}`, which permanent faults may have made impossible",
-            abbreviate_nodes(&excused)
+            "{} did not answer the final `{request}`. {}",
+            abbreviate_nodes(&excused),
+            progress.describe()
         );
         if *has_success || !refusing.is_empty() {
             let kind = WarningKind::about(WarningTopic::LeftOut, &Excuse::PermanentFaults);
@@ -243,86 +239,4 @@ pub fn excuse_refusals(summary: &mut Summary) -> Option<(String, WarningKind)> {
 /// Returns whether a node has rejected a request with a definite error that says nothing about the state.
 fn is_refusal(reason: &Reason) -> bool {
     matches!(reason, Reason::Rejected(error) if error.code.is_definite() && !describes_state(error.code))
-}
-
-/// Returns the link overrides with 100% loss that never end.
-pub(crate) fn dead_links(scenario: &Scenario) -> impl Iterator<Item = &LinkOverride> {
-    let permanent = scenario.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER));
-    let permanent = permanent.filter_map(|fault| match &fault.fault {
-        FaultKind::Link(change) => Some(change),
-        _ => None,
-    });
-    scenario.network.links.iter().chain(permanent).filter(|change| change.loss == Some(Chance::ALWAYS))
-}
-
-/// The faults that are still in effect when the final requests are sent.
-struct PermanentFaults {
-    members: Members,
-    roles_with_quorum: Vec<Vec<NodeId>>,
-    /// Nodes that are down, paused or busy.
-    impaired: IndexSet<NodeId>,
-    /// Whether a link delivers nothing, for each fault or setting that can cause this.
-    cuts: Vec<Box<dyn Fn(NodeId, NodeId) -> bool>>,
-}
-
-impl PermanentFaults {
-    /// Collects the nodes and links that the run's faults or the scenario's network impair forever.
-    fn new(scenario: &Scenario, summary: &Summary) -> PermanentFaults {
-        let mut permanent = PermanentFaults {
-            members: scenario.members(),
-            roles_with_quorum: summary.evidence_table.roles_with_quorum.clone(),
-            impaired: IndexSet::default(),
-            cuts: Vec::new(),
-        };
-
-        for fault in summary.faults.iter().filter(|fault| fault.lasts == Some(Span::FOREVER)) {
-            if !matches!(fault.fault, FaultKind::Join(_)) {
-                permanent.impaired.extend(fault.hosts().into_iter().flat_map(NodeSet::iter));
-            }
-            if let Some(cut) = fault.cut(&permanent.members) {
-                permanent.cuts.push(Box::new(move |from, to| cut.cuts(from, to)));
-            }
-        }
-
-        for change in dead_links(scenario) {
-            let links = Override::new(change, &permanent.members);
-            permanent.cuts.push(Box::new(move |from, to| links.covers(from, to)));
-        }
-
-        if scenario.network.loss == Chance::ALWAYS {
-            permanent.cuts.push(Box::new(|_, _| true));
-        }
-        permanent
-    }
-
-    /// Returns whether permanent faults may keep a node from answering.
-    /// That is so if the node is impaired, or if it cannot reach a majority of the cluster or of some role
-    /// with a quorum. The node counts toward a majority to which it belongs.
-    fn excuses(&self, node: NodeId) -> bool {
-        if self.impaired.is_empty() && self.cuts.is_empty() {
-            return false;
-        }
-
-        if self.impaired.contains(&node) {
-            return true;
-        }
-
-        for role in &self.roles_with_quorum {
-            let reachable_count = role.iter().filter(|peer| self.can_reach(node, **peer)).count();
-            if 2 * reachable_count <= role.len() {
-                return true;
-            }
-        }
-
-        let reachable_count = self.members.iter().filter(|peer| self.can_reach(node, *peer)).count();
-        2 * reachable_count <= self.members.present_count() as usize
-    }
-
-    /// Returns whether the peer is the node itself, or is healthy and has links to it in both directions.
-    fn can_reach(&self, node: NodeId, peer: NodeId) -> bool {
-        if peer == node {
-            return true;
-        }
-        !self.impaired.contains(&peer) && !self.cuts.iter().any(|cuts| cuts(node, peer) || cuts(peer, node))
-    }
 }

@@ -142,6 +142,10 @@ fn without_nodes(scenario: &Scenario, removed: &NodeSet) -> Scenario {
     let mut absent: Vec<NodeId> = scenario.absent.iter().chain(removed.iter()).collect();
     absent.sort_unstable();
     smaller.absent = NodeSet::from_nodes(absent);
+
+    // A smaller cluster has fewer nodes to spare.
+    let removed_count = removed.iter().count() as u32;
+    smaller.set_tolerates(scenario.tolerates().map(|count| count.saturating_sub(removed_count)));
     smaller
 }
 

@@ -5,13 +5,13 @@ use super::aims::run_candidate;
 use super::clues::Clues;
 use super::load::may_depend_on_load;
 use super::record::RunRecorder;
-use super::solvable::is_connected;
+use super::solvable::{is_connected, is_tolerated};
 use super::{request_count, without_faults};
 use crate::base::value::Value;
 use crate::run::judging::Summary;
-use crate::run::judging::summary::dead_links;
 use crate::run::search::protocol::{Protocol, no_disk_left};
 use crate::scenario::Scenario;
+use crate::scenario::gone_nodes::dead_links;
 use crate::sim::script::AnchoredFault;
 use crate::workload::{Metric, Verdict};
 
@@ -33,6 +33,8 @@ pub struct Reason {
     no_disk_left: bool,
     /// Whether the topology is a connected graph.
     is_connected: bool,
+    /// Whether no more nodes are gone than the scenario tolerates.
+    is_tolerated: bool,
 }
 
 /// The part of a [`Reason`] that a single run shows.
@@ -127,6 +129,7 @@ impl Reason {
             needs_faults: false,
             no_disk_left: has_no_disk_left(protocol, scenario, &summary),
             is_connected: is_connected(scenario),
+            is_tolerated: is_tolerated(protocol, scenario),
         };
         reason.needs_faults = reason.passes_without_faults(protocol, scenario);
         Some((reason, summary))
@@ -141,11 +144,16 @@ impl Reason {
     /// protocol can pass, it must also keep these properties if the original has them:
     /// - It passes without faults and message loss.
     /// - It acknowledges a request.
+    /// - It tolerates the nodes that are gone.
     /// - Its topology is connected. This is checked only if the original fails even without faults, or if
     ///   `candidate` has dead links. In all other cases, a split topology already violates the first
     ///   property.
     pub fn is_reproduced_by(&self, protocol: &dyn Protocol, candidate: &Scenario) -> bool {
         if !candidate.has_all_roles(protocol.role_layout(&candidate.protocol).as_ref()) {
+            return false;
+        }
+
+        if self.is_tolerated && !is_tolerated(protocol, candidate) {
             return false;
         }
 

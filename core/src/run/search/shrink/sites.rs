@@ -243,7 +243,9 @@ fn shrink_all_gaps(scenario: &Scenario) -> Vec<Scenario> {
 /// An aimed fault may also hit sooner, or keep its node down for less time.
 fn shrink_fault_duration(fault: &Fault) -> Vec<Fault> {
     let mut candidates = Vec::new();
-    if let Some(duration) = fault.lasts.filter(|span| *span != Span::FOREVER) {
+    if fault.lasts == Some(Span::FOREVER) {
+        candidates.push(Fault { lasts: None, ..fault.clone() });
+    } else if let Some(duration) = fault.lasts {
         for shorter in shorter_spans(duration, MILLISECOND) {
             candidates.push(Fault { lasts: Some(shorter), ..fault.clone() });
         }

@@ -6,10 +6,12 @@
 
 use crate::base::id::NodeId;
 use crate::base::topology::Adjacency;
-use crate::run::judging::summary::dead_links;
+use crate::run::judging::progress::Progress;
 use crate::run::search::protocol::{Protocol, read};
 use crate::scenario::document::Raw;
 use crate::scenario::expect::Expect;
+use crate::scenario::gone_nodes::dead_links;
+use crate::scenario::roles::RoleMembers;
 use crate::scenario::{Choice, Scenario};
 use crate::sim::network::Override;
 use crate::workload::Verdict;
@@ -46,19 +48,39 @@ impl<'a> Reference<'a> {
 
     /// Returns whether the protocol passes a scenario.
     pub fn passes(&self, scenario: &Scenario) -> bool {
-        let scenario =
+        let mut own =
             Scenario { protocol: self.choice.clone(), expect: Expect::default(), ..scenario.clone() };
-        self.protocol.run_without_digest(&scenario).verdict == Verdict::Pass
+        own.set_tolerates(scenario.tolerates());
+        self.protocol.run_without_digest(&own).verdict == Verdict::Pass
     }
 }
 
+/// Returns whether no more nodes are gone than the scenario tolerates.
+pub(super) fn is_tolerated(protocol: &dyn Protocol, scenario: &Scenario) -> bool {
+    if scenario.list_gone_nodes().is_empty() {
+        return true;
+    }
+
+    let layout = protocol.role_layout(&scenario.protocol);
+    if !scenario.has_all_roles(layout.as_ref()) {
+        return false;
+    }
+
+    let roles = layout.map(|layout| RoleMembers::new(&layout, scenario)).unwrap_or_default();
+    Progress::new(scenario, &roles).is_demanded()
+}
+
 /// Returns whether the topology is a connected graph, not counting links with permanent 100% loss.
-pub(super) fn is_connected(scenario: &Scenario) -> bool {
+/// With the key `tolerates`, it must be so without the nodes that are gone.
+pub(crate) fn is_connected(scenario: &Scenario) -> bool {
     let members = scenario.members();
     let neighbours =
         scenario.explicit_adjacency().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
     let dead: Vec<Override> = dead_links(scenario).map(|change| Override::new(change, &members)).collect();
     let is_usable = |a, b| !dead.iter().any(|link| link.covers(a, b) || link.covers(b, a));
+
+    let has_key = scenario.tolerates().is_some();
+    let members = if has_key { members.without(&scenario.permanently_down()) } else { members };
 
     // A depth-first search from the first member.
     let mut reached = vec![false; members.id_count() as usize];
@@ -72,7 +94,7 @@ pub(super) fn is_connected(scenario: &Scenario) -> bool {
 
         unreached_count -= 1;
         let mut visit = |peer: NodeId| {
-            if !reached[peer.index()] && is_usable(node, peer) {
+            if members.contains(peer) && !reached[peer.index()] && is_usable(node, peer) {
                 stack.push(peer);
             }
         };

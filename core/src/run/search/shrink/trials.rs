@@ -7,7 +7,7 @@ use super::aims::Candidate;
 use super::clues::Clues;
 use super::controls::has_faults;
 use super::reason::{Symptom, lost_after_wipes};
-use super::solvable::is_connected;
+use super::solvable::{is_connected, is_tolerated};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::thread_pool::{lock, run_in_order};
 use crate::base::time::{Span, Time};
@@ -63,6 +63,7 @@ pub(super) struct CandidateRunner<'a> {
     required_failures: usize,
     /// Whether the topology of the original scenario is connected. Then no candidate may split it.
     is_connected: bool,
+    is_tolerated: bool,
     /// The shorter time to settle with which candidates are run, if the failure does not need the cluster to
     /// settle.
     short_settle: Option<Span>,
@@ -84,6 +85,7 @@ impl<'a> Trials<'a> {
             fault_free,
             required_failures,
             is_connected: is_connected(failing),
+            is_tolerated: is_tolerated(protocol, failing),
             short_settle,
         };
 
@@ -130,7 +132,7 @@ impl<'a> Trials<'a> {
 impl CandidateRunner<'_> {
     /// Runs a candidate up to `required_failures` times, and returns what the last run has shown if all fail.
     ///
-    /// Returns `Some(None)` if the candidate does not reproduce the failure or splits the topology, and
+    /// Returns `Some(None)` if the candidate does not reproduce the failure or no node could pass it, and
     /// `None` if a run was interrupted or abandoned.
     pub(super) fn run(&self, key: u64, candidate: &Candidate) -> Option<Option<Failed>> {
         let Candidate { scenario, anchors } = candidate;
@@ -138,7 +140,9 @@ impl CandidateRunner<'_> {
         // same, because later candidates need its probe.
         let has_passed_as_control =
             scenario.system.is_none() && lock(self.fault_free).get(&key) == Some(&true);
-        if has_passed_as_control || (self.is_connected && !is_connected(scenario)) {
+        let is_unfair = (self.is_connected && !is_connected(scenario))
+            || (self.is_tolerated && !is_tolerated(self.protocol, scenario));
+        if has_passed_as_control || is_unfair {
             return Some(None);
         }
 

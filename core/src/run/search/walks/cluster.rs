@@ -175,7 +175,7 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
             }
         }
 
-        let faults = sim.fault_history();
+        let faults = cluster.judged_faults();
         let context = RunContext { storm_end: self.faults_end, ..to_run_context(sim, &faults) };
         let verdict = screen_history::<N::Workload>(cluster.load, &history, sim.collector(), &context);
         // Without a drawn load the judge may have nothing to check, and the invariants decide.

@@ -6,6 +6,7 @@ use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
+use crate::workload::run_context::Departures;
 use crate::workload::validity::strict_verdict;
 use crate::workload::{DowntimeIndex, Phase, RunContext, Verdict, node_slot};
 
@@ -56,13 +57,17 @@ impl SetHistory<'_> {
         let lacking_by_element = self.check_final_reads(run_context, &mut strict.silent);
 
         let wipes = run_context.disk_losses();
+        let departures = run_context.departures();
+        let survivor_count = run_context.survivors().present_count() as usize;
         for (element, lacking) in self.elements.values().zip(lacking_by_element) {
             if lacking.is_empty() {
                 continue;
             }
-            let is_forgiven =
-                is_lost_before_replication(ack_times(element), &wipes, first_two(element.value))
-                    || ack_times(element).all(|(node, time)| run_context.is_in_grace(&wipes, node, time));
+            let first_two = first_two(element.value);
+            let is_forgiven = is_lost_before_replication(ack_times(element), &wipes, first_two)
+                || (lacking.len() == survivor_count
+                    && is_taken_away(ack_times(element), &departures, first_two))
+                || ack_times(element).all(|(node, time)| run_context.is_in_grace(&wipes, node, time));
             let losses = if is_forgiven { &mut strict.forgiven } else { &mut strict.lost };
             losses.push((element.value.clone(), lacking));
         }
@@ -152,6 +157,15 @@ pub(in crate::workload::set) fn last_final_reads<'a>(reads: &'a [Read<'a>]) -> V
 
 fn ack_times(element: &Element<'_>) -> impl Iterator<Item = (NodeId, Time)> {
     element.acknowledgements.iter().map(|(node, acknowledged)| (*node, acknowledged.at))
+}
+
+/// Returns whether every holder of a value is gone, and may have had its last copy.
+pub(super) fn is_taken_away(
+    mut holders: impl Iterator<Item = (NodeId, Time)>,
+    departures: &Departures,
+    first_two: Option<FirstTwo>,
+) -> bool {
+    holders.all(|(holder, _)| departures.may_have_taken(holder, || first_two?.second))
 }
 
 /// Returns whether every holder of a value went down before any other node had the value.

@@ -2,7 +2,7 @@
 //! accepted such a value. But if a read shows the value, it must not vanish, and all nodes must get it. If
 //! the node rejected the request with a definite error, no read may ever show the value.
 
-use super::strict::{is_lost_before_replication, last_final_reads};
+use super::strict::{is_lost_before_replication, is_taken_away, last_final_reads};
 use super::{FirstTwo, Read};
 use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, abbreviate_nodes};
@@ -125,7 +125,7 @@ impl Unacknowledged<'_> {
     }
 
     /// Returns whether the loss is excused: the nodes that showed the value lost their disks before they
-    /// could pass it on or within the grace period, or the user forgives a power loss then.
+    /// could pass it on or within the grace period, they are all gone, or the user forgives a power loss then.
     fn is_loss_forgiven(
         &self,
         first_two: Option<FirstTwo>,
@@ -133,6 +133,7 @@ impl Unacknowledged<'_> {
         run_context: &RunContext<'_>,
     ) -> bool {
         is_lost_before_replication(self.holders(), wipes, first_two)
+            || is_taken_away(self.holders(), &run_context.departures(), first_two)
             || self.holders().all(|(node, time)| run_context.is_in_grace(wipes, node, time))
     }
 

@@ -1,0 +1,277 @@
+//! Lasting outages: a scenario gets faults that take as many nodes away forever as it tolerates.
+//!
+//! The outage begins right after a step, because a node that leaves in the middle of an exchange is what blocks
+//! the others. The result is an ordinary scenario, and the pipeline demands progress in it.
+
+use std::ops::Range;
+
+use super::protocol::Protocol;
+use super::shrink::solvable::is_connected;
+use super::shrink::times::storm_end;
+use super::shrink::with_total_topology;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::{Key, Stream};
+use crate::base::time::{Span, Time};
+use crate::base::topology::Topology;
+use crate::scenario::Scenario;
+use crate::scenario::groups::nodes_without_clients;
+use crate::sim::fault::{Fault, FaultKind, Group, NemesisKind, Partition};
+use crate::sim::reactive::busiest::BusiestFinder;
+use crate::sim::reactive::steering::Steering;
+use crate::sim::script::scale;
+use crate::sim::{Observer, TraceEvent};
+use crate::workload::convergence::NAME as CONVERGENCE;
+
+/// The shares of the load between which an outage begins. The cluster has served by then, and must go on.
+const PERIOD_SHARES: [f64; 2] = [0.25, 0.85];
+
+/// The most steps for each node that pass between the drawn time and the outage.
+/// Without them it would mostly follow the first message after a silence.
+const MAX_SKIPPED_STEPS_PER_NODE: u64 = 4;
+
+/// The most outages that are drawn in search of one that leaves the topology connected.
+const MAX_ATTEMPTS: u32 = 4;
+
+/// The kinds of faults that can take a node away.
+const KINDS: [NemesisKind; 4] =
+    [NemesisKind::Crash, NemesisKind::Kill, NemesisKind::Partition, NemesisKind::Pause];
+
+/// Which outage a run gets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OutageChoice {
+    /// The leader goes, in a run without other random faults. This stops most clusters that can be stopped.
+    LeaderAlone,
+    /// The seed decides which nodes go, and whether the nemesis works, too.
+    Drawn,
+}
+
+/// A scenario in which some nodes are gone forever.
+#[derive(Clone, Debug)]
+pub struct LastingOutage {
+    /// Its last listed faults are those of the outage. If the original lacks `tolerates`, it has the value 1.
+    pub scenario: Scenario,
+    /// The nodes that are gone, each by one fault.
+    pub nodes: Vec<NodeId>,
+}
+
+/// The nodes that a scenario can lose, and in which ways.
+struct Candidates {
+    /// The members of each role that has several. Nodes without clients count as a role of their own.
+    roles: Vec<Vec<NodeId>>,
+    kinds: Vec<NemesisKind>,
+    max_count: usize,
+}
+
+impl LastingOutage {
+    /// Returns whether [`draw`](LastingOutage::draw) can add an outage to a scenario.
+    pub fn is_possible(protocol: &dyn Protocol, scenario: &Scenario) -> bool {
+        Candidates::find(protocol, scenario).is_some()
+    }
+
+    /// Adds an outage to a scenario, which takes a run of it to find the leader.
+    ///
+    /// Returns `None` if the scenario tolerates none, has lasting faults or churn already, or has no node to
+    /// spare. Without the key `tolerates`, its nemesis must also have a kind that takes nodes away.
+    /// The result is also `None` if each attempt has split a topology that the user has chosen.
+    pub fn draw(protocol: &dyn Protocol, scenario: &Scenario, choice: OutageChoice) -> Option<LastingOutage> {
+        let candidates = Candidates::find(protocol, scenario)?;
+        let stream = &mut Key::new(scenario.seed, "lasting outage").stream();
+        let mut base = scenario.clone();
+        base.set_tolerates(scenario.tolerates().or(Some(1)));
+
+        // No protocol survives if the last copy of a value is wiped. And programs do not say where a value is,
+        // so their judges could not tell that other faults have kept it on the node that goes.
+        let must_be_calm = list_kinds(scenario).contains(&NemesisKind::Wipe) || scenario.program.is_some();
+        if choice == OutageChoice::LeaderAlone || must_be_calm || stream.below(3) == 0 {
+            base.nemesis = None;
+        }
+
+        // Nodes that only talk to their neighbours are not to blame if the topology falls apart.
+        let is_topology_chosen = base.topology != Topology::default() || base.edges.is_some();
+        for attempt in 0..MAX_ATTEMPTS {
+            let choice = if attempt > 0 && is_topology_chosen { OutageChoice::Drawn } else { choice };
+            let outage = candidates.draw_outage(protocol, &base, choice, stream)?;
+            if is_connected(&outage.scenario) {
+                return Some(outage);
+            }
+            if !is_topology_chosen {
+                base = with_total_topology(&base);
+            }
+        }
+        None
+    }
+
+    /// Returns the scenario without the key `tolerates`, and with nodes that return at the end of the load.
+    pub fn to_temporary(&self) -> Scenario {
+        let mut scenario = self.scenario.clone();
+        scenario.set_tolerates(None);
+        for fault in scenario.faults.iter_mut().rev().take(self.nodes.len()) {
+            fault.lasts = None;
+        }
+        scenario
+    }
+}
+
+impl Candidates {
+    fn find(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Candidates> {
+        let listed = list_kinds(scenario);
+        if listed.contains(&NemesisKind::Churn) || !scenario.list_gone_nodes().is_empty() {
+            return None;
+        }
+
+        let members = scenario.members();
+        let whole_roles = match protocol.role_layout(&scenario.protocol) {
+            Some(layout) => layout.split_members(&members),
+            None => vec![members.iter().collect()],
+        };
+
+        let unused = NodeSet::from_nodes(nodes_without_clients(scenario));
+        let mut roles = Vec::new();
+        for role in whole_roles {
+            let (inner, outer): (Vec<_>, Vec<_>) = role.into_iter().partition(|node| unused.contains(*node));
+            roles.extend([inner, outer]);
+        }
+        roles.retain(|role| role.len() > 1);
+
+        // Of two nodes that are cut apart, neither is the one that remains.
+        let mut kinds = KINDS.to_vec();
+        kinds.retain(|kind| listed.contains(kind));
+        kinds.retain(|kind| *kind != NemesisKind::Partition || members.present_count() > 2);
+
+        if kinds.is_empty() && scenario.tolerates().is_some() {
+            // The others cannot tell it from a crash, and it asks nothing of the node itself.
+            kinds.push(NemesisKind::Pause);
+        }
+
+        // It takes two replicas to see whether they converge.
+        let kept_count = if scenario.workload.name == CONVERGENCE { 2 } else { 1 };
+        let spare_count = members.present_count().saturating_sub(kept_count);
+        let max_count = scenario.tolerates().unwrap_or(1).min(spare_count) as usize;
+        if roles.is_empty() || kinds.is_empty() || max_count == 0 {
+            return None;
+        }
+        Some(Candidates { roles, kinds, max_count })
+    }
+
+    /// Runs a scenario to find a step, and returns it with the faults that follow that step.
+    fn draw_outage(
+        &self,
+        protocol: &dyn Protocol,
+        base: &Scenario,
+        choice: OutageChoice,
+        stream: &mut Stream,
+    ) -> Option<LastingOutage> {
+        let mut finder = StepFinder::draw(base, stream)?;
+        protocol.run_steered_for_verdict(base, &Steering::default(), &mut finder);
+        let Step { at, receiver, leader } = finder.step;
+
+        let takes_leader = choice == OutageChoice::LeaderAlone || stream.below(2) == 0;
+        let nodes = self.draw_nodes(if takes_leader { leader } else { receiver }, stream);
+
+        let mut scenario = base.clone();
+        for node in &nodes {
+            let fault = to_fault(stream.pick_one(&self.kinds), *node);
+            scenario.faults.push(Fault { at: at + Span::from_nanos(1), lasts: Some(Span::FOREVER), fault });
+        }
+        Some(LastingOutage { scenario, nodes })
+    }
+
+    /// Draws the nodes that go, mostly as many as may. Each role keeps a node. `first` goes if it can.
+    fn draw_nodes(&self, first: NodeId, stream: &mut Stream) -> Vec<NodeId> {
+        let mut nodes = Vec::new();
+        for role in &self.roles {
+            let mut shuffled = role.clone();
+            stream.shuffle(&mut shuffled);
+            shuffled.sort_by_key(|node| *node != first);
+            shuffled.pop();
+            nodes.extend(shuffled);
+        }
+
+        stream.shuffle(&mut nodes);
+        nodes.sort_by_key(|node| *node != first);
+
+        let takes_fewer = stream.below(4) == 0;
+        let count =
+            if takes_fewer { 1 + stream.below(self.max_count as u64) as usize } else { self.max_count };
+        nodes.truncate(count);
+        nodes
+    }
+}
+
+fn list_kinds(scenario: &Scenario) -> Vec<NemesisKind> {
+    scenario.nemesis.iter().flat_map(|nemesis| nemesis.kinds_to_mix()).collect()
+}
+
+/// Returns the fault of one of the [`KINDS`] that takes a node away.
+fn to_fault(kind: NemesisKind, node: NodeId) -> FaultKind {
+    let nodes = NodeSet::from_nodes([node]);
+    match kind {
+        NemesisKind::Crash => FaultKind::Crash(nodes),
+        NemesisKind::Kill => FaultKind::Kill(nodes),
+        NemesisKind::Partition => {
+            FaultKind::Partition(Partition::Groups(vec![Group::Nodes(nodes), Group::Rest]))
+        }
+        _ => FaultKind::Pause(nodes),
+    }
+}
+
+/// The arrival of a message, and the node that seemed to lead then.
+#[derive(Clone, Copy)]
+struct Step {
+    at: Time,
+    receiver: NodeId,
+    leader: NodeId,
+}
+
+/// Observes a run, and keeps the last of some steps that follow a drawn time.
+struct StepFinder {
+    period: Range<Time>,
+    remaining_count: u64,
+    busiest: BusiestFinder,
+    /// Until a step has happened, this is the drawn time with a drawn node.
+    step: Step,
+}
+
+impl StepFinder {
+    fn draw(scenario: &Scenario, stream: &mut Stream) -> Option<StepFinder> {
+        let load_start = Time::ZERO + scenario.warmup;
+        let delay = scenario.nemesis.as_ref().map_or(Span::ZERO, |nemesis| nemesis.delay);
+        let length = storm_end(scenario)?.since(load_start + delay);
+        let [earliest, latest] = PERIOD_SHARES.map(|share| delay + scale(length, share));
+        if earliest == latest {
+            return None;
+        }
+
+        let at = load_start + stream.span(earliest, latest);
+        let nodes: Vec<NodeId> = scenario.members().iter().collect();
+        let node = stream.pick_one(&nodes);
+        Some(StepFinder {
+            period: at..load_start + latest,
+            remaining_count: 1 + stream.below(MAX_SKIPPED_STEPS_PER_NODE * nodes.len() as u64),
+            busiest: BusiestFinder::new(scenario.nodes, nodes[0]),
+            step: Step { at, receiver: node, leader: node },
+        })
+    }
+}
+
+impl Observer for StepFinder {
+    fn wants_logs(&self) -> bool {
+        false
+    }
+
+    fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        if self.remaining_count == 0 || now >= self.period.end {
+            return;
+        }
+
+        self.busiest.see(event);
+        self.step.leader = self.busiest.busiest();
+        if let TraceEvent::Deliver(envelope, _) = *event
+            && now >= self.period.start
+        {
+            self.step.at = now;
+            self.step.receiver = envelope.dst;
+            self.remaining_count -= 1;
+        }
+    }
+}
