@@ -167,7 +167,10 @@ impl<'a> Pager<'a> {
     fn find_next(&self, page: &Response) -> Result<Option<Value>, Gap> {
         let next = match &self.layout.next {
             Some(selector) => page.select_all(selector).into_iter().find(|value| *value != false),
-            None => page.list_headers("link").find_map(find_next_link).map(Value::from),
+            None => {
+                let mut headers = page.list_headers("link");
+                headers.find_map(|header| find_next_link(header, &page.path)).map(Value::from)
+            }
         };
         let Some(next) = next else { return Ok(None) };
         if self.paging == Paging::Cursor {
