@@ -238,6 +238,13 @@ pub(crate) fn is_write(method: &str) -> bool {
     matches!(method, "POST" | "PUT" | "PATCH")
 }
 
+/// Returns the type of a flow as a write: the types of those of its steps that store something.
+/// Each step is a type and a method.
+pub(crate) fn to_write_kind(steps: &[(&str, &str)]) -> String {
+    let kinds = steps.iter().filter(|(_, method)| is_write(method)).map(|(kind, _)| *kind);
+    kinds.collect::<Vec<_>>().join(KIND_SEPARATOR)
+}
+
 fn to_last_segment(kind: &str) -> &str {
     let path = kind.split('?').next().unwrap_or_default();
     path.trim_end_matches('/').rsplit('/').next().unwrap_or_default()

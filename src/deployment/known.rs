@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::Pattern;
+use super::http::to_write_kind;
+use super::templates::{RequestTemplate, Values};
+use super::{Check, Clients, Pattern};
+use crate::base::hash::IndexSet;
 use crate::results::reach::FaultGroup;
 use crate::scenario::document::ScenarioError;
 
@@ -44,6 +47,42 @@ impl KnownFailure {
                 let error = ScenarioError::unknown_name("fault", name, &FaultGroup::list_keys());
                 return Err(error.under_key(&format!("needs.{index}")));
             }
+        }
+        Ok(())
+    }
+
+    /// Checks that each of `requests` is a type that clients send, and that `check` can blame one of them.
+    /// Any type is valid if a command prints the requests, because a run need not have all of its types.
+    pub(crate) fn validate_requests(&self, clients: &Clients, check: &Check) -> Result<(), ScenarioError> {
+        let Some(requests) = &self.requests else { return Ok(()) };
+        if clients.send.is_empty() {
+            return Ok(());
+        }
+
+        let mut sent = IndexSet::default();
+        let mut writes = IndexSet::default();
+        for flow in clients.send.iter().chain(&clients.final_requests) {
+            let write = to_write_kind(&flow.fill(&Values::SAMPLE).list_planned_steps());
+            if !write.is_empty() && (check.of().is_none() || check.names(&write)) {
+                writes.insert(write.clone());
+            }
+            sent.extend(flow.steps.iter().map(RequestTemplate::kind));
+            sent.extend([flow.kind(), write]);
+        }
+
+        let writes: Vec<&str> = writes.iter().map(String::as_str).collect();
+        if let Some(index) = requests.iter().position(|request| !sent.contains(request)) {
+            let error = ScenarioError::unknown_name("write", &requests[index], &writes);
+            return Err(error.under_key(&format!("requests.{index}")));
+        }
+
+        if !requests.iter().any(|request| writes.contains(&request.as_str())) {
+            let text = format!(
+                "`{}` is not a whole write of this check, so the entry can never match; name one of `{}`",
+                requests[0],
+                writes.join("`, `")
+            );
+            return Err(ScenarioError::at("requests.0", text));
         }
         Ok(())
     }

@@ -43,6 +43,7 @@ mod growth;
 mod histories;
 mod hosts;
 mod interrupted;
+mod known_entries;
 mod liars;
 mod libraries;
 mod library_types;

@@ -33,8 +33,10 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
     let titles = kinds.iter().map(|kind| problem_title(kind));
     let names: Vec<_> = checks.iter().copied().chain(titles).collect();
 
-    for (index, KnownFailure { failure, requests, role, .. }) in deployment.known.iter().enumerate() {
-        let is_check = checks.contains(&to_check_name(failure));
+    for (index, entry) in deployment.known.iter().enumerate() {
+        let KnownFailure { failure, requests, role, .. } = entry;
+        let check = deployment.checks.get(to_check_name(failure));
+        let is_check = check.is_some();
         if is_check && role.is_some() {
             let text = "the failure of a check has no role; remove this key";
             return Err(ScenarioError::at(format!("known.{index}.role"), text));
@@ -45,6 +47,10 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
                 let text =
                     "only a check with `once_in` or `latest_in` knows its requests; use `text` instead";
                 return Err(ScenarioError::at(format!("known.{index}.requests"), text));
+            }
+            if let Some(check) = check {
+                let result = entry.validate_requests(&deployment.clients, check);
+                result.map_err(|error| error.under_key(&format!("known.{index}")))?;
             }
             continue;
         }

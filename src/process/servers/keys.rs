@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::latest_in::{is_within, without_query};
 use super::site::Site;
-use super::writes::to_write_kind;
+use crate::deployment::http::to_write_kind;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::time::Time;
 use crate::deployment::http::selector::to_text;

@@ -6,7 +6,7 @@ use rumormill_core::internal::WrongWrites;
 use serde_json::Value;
 
 use crate::deployment::http::{
-    HttpError, HttpRequest, HttpResponse, KIND_SEPARATOR, Stage, is_write, names_record,
+    HttpError, HttpRequest, HttpResponse, Stage, is_write, names_record, to_write_kind,
 };
 use crate::process::Body;
 use crate::workload::{Entry, Outcome, Phase, Reason};
@@ -112,12 +112,6 @@ fn to_write(
         is_final,
         is_repeated,
     })
-}
-
-/// Returns the [`Write::kind`] of the requests with these types and methods.
-pub(super) fn to_write_kind(steps: &[(&str, &str)]) -> String {
-    let kinds = steps.iter().filter(|(_, method)| is_write(method)).map(|(kind, _)| *kind);
-    kinds.into_iter().collect::<Vec<_>>().join(KIND_SEPARATOR)
 }
 
 impl Write {
