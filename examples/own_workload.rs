@@ -73,7 +73,7 @@ impl Workload for Auction {
                 && price < highest
             {
                 let text = format!("{} names {price}, not {highest}", entry.node);
-                let problem = Problem::new("missed bid", text);
+                let problem = context.mark_eventual(Problem::new("missed bid", text));
                 problems.push(context.cite(problem, || Citation::of(entry.invoked).with(bid)));
             }
         }

@@ -1,6 +1,7 @@
 //! Small types that everything else is built from. Those that a node needs come from `rumormill-node`.
 
 pub mod bit_rate;
+pub(crate) mod bounds;
 pub mod figure;
 pub(crate) mod json_difference;
 pub mod json_type;

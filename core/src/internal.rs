@@ -5,6 +5,7 @@ pub use rumormill_node::internal::{
     NodeLabels, RoleLayout, label_of, log_queue, report_file_operation, report_stall, with_shown_labels,
 };
 
+pub use crate::base::bounds::round_up;
 use crate::base::id::NodeId;
 pub use crate::base::json_difference::Extent;
 pub use crate::base::text::log_line::{
@@ -31,7 +32,9 @@ pub use crate::run::execution::supervision::report::{
 pub use crate::run::judging::fault_effects::{
     FaultCoverage, FaultEffect, NoEffectCause, fault_coverage, fault_effects,
 };
-pub use crate::run::judging::patience::{DEFAULT_PATIENCE, DEFAULT_QUIET_TIME, Retries, find_chosen_settle};
+pub use crate::run::judging::patience::{
+    DEFAULT_PATIENCE, DEFAULT_QUIET_TIME, Retries, describe_delay, find_chosen_settle, is_only_late,
+};
 pub use crate::run::judging::rare_paths::{
     describe_untried_paths, describe_variation, list_untried_paths, rare_path_uses,
 };

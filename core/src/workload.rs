@@ -117,6 +117,9 @@ pub trait Workload: Interface {
     const NODE_COUNT: Option<u32> = None;
     /// Lets the load go on after its time limit. Only for nodes in Rust, and without a final request.
     const LOAD_EXTENSION: Option<LoadExtension<Self>> = None;
+    /// Whether the judge gets all answers to the final request if a run waits and repeats it, so that it can
+    /// compare them. By default it gets only the latest answer of each node.
+    const KEEPS_EARLIER_ANSWERS: bool = false;
     /// Settings in the scenario file: a [`Load`], or a type that contains one with `#[serde(flatten)]`.
     type Config: AsRef<Load> + Clone + fmt::Debug + Default + Serialize + DeserializeOwned + JsonSchema;
     /// Collector for the events that nodes emit during a run.
@@ -250,6 +253,7 @@ pub trait Workload: Interface {
     fn witness(members: &Members) -> Self::Witness;
 
     /// Judges a history. To say which operations prove a problem, pass it through [`RunContext::cite`].
+    /// If more time may remove a problem, pass it through [`RunContext::mark_eventual`].
     fn judge(
         history: &[EntryOf<Self>],
         collector: &Self::Witness,

@@ -9,6 +9,8 @@ use rumormill::workload::convergence::{Convergence, Request, Response, Update};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+mod judges;
+
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 enum Step {
     Raise,
@@ -73,6 +75,18 @@ fn slow_nodes_pass_with_a_warning() {
     for summary in [run::<false>(1, 17, "10s"), run::<true>(1, 17, "10s"), run::<false>(20, 17, "10s")] {
         assert_eq!(summary.verdict, Verdict::Pass, "{:?}", summary.problems);
         assert!(summary.warnings[0].starts_with("the nodes were right only"), "{:?}", summary.warnings);
+    }
+}
+
+#[test]
+fn a_late_pass_names_the_checks_between_which_the_nodes_got_right() {
+    // The load ends at 2 s, and n1 is right from 25 s on. The checks are at 12, 14, 20 and 44 s.
+    for summary in [run::<false>(1, 25, "10s"), run::<true>(1, 25, "10s")] {
+        assert!(
+            summary.warnings[0].contains("between 18 s and 42 s after the load"),
+            "{:?}",
+            summary.warnings
+        );
     }
 }
 

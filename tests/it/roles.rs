@@ -123,7 +123,7 @@ fn roles_without_clients_get_no_request() {
         assert!(scenario.setup::<Tiers>().operations.iter().all(|operation| operation.node.0 < 2));
     }
     let summary = run_text::<Tiers>(&to_scenario(4, "1", ""));
-    assert_eq!(summary.problems[0].text, "front1 did not answer its final read");
+    assert!(summary.problems[0].text.starts_with("front1 did not answer its final read"), "{summary:?}");
 }
 
 #[test]

@@ -273,6 +273,6 @@ struct RequestTag {
     tag: String,
 }
 
-fn read_or_write<W: Workload>(request: &W::Request) -> ReadOrWrite {
+pub(crate) fn read_or_write<W: Workload>(request: &W::Request) -> ReadOrWrite {
     if W::is_read(request) { ReadOrWrite::Reads } else { ReadOrWrite::Changes }
 }

@@ -259,6 +259,22 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         targets: &[(Time, NodeId)],
     ) -> Range<usize> {
         self.sessions = None;
+        self.repeat_final_request(request, effect, targets)
+    }
+
+    /// Like [`add_for_new_clients`](Self::add_for_new_clients), but new clients with state behave like
+    /// those that sent the final request first: they complete it, and may follow it with further requests.
+    pub(super) fn repeat_final_request(
+        &mut self,
+        request: &Q,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+    ) -> Range<usize> {
+        if let Some(sessions) = &mut self.sessions {
+            for (_, node) in targets {
+                sessions.retire(*node);
+            }
+        }
         let first_id = self.first_unused_client();
 
         let first_index = self.schedule.len();

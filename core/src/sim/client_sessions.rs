@@ -98,8 +98,7 @@ impl<Q, A> ClientSessions<Q, A> {
         Some(now + delay)
     }
 
-    /// Drops the client for the final reads of `node`, whose last request has an unknown outcome.
-    /// The next read gets a new client.
+    /// Drops the client for the final reads of `node`, so that the next read gets a new client.
     pub(super) fn retire(&mut self, node: NodeId) {
         self.final_readers.remove(&node);
     }

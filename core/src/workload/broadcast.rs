@@ -27,6 +27,8 @@ impl Workload for Broadcast {
     const ABOUT: &'static str = "clients send values; every node must get all of them";
     const METRICS: &'static [Figure] = set_figures::METRICS;
     const ANNOUNCED: &'static [&'static str] = set_figures::ANNOUNCED;
+    // A value that an earlier read has shown must not vanish.
+    const KEEPS_EARLIER_ANSWERS: bool = true;
     const GREETINGS: u64 = 4;
     type Config = Load;
     type Witness = PropagationLog;

@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::evidence::Proof;
 use super::{FaultLog, FaultPeriod, HistoryIndex, Problem};
-use crate::base::hash::IndexMap;
+use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
@@ -122,13 +122,15 @@ impl Citation {
     }
 }
 
-/// The citations that a judge has made in a run.
+/// What a judge has said about its problems in a run: their citations, and which of them are eventual.
 #[derive(Debug, Default)]
 pub struct CitationLog(Mutex<Citations>);
 
 #[derive(Debug, Default)]
-struct Citations {
-    by_problem: IndexMap<Problem, Citation>,
+pub(crate) struct Citations {
+    pub(crate) by_problem: IndexMap<Problem, Citation>,
+    /// The problems that more time may remove.
+    pub(crate) eventual: IndexSet<Problem>,
     count_by_kind: IndexMap<Cow<'static, str>, usize>,
 }
 
@@ -148,12 +150,16 @@ impl CitationLog {
         citations.by_problem.entry(problem.clone()).or_insert(citation);
     }
 
+    pub(crate) fn mark_eventual(&self, problem: &Problem) {
+        self.lock().eventual.insert(problem.clone());
+    }
+
     fn lock(&self) -> MutexGuard<'_, Citations> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn into_citations(self) -> IndexMap<Problem, Citation> {
-        self.0.into_inner().unwrap_or_else(PoisonError::into_inner).by_problem
+    pub(crate) fn into_citations(self) -> Citations {
+        self.0.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -196,7 +196,8 @@ impl<'a, S: Data + Eq> ReplicaFindings<'a, S> {
 
         let (_, odd_read) = odd_reads[0];
         let (_, usual_read) = usual_reads[0];
-        Some(context.cite(Problem::new(ProblemKind::Disagree, text), || {
+        let problem = context.mark_eventual(Problem::new(ProblemKind::Disagree, text));
+        Some(context.cite(problem, || {
             let citation = Citation::of(odd_read).noting(odd).with(usual_read).noting(usual);
             if self.acknowledged.len() > MAX_CITED_UPDATES {
                 return citation;

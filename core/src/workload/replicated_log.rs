@@ -238,7 +238,7 @@ impl<'a> Log<'a> {
         );
 
         let proposal = self.find_proposal(missing).map(|entry| entry.invoked);
-        let problem = Problem::new(ProblemKind::MissingCommit, text);
+        let problem = self.context.mark_eventual(Problem::new(ProblemKind::MissingCommit, text));
         self.context.cite(problem, || Citation::at(self.context.ended, node).with_all(proposal))
     }
 }

@@ -57,10 +57,42 @@ impl<'a> RunContext<'a> {
         problem
     }
 
+    /// Records that more time may remove a problem, and returns the problem.
+    ///
+    /// Mark what must only hold eventually, such as a replica that still lacks a value. If all problems of a
+    /// run are marked, the run goes on, repeats its final request, and is judged again. Do not mark an answer
+    /// that is wrong at any time, because a later answer would replace it.
+    /// If the problem is changed afterwards, it loses its mark.
+    pub fn mark_eventual(&self, problem: Problem) -> Problem {
+        if let Some(citations) = self.fault_log.citations() {
+            citations.mark_eventual(&problem);
+        }
+        problem
+    }
+
+    /// Like [`mark_eventual`](RunContext::mark_eventual), if the condition holds.
+    pub(super) fn mark_eventual_if(&self, problem: Problem, condition: impl FnOnce() -> bool) -> Problem {
+        if self.fault_log.citations().is_some() && condition() {
+            self.mark_eventual(problem)
+        } else {
+            problem
+        }
+    }
+
+    /// Returns whether a correct node may have forgotten what it had at this time, and get it back later.
+    ///
+    /// That takes a restart since then. It may be that of another node, which stores the data of this one.
+    /// External programs may also restart unseen, as the workers of a server do.
+    pub(super) fn may_have_restarted_since(&self, time: Time) -> bool {
+        let is_external = self.grace.is_some();
+        is_external || self.crashes.iter().chain(self.wipes).any(|(_, down_at)| *down_at >= time)
+    }
+
     /// Returns the problem that a node did not answer its final request, such as a "read".
+    /// It is eventual, because the node may still be catching up.
     pub(super) fn silence(&self, node: NodeId, request: &str) -> Problem {
         let problem = Problem::new(ProblemKind::Silent, format!("{node} did not answer its final {request}"));
-        self.cite(problem, || Citation::of_silence(node))
+        self.cite(self.mark_eventual(problem), || Citation::of_silence(node))
     }
 
     /// Returns all faults of the run with their times.

@@ -41,7 +41,8 @@ pub(super) fn without_query(path: &str) -> &str {
 
 /// Returns the target of the link to the next page, in a header Link of the response for the path `page`.
 pub(super) fn find_next_link<'a>(header: &'a str, page: &str) -> Option<&'a str> {
-    let next = parse_links(header).into_iter().find(|link| link.has_relation("next") && link.is_from(page))?;
+    let next =
+        parse_links(header).into_iter().find(|link| link.has_relation("next") && link.is_from(page))?;
     Some(next.target)
 }
 
@@ -188,7 +189,9 @@ mod tests {
 
     #[test]
     fn a_header_may_have_no_next_page() {
-        for header in ["", "</a>; rel=first", "</a>, rel=next", "</a; rel=next", r#"</a>; title="; rel=next\"#] {
+        for header in
+            ["", "</a>; rel=first", "</a>, rel=next", "</a; rel=next", r#"</a>; title="; rel=next\"#]
+        {
             assert_eq!(find_next_link(header, "/"), None, "{header}");
         }
     }

@@ -9,10 +9,10 @@ use serde_json::Value;
 
 use super::latest_in::{is_within, without_query};
 use super::site::Site;
-use crate::deployment::http::to_write_kind;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::time::Time;
 use crate::deployment::http::selector::to_text;
+use crate::deployment::http::to_write_kind;
 use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, Stage, is_refusal, is_write};
 use crate::deployment::templates::RequestId;
 use crate::deployment::{Check, Demand, Deployment};

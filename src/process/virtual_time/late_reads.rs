@@ -1,12 +1,11 @@
-//! Repeats the final reads of a built-in workload, in case a system only needs more time than the default of
-//! `settle`.
+//! Repeats the final reads of a workload, in case a system only needs more time than the default of `settle`.
 
-use rumormill_core::internal::WarningKind;
+use rumormill_core::internal::{WarningKind, describe_delay, is_only_late};
 
 use super::checks::Cluster;
 use super::nodes::Warnings;
 use super::patience::Patience;
-use crate::base::rounded::format_span;
+use super::scenarios::GROWING_WORKLOADS;
 use crate::base::time::{Span, Time};
 use crate::process::Body;
 use crate::run::Summary;
@@ -22,7 +21,8 @@ pub(super) struct LatePass {
     pub(super) warnings: Warnings,
 }
 
-/// Reads again until the judge accepts the new answers in place of the first ones, or patience ends.
+/// Reads again until the judge accepts the new answers in place of the first ones.
+/// Gives up when patience ends, or when the judge finds a problem that is not eventual.
 pub(super) fn read_again(
     cluster: &mut Cluster<'_>,
     failed: &Summary,
@@ -33,27 +33,39 @@ pub(super) fn read_again(
     let mut history = cluster.history().to_vec();
     cluster.await_nodes()?;
 
+    // These judges compare the final reads with earlier reads, so the replaced ones stay in the history.
+    let keeps_replaced = GROWING_WORKLOADS.contains(&scenario.workload.name.as_str());
+    let mut wrong_at = failed.settled;
     let mut retries = patience.begin_retries(cluster.now());
     while let Some(time) = retries.next_time() {
         cluster.run_until(time)?;
         let mut has_changed = false;
+        let mut replaced = Vec::new();
         for read in history.iter_mut().filter(|entry| entry.phase == Phase::Final) {
             let target = [(cluster.now() + Span::from_nanos(1), read.node)];
             let later = cluster.ask(&read.request, ReadOrWrite::Reads, &target, scenario.timeout)?.pop()?;
             if matches!(later.outcome, Outcome::Ok(_)) {
                 has_changed |= later.outcome != read.outcome;
-                *read = later;
+                let earlier = std::mem::replace(read, later);
+                if keeps_replaced && matches!(earlier.outcome, Outcome::Ok(_)) {
+                    replaced.push(Entry { phase: Phase::Storm, ..earlier });
+                }
             }
         }
 
+        history.append(&mut replaced);
         history.sort_by_key(|entry| entry.invoked);
 
         let (summary, mut warnings) = judge(history.clone());
         if summary.verdict == Verdict::Pass {
-            warnings.push(describe_delay(failed, time));
+            warnings.push(warn_of_delay(failed.storm_end, wrong_at, cluster.now()));
             return Some(LatePass { summary, warnings });
         }
+        if !is_only_late(&summary) {
+            return None;
+        }
 
+        wrong_at = time;
         if has_changed {
             retries.note_other_answer(cluster.now());
         } else {
@@ -63,10 +75,10 @@ pub(super) fn read_again(
     None
 }
 
-fn describe_delay(failed: &Summary, now: Time) -> (String, WarningKind) {
+fn warn_of_delay(storm_end: Time, wrong_at: Time, right_at: Time) -> (String, WarningKind) {
     let text = format!(
-        "the final reads were right only {} after the faults; to demand that sooner, set `settle`",
-        format_span(now.since(failed.storm_end))
+        "the final reads were right only after a wait: the system needed {}; to demand that sooner, set `settle`",
+        describe_delay(storm_end, wrong_at, right_at)
     );
     (text, WarningKind::of(&"late reads"))
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use rumormill_core::internal::{
     Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
     RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
-    check_simulation, excuse_refusals, list_faults, lock_driver, move_requests, run_with_guard,
+    check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver, move_requests, run_with_guard,
     set_disk_counters, stop_evidence, to_driver, with_driver, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
@@ -27,7 +27,7 @@ use super::message_nodes::MessageNodes;
 use super::nodes::{FaultFeed, ProgramDiagnostics, SharedRunState, Warnings};
 use super::patience::Patience;
 use super::run_state::RunState;
-use super::scenarios::{ExternalProtocol, GROWING_WORKLOADS};
+use super::scenarios::ExternalProtocol;
 use super::secrets::Secrets;
 use super::storm::MessageStormLimit;
 use super::verdict::Findings;
@@ -50,7 +50,8 @@ use crate::sim::{InjectionPoint, MultiObserver, Observer, Setup, Sim};
 use crate::watch::recording::{Observations, Recorder, Recording};
 use crate::watch::traffic::Traffic;
 use crate::watch::transcript::Window;
-use crate::workload::{Outcome, Phase, Problem, Verdict};
+use crate::workload::kafka::Kafka;
+use crate::workload::{Outcome, Phase, Problem, Verdict, Workload as _};
 
 /// Time that a node has to replicate a value after acknowledging it.
 /// If the node crashes sooner, losing the value is forgiven.
@@ -493,7 +494,7 @@ impl SingleRun<'_> {
         Scenario { deviations: Vec::new(), ..self.to_plain_scenario(faults) }
     }
 
-    /// Gives a system more time if its final reads are wrong, unless the user has chosen that time.
+    /// Gives a system more time if its final reads are only late, unless the user has chosen that time.
     /// Returns the failures of programs in that time.
     fn judge_late_reads(
         &self,
@@ -504,8 +505,10 @@ impl SingleRun<'_> {
     ) -> Recovery {
         let Some(deployment) = self.system().deployment() else { return Recovery::default() };
         let patience = Patience::of(deployment, self.scenario);
-        let may_catch_up = GROWING_WORKLOADS.contains(&self.scenario.workload.name.as_str());
-        if summary.verdict != Verdict::Fail || !may_catch_up || patience.is_settle_chosen() {
+        // `read_again` sends each request as it stands, but the polls of `kafka` depend on each other.
+        let can_read_again = self.scenario.workload.name != Kafka::NAME
+            && sim.history().iter().any(|entry| entry.phase == Phase::Final);
+        if !is_only_late(summary) || !can_read_again || patience.is_settle_chosen() {
             return Recovery::default();
         }
 

@@ -39,7 +39,7 @@ fn a_right_set_passes_and_wrong_ones_fail() {
 fn replicas_that_give_no_final_state_fail() {
     for summary in [run(Flaw::NeverAnswersReads), run(Flaw::RefusesReads)] {
         assert_eq!((summary.verdict, summary.problems.len()), (Verdict::Fail, 3));
-        assert!(summary.problems[0].text.ends_with("did not answer its final read"));
+        assert!(summary.problems[0].text.contains("did not answer its final read"));
         assert!(summary.evidence().unwrap().offending_operation().unwrap().is_final);
     }
 }

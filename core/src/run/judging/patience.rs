@@ -1,12 +1,14 @@
 //! How long a run waits for what must hold eventually, and when it looks again.
-//! This file knows neither what is awaited nor the engine; [`wait`] and [`load`] apply it to Rust nodes.
+//! This file knows neither what is awaited nor the engine: each judge marks its eventual problems, and
+//! [`wait`] and [`load`] apply the rule to Rust nodes.
 
 use super::Summary;
+use super::summary::require_final_answers;
+use crate::base::bounds::{round_span_down, round_span_up};
+use crate::base::hash::IndexSet;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
-use crate::node::Violation;
 use crate::scenario::{DEFAULT_SETTLE, Scenario};
-use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Problem, Verdict};
 
 pub(crate) mod load;
@@ -34,25 +36,20 @@ pub fn find_chosen_settle(scenario: &Scenario) -> Option<Span> {
     if is_chosen { Some(scenario.settle) } else { None }
 }
 
-/// Returns whether more time may remove a problem of a judge.
-fn is_eventual(problem: &Problem) -> bool {
-    use ProblemKind::{
-        Disagree, GhostListed, LiveNodeMissing, MissingCommit, NeverArrived, NeverShown, Unacceptable,
-        Undelivered,
-    };
+/// Returns whether more time may remove the failure of a run. That is so if all its problems are eventual.
+pub fn is_only_late(summary: &Summary) -> bool {
+    let Summary { verdict, problems, evidence_table, .. } = summary;
+    *verdict == Verdict::Fail
+        && !problems.is_empty()
+        && problems.iter().all(|problem| evidence_table.eventual.contains(problem))
+}
 
-    let kinds = [
-        Disagree,
-        GhostListed,
-        LiveNodeMissing,
-        MissingCommit,
-        NeverArrived,
-        NeverShown,
-        Unacceptable,
-        Undelivered,
-    ];
-
-    ProblemKind::of(problem).is_some_and(|kind| kinds.contains(&kind))
+/// Says how long something has taken that was still wrong at `wrong_at`, and right at `right_at`.
+/// Nothing is known about the time in between.
+pub fn describe_delay(storm_end: Time, wrong_at: Time, right_at: Time) -> String {
+    let shortest = format_span(round_span_down(wrong_at.since(storm_end)));
+    let longest = format_span(round_span_up(right_at.since(storm_end)));
+    format!("between {shortest} and {longest} after the load")
 }
 
 /// The limit at which a run has stopped waiting.
@@ -86,19 +83,43 @@ impl Limit {
 }
 
 impl Summary {
-    /// Returns whether more time may remove the failure of this run.
-    /// That is so if an `eventually` invariant is `unmet`, or if time may remove every problem of the judge.
-    pub(crate) fn is_only_late(&self, unmet: Option<&Violation>) -> bool {
-        let has_failed = self.verdict == Verdict::Fail && !self.problems.is_empty();
-        unmet.is_some() || (has_failed && self.problems.iter().all(is_eventual))
+    /// Fails the run if a node owes an answer to its final request, although the judge has not noticed.
+    /// That is an eventual problem, because the node may still be catching up.
+    fn with_missing_answers(self, scenario: &Scenario) -> Summary {
+        if self.verdict == Verdict::Fail || self.stats.final_answers.is_complete() {
+            return self;
+        }
+
+        // Missing answers that are excused get their warnings at the end of the pipeline.
+        let mut judged = self.clone();
+        require_final_answers(&mut judged, scenario);
+        if judged.verdict != Verdict::Fail {
+            return self;
+        }
+
+        judged.evidence_table.eventual.extend(judged.problems.iter().cloned());
+        judged
+    }
+
+    /// Moves a problem to the front that is of the first one's kind, and that a later summary still has.
+    /// The first one itself may have been removed by the wait.
+    fn prefer_lasting_problem(&mut self, late: &Summary) {
+        let lasting: IndexSet<&Problem> = late.problems.iter().collect();
+        let Some(first) = self.problems.first() else { return };
+        let is_lasting = |problem: &Problem| problem.kind == first.kind && lasting.contains(problem);
+        if let Some(position) = self.problems.iter().position(is_lasting) {
+            self.problems[..=position].rotate_right(1);
+        }
     }
 
     /// Appends a sentence to the first problem, if there is one, that says how long the run has waited.
     pub(crate) fn name_limit(&mut self, limit: Limit, scenario: &Scenario) {
         let Some(mut first) = self.list_findings().next() else { return };
         first.problem.text += &format!(". {}", limit.describe(scenario));
-        // Evidence is looked up by the content of a problem, so it must be stored again for the new text.
-        self.problems.remove(0);
+        // Evidence and marks are looked up by the content of a problem, so the new text needs them again.
+        if self.evidence_table.eventual.contains(&self.problems.remove(0)) {
+            self.evidence_table.eventual.insert(first.problem.clone());
+        }
         self.insert_finding(0, first);
     }
 }

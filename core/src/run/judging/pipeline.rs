@@ -5,8 +5,8 @@
 //! through trait objects, so it is compiled once.
 
 use super::Summary;
-use super::patience::Limit;
 use super::patience::wait::{Round, Wait, WaitError};
+use super::patience::{Limit, is_only_late};
 use super::recovery::{PastFaults, Recovery};
 use super::warnings::add_warnings;
 use crate::base::time::Time;
@@ -92,7 +92,7 @@ pub(crate) trait SettledCluster {
 #[derive(Clone, Copy)]
 pub(crate) enum Entries {
     All,
-    /// All except the final reads that later ones have replaced.
+    /// All except the final reads that later ones have replaced, unless the workload keeps those.
     Current,
 }
 
@@ -117,11 +117,15 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
     // All figures are taken here, so nothing that follows changes those of a pass.
     let cluster = run.cluster();
     let (Ending { problem, unmet, reached }, load_limit) = cluster.take_ending();
-    let mut summary = cluster.summarize(Entries::All, problem, figures);
+    let mut summary = if problem.is_some() && unmet.is_none() {
+        cluster.summarize(Entries::All, problem, figures)
+    } else {
+        Wait { cluster, scenario, figures }.summarize(Entries::All, unmet.as_ref())
+    };
     cluster.hold_events();
 
     let mut recovery = Recovery::default();
-    if summary.is_only_late(unmet.as_ref()) {
+    if is_only_late(&summary) {
         match load_limit {
             // The load was extended up to its limit, so the run has already had its extra time.
             Some(limit) => summary.name_limit(limit, scenario),

@@ -204,6 +204,8 @@ pub struct Recovery {
     findings: Vec<Finding>,
     /// Number of the first findings that do not depend on what happens later.
     certain_count: usize,
+    /// The problems among the findings that more time might have removed.
+    pub(crate) eventual: Vec<Problem>,
     /// Why the judge could not decide whether the responses of the check are right.
     undecided: Option<Problem>,
     /// Whether the run had faults, and the cluster has recovered from them.
@@ -277,6 +279,7 @@ impl Recovery {
             for (position, finding) in self.findings.iter().enumerate() {
                 summary.insert_finding(position, finding.clone());
             }
+            summary.evidence_table.eventual.extend(self.eventual.iter().cloned());
             return;
         }
 

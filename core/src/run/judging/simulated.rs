@@ -10,14 +10,17 @@ use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
 use super::pipeline::{Entries, Run, SettledCluster};
 use super::recovery::{EndedCluster, EndedSim, PastFaults, Recovery, check_recovery};
-use super::summary::{FinalAnswers, list_nodes_without_clients, screen_history, summarize_excusing};
+use super::summary::{
+    FinalAnswers, has_result, list_nodes_without_clients, screen_history, summarize_excusing,
+};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::node::{Invariants, Node, RequestOf, SettingsReview, Violation};
+use crate::node::{Invariants, Node, SettingsReview, Violation};
 use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
 use crate::run::execution::run_to_end::{Ending, run_to_end, stop_evidence, to_problem};
 use crate::scenario::Scenario;
+use crate::scenario::draw::read_or_write;
 use crate::scenario::gone_nodes::JudgedFaults;
 use crate::sim::aimed_faults::aimed_hits;
 use crate::sim::network::RandomLoss;
@@ -96,20 +99,21 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         self.sim.history().iter().all(|entry| entry.phase == Phase::Final) && N::invariants().can_fail()
     }
 
-    /// Returns the final request, unless it needs the state of a client.
-    fn repeatable_read() -> Option<RequestOf<N>> {
-        if N::Workload::memory().is_some() { None } else { N::Workload::final_request() }
-    }
-
-    /// Returns for each node the position in the history of the final read that counts.
-    /// That is its latest one that succeeded, or else its first. The map is empty if the workload has no
-    /// final request that can be repeated.
+    /// Returns for each node the position in the history of the final read that counts. That is its latest
+    /// one that succeeded, or else its latest one with an error about the state, or else its first.
+    /// The map is empty if the workload has no final request.
     fn find_final_answers(&self) -> BTreeMap<NodeId, usize> {
         let mut answers = BTreeMap::new();
-        for (position, entry) in self.sim.history().iter().enumerate() {
-            if entry.phase == Phase::Final && Self::repeatable_read().is_some() {
+        if N::Workload::final_request().is_none() {
+            return answers;
+        }
+
+        let history = self.sim.history();
+        let is_ok = |position: usize| matches!(history[position].outcome, Outcome::Ok(_));
+        for (position, entry) in history.iter().enumerate() {
+            if entry.phase == Phase::Final {
                 let answer = answers.entry(entry.node).or_insert(position);
-                if matches!(entry.outcome, Outcome::Ok(_)) {
+                if is_ok(position) || (has_result(entry) && !is_ok(*answer)) {
                     *answer = position;
                 }
             }
@@ -197,8 +201,10 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
 
     fn summarize(&self, entries: Entries, problem: Option<Problem>, figures: Option<&[&str]>) -> Summary {
         let mut summary = match entries {
-            Entries::All => self.judge_history(None, figures),
-            Entries::Current => self.judge_history(Some(&self.list_current_entries()), figures),
+            Entries::Current if !N::Workload::KEEPS_EARLIER_ANSWERS => {
+                self.judge_history(Some(&self.list_current_entries()), figures)
+            }
+            Entries::All | Entries::Current => self.judge_history(None, figures),
         };
 
         let sim = &self.sim;
@@ -251,11 +257,16 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
             write = plan.write.map(|to_write| to_write(0));
         }
         let readers: Vec<_> = self.find_final_answers().into_keys().collect();
-        let read = Self::repeatable_read().map(|read| (read, readers.as_slice()));
+        let read = N::Workload::final_request();
 
         let mut guard = |sim: &JudgedSim<'a, N>| sim.check(&mut self.invariants).as_ref().map(to_problem);
         let mut cluster = EndedSim::new(&mut self.sim, Some(&mut guard));
-        if play_round(&mut cluster, round, write, read, self.scenario.timeout).is_some() {
+        let mut played = play_round(&mut cluster, round, write, self.scenario.timeout);
+        if let (Some(()), Some(read)) = (played, read) {
+            let targets = to_targets(&readers, cluster.now());
+            played = cluster.repeat_final_request(&read, read_or_write::<N::Workload>(&read), &targets);
+        }
+        if played.is_some() {
             return Ok(());
         }
 
@@ -273,6 +284,11 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
     }
 
     fn hash_final_answers(&self) -> Option<u64> {
+        // A client with state needs several requests to read a node, so its last answer shows no progress.
+        if N::Workload::memory().is_some() {
+            return None;
+        }
+
         let history = self.sim.history();
         let positions = self.find_final_answers().into_values();
         let answers: Vec<_> = positions.map(|position| &history[position].outcome).collect();
@@ -311,13 +327,12 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
     }
 }
 
-/// Sends `write` to the round's writers, runs until the round ends, and sends `read` to its nodes.
+/// Sends `write` to the round's writers, and runs until the round's pause ends.
 /// The first round begins by waiting for the faults to end. Returns `None` if the simulation stops early.
 fn play_round<Q: Clone, A: Clone>(
     cluster: &mut dyn EndedCluster<Q, A>,
     round: Round<'_>,
     write: Option<Q>,
-    read: Option<(Q, &[NodeId])>,
     timeout: Span,
 ) -> Option<()> {
     if round.is_first {
@@ -326,11 +341,7 @@ fn play_round<Q: Clone, A: Clone>(
     if let Some(write) = write {
         cluster.ask(&write, ReadOrWrite::Changes, &to_targets(round.writers, cluster.now()), timeout)?;
     }
-    cluster.run_until(round.until)?;
-    if let Some((read, readers)) = read {
-        cluster.ask(&read, ReadOrWrite::Reads, &to_targets(readers, cluster.now()), timeout)?;
-    }
-    Some(())
+    cluster.run_until(round.until)
 }
 
 /// Returns a time for each node, just after `now` and 1 ns apart.

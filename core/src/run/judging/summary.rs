@@ -18,7 +18,7 @@ use crate::sim::aimed_faults::AimedHit;
 use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest, DiskCounters};
 use crate::watch::descriptions::payload_type;
-use crate::workload::citation::{CitationLog, WithCitations};
+use crate::workload::citation::{CitationLog, Citations, WithCitations};
 use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
@@ -375,7 +375,8 @@ pub fn summarize_excusing<W: Workload>(
         summary.stats.final_answers.excuse_unused(run_context);
     }
 
-    let citations = citations.into_citations();
+    let Citations { by_problem: citations, eventual, .. } = citations.into_citations();
+    summary.evidence_table.eventual = eventual;
     if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
         let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
         summary.resolve_citations(citations, CitationResolver::new(history, &entry_at, ended));

@@ -90,11 +90,27 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         timeout: Span,
     ) -> Range<usize> {
         let operations = self.clients.add_for_new_clients(request, effect, targets);
-        for (operation, (at, _)) in operations.clone().zip(targets) {
-            self.queue.push(*at, ScheduledEvent::Invoke(operation as u32).into());
-        }
         self.timeout = timeout;
-        self.update_next_check();
+        self.schedule_operations(operations.clone());
         operations
+    }
+
+    /// Schedules the final request of the workload once more, for each of these times and nodes.
+    pub(crate) fn repeat_final_request(
+        &mut self,
+        request: &RequestOf<N>,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+    ) {
+        let operations = self.clients.repeat_final_request(request, effect, targets);
+        self.schedule_operations(operations);
+    }
+
+    fn schedule_operations(&mut self, operations: Range<usize>) {
+        for operation in operations {
+            let at = self.clients.schedule()[operation].at;
+            self.queue.push(at, ScheduledEvent::Invoke(operation as u32).into());
+        }
+        self.update_next_check();
     }
 }

@@ -261,7 +261,8 @@ impl<'a> Flow<'a> {
         let text =
             format!("{} did not receive message {id}, which {} had accepted", self.receiver, entry.node);
         let citation = || Citation::at(self.context.ended, self.receiver).with(entry.invoked);
-        Some(self.context.cite(Problem::new(ProblemKind::Undelivered, text), citation))
+        let problem = self.context.mark_eventual(Problem::new(ProblemKind::Undelivered, text));
+        Some(self.context.cite(problem, citation))
     }
 
     /// Returns the missing message for whose sake the load must go on, if there is one.

@@ -7,6 +7,8 @@
 //! It allows a *forgiven* add to be missing: an add whose node lost its disk before any other node knew the
 //! add. It checks earlier reads, too, but allows them to miss adds.
 
+use std::cell::LazyCell;
+
 use serde::Serialize;
 
 use super::ledger::Ledger;
@@ -255,11 +257,14 @@ pub(super) fn judge(
     }
 
     let mut problems = Vec::new();
+    let partial_sums = LazyCell::new(|| list_partial_sums(history));
     for error in &strict_errors {
-        problems.push(report_impossible_sum(error, &adds, &strict_sums, history, run_context));
+        // A node that lags lacks adds. No delay explains any other sum, such as one with an add twice.
+        let problem = report_impossible_sum(error, &adds, &strict_sums, history, run_context);
+        problems.push(run_context.mark_eventual_if(problem, || partial_sums.contains(error.value)));
     }
     if let Some(problem) = report_disagreement(&reads, adds.sum, history, run_context) {
-        problems.push(problem);
+        problems.push(run_context.mark_eventual(problem));
     }
     for node in &reads.silent {
         problems.push(run_context.silence(*node, "read"));
@@ -299,6 +304,19 @@ pub(super) fn judge(
 
     let judged = Judged { strict, maelstrom, problems, metrics, rows, times: propagation.times(), figures };
     judged.with_omission(omission).with_maelstrom_reason(maelstrom_reason)
+}
+
+/// Returns the sums of all subsets of the adds that were not rejected.
+fn list_partial_sums(history: &[Entry<Request, Response>]) -> Sums {
+    let mut deltas = Vec::new();
+    for op in history {
+        if let Request::Add { delta } = op.request
+            && !matches!(op.outcome, Outcome::Fail(_))
+        {
+            deltas.push(delta);
+        }
+    }
+    Sums::reachable(0, deltas)
 }
 
 /// Returns the problem that final reads show a value that is not `acceptable`.

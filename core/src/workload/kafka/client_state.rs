@@ -25,8 +25,10 @@ pub(super) struct Consumers {
     clients: IndexMap<ClientId, Consumer>,
     /// The greatest offset of each key that any client has seen.
     max_offsets: Offsets,
-    /// When the first operation of the final phase ended.
+    /// When the first of the final polls ended. A run that waits reads the logs again, with a new start.
     final_phase_start: Option<Time>,
+    /// Number of final polls that `look_again` has asked for, and that have not begun.
+    due_poll_count: usize,
 }
 
 #[derive(Debug, Default)]
@@ -86,6 +88,14 @@ impl ClientSession<Request, Response> for Consumers {
     /// phase. Other requests stay unchanged.
     fn complete(&mut self, client: ClientId, request: Request, phase: Phase) -> Request {
         let Request::Poll { offsets } = request else { return request };
+        if phase == Phase::Final {
+            // A final poll that continues no earlier one begins a new reading of the logs.
+            match self.due_poll_count {
+                0 => self.final_phase_start = None,
+                _ => self.due_poll_count -= 1,
+            }
+        }
+
         let consumer = self.clients.entry(client).or_default();
         if consumer.next_offsets.is_empty() {
             match phase {
@@ -153,6 +163,11 @@ impl ClientSession<Request, Response> for Consumers {
         let consumer = self.clients.get(&client)?;
         let is_behind = self.max_offsets.iter().any(|(key, offset)| consumer.is_behind(key, *offset));
         let gives_up = consumer.empty_polls >= MAX_EMPTY_POLLS || now.since(start) >= FINAL_POLL_TIMEOUT;
-        if is_behind && !gives_up { Some(FINAL_POLL_INTERVAL) } else { None }
+        if !is_behind || gives_up {
+            return None;
+        }
+
+        self.due_poll_count += 1;
+        Some(FINAL_POLL_INTERVAL)
     }
 }

@@ -112,6 +112,8 @@ impl<'a> StrictFindings<'a> {
             let key = finding.key;
             let log = logs.log(finding.key);
             let problem = Problem::new(finding.kind.name(), describe(finding, log));
+            // A message at the end of its log may still become visible.
+            let problem = run_context.mark_eventual_if(problem, || finding.kind == LogAnomaly::Unseen);
             problems.push(run_context.cite(problem, || KeyOperations { history, key, log }.cite(finding)));
         }
         problems
@@ -171,7 +173,7 @@ impl<'a> FinalPolls<'a> {
             };
 
             let operations = KeyOperations { history, key, log: logs.log(key) };
-            let problem = Problem::new(ProblemKind::Behind, text);
+            let problem = run_context.mark_eventual(Problem::new(ProblemKind::Behind, text));
             problems.push(run_context.cite(problem, || operations.cite_missing(last_poll, index)));
         }
         problems.extend(self.silent.iter().map(|node| run_context.silence(*node, "poll")));

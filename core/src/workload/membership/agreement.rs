@@ -90,7 +90,8 @@ pub(super) fn check(
 
     for mut problems in [missing_problems, ghost_problems, silence_problems] {
         problems.truncate(MAX_PROBLEMS_PER_KIND);
-        agreement.problems.append(&mut problems);
+        // Lists must be right only eventually.
+        agreement.problems.extend(problems.into_iter().map(|problem| run_context.mark_eventual(problem)));
     }
     agreement
 }

@@ -39,7 +39,11 @@ fn a_correct_system_that_is_ten_times_slower_does_not_fail() {
 fn a_slow_pass_says_how_long_the_system_needed() {
     for (behaviour, load, words) in [
         ("lagging", OWN_LOAD, "the check kept passed only 130 s after the faults"),
-        ("lagging", "workload = 'g-set'", "the final reads were right only 130 s after the faults"),
+        (
+            "lagging",
+            "workload = 'g-set'",
+            "the final reads were right only after a wait: the system needed between 42",
+        ),
         ("slow-to-start", OWN_LOAD, "the system worked again only 8"),
     ] {
         let Some(workspace) = slow_system(behaviour, 1, load) else { return };

@@ -1,9 +1,8 @@
 //! Lets a simulation of Rust nodes go on while its judge or an invariant still waits for something.
 
-use super::{DEFAULT_PATIENCE, Limit, Retries, find_chosen_settle};
+use super::{DEFAULT_PATIENCE, Limit, Retries, describe_delay, find_chosen_settle, is_only_late};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
-use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::node::Violation;
 use crate::run::execution::run_to_end::to_problem;
@@ -47,12 +46,14 @@ pub(crate) enum WaitError {
 struct Assessment {
     summary: Summary,
     unmet: Option<Violation>,
+    /// The time at which the final request was sent, or an earlier one.
+    asked_at: Time,
 }
 
 /// How a wait has ended.
 enum WaitEnd {
-    /// The judge has nothing left that time could change.
-    Decided(Summary),
+    /// The judge has nothing left that time could change. It still had at the time given.
+    Decided(Summary, Time),
     /// The latest summary, whose problems have remained until the limit.
     Expired(Summary, Limit),
     /// A failure has stopped the simulation.
@@ -60,6 +61,18 @@ enum WaitEnd {
 }
 
 impl Wait<'_> {
+    /// Judges a run that no problem has stopped. `unmet` is an `eventually` invariant that does not hold yet.
+    /// It replaces the problems of the judge, unless one of those is not eventual.
+    pub(crate) fn summarize(&self, entries: Entries, unmet: Option<&Violation>) -> Summary {
+        let judged = self.cluster.summarize(entries, None, self.figures).with_missing_answers(self.scenario);
+        let is_wrong_for_good = judged.verdict == Verdict::Fail && !is_only_late(&judged);
+        let Some(problem) = unmet.filter(|_| !is_wrong_for_good).map(to_problem) else { return judged };
+
+        let mut summary = self.cluster.summarize(entries, Some(problem.clone()), self.figures);
+        summary.evidence_table.eventual.insert(problem);
+        summary
+    }
+
     /// Gives a failed run more time to settle, and replaces `summary` if the run then no longer fails.
     /// `unmet` is the `eventually` invariant that does not hold yet, if there is one.
     ///
@@ -75,14 +88,15 @@ impl Wait<'_> {
             return Recovery::default();
         }
 
-        match self.retry(Assessment { summary: summary.clone(), unmet }, &[]) {
-            WaitEnd::Decided(late) if late.verdict == Verdict::Fail => return self.to_failure(&late),
-            WaitEnd::Decided(late) => {
-                let needed = format_span(late.ended.since(late.storm_end));
+        match self.retry(Assessment { summary: summary.clone(), unmet, asked_at: summary.settled }, &[]) {
+            WaitEnd::Decided(late, _) if late.verdict == Verdict::Fail => return self.to_failure(&late),
+            WaitEnd::Decided(late, wrong_at) => {
+                let needed = describe_delay(late.storm_end, wrong_at, late.ended);
                 // The digest and Maelstrom's verdict stay those of the run without the wait.
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
                 let text = format!(
-                    "the nodes were right only {needed} after the faults; to demand that sooner, set `settle`"
+                    "the nodes were right only after a wait: they needed {needed}; to demand that sooner, set \
+                     `settle`"
                 );
                 add_warnings(summary, [(text, WarningKind::of(&"late"))]);
             }
@@ -91,7 +105,10 @@ impl Wait<'_> {
                 late.name_limit(limit, self.scenario);
                 return self.to_failure(&late);
             }
-            WaitEnd::Expired(_, limit) => summary.name_limit(limit, self.scenario),
+            WaitEnd::Expired(late, limit) => {
+                summary.prefer_lasting_problem(&late);
+                summary.name_limit(limit, self.scenario);
+            }
             WaitEnd::Stopped(recovery) => return recovery,
         }
         Recovery::default()
@@ -103,9 +120,10 @@ impl Wait<'_> {
     /// explain the missing events, `recovery` only gets a warning.
     pub(crate) fn await_events(&mut self, mut recovery: Recovery, past: &PastFaults) -> Recovery {
         let summary = self.cluster.summarize(Entries::All, None, self.figures);
-        match self.retry(Assessment { summary, unmet: None }, &past.survivors(self.scenario)) {
-            WaitEnd::Decided(late) if late.verdict == Verdict::Fail => self.to_failure(&late),
-            WaitEnd::Decided(_) => recovery,
+        let asked_at = self.cluster.end();
+        match self.retry(Assessment { summary, unmet: None, asked_at }, &past.survivors(self.scenario)) {
+            WaitEnd::Decided(late, _) if late.verdict == Verdict::Fail => self.to_failure(&late),
+            WaitEnd::Decided(..) => recovery,
             WaitEnd::Expired(mut late, limit) => {
                 let Some(excuse) = past.find_excuse(self.scenario) else {
                     late.name_limit(limit, self.scenario);
@@ -127,7 +145,10 @@ impl Wait<'_> {
         let chosen_settle = find_chosen_settle(self.scenario);
         let mut retries = Retries::new(DEFAULT_PATIENCE, chosen_settle, self.cluster.end());
         let mut earlier_state = None;
-        while latest.summary.is_only_late(latest.unmet.as_ref()) {
+        let mut wrong_at = latest.asked_at;
+        while is_only_late(&latest.summary) {
+            wrong_at = latest.asked_at;
+
             // The retries end early if the state stays the same, so record whether it has changed.
             let state = self.hash_state(&latest);
             match earlier_state.replace(state) {
@@ -152,7 +173,7 @@ impl Wait<'_> {
                 }
             }
         }
-        WaitEnd::Decided(latest.summary)
+        WaitEnd::Decided(latest.summary, wrong_at)
     }
 
     /// Runs a round, and returns what the judge and the invariants then say.
@@ -162,8 +183,9 @@ impl Wait<'_> {
     fn assess_after(&mut self, round: Round<'_>) -> Result<Assessment, WaitError> {
         // A wait with writes is for events, which cannot be taken back. States can be right by chance.
         let needs_confirmation = round.writers.is_empty();
+        let asked_at = round.until;
         self.cluster.run_round(round)?;
-        let first = self.assess();
+        let first = self.assess(asked_at);
         if first.summary.verdict == Verdict::Fail || !needs_confirmation {
             return Ok(first);
         }
@@ -171,7 +193,7 @@ impl Wait<'_> {
         for pause in CONFIRMATION_PAUSES {
             let until = self.cluster.end() + pause;
             self.cluster.run_round(Round { is_first: false, writers: &[], until })?;
-            let later = self.assess();
+            let later = self.assess(until);
             if later.summary.verdict == Verdict::Fail {
                 return Ok(later);
             }
@@ -180,10 +202,12 @@ impl Wait<'_> {
     }
 
     /// Checks the `eventually` invariants, and judges the history with each node's latest final answer.
-    fn assess(&mut self) -> Assessment {
+    fn assess(&mut self, asked_at: Time) -> Assessment {
         let unmet = self.cluster.find_unmet_invariant();
-        let summary = self.cluster.summarize(Entries::Current, unmet.as_ref().map(to_problem), self.figures);
-        Assessment { summary, unmet }
+        let mut summary = self.summarize(Entries::Current, unmet.as_ref());
+        // The last event may be long past if the workload has no final request.
+        summary.ended = summary.ended.max(asked_at);
+        Assessment { summary, unmet, asked_at }
     }
 
     /// Hashes what shows progress: the final answers, and what the invariant or the judge still misses.
@@ -206,6 +230,7 @@ impl Wait<'_> {
 
         let mut recovery = Recovery::default();
         recovery.add_certain(problems, now, Some(late.digest));
+        recovery.eventual.extend(late.evidence_table.eventual.iter().cloned());
         recovery
     }
 }

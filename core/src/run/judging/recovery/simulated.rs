@@ -61,6 +61,17 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
         recovery
     }
 
+    /// Sends the final request of the workload once more, and runs until its clients are done.
+    pub(crate) fn repeat_final_request(
+        &mut self,
+        request: &RequestOf<N>,
+        effect: ReadOrWrite,
+        targets: &[(Time, NodeId)],
+    ) -> Option<()> {
+        self.sim.repeat_final_request(request, effect, targets);
+        self.advance_to(self.sim.end())
+    }
+
     /// Runs until `end`, and until all operations have ended.
     /// Returns `None` if the simulation stops before that.
     /// Then `problem` says why, unless the events are used up.

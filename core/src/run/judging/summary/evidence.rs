@@ -35,6 +35,8 @@ const MAX_OTHER_NODES: usize = 100;
 #[derive(Clone, Debug, Default)]
 pub struct EvidenceTable {
     pub(super) by_problem: IndexMap<Problem, Evidence>,
+    /// The problems that more time may remove.
+    pub(crate) eventual: IndexSet<Problem>,
     /// The unanswered final requests. Whether they are problems is decided when the history is gone.
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
     /// The rare paths about which the nodes have asked.

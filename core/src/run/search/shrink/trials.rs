@@ -14,6 +14,7 @@ use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::run::execution::abandonment::has_abandoned_run;
 use crate::run::judging::Summary;
+use crate::run::judging::patience::is_only_late;
 use crate::run::search::protocol::Protocol;
 use crate::scenario::Scenario;
 use crate::workload::Verdict;
@@ -176,7 +177,7 @@ fn find_short_settle(failing: &Scenario, summary: &Summary) -> Option<Span> {
     // The checks of a system judge it when it has settled. A failure of nodes in Rust that more time may cure
     // needs the whole settling, too.
     let is_of_check = summary.worst_kind() == Some(ProblemKind::Check);
-    if is_of_check || (summary.is_only_late(None) && failing.program.is_none()) {
+    if is_of_check || (is_only_late(summary) && failing.program.is_none()) {
         return None;
     }
 

@@ -112,6 +112,7 @@ pub(crate) fn problems<'a>(
         };
 
         let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
+        let problem = run_context.mark_eventual_if(problem, || state.may_still_arrive(run_context));
         problems.push(run_context.cite(problem, || state.cite(value, first_read, &final_reads)));
     }
     problems
@@ -135,6 +136,14 @@ impl Unacknowledged<'_> {
         is_lost_before_replication(self.holders(), wipes, first_two)
             || is_taken_away(self.holders(), &run_context.departures(), first_two)
             || self.holders().all(|(node, time)| run_context.is_in_grace(wipes, node, time))
+    }
+
+    /// Returns whether the value may only be late: it was not rejected, and the nodes that lack it have
+    /// never shown it, or may have lost it in a restart.
+    fn may_still_arrive(&self, run_context: &RunContext<'_>) -> bool {
+        let mut earlier_reads = self.lacking.iter().filter_map(|node| self.first_reads.get(node));
+        self.rejection.is_none()
+            && earlier_reads.all(|read| run_context.may_have_restarted_since(read.invoked.at))
     }
 
     /// Cites the add and the first read that shows the value. For a value that vanished, also cites a final
