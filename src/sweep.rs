@@ -32,6 +32,7 @@ pub mod table;
 mod tally;
 pub mod vary;
 
+pub(crate) use tally::format_excluded_rate;
 pub use tally::{FAULT_EVENTS, Rate, SeedOutcome, SeedStats};
 
 // Names in earlier releases.

@@ -232,7 +232,7 @@ fn run_hunt(
         let took = if is_cut_short {
             format!("takes more than {} s", needed.as_secs())
         } else {
-            format!("took {seconds} s")
+            format!("took {:.1} s", needed.as_secs_f64())
         };
 
         let text = format!(

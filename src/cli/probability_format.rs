@@ -47,7 +47,11 @@ const MIN_PROBABILITY: f64 = 1e-22;
 pub(super) fn format_method(method: &str, bound: f64) -> String {
     match bound {
         0.0 => method.to_owned(),
-        bound => format!("{method}; the error of a probability is below {bound:.0e}"),
+        bound => {
+            // The bound has one digit, which is rounded up.
+            let unit = libm::pow(10.0, libm::floor(libm::log10(bound)));
+            format!("{method}; the error of a probability is below {:.0e}", (bound / unit).ceil() * unit)
+        }
     }
 }
 

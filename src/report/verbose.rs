@@ -86,7 +86,9 @@ impl Report<'_> {
             text += &row(label, value);
             if *label == time_to_all::LABEL {
                 for (limit, share) in self.shares_within() {
-                    text += &row("", &format!("{:.3} % within {limit}", 100.0 * share));
+                    // One late value among many must not be rounded away.
+                    let percent = if share < 1.0 { (100.0 * share).min(99.999) } else { 100.0 };
+                    text += &row("", &format!("{percent:.3} % within {limit}"));
                 }
             }
         }

@@ -1,7 +1,10 @@
 //! The conclusion of a sweep: which setting to choose, and with what confidence.
 
+use rumormill_core::internal::round_up;
+
 use super::findings::{BYTES_COST, COST, DETECTION, Findings, LATENCY, LOAD};
 use super::survey::Row;
+use super::tally::format_excluded_rate;
 use super::vary::Point;
 use crate::base::hash::IndexSet;
 use crate::base::text::format_bytes;
@@ -53,7 +56,10 @@ impl Criterion {
             Criterion::Cost => format!("{} messages per value", format_number(median)),
             Criterion::Detection if median.is_infinite() => "some node never learns of a failure".to_owned(),
             Criterion::Detection => {
-                format!("in the median run, all nodes know of a failure within {}", format_duration(median))
+                format!(
+                    "in the median run, all nodes know of a failure within {}",
+                    format_duration(round_up(median))
+                )
             }
             Criterion::Load => format!("{} messages per node and second", format_number(median)),
         }
@@ -250,6 +256,7 @@ impl Findings<'_> {
     fn describe_latency_trend(&self) -> Option<String> {
         let mut medians = self.points.iter().zip(&self.survey.points).filter_map(|(point, row)| {
             let median = self.quantiles(row, LATENCY)?.p50;
+            let median = round_up(median);
             median.is_finite().then(|| format!("{} with {}", format_duration(median), point.short_label()))
         });
         let first = medians.next()?;
@@ -386,7 +393,7 @@ impl Findings<'_> {
         let slower = self.quantiles(&self.survey.points[cheapest], TYPICAL_LATENCY)?.p50;
         (time < slower && slower.is_finite()).then(|| {
             let name = self.points[fastest].short_label();
-            let [time, slower] = [time, slower].map(format_duration);
+            let [time, slower] = [time, slower].map(round_up).map(format_duration);
             format!(" The fastest is {name}: half of the values reach all nodes within {time} instead of {slower}.")
         })
     }
@@ -407,12 +414,12 @@ impl Findings<'_> {
         let best_row = &survey.points[best];
         let rate = |row: &Row| survey.verdicts_of(row).failure_rate();
         let mut answer = format!(
-            "The {} setting {condition} is {}: {}. All {} runs with it passed, which proves a failure rate below {:.1} % (with 95 % confidence).",
+            "The {} setting {condition} is {}: {}. All {} runs with it passed, which proves a failure rate below {} (with 95 % confidence).",
             criterion.superlative(),
             points[best].short_label(),
             criterion.describe(cost),
             best_row.runs,
-            100.0 * rate(best_row).high
+            format_excluded_rate(best_row.runs, indices.len())
         );
 
         answer.extend(self.describe_fastest(best, indices));

@@ -30,7 +30,7 @@ const MAX_FIGURES: usize = 4;
 /// Other tables are results in themselves, and are not shortened.
 const MAX_ROWS: usize = 12;
 /// Number of seeds that the report suggests.
-/// If all of them pass, less than 1.3 % of all runs fail (with 95 % confidence).
+/// If all of them pass, less than 1 % of all runs fail (with 95 % confidence).
 const SURER_SEED_COUNT: u64 = 300;
 
 /// What the short report needs to know of the command line.

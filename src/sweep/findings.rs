@@ -367,13 +367,12 @@ impl Findings<'_> {
         let row_cells = |(point, row): (&Point, &Row)| {
             let verdicts = self.survey.verdicts_of(row);
             let rate = verdicts.failure_rate();
-            let percent = |share: f64| format!("{:.2}", 100.0 * share);
             let mut cells: Vec<String> = point.0.iter().map(|(_, value)| label(value)).collect();
             cells.extend([row.runs.to_string(), row.failures.to_string()]);
             cells.extend(has_unknown.then(|| verdicts.unknown.to_string()));
             cells.extend(match verdicts.known() {
                 0 => ["-".to_owned(), "-".to_owned()],
-                _ => [percent(rate.estimate), format!("{} to {}", percent(rate.low), percent(rate.high))],
+                _ => [format!("{:.2}", 100.0 * rate.estimate), rate.format_interval(2)],
             });
 
             for (column, quantiles) in self.survey.columns.iter().zip(row.quantiles(&self.survey.columns)) {

@@ -4,7 +4,10 @@
 
 use std::fmt;
 
+use rumormill_core::internal::round_up;
+
 use super::columns::Column;
+use crate::report::terminal::format_percent;
 use crate::results::tally::VerdictCount;
 use crate::run::Summary;
 use crate::workload::{Metric, Verdict};
@@ -154,18 +157,22 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// Computes the proportion of `failures` in `runs` with the Wilson score interval (1927), which stays
-    /// accurate near zero.
+    /// Computes the proportion of `failures` in `runs` with the exact interval of Clopper and Pearson (1934).
+    /// An approximation such as Wilson's is too narrow for few runs or few failures.
     pub fn from_counts(failures: u64, runs: u64) -> Rate {
-        /// The 97.5th percentile of the standard normal distribution, for a two-sided 95 % interval.
-        const Z: f64 = 1.959_963_984_540_054;
-        let n = runs.max(1) as f64;
-        let p = failures as f64 / n;
-        let centre = (p + Z * Z / (2.0 * n)) / (1.0 + Z * Z / n);
-        let half_width = Z / (1.0 + Z * Z / n) * libm::sqrt(p * (1.0 - p) / n + Z * Z / (4.0 * n * n));
-        let low = if failures == 0 { 0.0 } else { (centre - half_width).max(0.0) };
-        let high = if failures == runs { 1.0 } else { (centre + half_width).min(1.0) };
-        Rate { estimate: p, low, high }
+        Rate {
+            estimate: failures as f64 / runs.max(1) as f64,
+            low: 1.0 - find_upper_bound(runs.saturating_sub(failures), runs, RISK / 2.0),
+            high: find_upper_bound(failures, runs, RISK / 2.0),
+        }
+    }
+
+    /// Formats the interval in percent, as in "5.52 to 17.44". Rounding only widens it.
+    pub(crate) fn format_interval(self, decimals: usize) -> String {
+        let scale = libm::pow(10.0, decimals as f64);
+        let low = (100.0 * scale * self.low).floor() / scale;
+        let high = (100.0 * scale * self.high).ceil() / scale;
+        format!("{low:.decimals$} to {high:.decimals$}")
     }
 
     rumormill_core::former_name!(of => from_counts(failures: u64, runs: u64) -> Rate);
@@ -173,9 +180,57 @@ impl Rate {
 
 impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [estimate, low, high] = [self.estimate, self.low, self.high].map(|share| 100.0 * share);
-        write!(f, "{estimate:.3} % (95 % interval {low:.3} to {high:.3} %)")
+        write!(f, "{:.3} % (95 % interval {} %)", 100.0 * self.estimate, self.format_interval(3))
     }
+}
+
+/// The probability that a statement "with 95 % confidence" is wrong.
+const RISK: f64 = 0.05;
+
+/// Formats the failure rate that this many runs without a failure rule out, with 95 % confidence.
+///
+/// If their setting was chosen among several candidates, each of those could have passed by luck. So the
+/// candidates share the risk (Bonferroni).
+pub(crate) fn format_excluded_rate(runs: u64, candidate_count: usize) -> String {
+    format_percent(round_up(find_upper_bound(0, runs, RISK / candidate_count.max(1) as f64)))
+}
+
+/// Returns the rate at which `runs` trials have at most `count` hits with the probability `risk`.
+fn find_upper_bound(count: u64, runs: u64, risk: f64) -> f64 {
+    if count >= runs {
+        return 1.0;
+    }
+
+    let mut low = count as f64 / runs as f64;
+    let mut high = 1.0;
+    for _ in 0..f64::MANTISSA_DIGITS {
+        let rate = f64::midpoint(low, high);
+        if sum_lower_tail(count, runs, rate) > risk {
+            low = rate;
+        } else {
+            high = rate;
+        }
+    }
+    high
+}
+
+/// Returns the probability of at most `count` hits in `runs` trials. The `rate` must be above their share.
+fn sum_lower_tail(count: u64, runs: u64, rate: f64) -> f64 {
+    let hits = count as f64;
+    let misses = (runs - count) as f64;
+    let log_ways = libm::lgamma(hits + misses + 1.0) - libm::lgamma(hits + 1.0) - libm::lgamma(misses + 1.0);
+    let mut term = libm::exp(log_ways + hits * libm::log(rate) + misses * libm::log1p(-rate));
+
+    // Fewer hits are less and less likely, so most terms do not matter.
+    let mut sum = term;
+    for hits in (1..=count).rev() {
+        term *= hits as f64 / (runs - hits + 1) as f64 * (1.0 - rate) / rate;
+        if term <= sum * f64::EPSILON {
+            break;
+        }
+        sum += term;
+    }
+    sum
 }
 
 #[cfg(test)]
@@ -183,14 +238,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn intervals_are_wilsons() {
-        let Rate { estimate, low, high } = Rate::from_counts(10, 100);
-        assert!(
-            (estimate - 0.1).abs() < 1e-12 && (low - 0.0552).abs() < 1e-4 && (high - 0.1744).abs() < 1e-4,
-            "{low} {high}"
-        );
-        let Rate { low, high, .. } = Rate::from_counts(0, 1_000);
-        assert!(low == 0.0 && (high - 0.003_827).abs() < 1e-5, "{high}");
-        assert_eq!(Rate::from_counts(5, 5).high, 1.0);
+    fn intervals_are_exact_and_rounded_outwards() {
+        for (failures, runs, interval) in [
+            (10, 100, "4.900 to 17.623"),
+            (1, 2, "1.257 to 98.743"),
+            (0, 1_000, "0.000 to 0.369"),
+            (5, 5, "47.817 to 100.000"),
+            (0, 0, "0.000 to 100.000"),
+            (500_000, 1_000_000, "49.901 to 50.099"),
+        ] {
+            assert_eq!(Rate::from_counts(failures, runs).format_interval(3), interval);
+        }
+    }
+
+    #[test]
+    fn a_bug_of_the_excluded_rate_escapes_at_most_once_in_twenty_tests() {
+        for (runs, candidate_count) in (1..400).flat_map(|runs| [(runs, 1), (runs, 6)]) {
+            let text = format_excluded_rate(runs, candidate_count);
+            let rate = text.trim_end_matches(" %").parse::<f64>().unwrap() / 100.0;
+            let escapes = candidate_count as f64 * libm::pow(1.0 - rate, runs as f64);
+            assert!((0.04..0.050_001).contains(&escapes), "{runs} runs: {text} escapes with {escapes}");
+        }
     }
 }

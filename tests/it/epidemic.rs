@@ -216,7 +216,7 @@ fn spread_prints_a_row_per_round() {
         informed           mean 29.1400, standard deviation 1.0438
         messages           113.4
         rounds to all      mean 3.998; 50 % 4, 90 % 4, 99 % 4 (if all are reached)
-        method             exact; the error of a probability is below 2e-12
+        method             exact; the error of a probability is below 3e-12
     "#]],
     );
 }

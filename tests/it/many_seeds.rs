@@ -228,3 +228,10 @@ fn too_many_threads_are_refused() {
         assert!(output.code == 64 && output.stderr.contains("write a number from 1 to 1024"), "{output:?}");
     }
 }
+
+#[test]
+fn the_bound_of_two_seeds_is_as_weak_as_they_are() {
+    // A bug that shows in 77.64 % of the seeds escapes two of them once in twenty tests.
+    let output = Workspace::new().run("test -w echo -p echo --seeds 0..2 --time-limit 1".split(' '));
+    assert!(output.contains("A bug that shows in 77.7 % of the seeds"), "{output:?}");
+}

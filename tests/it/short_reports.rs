@@ -76,7 +76,7 @@ fn a_pass_shows_only_what_is_unusual() {
     let seeds = "test -w broadcast --time-limit 5 --nemesis partition --nemesis-interval 1 --seeds 0..10";
     expect![[r#"
         PASS  10 of 10 seeds · gossip · broadcast · 5 nodes
-              A bug that shows in 27.8 % of the seeds or more would have been found (95 % sure).
+              A bug that shows in 25.9 % of the seeds or more would have been found (95 % sure).
 
           faults       partitions in all 10 seeds
           time to all  slowest value: 2.03 s in the median seed, 3.01 s in the worst

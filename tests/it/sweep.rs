@@ -43,7 +43,7 @@ fn failures_are_counted_by_kind() {
               small: gossip under broadcast, 5 nodes: 47 of 100 runs failed
 
         seeds           0..100
-        failure rate    47.000 % (95 % interval 37.511 to 56.711 %)
+        failure rate    47.000 % (95 % interval 36.940 to 57.242 %)
         kinds           47 x broadcast: never arrived (first: seed 1)
     "#]]
     .assert_eq(&output.stdout[..output.stdout.find("first failure").unwrap()]);
@@ -65,7 +65,7 @@ fn failures_are_counted_by_kind() {
 
     let none = sweep(&workspace, "--seeds 0..20 --set network.loss=0 --set workload.broadcast.rate=20");
     assert!(none.code == 0 && none.stdout.starts_with("PASS  None of 20 runs failed"), "{none:?}");
-    assert_eq!(none.row("failure rate"), "0.000 % (95 % interval 0.000 to 16.113 %)");
+    assert_eq!(none.row("failure rate"), "0.000 % (95 % interval 0.000 to 16.844 %)");
 }
 
 #[test]
@@ -164,12 +164,12 @@ fn the_table_has_a_row_for_each_value_of_a_varied_key() {
     expect_test::expect![[r#"
         | fanout | loss | runs | failed | rate % | 95 % interval | time_to_all_p99 (ms) 50 % | time_to_all_p99 (ms) worst | time_to_all_max (ms) 50 % | time_to_all_max (ms) worst | msgs_per_value 50 % | msgs_per_value worst |
         |---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|
-        | 1 | 0 | 50 | 49 | 98.00 | 89.50 to 99.65 | never | never | never | never | 3.86 | 5 |
-        | 1 | 0.5 | 50 | 50 | 100.00 | 92.87 to 100.00 | never | never | never | never | 1.75 | 3.33 |
-        | 2 | 0 | 50 | 20 | 40.00 | 27.61 to 53.82 | 30.0 | never | 30.0 | never | 10 | 10 |
-        | 2 | 0.5 | 50 | 48 | 96.00 | 86.54 to 98.90 | never | never | never | never | 6.29 | 10 |
-        | 3 | 0 | 50 | 0 | 0.00 | 0.00 to 7.13 | 20.0 | 20.0 | 20.0 | 20.0 | 15 | 15 |
-        | 3 | 0.5 | 50 | 44 | 88.00 | 76.20 to 94.38 | never | never | never | never | 13 | 15 |
+        | 1 | 0 | 50 | 49 | 98.00 | 89.35 to 99.95 | never | never | never | never | 3.86 | 5 |
+        | 1 | 0.5 | 50 | 50 | 100.00 | 92.88 to 100.00 | never | never | never | never | 1.75 | 3.33 |
+        | 2 | 0 | 50 | 20 | 40.00 | 26.40 to 54.83 | 30.0 | never | 30.0 | never | 10 | 10 |
+        | 2 | 0.5 | 50 | 48 | 96.00 | 86.28 to 99.52 | never | never | never | never | 6.29 | 10 |
+        | 3 | 0 | 50 | 0 | 0.00 | 0.00 to 7.12 | 20.0 | 20.0 | 20.0 | 20.0 | 15 | 15 |
+        | 3 | 0.5 | 50 | 44 | 88.00 | 75.68 to 95.47 | never | never | never | never | 13 | 15 |
     "#]].assert_eq(&workspace.read("t.md"));
 
     let csv = workspace.read("t.csv");

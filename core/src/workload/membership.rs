@@ -84,6 +84,7 @@ impl Workload for Membership {
         if false_alarms > 0 {
             rows.push(("false alarms", false_alarms.to_string()));
         }
+        rows.extend(run.rows.iter().filter(|(label, _)| *label == detection::INFERRED_TIMES).cloned());
 
         Synopsis {
             rows,

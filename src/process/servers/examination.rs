@@ -199,13 +199,15 @@ impl<'a, 'c> Examiner<'a, 'c> {
         }
     }
 
-    /// Says how long a system has needed, if that was much longer than `settle`.
+    /// Says when a system was seen to work again, if that was long after `settle`.
+    /// It is asked at growing intervals, so it may have worked earlier.
     fn warn_of_slow_recovery(&mut self) {
         let site = &mut self.servers().site;
         let needed = site.timeline.recovered_at.since(site.timeline.storm_end.max(site.timeline.healed_at));
         if needed > self.run.scenario.settle + RECOVERY_TIME && self.result.failures.is_empty() {
             let text = format!(
-                "the system worked again only {} after the faults; to demand that sooner, lower `patience`",
+                "the system recovered slowly, and was seen to work {} after the faults; to demand that sooner, lower \
+                 `patience`",
                 format_span(needed)
             );
             site.run.check_warnings.push((text, WarningKind::of(&"slow recovery")));

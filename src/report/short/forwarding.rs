@@ -55,9 +55,10 @@ pub(super) fn forwarding_rows(summary: &Summary) -> Option<Vec<Row>> {
 
     let enough =
         (fanout + 1..nodes).find(|fanout| loss(*fanout, sender).is_some_and(|loss| loss <= TOLERATED_LOSS));
+    let accuracy = if neighbours.is_some() { "about " } else { "" };
     let alternative = enough.map(|fanout| {
         format!(
-            ". Without repairs, it takes a fanout of {fanout} to lose at most {}",
+            ". Without repairs, it takes a fanout of {accuracy}{fanout} to lose at most {}",
             format_percent(TOLERATED_LOSS)
         )
     });

@@ -358,7 +358,7 @@ fn describe_settings(settings: &Calibrated, reach: &Reach) -> String {
     let format = |nanos: u64| format_span(Span::from_nanos(nanos));
     let cause = match (pace.failover_ns, pace.restart_ns) {
         (Some(time), _) => format!("the others served {} after a node's loss", format(time)),
-        (None, Some(time)) => format!("no failover, and a restart took {}", format(time)),
+        (None, Some(time)) => format!("no failover, and a success came {} after a restart", format(time)),
         (None, None) => String::new(),
     };
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use rumormill_core::internal::describe_untried_paths;
+use rumormill_core::internal::{describe_untried_paths, round_up};
 
 use super::known::NOTHING_TO_JUDGE;
 use super::pass::Pass;
@@ -12,12 +12,12 @@ use crate::base::text::format_count;
 use crate::report::network;
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::system;
-use crate::report::terminal::{Row, Terminal, format_percent, join_facts};
+use crate::report::terminal::{Row, Terminal, join_facts};
 use crate::results::tally::{CountedFailure, SeedResults};
 use crate::scenario::Scenario;
 use crate::sweep::answer::SHARED_GRAPH;
 use crate::sweep::columns::{Column, Quantiles};
-use crate::sweep::{FAULT_EVENTS, SeedStats};
+use crate::sweep::{FAULT_EVENTS, SeedStats, format_excluded_rate};
 use crate::workload::Verdict;
 
 /// Maximum number of failing seeds that are named.
@@ -26,6 +26,9 @@ const MAX_NAMED_SEEDS: usize = 5;
 /// What the network does also without faults, by the name of its figure.
 const NETWORK_EFFECTS: [(&str, &str); 2] =
     [("dropped_by_loss", "lost messages"), ("duplicates", "duplicates")];
+
+/// The figures whose labels present them as upper bounds, and which are therefore rounded up.
+const UPPER_BOUNDS: [&str; 4] = ["time_to_answer_p99", "lag_p99", "stable_latency_p50", "stable_latency_max"];
 
 /// The labels of figures whose names need the glossary, as (name, label, words before the value, words after
 /// it).
@@ -125,7 +128,7 @@ impl SeedsReport<'_> {
         } else if self.results.tally.has_only_idle_faults() {
             (Verdict::Pass, "No seed failed, but that says nothing about faults.".to_owned())
         } else {
-            let rate = format_percent(stats.failure_rate().high);
+            let rate = format_excluded_rate(stats.runs, 1);
             (
                 Verdict::Pass,
                 format!("A bug that shows in {rate} of the seeds or more would have been found (95 % sure)."),
@@ -246,7 +249,9 @@ impl SeedsReport<'_> {
         let known = FIGURE_LABELS.iter().find(|(name, ..)| *name == column.name);
         let (label, before, after) =
             known.map_or((&*plain_label, "", ""), |(_, label, before, after)| (label, before, after));
-        let [median, worst] = [p50, worst].map(|value| format_figure(column.unit, value));
+        let is_bound = UPPER_BOUNDS.contains(&column.name.as_str());
+        let values = if is_bound { [p50, worst].map(round_up) } else { [p50, worst] };
+        let [median, worst] = values.map(|value| format_figure(column.unit, value));
         let text = if median == worst {
             format!("{before}{median}{after} in the median seed")
         } else {

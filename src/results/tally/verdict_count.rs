@@ -4,7 +4,7 @@
 //! Every command that runs many seeds, or reads their results, concludes from this count.
 //! A run with an unknown verdict is no failure.
 
-use crate::sweep::Rate;
+use crate::sweep::{Rate, format_excluded_rate};
 use crate::workload::Verdict;
 
 /// The verdicts of many runs.
@@ -84,13 +84,11 @@ impl VerdictCount {
             return format!("No run failed, but {unknown} of {runs} runs prove nothing.");
         }
 
-        let percent = 100.0 * self.failure_rate().high;
-        // Use enough decimal places for two significant digits, so that a small bound is not printed as 0.
-        let decimals = (1.0 - libm::floor(libm::log10(percent))).max(1.0) as usize;
+        let rate = format_excluded_rate(runs, 1);
         match runs {
             1 => "The only run passed.".to_owned(),
             _ => format!(
-                "None of {runs} runs failed, so at most {percent:.decimals$} % of all runs fail (with 95 % confidence)."
+                "None of {runs} runs failed, so at most {rate} of all runs fail (with 95 % confidence)."
             ),
         }
     }

@@ -29,7 +29,7 @@ fn the_table_marks_the_choice_and_its_commands_work() {
                 4  10/10                10 ms              16
 
           The cheapest setting with which no run fails is fanout 3: 15 messages per value. All 10 runs with
-          it passed, which proves a failure rate below 27.8 % (with 95 % confidence).
+          it passed, which proves a failure rate below 33.6 % (with 95 % confidence).
 
           choose   fanout 3
           confirm  rumormill sweep small.json --seeds 0..300 --set network.loss=0 --set protocol.gossip.fanout=3
@@ -71,7 +71,7 @@ fn the_fastest_failure_detector_that_passes_is_chosen() {
                20s   3/3               0       26.5 s            0.822
 
           The fastest setting with which no run fails is timeout 12s: in the median run, all nodes know of a
-          failure within 16.5 s. All 3 runs with it passed, which proves a failure rate below 56.1 % (with
+          failure within 16.5 s. All 3 runs with it passed, which proves a failure rate below 74.5 % (with
           95 % confidence).
 
           choose   timeout 12s

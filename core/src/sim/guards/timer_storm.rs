@@ -66,7 +66,7 @@ impl fmt::Display for TimerStorm {
         let at = format_time(at);
         write!(
             f,
-            "timer storm: at {at}, {node} keeps setting a timer for {delay}. At this pace the run needs at least {:.1e} more timers, and max_events is \
+            "timer storm: at {at}, {node} keeps setting a timer for {delay}. At this pace the run needs about {:.1e} more timers, and max_events is \
              {max_events}. Choose a longer period, or increase max_events",
             projected as f64
         )

@@ -35,6 +35,9 @@ macro_rules! quantiles {
     };
 }
 
+/// The label of the row which says that times come from the reads of clients.
+pub(super) const INFERRED_TIMES: &str = "times";
+
 /// The quantiles that `quantiles!` declares for each duration, in thousandths.
 const QUANTILES_PERMILLE: [usize; 4] = [500, 950, 990, 1_000];
 
@@ -362,7 +365,8 @@ impl<'a> Detection<'a> {
         rows.push(("traffic", format!("{message_rate} messages for each node and second")));
 
         if self.read_times.is_some() {
-            rows.push(("", "from the lists that clients read, since the nodes report no events".to_owned()));
+            let text = "are upper bounds, from the lists that clients read, since the nodes report no events";
+            rows.push((INFERRED_TIMES, text.to_owned()));
             if unmeasured > 0 {
                 let text =
                     format!("{unmeasured} times are unknown, since clients read too late or too rarely");

@@ -326,10 +326,10 @@ fn rows(txns: &[Transaction], violations: &[&Anomaly], latencies: &Times) -> Vec
     rows
 }
 
-/// Formats a duration as whole milliseconds, without a unit.
+/// Formats an upper bound as whole milliseconds, rounded up and without a unit.
 fn format_whole_millis(metric: Metric) -> String {
     match metric {
-        Metric::Span(span) => span.as_millis().to_string(),
+        Metric::Span(span) => span.as_nanos().div_ceil(1_000_000).to_string(),
         metric => metric.to_string(),
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! It knows what a check demands only through `demands` and `output`.
 
-use rumormill_core::internal::{ProblemKind, Retries, WarningKind, WarningTopic};
+use rumormill_core::internal::{ProblemKind, Retries, WarningKind, WarningTopic, describe_delay};
 
 use super::output::{Findings, explain_empty_pass, find_difference, parse_findings};
 use super::{Examiner, Stopped};
@@ -68,6 +68,8 @@ struct FailingCheck {
     quote: Option<(&'static str, Vec<String>)>,
     output_hash: u64,
     first_sentence: String,
+    /// A time no later than the start of the latest attempt with a wrong answer.
+    wrong_at: Time,
     retries: Retries,
 }
 
@@ -262,6 +264,7 @@ impl Examiner<'_, '_> {
             timed: TimedFailure::now(wrong.failure, self.cluster),
             quote: wrong.quote,
             output_hash: wrong.output_hash,
+            wrong_at: self.run.past.storm_end + self.run.scenario.settle,
             retries: self.patience.begin_retries(self.now()),
         }
     }
@@ -279,11 +282,16 @@ impl Examiner<'_, '_> {
             self.with_servers(|servers| servers.clients.release_frozen(&mut servers.site, start));
         }
 
-        match self.attempt_again(name, check, history)? {
+        let answer = self.attempt_again(name, check, history)?;
+        if matches!(answer, Answer::Wrong(_)) {
+            failing.wrong_at = start;
+        }
+
+        match answer {
             Answer::Right(doubt)
                 if check.command().is_none() || self.passes_at_first_attempt(name, start) =>
             {
-                self.warn_of_late_pass(failing, start);
+                self.warn_of_late_pass(failing);
                 return Ok(Some(PassedCheck { name, check, at: self.now(), doubt }));
             }
             Answer::Right(_) => {
@@ -318,11 +326,11 @@ impl Examiner<'_, '_> {
         Ok(None)
     }
 
-    fn warn_of_late_pass(&self, failing: &FailingCheck, at: Time) {
+    fn warn_of_late_pass(&self, failing: &FailingCheck) {
         let text = format!(
-            "the check {} passed only {} after the faults. At first it said: {}",
+            "the check {} passed only after a wait: the system needed {}. At first it said: {}",
             printable(failing.name),
-            format_span(at.since(self.run.past.storm_end)),
+            describe_delay(self.run.past.storm_end, failing.wrong_at, self.now()),
             failing.first_sentence
         );
         self.servers().site.run.check_warnings.push((text, WarningKind::of(&("late pass", failing.name))));

@@ -38,13 +38,13 @@ fn a_correct_system_that_is_ten_times_slower_does_not_fail() {
 #[test]
 fn a_slow_pass_says_how_long_the_system_needed() {
     for (behaviour, load, words) in [
-        ("lagging", OWN_LOAD, "the check kept passed only 130 s after the faults"),
+        ("lagging", OWN_LOAD, "the check kept passed only after a wait: the system needed between 4"),
         (
             "lagging",
             "workload = 'g-set'",
-            "the final reads were right only after a wait: the system needed between 42",
+            "the final reads were right only after a wait: the system needed between 4",
         ),
-        ("slow-to-start", OWN_LOAD, "the system worked again only 8"),
+        ("slow-to-start", OWN_LOAD, "the system recovered slowly, and was seen to work 8"),
     ] {
         let Some(workspace) = slow_system(behaviour, 1, load) else { return };
         assert_says(&run_with_kill(&workspace, "2.5s", ""), 0, &[words]);
