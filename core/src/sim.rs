@@ -69,6 +69,7 @@ mod results;
 mod control;
 mod external;
 mod guards;
+mod invariant_checks;
 mod maelstrom;
 
 pub use crate::node::client_hosts::PacketHost;
@@ -106,6 +107,7 @@ use guards::handler_status::HandlerStatus;
 use guards::livelock::LivelockCheck;
 use handlers::NodeEnvironment;
 use host::{Host, QueuedInput};
+use invariant_checks::InvariantChecks;
 use maelstrom::pipes::Pipes;
 use network::{Network, Profile};
 use observer::AttachedObserver;
@@ -178,6 +180,8 @@ pub struct Sim<'a, N: Node, W = ()> {
     counters: Counters,
     collector: W,
     observer: Option<AttachedObserver<'a>>,
+    /// `None` if no invariants are checked.
+    invariant_checks: Option<Box<InvariantChecks<N>>>,
 }
 
 /// When the event loop stops. [`Time::MAX`] means never.
@@ -294,6 +298,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             counters: Counters::default(),
             collector,
             observer: None,
+            invariant_checks: None,
         }
     }
 
@@ -360,6 +365,10 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// Starts the nodes and processes events until all operations have ended and the run's time is over.
     /// Faults scheduled at time 0 begin before the nodes start.
     pub fn run(&mut self) -> RunOutcome {
+        if self.invariant_checks.is_some() {
+            return self.run_with_checks(|_| true).unwrap_or(RunOutcome::Done);
+        }
+
         let outcome = self.process_events();
         self.report_logs();
         outcome
@@ -396,7 +405,6 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         if self.has_started {
             return;
         }
-        self.has_started = true;
 
         // In a closed loop, `step` takes each operation from the clients when it is due.
         if !self.clients.is_closed_loop() {
@@ -412,7 +420,9 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             }
         }
 
+        self.has_started = true;
         self.update_next_check();
+        self.check_after_event();
     }
 
     /// Returns when the next fault begins or ends, or [`Time::MAX`].

@@ -4,14 +4,19 @@
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 pub use crate::node::ambient::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 use crate::node::file_operation::FileOperation;
+pub use crate::node::invariants::checks::{
+    check_changes, check_eventually, find_unfinished_invariant, note_outage, view_of,
+};
+pub use crate::node::invariants::history::StateLoss;
+pub use crate::node::invariants::{ChangedNodes, HostedNodes};
 use crate::node::kernel::ThreadStall;
 pub use crate::node::library::wrappers::has_opaque_parts;
 use crate::node::log::LogQueue;
 pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
 pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, with_rare_paths};
-pub use crate::node::roles::layout::{RoleLayout, list_diskless_nodes, show_to_handlers};
-use crate::node::{ClusterState, Context, Node, QueuedEffect, View};
+pub use crate::node::roles::layout::{RoleLayout, find_role_disk, list_diskless_nodes, show_to_handlers};
+use crate::node::{Context, Node, QueuedEffect};
 
 /// Returns the queue to which a handler's notes go, if they are read.
 pub fn log_queue<N: Node>(ctx: &Context<'_, N>) -> Option<LogQueue> {
@@ -26,9 +31,4 @@ pub fn report_stall<N: Node>(ctx: &mut Context<'_, N>, stall: ThreadStall) {
 /// Tells the observers and the nemesis what the handler's node has done to a file.
 pub fn report_file_operation<N: Node>(ctx: &mut Context<'_, N>, operation: FileOperation) {
     ctx.outbox.effects.push(QueuedEffect::File(Box::new(operation)));
-}
-
-/// Returns the view that invariants have of a cluster.
-pub fn view_of<N>(cluster: &dyn ClusterState<N>) -> View<'_, N> {
-    View(cluster)
 }

@@ -27,7 +27,7 @@ mod error;
 pub mod file_operation;
 mod host;
 mod input;
-mod invariants;
+pub(crate) mod invariants;
 #[doc(hidden)]
 pub mod kernel;
 pub mod library;
@@ -210,6 +210,7 @@ pub trait Node: Sized + 'static {
     /// fn invariants() -> Invariants<Self> {
     ///     Invariants::<Self>::new()
     ///         .always("at most one leader", |view| view.nodes().filter(|(_, node)| node.is_leader()).count() <= 1)
+    ///         .monotonic_across_restarts("a term never falls", |node| node.term, |old, new| old <= new)
     ///         .eventually("a leader exists", |view| view.nodes().any(|(_, node)| node.is_leader()))
     ///         .sometimes("an election was repeated", |view| view.nodes().any(|(_, node)| node.term > 1))
     /// }

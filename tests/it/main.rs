@@ -43,6 +43,8 @@ mod growth;
 mod histories;
 mod hosts;
 mod interrupted;
+mod invariant_history;
+mod invariants;
 mod known_entries;
 mod liars;
 mod libraries;

@@ -5,6 +5,8 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::internal::StateLoss;
+
 use super::aimed_faults::{AimedHit, WaitingFault};
 use super::disk::{DataLoss, Disks};
 use super::fault::{
@@ -154,9 +156,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Begins and ends all faults of this instant.
     /// Then starts and resumes the nodes that no other fault affects.
     /// Last, delivers the messages that the ended `hold` faults have kept back.
+    /// A broken invariant ends all this at its handler.
     pub(super) fn apply_fault_transitions(&mut self, now: Time) {
         let mut ended_faults = Vec::new();
-        while let Some(transition) = self.faults.transitions.pop_if(|transition| transition.at == now) {
+        while !self.is_stopped()
+            && let Some(transition) = self.faults.transitions.pop_if(|transition| transition.at == now)
+        {
             match transition.kind {
                 TransitionKind::Begin => self.begin_fault(transition.fault),
                 // The nodes of a `Busy` fault get a turn. Only real processes need a `Stop` after it.
@@ -186,7 +191,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         for slot in self.faults.take_held(&ended_faults) {
-            self.release_held(slot);
+            if !self.is_stopped() {
+                self.release_held(slot);
+            }
         }
     }
 
@@ -253,7 +260,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         let fault = self.faults.all[fault_index].clone();
         for id in fault.hosts_among(&self.env.members) {
-            action(self, id, &fault.fault);
+            if !self.is_stopped() {
+                action(self, id, &fault.fault);
+            }
         }
     }
 
@@ -261,10 +270,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     ///
     /// The node may be down already. Each call adds 1 to `down_faults`, which the end of the fault subtracts.
     pub(super) fn take_down(&mut self, id: NodeId, loss: DataLoss) {
+        let was_blocked = self.hosts[id.index()].waits_for_sync();
         let ambient = self.env.begin_ambient::<N>(id, self.now);
         let surviving_disk =
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
         let (surviving, lost_writes) = surviving_disk.unzip();
+        let lost_writes = lost_writes.flatten();
 
         let host = &mut self.hosts[id.index()];
         host.down_faults += 1;
@@ -280,6 +291,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         drop(ambient);
 
+        let state_loss = if loss == DataLoss::WholeDisk {
+            StateLoss::Everything
+        } else if lost_writes.is_some() || was_blocked {
+            // What a blocked handler has written after its sync never reaches the disk.
+            StateLoss::Unsynced
+        } else {
+            StateLoss::Nothing
+        };
+        self.report_outage(id, state_loss);
+
         if goes_down {
             self.counters.crashes += 1;
         }
@@ -292,7 +313,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.record_rare(TraceEvent::Crash(id), &());
         }
 
-        if let Some(lost_writes) = lost_writes.flatten() {
+        if let Some(lost_writes) = lost_writes {
             self.record_lost_writes(id, &lost_writes);
         }
         if const { N::DURABILITY.needs_sync() } {
@@ -387,6 +408,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// A node that was killed then gets the inputs that have waited for it. If a fault still keeps the node
     /// down, only the end of its pause is recorded.
     pub(super) fn start_or_resume(&mut self, id: NodeId) {
+        if self.is_stopped() {
+            return;
+        }
+
         let host = &mut self.hosts[id.index()];
         let resume_pending = std::mem::take(&mut host.resume_pending);
         if host.down_faults > 0 {
@@ -405,7 +430,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             }
         }
 
-        if resume_pending {
+        if resume_pending && !self.is_stopped() {
             self.resume_host(id);
         }
     }
@@ -434,8 +459,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Delivers an input that has waited in an inbox or a backlog.
+    /// Delivers an input that has waited in an inbox or a backlog, unless an invariant is broken.
     pub(super) fn handle_queued(&mut self, id: NodeId, input: QueuedInput<N>) {
+        if self.is_stopped() {
+            return;
+        }
+
         match input {
             QueuedInput::Start => self.start(id),
             QueuedInput::Message { src, sent, message } => {

@@ -15,8 +15,8 @@ use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::inspection::{FinishedHandler, InspectedState};
 use crate::node::{
-    self, ClusterState, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, InputOf, Invariants,
-    Node, Outbox, QueuedEffect, RngScope, Source, Violation,
+    self, Context, EarlierInputs, Effect, EffectOf, EventOf, HandlerEnv, InputOf, Node, Outbox, QueuedEffect,
+    RngScope, Source,
 };
 use crate::workload::EventCollector;
 
@@ -76,27 +76,6 @@ impl NodeEnvironment {
             values.monotonic_time = now + self.clocks.drift(node, now);
             values
         })
-    }
-}
-
-impl<N: Node, W> Sim<'_, N, W> {
-    /// Checks the invariants after an event.
-    #[inline(always)]
-    pub(crate) fn check(&self, invariants: &mut Invariants<N>) -> Option<Violation>
-    where
-        Self: ClusterState<N>,
-    {
-        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0));
-        invariants.check(self)
-    }
-
-    /// Checks the invariants at the end of a run.
-    pub(crate) fn check_end(&self, invariants: &mut Invariants<N>) -> Option<Violation>
-    where
-        Self: ClusterState<N>,
-    {
-        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0));
-        invariants.check_end(self)
     }
 }
 
@@ -216,15 +195,19 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Calls [`apply_effects`](Sim::apply_effects) without inlining it, so that callers outside the fast path
-    /// share one copy of its code.
+    /// share one copy of its code. Then checks the invariants.
+    /// If the handler has left unsynced writes, a deviation may crash the node before this returns.
     #[inline(never)]
     pub(super) fn apply_effects_rare(&mut self, id: NodeId, outbox: Box<Outbox<N>>) {
         self.apply_effects(id, outbox);
+        self.check_after_handler(id);
+        if const { N::DURABILITY.needs_sync() } && self.fault_injector.is_some() && !self.is_stopped() {
+            self.inject_write_fault(id);
+        }
     }
 
     /// Applies the effects of a handler up to its first blocking sync, and begins the syncs up to that one.
     /// The later effects wait until that sync has finished.
-    /// If the handler has left unsynced writes, a deviation may crash the node before this returns.
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
         if const { N::DURABILITY.needs_sync() } {
@@ -237,10 +220,6 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             if let Some(outbox) = &mut self.outbox {
                 // The next sync reuses the memory.
                 outbox.syncs = syncs;
-            }
-
-            if self.fault_injector.is_some() {
-                self.inject_write_fault(id);
             }
         } else {
             self.drain_outbox(id, outbox);

@@ -1,14 +1,20 @@
 //! Invariants: conditions on the states of all nodes, which hosts check while a cluster runs.
 //! This module knows no host.
 
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::fmt;
+use std::hash::Hash;
 
 use super::{Node, Role};
 use crate::base::id::{Members, NodeId};
 use crate::base::rounded::format_time;
 use crate::base::text::printable;
 use crate::base::time::Time;
+
+pub(crate) mod checks;
+pub(crate) mod history;
+
+use history::{Agreement, AtRestart, History, Monotonic, Observation, RoleHistory, StateLoss};
 
 /// The state of a cluster between two events.
 pub trait ClusterState<N> {
@@ -23,6 +29,25 @@ pub trait ClusterState<N> {
     fn running_in_any_role(&self, _node: NodeId) -> Option<&dyn Any> {
         None
     }
+}
+
+/// What the simulator knows about its nodes besides their [`ClusterState`].
+pub trait HostedNodes {
+    /// Returns the durable state of a member that is down, if `role` is its type or that of its role.
+    fn find_disk(&self, node: NodeId, role: TypeId) -> Option<&dyn Any>;
+    /// Returns whether a node waits for a blocking sync.
+    fn is_blocked(&self, node: NodeId) -> bool;
+}
+
+/// The nodes that may have changed since the last check.
+#[derive(Clone, Copy, Debug)]
+pub enum ChangedNodes {
+    /// No handler has run.
+    None,
+    /// Only this node has run a handler.
+    One(NodeId),
+    /// Any node may have.
+    All,
 }
 
 /// The part of a cluster of `N` that has the role `R`.
@@ -49,8 +74,12 @@ impl<N: Node, R> ClusterState<R> for RoleState<'_, N, R> {
     }
 }
 
-/// A view of all nodes of a cluster between two events.
-pub struct View<'a, N>(pub(crate) &'a dyn ClusterState<N>);
+/// A view of all nodes of a cluster between two handlers.
+pub struct View<'a, N> {
+    state: &'a dyn ClusterState<N>,
+    /// `None` if the host is not the simulator.
+    hosts: Option<&'a dyn HostedNodes>,
+}
 
 /// `Clone` is not derived, because a derived `Clone` would require that `N` is `Clone`.
 impl<N> Clone for View<'_, N> {
@@ -70,17 +99,17 @@ impl<N> fmt::Debug for View<'_, N> {
 impl<'a, N> View<'a, N> {
     /// Returns the current virtual time.
     pub fn now(self) -> Time {
-        self.0.time()
+        self.state.time()
     }
 
     /// Returns all members of the cluster.
     pub fn members(self) -> &'a Members {
-        self.0.members()
+        self.state.members()
     }
 
     /// Returns a node, or `None` if it is down.
     pub fn node(self, node: NodeId) -> Option<&'a N> {
-        self.0.running(node)
+        self.state.running(node)
     }
 
     /// Iterates over the nodes that are up. The invariants of a [`Role`] get only the nodes of that role.
@@ -96,14 +125,41 @@ impl<'a, N: Node> View<'a, N> {
         self.members().iter().filter_map(move |id| Some((id, self.node_in_any_role(id)?.downcast_ref()?)))
     }
 
+    /// Returns the durable state with which a node that is down would start now, or `None` if it is up.
+    ///
+    /// That is what has survived: all of the state after a kill, perhaps only the synced part after a crash,
+    /// and the default after a wipe or before the node has joined.
+    pub fn down_node(self, node: NodeId) -> Option<&'a N::Durable> {
+        self.find_disk::<N>(node)
+    }
+
+    /// Iterates over the nodes that are down, with [their durable states](View::down_node).
+    /// The invariants of a [`Role`] get only the nodes of that role.
+    pub fn down_nodes(self) -> impl Iterator<Item = (NodeId, &'a N::Durable)> {
+        self.members().iter().filter_map(move |id| Some((id, self.down_node(id)?)))
+    }
+
+    /// Iterates over the nodes of the role `R` that are down, with [their durable states](View::down_node).
+    pub fn down_nodes_of<R: Role>(self) -> impl Iterator<Item = (NodeId, &'a R::Durable)> {
+        self.members().iter().filter_map(move |id| Some((id, self.find_disk::<R>(id)?)))
+    }
+
+    fn find_disk<R: Node>(self, node: NodeId) -> Option<&'a R::Durable> {
+        self.hosts?.find_disk(node, TypeId::of::<R>())?.downcast_ref()
+    }
+
     fn node_in_any_role(self, node: NodeId) -> Option<&'a dyn Any> {
-        self.node(node).map(N::as_any_role).or_else(|| self.0.running_in_any_role(node))
+        self.node(node).map(N::as_any_role).or_else(|| self.state.running_in_any_role(node))
     }
 }
 
 /// The invariants of a protocol. See [`Node::invariants`](super::Node::invariants).
 #[derive(Debug)]
-pub struct Invariants<N>(Vec<Invariant<N>>);
+pub struct Invariants<N> {
+    list: Vec<Invariant<N>>,
+    /// The name of the invariant that is being checked. It stays if that panics.
+    unfinished: Option<&'static str>,
+}
 
 /// What a condition returns: a `bool`, or a `Result<(), impl Display>` whose error says why the condition
 /// does not hold.
@@ -185,8 +241,34 @@ type Condition<N> = dyn FnMut(View<'_, N>) -> Result<(), String>;
 struct Invariant<N> {
     name: &'static str,
     kind: InvariantKind,
-    holds: Box<Condition<N>>,
+    check: Check<N>,
     has_held: bool,
+}
+
+enum Check<N> {
+    Condition(Box<Condition<N>>),
+    History(Box<dyn History<N>>),
+}
+
+impl<N> Check<N> {
+    /// Returns an error if the invariant does not hold. A history looks only at the `changed` nodes.
+    fn run(&mut self, view: View<'_, N>, changed: ChangedNodes) -> Result<(), String> {
+        match (self, changed) {
+            (Check::Condition(holds), _) => holds(view),
+            (Check::History(_), ChangedNodes::None) => Ok(()),
+            (Check::History(history), ChangedNodes::One(id)) => observe(&mut **history, view, id),
+            (Check::History(history), ChangedNodes::All) => {
+                view.members().iter().try_for_each(|id| observe(&mut **history, view, id))
+            }
+        }
+    }
+}
+
+/// Shows a node to a history, if the node is up.
+fn observe<N>(history: &mut dyn History<N>, view: View<'_, N>, id: NodeId) -> Result<(), String> {
+    let Some(node) = view.node(id) else { return Ok(()) };
+    let is_blocked = view.hosts.is_some_and(|hosts| hosts.is_blocked(id));
+    history.observe(node, Observation { id, at: view.now(), is_blocked })
 }
 
 impl<N> fmt::Debug for Invariant<N> {
@@ -211,15 +293,15 @@ impl<N> Default for Invariants<N> {
 impl<N> Invariants<N> {
     /// Returns an empty list of invariants.
     pub fn new() -> Invariants<N> {
-        Invariants(Vec::new())
+        Invariants { list: Vec::new(), unfinished: None }
     }
 
-    /// Adds a condition that must hold after every event.
+    /// Adds a condition that must hold after every handler, and after every other event.
     /// If the condition does not hold, the run fails at that instant, and `name` is the reason.
     ///
     /// The closure returns a `bool`, or a `Result` whose error [says why](Holds).
-    /// The closure may keep state, for example to compare a node with the node's earlier state.
-    /// Each run gets new closures.
+    /// It may keep state, and each run gets new closures. But to compare nodes with their past,
+    /// [`monotonic`](Invariants::monotonic) and [`agreed`](Invariants::agreed) are shorter.
     #[must_use]
     pub fn always<H: Holds>(self, name: &'static str, holds: impl FnMut(View<'_, N>) -> H + 'static) -> Self {
         self.add(InvariantKind::Always, name, holds)
@@ -248,13 +330,84 @@ impl<N> Invariants<N> {
         self.add(InvariantKind::Sometimes, name, holds)
     }
 
+    /// Adds a value of each node that moves in only one direction while the node is up, such as a commit
+    /// index. After a restart, the node may have any value.
+    ///
+    /// After each handler, `is_ordered` gets an earlier value of that node and its new one, which may be
+    /// equal. If it returns `false`, the run fails and shows both.
+    ///
+    /// ```
+    /// # use rumormill_node::node::Invariants;
+    /// # struct Replica { commit: usize, seen: std::collections::BTreeSet<u64> }
+    /// Invariants::<Replica>::new()
+    ///     .monotonic("the commit index never falls", |node| node.commit, |old, new| old <= new)
+    ///     .monotonic("the set only grows", |node| node.seen.clone(), |old, new| old.is_subset(new));
+    /// ```
+    #[must_use]
+    pub fn monotonic<V: fmt::Debug + 'static>(
+        self,
+        name: &'static str,
+        to_value: impl Fn(&N) -> V + 'static,
+        is_ordered: impl Fn(&V, &V) -> bool + 'static,
+    ) -> Self {
+        self.add_history(name, Monotonic::new(to_value, is_ordered, AtRestart::Reset))
+    }
+
+    /// Like [`monotonic`](Invariants::monotonic), for a value that must also survive a restart, such as a
+    /// term. A new value is also compared with the last one of each earlier incarnation.
+    ///
+    /// A correct node cannot keep what its disk has lost. So a crash that loses unsynced writes, or
+    /// interrupts a blocking sync, discards the value of that incarnation, and a wipe discards all values of
+    /// the node. A missing sync therefore does not break this invariant; see [`agreed`](Invariants::agreed).
+    #[must_use]
+    pub fn monotonic_across_restarts<V: fmt::Debug + 'static>(
+        self,
+        name: &'static str,
+        to_value: impl Fn(&N) -> V + 'static,
+        is_ordered: impl Fn(&V, &V) -> bool + 'static,
+    ) -> Self {
+        self.add_history(name, Monotonic::new(to_value, is_ordered, AtRestart::Keep))
+    }
+
+    /// Adds facts that are final: once a node has had a value for a key, no node may ever have another.
+    ///
+    /// After each handler, `list_facts` returns the keys and values of that node, as an `Option`, a map or
+    /// any other iterable that does not borrow from the node. It may leave out keys that it has listed
+    /// before.
+    ///
+    /// ```
+    /// # use rumormill_node::node::Invariants;
+    /// # struct Raft { term: u64, leads: bool, log: Vec<u64>, commit: usize }
+    /// Invariants::<Raft>::new()
+    ///     .agreed("a term has one leader", |id, node| node.leads.then_some((node.term, id)))
+    ///     .agreed("a slot has one entry", |_, node| (0..).zip(node.log[..node.commit].to_vec()));
+    /// ```
+    ///
+    /// A fact outlasts restarts and lost writes. It is forgotten only when all nodes that had it have been
+    /// wiped. If a handler blocks in a [sync](super::Context::sync), its new facts count from the end of the
+    /// sync.
+    #[must_use]
+    pub fn agreed<K, V, I>(self, name: &'static str, list_facts: impl Fn(NodeId, &N) -> I + 'static) -> Self
+    where
+        K: fmt::Debug + Eq + Hash + 'static,
+        V: fmt::Debug + PartialEq + 'static,
+        I: IntoIterator<Item = (K, V)>,
+    {
+        self.add_history(name, Agreement::<K, V, _>::new(list_facts))
+    }
+
     /// Adds the invariants of the role `R`. They see only the nodes for which `as_role` returns a state.
     pub(super) fn with_role<R: Node>(mut self, as_role: fn(&N) -> Option<&R>) -> Self
     where
         N: Node,
     {
-        for Invariant { name, kind, mut holds, .. } in R::invariants().0 {
-            self = self.add(kind, name, move |whole| holds(View(&RoleState { whole, as_role })));
+        for Invariant { name, kind, check, .. } in R::invariants().list {
+            self = match check {
+                Check::Condition(mut holds) => self.add(kind, name, move |whole| {
+                    holds(View { state: &RoleState { whole, as_role }, hosts: whole.hosts })
+                }),
+                Check::History(history) => self.add_history(name, RoleHistory { history, as_role }),
+            };
         }
         self
     }
@@ -266,27 +419,47 @@ impl<N> Invariants<N> {
         mut holds: impl FnMut(View<'_, N>) -> H + 'static,
     ) -> Self {
         let holds: Box<Condition<N>> = Box::new(move |view| holds(view).into_result());
-        self.0.push(Invariant { name, kind, holds, has_held: false });
+        self.list.push(Invariant { name, kind, check: Check::Condition(holds), has_held: false });
+        self
+    }
+
+    fn add_history(mut self, name: &'static str, history: impl History<N> + 'static) -> Self {
+        let check = Check::History(Box::new(history));
+        self.list.push(Invariant { name, kind: InvariantKind::Always, check, has_held: false });
         self
     }
 
     /// Returns whether the list of invariants is empty.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.list.is_empty()
     }
 
     /// Returns whether any condition can make a run fail.
     #[doc(hidden)]
     pub fn can_fail(&self) -> bool {
-        self.0.iter().any(|invariant| invariant.kind != InvariantKind::Sometimes)
+        self.list.iter().any(|invariant| invariant.kind != InvariantKind::Sometimes)
     }
 
-    /// Checks the cluster after an event. Returns the first `always` condition that does not hold.
-    /// Also records which `sometimes` conditions hold for the first time, even after a violation.
+    /// Checks the cluster of another host than the simulator after an event.
+    /// Returns the first invariant that does not hold.
+    ///
+    /// Such a host does not say what a crash has lost, so a node that is down counts as having lost its
+    /// unsynced writes. Its view has no durable states.
     #[doc(hidden)]
     pub fn check(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
+        if self.list.iter().any(|invariant| matches!(invariant.check, Check::History(_))) {
+            for id in state.members().iter().filter(|id| state.running(*id).is_none()) {
+                self.note_outage(id, StateLoss::Unsynced);
+            }
+        }
+        self.check_changes(View { state, hosts: None }, ChangedNodes::All)
+    }
+
+    /// Returns the first invariant that must always hold, but does not.
+    /// Also records which `sometimes` conditions hold for the first time, even after a violation.
+    fn check_changes(&mut self, view: View<'_, N>, changed: ChangedNodes) -> Option<Violation> {
         let mut violation = None;
-        for invariant in &mut self.0 {
+        for invariant in &mut self.list {
             let needs_check = match invariant.kind {
                 InvariantKind::Always => violation.is_none(),
                 InvariantKind::Sometimes => !invariant.has_held,
@@ -296,32 +469,51 @@ impl<N> Invariants<N> {
                 continue;
             }
 
-            let result = (invariant.holds)(View(state));
+            self.unfinished = Some(invariant.name);
+            let result = invariant.check.run(view, changed);
             invariant.has_held = result.is_ok();
             if let (InvariantKind::Always, Err(reason)) = (invariant.kind, result) {
-                violation = Some(Violation::new(invariant.name, "after the event", state.time(), &reason));
+                violation = Some(Violation::new(invariant.name, "after the event", view.now(), &reason));
             }
         }
+
+        self.unfinished = None;
         violation
     }
 
-    /// Checks the cluster at the end of a run.
+    /// Checks the cluster of another host than the simulator at the end of a run.
     /// Returns the first [`eventually`](Invariants::eventually) condition that does not hold.
     #[doc(hidden)]
     pub fn check_end(&mut self, state: &dyn ClusterState<N>) -> Option<Violation> {
-        for invariant in &mut self.0 {
-            if invariant.kind == InvariantKind::Eventually
-                && let Err(reason) = (invariant.holds)(View(state))
-            {
-                return Some(Violation::new(invariant.name, "at the end of the run,", state.time(), &reason));
+        self.check_eventually(View { state, hosts: None })
+    }
+
+    /// Returns the first `eventually` condition that does not hold.
+    fn check_eventually(&mut self, view: View<'_, N>) -> Option<Violation> {
+        for invariant in self.list.iter_mut().filter(|invariant| invariant.kind == InvariantKind::Eventually)
+        {
+            self.unfinished = Some(invariant.name);
+            let result = invariant.check.run(view, ChangedNodes::None);
+            self.unfinished = None;
+            if let Err(reason) = result {
+                return Some(Violation::new(invariant.name, "at the end of the run,", view.now(), &reason));
             }
         }
         None
     }
 
+    /// Tells the invariants about history that a node has gone down.
+    fn note_outage(&mut self, id: NodeId, loss: StateLoss) {
+        for invariant in &mut self.list {
+            if let Check::History(history) = &mut invariant.check {
+                history.note_outage(id, loss);
+            }
+        }
+    }
+
     /// Returns the [`sometimes`](Invariants::sometimes) conditions, and whether each of them has held.
     pub fn reached(&self) -> Vec<(&'static str, bool)> {
-        let sometimes = self.0.iter().filter(|invariant| invariant.kind == InvariantKind::Sometimes);
+        let sometimes = self.list.iter().filter(|invariant| invariant.kind == InvariantKind::Sometimes);
         sometimes.map(|invariant| (invariant.name, invariant.has_held)).collect()
     }
 }

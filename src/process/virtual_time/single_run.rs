@@ -407,7 +407,7 @@ impl SingleRun<'_> {
         };
 
         untouched_faults.sort_unstable();
-        let with_evidence = |reason: &Problem| (reason.clone(), stop_evidence(sim, reason, run.settled));
+        let with_evidence = |reason: &Problem| (reason.clone(), stop_evidence(sim, reason));
         let evidence = EngineEvidence {
             operation_indices: sim.operation_indices(),
             problems: run.abort_reason.iter().map(with_evidence).collect(),

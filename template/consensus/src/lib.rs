@@ -150,10 +150,13 @@ impl Node for MyNode {
         &self.disk
     }
 
-    /// The simulator checks these after every event.
+    /// The simulator checks these after every handler.
     /// The judge also checks that the responses are linearizable.
     fn invariants() -> Invariants<Self> {
-        Invariants::new().always("every majority has the last commit", Self::check_commit)
+        Invariants::<Self>::new()
+            .always("every majority has the last commit", Self::check_commit)
+            .monotonic_across_restarts("a promise stays", |node| node.disk.promised, |old, new| old <= new)
+            .agreed("a ballot has one store", |_, node| [(node.disk.accepted, node.disk.store.clone())])
     }
 }
 
@@ -226,7 +229,8 @@ impl MyNode {
     /// Fails if a round could miss a committed store. The report shows the text of the error.
     fn check_commit(view: View<'_, Self>) -> Result<(), String> {
         let committed = view.nodes().map(|(_, node)| node.committed).max().unwrap_or_default();
-        let behind = view.nodes().filter(|(_, node)| node.disk.accepted < committed);
+        let disks = view.nodes().map(|(id, node)| (id, &node.disk)).chain(view.down_nodes());
+        let behind = disks.filter(|(_, disk)| disk.accepted < committed);
         let behind: Vec<NodeId> = behind.map(|(id, _)| id).collect();
         if behind.len() >= view.members().majority() as usize {
             return Err(format!("ballot {committed:?} is committed, but {behind:?} have older stores"));

@@ -22,6 +22,8 @@ use crate::workload::problem_kind::ProblemKind;
 pub(crate) struct RunEnd<'a> {
     pub(crate) outcome: Result<RunOutcome, Box<dyn Any + Send>>,
     pub(crate) handler: &'a HandlerStatus,
+    /// The name of the invariant that has panicked, if one has.
+    pub(crate) invariant: Option<&'static str>,
     pub(crate) now: Time,
     pub(crate) max_events: u64,
     /// If the events are used up, the messages that have not arrived, in the order of sending.
@@ -56,13 +58,19 @@ impl RunEnd<'_> {
             Ok(RunOutcome::Stranded(error)) => {
                 Some(Problem::new(ProblemKind::NotSerializable, error.to_string()))
             }
-            Err(panic) => Some(describe_panic(panic_message(&*panic), self.handler, self.now)),
+            Err(panic) => Some(describe_panic(&*panic, self.handler, self.invariant, self.now)),
         }
     }
 }
 
 /// Returns the problem for the panic that this thread has caught last.
-fn describe_panic(message: &str, handler: &HandlerStatus, now: Time) -> Problem {
+pub(super) fn describe_panic(
+    panic: &(dyn Any + Send),
+    handler: &HandlerStatus,
+    invariant: Option<&str>,
+    now: Time,
+) -> Problem {
+    let message = panic_message(panic);
     let (at, detail) = match PANICKED_AT.take() {
         Some(location) => (format!(" at {location}"), format!("{message}, at {location}")),
         None => (String::new(), message.to_owned()),
@@ -70,9 +78,12 @@ fn describe_panic(message: &str, handler: &HandlerStatus, now: Time) -> Problem 
     let kind = ProblemKind::Panic.with_detail(&without_numbers(&detail));
 
     let time = format_time(now);
-    let event = match handler.describe_unfinished() {
-        Some((node, input)) => format!("{node} panicked{at}, handling {input} at {time}"),
-        None => format!("there was a panic{at}, outside the handlers, at {time}"),
+    let event = match (handler.describe_unfinished(), invariant) {
+        (Some((node, input)), _) => format!("{node} panicked{at}, handling {input} at {time}"),
+        (None, Some(name)) => {
+            format!("the invariant \"{name}\" panicked{at}, checking the cluster at {time}")
+        }
+        (None, None) => format!("there was a panic{at}, outside the handlers, at {time}"),
     };
     let lines: Vec<&str> = message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     Problem::new(kind, format!("{event}: {}", lines.join(", ")))

@@ -1,9 +1,9 @@
-//! Runs a simulator to its end, checks the invariants of its nodes, and names what has stopped it early.
+//! Runs a simulator to its end, and names what has stopped it early.
 //! This module is compiled again for each node type.
 
-use super::panics::{RunEnd, catch_node_panic};
+use super::panics::{RunEnd, catch_node_panic, describe_panic};
 use crate::base::time::Time;
-use crate::node::{EventOf, Invariants, Node, Violation};
+use crate::node::{EventOf, Node, Violation};
 use crate::sim::{Counters, Observer, RunOutcome, Sim};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{EventCollector, Evidence, Problem};
@@ -15,8 +15,6 @@ pub(crate) struct Ending {
     pub(crate) problem: Option<Problem>,
     /// The `eventually` invariant that is that problem. It may still come to hold.
     pub(crate) unmet: Option<Violation>,
-    /// Conditions that should hold sometimes, and whether they did.
-    pub(crate) reached: Vec<(&'static str, bool)>,
 }
 
 /// A cluster after its run.
@@ -35,7 +33,7 @@ pub(crate) type Guard<'g, 'a, N, W> = &'g mut dyn FnMut(&Sim<'a, N, W>) -> Optio
 /// A [`Guard`] that sees only the time and the counters.
 type AbortCheck<'a> = &'a mut dyn FnMut(Time, &Counters) -> Option<Problem>;
 
-/// Runs a cluster to its end, and checks the invariants and the guard after each event.
+/// Runs a cluster to its end, or until it breaks an invariant. Asks the guard after each event.
 ///
 /// Whenever the simulation reaches its end, `go_on` may postpone that end, and returns true if it has. The
 /// `eventually` invariants are checked after the last end. A panic of a node becomes the problem of the
@@ -43,28 +41,24 @@ type AbortCheck<'a> = &'a mut dyn FnMut(Time, &Counters) -> Option<Problem>;
 pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: &mut Sim<'a, N, W>,
     max_events: u64,
-    invariants: &mut Invariants<N>,
     mut guard: Option<Guard<'_, 'a, N, W>>,
     go_on: &mut dyn FnMut(&mut Sim<'a, N, W>) -> bool,
 ) -> Ending {
-    let mut broken = None;
     let mut aborted = None;
     // After a panic the simulator is in an inconsistent state, and is only read.
     let outcome = catch_node_panic(|| {
         loop {
-            let outcome = if invariants.is_empty() && guard.is_none() {
-                Some(sim.run())
-            } else {
-                sim.run_with_checks(|sim: &Sim<'a, N, W>| {
-                    broken = sim.check(invariants);
-                    aborted = guard.as_mut().and_then(|guard| guard(sim));
-                    broken.is_none() && aborted.is_none()
-                })
+            let outcome = match &mut guard {
+                None => Some(sim.run()),
+                Some(guard) => sim.run_with_checks(|sim: &Sim<'a, N, W>| {
+                    aborted = guard(sim);
+                    aborted.is_none()
+                }),
             };
 
             // Without an outcome, an invariant or the guard has stopped the run.
             let Some(outcome) = outcome else { return RunOutcome::Done };
-            if outcome != RunOutcome::Done || !go_on(sim) {
+            if outcome != RunOutcome::Done || sim.is_stopped() || !go_on(sim) {
                 return outcome;
             }
         }
@@ -72,16 +66,16 @@ pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
     // The notes of a handler that panicked are still to be reported.
     sim.report_logs();
 
-    let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && broken.is_none();
-    let unmet = if has_ended { sim.check_end(invariants) } else { None };
-    let problem = match broken.as_ref().or(unmet.as_ref()) {
+    let has_ended = matches!(outcome, Ok(RunOutcome::Done)) && !sim.is_stopped();
+    let unmet = if has_ended { find_unmet_invariant(sim) } else { None };
+    let problem = match &unmet {
         Some(violation) => Some(to_problem(violation)),
         None => aborted.or_else(|| find_abnormal_end(sim, outcome, max_events)),
     };
     if problem.is_none() {
         sim.report_in_flight();
     }
-    Ending { problem, unmet, reached: invariants.reached() }
+    Ending { problem, unmet }
 }
 
 /// Runs a cluster, and checks the invariants of its nodes. `abort` may end the run early.
@@ -105,8 +99,10 @@ pub fn run_with_guard<'a, N: Node, W: EventCollector<EventOf<N>>>(
     if let Some(observer) = observer {
         sim = sim.with_observer(observer);
     }
-    let ending = run_to_end(&mut sim, max_events, &mut N::invariants(), guard, &mut |_| false);
-    FinishedRun { sim, problem: ending.problem, reached: ending.reached }
+    sim.attach_invariants(N::invariants());
+    let ending = run_to_end(&mut sim, max_events, guard, &mut |_| false);
+    let reached = sim.detach_invariants().reached();
+    FinishedRun { sim, problem: ending.problem, reached }
 }
 
 /// Runs a simulation until `is_done`, which is asked after each event.
@@ -124,32 +120,48 @@ pub(crate) fn to_problem(violation: &Violation) -> Problem {
     Problem::new(ProblemKind::Invariant.with_detail(violation.name), violation.text.clone())
 }
 
-/// Returns the problem if a panic or a limit has stopped the simulation.
+/// Returns an `eventually` invariant that does not hold now. One that panics does not hold.
+pub(crate) fn find_unmet_invariant<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &Sim<'_, N, W>,
+) -> Option<Violation> {
+    let panic = match catch_node_panic(|| sim.check_end()) {
+        Ok(unmet) => return unmet,
+        Err(panic) => panic,
+    };
+    let name = sim.find_panicked_invariant()?;
+    let text = describe_panic(&*panic, sim.handler_status(), Some(name), sim.now()).text;
+    Some(Violation { name, text, reason: String::new() })
+}
+
+/// Returns the problem if an invariant, a panic or a limit has stopped the simulation.
 fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
     sim: &Sim<'_, N, W>,
     outcome: std::thread::Result<RunOutcome>,
     max_events: u64,
 ) -> Option<Problem> {
+    if let Some(violation) = sim.violation() {
+        return Some(to_problem(violation));
+    }
     if let Some(storm) = sim.timer_storm() {
         return Some(Problem::new(ProblemKind::TimerStorm, storm.to_string()));
     }
 
     let is_used_up = matches!(outcome, Ok(RunOutcome::MaxEvents(_)));
     let messages = if is_used_up { sim.list_undelivered() } else { Vec::new() };
-    RunEnd { outcome, handler: sim.handler_status(), now: sim.now(), max_events, messages }.into_problem()
+    let invariant = sim.find_panicked_invariant();
+    RunEnd { outcome, handler: sim.handler_status(), invariant, now: sim.now(), max_events, messages }
+        .into_problem()
 }
 
 /// Returns the evidence for the problem that has just stopped a run.
-/// The final requests are sent at `settled`.
 pub fn stop_evidence<N: Node, W: EventCollector<EventOf<N>>>(
     sim: &Sim<'_, N, W>,
     problem: &Problem,
-    settled: Time,
 ) -> Evidence {
     let is_of_whole_cluster = match ProblemKind::of(problem) {
         Some(ProblemKind::MaxEvents | ProblemKind::Interrupted) => true,
         // The last event of a run is not the cause of an invariant that fails at its end.
-        Some(ProblemKind::Invariant) => sim.now() >= settled,
+        Some(ProblemKind::Invariant) => !sim.is_stopped(),
         Some(_) | None => false,
     };
     Evidence::at(sim.now(), if is_of_whole_cluster { Vec::new() } else { sim.active_nodes() })

@@ -74,12 +74,15 @@ pub(crate) trait SettledCluster {
     /// Returns an `eventually` invariant that does not hold now.
     fn find_unmet_invariant(&mut self) -> Option<Violation>;
 
+    /// Returns the `sometimes` conditions, and whether each of them has held so far.
+    fn list_reached(&self) -> Vec<(&'static str, bool)>;
+
     /// Returns a hash of the latest answers to the final request, or `None` if there are none.
     fn hash_final_answers(&self) -> Option<u64>;
 
     fn list_past_faults(&self) -> PastFaults;
 
-    /// Reads and writes once more. From then on, the invariants of the nodes are not checked.
+    /// Reads and writes once more.
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery;
 
     /// Returns whether messages cause each other without end. The cluster cannot run on afterwards.
@@ -116,7 +119,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
 
     // All figures are taken here, so nothing that follows changes those of a pass.
     let cluster = run.cluster();
-    let (Ending { problem, unmet, reached }, load_limit) = cluster.take_ending();
+    let (Ending { problem, unmet }, load_limit) = cluster.take_ending();
     let mut summary = if problem.is_some() && unmet.is_none() {
         cluster.summarize(Entries::All, problem, figures)
     } else {
@@ -140,7 +143,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
 
     add_warnings(&mut summary, recovery.warning.take());
     let summary = summary
-        .with_reached(reached)
+        .with_reached(cluster.list_reached())
         .check_endless_messages(|| !recovery.has_failed() && cluster.sends_forever())
         .with_setting_warnings(scenario, &cluster.review_settings())
         .with_run_warnings(scenario);

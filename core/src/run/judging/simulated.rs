@@ -16,9 +16,9 @@ use super::summary::{
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::node::{Invariants, Node, SettingsReview, Violation};
+use crate::node::{Node, SettingsReview, Violation};
 use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
-use crate::run::execution::run_to_end::{Ending, run_to_end, stop_evidence, to_problem};
+use crate::run::execution::run_to_end::{Ending, find_unmet_invariant, run_to_end, stop_evidence};
 use crate::scenario::Scenario;
 use crate::scenario::draw::read_or_write;
 use crate::scenario::gone_nodes::JudgedFaults;
@@ -55,7 +55,6 @@ impl RunPlan {
 /// A simulator with all that is needed to judge it.
 pub(crate) struct SimulatedCluster<'s, 'a, N: Node<Workload: Workload>> {
     pub(crate) sim: JudgedSim<'a, N>,
-    pub(crate) invariants: Invariants<N>,
     /// The observer of the events that follow the end of the run.
     pub(crate) next_observer: Option<&'a mut dyn Observer>,
     pub(crate) load: &'s ConfigOf<N>,
@@ -74,11 +73,11 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         scenario: &'s Scenario,
         load: &'s ConfigOf<N>,
         plan: RunPlan,
-        sim: JudgedSim<'a, N>,
+        mut sim: JudgedSim<'a, N>,
     ) -> Self {
+        sim.attach_invariants(N::invariants());
         SimulatedCluster {
             sim,
-            invariants: N::invariants(),
             next_observer: None,
             load,
             missed_count: 0,
@@ -165,9 +164,9 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
 
 impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
     fn settle(&mut self) {
-        let SimulatedCluster { sim, invariants, scenario, load, .. } = self;
+        let SimulatedCluster { sim, scenario, load, .. } = self;
         let mut extender = LoadExtender::<N>::attach(scenario, load, sim);
-        self.ending = run_to_end(sim, scenario.max_events, invariants, None, &mut |sim| extender.go_on(sim));
+        self.ending = run_to_end(sim, scenario.max_events, None, &mut |sim| extender.go_on(sim));
         self.load_limit = extender.limit;
         self.missed_count = self.sim.missed_deviations().len();
         self.serialization_check = self.sim.serialization_check();
@@ -194,7 +193,7 @@ impl<N: Node<Workload: Workload>> Run for SimulatedCluster<'_, '_, N> {
     }
 }
 
-impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a, N> {
+impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N> {
     fn take_ending(&mut self) -> (Ending, Option<Limit>) {
         (std::mem::take(&mut self.ending), self.load_limit)
     }
@@ -212,7 +211,7 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
         summary.set_disk_counters(sim.disk_counters());
         summary.set_rare_paths(sim.rare_paths());
         if let Some(problem) = problem {
-            let evidence = stop_evidence(sim, &problem, settled);
+            let evidence = stop_evidence(sim, &problem);
             summary.fail_by_stop(problem, evidence);
         }
 
@@ -248,7 +247,6 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
     }
 
     /// Plays a round with the write of the recovery plan and the final read, as far as the workload has them.
-    /// The invariants are checked after each event.
     fn run_round(&mut self, round: Round<'_>) -> Result<(), WaitError> {
         let mut write = None;
         if !round.writers.is_empty()
@@ -259,8 +257,7 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
         let readers: Vec<_> = self.find_final_answers().into_keys().collect();
         let read = N::Workload::final_request();
 
-        let mut guard = |sim: &JudgedSim<'a, N>| sim.check(&mut self.invariants).as_ref().map(to_problem);
-        let mut cluster = EndedSim::new(&mut self.sim, Some(&mut guard));
+        let mut cluster = EndedSim::new(&mut self.sim, None);
         let mut played = play_round(&mut cluster, round, write, self.scenario.timeout);
         if let (Some(()), Some(read)) = (played, read) {
             let targets = to_targets(&readers, cluster.now());
@@ -280,7 +277,11 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
     }
 
     fn find_unmet_invariant(&mut self) -> Option<Violation> {
-        self.sim.check_end(&mut self.invariants)
+        find_unmet_invariant(&self.sim)
+    }
+
+    fn list_reached(&self) -> Vec<(&'static str, bool)> {
+        self.sim.list_reached()
     }
 
     fn hash_final_answers(&self) -> Option<u64> {
@@ -310,7 +311,6 @@ impl<'a, N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, 'a
     }
 
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery {
-        self.invariants = Invariants::new();
         self.sim.set_random_loss(RandomLoss::Off);
         let mut cluster = EndedSim::new(&mut self.sim, None);
         let recovery = check_recovery::<N::Workload>(self.scenario, self.load, past, &mut cluster);

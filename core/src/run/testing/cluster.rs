@@ -33,7 +33,7 @@ use std::fmt;
 use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::log::LogQueue;
-use crate::node::{Invariants, LogLine, Node, RequestOf, ResponseOf, View};
+use crate::node::{LogLine, Node, RequestOf, ResponseOf, View};
 use crate::run::execution::supervision::Supervision;
 use crate::run::search::protocol::{of, read};
 use crate::scenario::Scenario;
@@ -98,8 +98,7 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     /// What is to become of single messages. `None` until the test picks one.
     fates: Option<Fates>,
     triggers: Vec<Trigger<N>>,
-    invariants: Invariants<N>,
-    /// Whether an invariant or the judge failed, as opposed to an assertion of the test.
+    /// Whether the judge failed, as opposed to an assertion of the test.
     run_failed: Cell<bool>,
     log: LogQueue,
     /// Keeps the names of the roles in use.
@@ -167,7 +166,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     /// Returns the view of the cluster that invariants get.
     /// Its time is that of the last event, which may be before [`now`](Cluster::now).
     pub fn view(&self) -> View<'_, N> {
-        rumormill_node::internal::view_of(&self.sim)
+        self.sim.to_view()
     }
 
     /// Iterates over the nodes that are up.
@@ -260,17 +259,26 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     fn after_event(&mut self) {
         self.journal.steps += 1;
         self.now = self.now.max(self.sim.now());
-        if !self.invariants.is_empty()
-            && let Some(violation) = self.sim.check(&mut self.invariants)
-        {
-            self.run_failed.set(true);
-            panic!("{}", violation.text);
-        }
+        self.sim.check_after_event();
+        self.assert_invariants();
 
         if let Some(index) = self.triggers.iter().position(|trigger| (trigger.condition)(self)) {
             let Trigger { action, .. } = self.triggers.remove(index);
             action(self);
         }
+    }
+
+    #[track_caller]
+    fn assert_invariants(&self) {
+        if let Some(violation) = self.sim.violation() {
+            panic!("{}", violation.text);
+        }
+    }
+
+    /// Returns whether a panic or a broken invariant has stopped the simulator, perhaps within an event.
+    fn has_stopped(&self) -> bool {
+        let sim = &self.sim;
+        sim.running_handler().is_some() || sim.is_stopped() || sim.find_panicked_invariant().is_some()
     }
 
     /// Sends a request to a node, and runs the cluster until the client gets the response or gives up.

@@ -118,26 +118,29 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Runs like [`run`](Sim::run), and calls `check` after each recorded event.
-    /// Returns `None` if `check` returned `false`, which stops the run.
+    /// Returns `None` if `check` returned `false` or an invariant is broken, which stops the run.
     pub fn run_with_checks(&mut self, mut check: impl FnMut(&Self) -> bool) -> Option<RunOutcome> {
         let max_events = self.bounds.max_events;
-        loop {
+        while !self.is_stopped() {
             // Single-step by lowering the event limit, so that `run` needs no per-event hook.
             self.bounds.max_events = max_events.min(self.counters.events + 1);
             let outcome = self.process_events();
             let is_step_limit =
                 matches!(outcome, RunOutcome::MaxEvents(_)) && self.counters.events < max_events;
+            self.check_after_event();
             self.bounds.max_events = max_events;
 
-            if !check(self) {
-                self.report_logs();
-                return None;
+            if self.is_stopped() || !check(self) {
+                break;
             }
             if !is_step_limit {
                 self.report_logs();
                 return Some(outcome);
             }
         }
+
+        self.report_logs();
+        None
     }
 
     /// Schedules an operation. Returns the operation's index in the schedule.

@@ -56,6 +56,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             backlogs: self.backlogs.clone(),
             collector,
             observer: None,
+            invariant_checks: None,
             serialization_check: self.serialization_check.clone(),
             service_queue: self.service_queue.clone(),
         })

@@ -15,6 +15,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         // Without an observer, the outbox needs no log.
         self.observer = None;
         self.outbox = Some(Box::default());
+        // Timers never fail to fire in a run, so a correct node may break its invariants here.
+        self.invariant_checks = None;
 
         // If each node forwards a message only once, every chain of messages is shorter than this.
         let max_hops = 2 * self.env.members.present_count() + 20;

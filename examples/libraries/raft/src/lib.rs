@@ -2,8 +2,6 @@
 
 mod disk;
 
-use std::collections::BTreeMap;
-
 use kv_store::{Bug, Config, Store};
 use raft::eraftpb::{Entry, Message, MessageType};
 use raft::{RawNode, StateRole};
@@ -82,17 +80,9 @@ impl Node for RaftNode {
     }
 
     fn invariants() -> Invariants<Self> {
-        let mut leaders = BTreeMap::new();
         Invariants::<Self>::new()
-            .always("at most one leader per term", move |view| {
-                for (id, node) in view.nodes().filter(|(_, node)| node.is_leader()) {
-                    let term = node.raw.raft.term;
-                    let first = *leaders.entry(term).or_insert(id);
-                    if first != id {
-                        return Err(format!("{first} and {id} lead term {term}"));
-                    }
-                }
-                Ok(())
+            .agreed("at most one leader per term", |id, node| {
+                node.is_leader().then_some((node.raw.raft.term, id))
             })
             .eventually("a leader exists", |view| view.nodes().any(|(_, node)| node.is_leader()))
     }

@@ -1,5 +1,6 @@
 //! Which nodes have which role, without the types of the roles.
 
+use std::any::{Any, TypeId};
 use std::ops::Range;
 
 use super::Role;
@@ -21,11 +22,39 @@ pub(super) struct RoleIds {
     has_disk: bool,
     /// The range of the last role has no end.
     ids: Range<u32>,
+    disk: DiskPath,
 }
+
+/// A function from the durable state of a list of roles to that of its first role, or of the others.
+pub(super) type ToPart = fn(&dyn Any) -> Option<&dyn Any>;
+
+/// The way from the durable state of all roles to that of one.
+#[derive(Clone, Debug)]
+struct DiskPath {
+    role: TypeId,
+    /// The innermost step comes first.
+    steps: Vec<ToPart>,
+}
+
+/// Addresses of functions cannot be compared reliably, and the steps follow from the position of the role.
+impl PartialEq for DiskPath {
+    fn eq(&self, other: &DiskPath) -> bool {
+        self.role == other.role
+    }
+}
+
+impl Eq for DiskPath {}
 
 impl RoleIds {
     pub(super) fn of<R: Role>(ids: Range<u32>) -> RoleIds {
-        RoleIds { name: R::NAME, has_clients: R::HAS_CLIENTS, has_disk: size_of::<R::Durable>() > 0, ids }
+        let has_disk = size_of::<R::Durable>() > 0;
+        let disk = DiskPath { role: TypeId::of::<R>(), steps: Vec::new() };
+        RoleIds { name: R::NAME, has_clients: R::HAS_CLIENTS, has_disk, ids, disk }
+    }
+
+    /// Records that the durable state of this role is within a part of a larger one.
+    pub(super) fn nest_disk(&mut self, to_part: ToPart) {
+        self.disk.steps.push(to_part);
     }
 
     fn nodes(&self, id_count: u32) -> impl Iterator<Item = NodeId> {
@@ -56,6 +85,18 @@ pub fn show_to_handlers(layout: &RoleLayout, id_count: u32) -> NodeLabels {
 /// Returns the nodes of the roles that have no durable state.
 pub fn list_diskless_nodes(layout: &RoleLayout, id_count: u32) -> NodeSet {
     NodeSet::from_nodes(layout.0.iter().filter(|role| !role.has_disk).flat_map(|role| role.nodes(id_count)))
+}
+
+/// Returns the part of a node's durable state that belongs to its role, or `None` unless `role` is the type
+/// of that role.
+pub fn find_role_disk<'a>(
+    layout: &RoleLayout,
+    node: NodeId,
+    role: TypeId,
+    disks: &'a dyn Any,
+) -> Option<&'a dyn Any> {
+    let path = &layout.0.iter().find(|own| own.ids.contains(&node.0) && own.disk.role == role)?.disk;
+    path.steps.iter().rev().try_fold(disks, |whole, to_part| to_part(whole))
 }
 
 impl RoleLayout {

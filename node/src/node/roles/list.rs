@@ -62,7 +62,13 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     fn to_layout(config: &A::Config, first_id: u32) -> RoleLayout {
         let end = first_id.saturating_add(A::count(config));
         let mut layout = B::to_layout(config, end);
-        layout.0.insert(0, RoleIds::of::<A>(first_id..end));
+        for role in &mut layout.0 {
+            role.nest_disk(|disks| Some(&disks.downcast_ref::<RoleDisks<A, B>>()?.rest));
+        }
+
+        let mut first = RoleIds::of::<A>(first_id..end);
+        first.nest_disk(|disks| Some(&disks.downcast_ref::<RoleDisks<A, B>>()?.first));
+        layout.0.insert(0, first);
         layout
     }
 

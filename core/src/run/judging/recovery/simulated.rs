@@ -7,7 +7,7 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
 use crate::run::execution::panics::{RunEnd, catch_node_panic};
-use crate::run::execution::run_to_end::{Guard, stop_evidence};
+use crate::run::execution::run_to_end::{Guard, stop_evidence, to_problem};
 use crate::sim::network::RandomLoss;
 use crate::sim::{Digest, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Problem, ReadOrWrite};
@@ -22,7 +22,6 @@ const READINESS_INTERVAL: Span = Span::from_millis(100);
 type Check<'c, N> = &'c dyn Fn(&mut dyn EndedCluster<RequestOf<N>, ResponseOf<N>>) -> Recovery;
 
 /// Runs a check on a simulation that has ended, without random loss. `abort` may stop it after any event.
-/// The invariants of the nodes are not checked.
 pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: &mut Sim<'a, N, W>,
     abort: Option<Guard<'_, 'a, N, W>>,
@@ -52,7 +51,7 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
     /// Completes the result of a check with the problem that has stopped the simulation, and its digest.
     pub(crate) fn finish(self, mut recovery: Recovery) -> Recovery {
         if let Some(problem) = self.problem {
-            let evidence = stop_evidence(self.sim, &problem, Time::MAX);
+            let evidence = stop_evidence(self.sim, &problem);
             recovery.stop_at(self.sim.now(), vec![(problem, evidence)]);
         }
         if recovery.has_failed() {
@@ -90,6 +89,9 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
         });
 
         sim.report_logs();
+        if let Some(violation) = sim.violation() {
+            *problem = Some(to_problem(violation));
+        }
         // Running out of events is no failure of the nodes, so it sets no problem.
         if problem.is_some() || matches!(outcome, Ok(RunOutcome::MaxEvents(_))) {
             return None;
@@ -99,6 +101,7 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
             messages: Vec::new(),
             outcome,
             handler: sim.handler_status(),
+            invariant: sim.find_panicked_invariant(),
             now: sim.now(),
             max_events: MAX_EVENTS,
         }

@@ -137,6 +137,7 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
     /// Lets the walker take all its turns, then pauses and reads the nodes for the first time.
     fn settle(&mut self) {
         self.stepped.cluster.sim.start_nodes();
+        self.stepped.is_broken = self.stepped.cluster.sim.is_stopped();
         self.faults_end = self.walker.run(&mut self.stepped);
 
         // Clients with state read only once, so they wait for the whole settling.
@@ -180,7 +181,7 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
         let verdict = screen_history::<N::Workload>(cluster.load, &history, sim.collector(), &context);
         // Without a drawn load the judge may have nothing to check, and the invariants decide.
         let has_drawn_load = !self.stepped.shared.drawn.is_empty();
-        if verdict == Verdict::Unknown && !has_drawn_load && cluster.invariants.can_fail() {
+        if verdict == Verdict::Unknown && !has_drawn_load && N::invariants().can_fail() {
             return Verdict::Pass;
         }
         verdict
@@ -280,11 +281,11 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
             return false;
         }
 
-        if self.stepper.event_count() >= self.shared.setup.max_events {
-            self.is_broken = true;
-        } else if self.stepper.has_changed_nodes() {
-            self.is_broken = self.cluster.sim.check(&mut self.cluster.invariants).is_some();
+        if self.stepper.has_changed_nodes() {
+            self.cluster.sim.check_after_event();
         }
+        let is_used_up = self.stepper.event_count() >= self.shared.setup.max_events;
+        self.is_broken = is_used_up || self.cluster.sim.is_stopped();
         !self.is_broken
     }
 }

@@ -211,7 +211,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
     /// Starts the nodes.
     ///
     /// # Panics
-    /// If a setting is invalid. The message names it.
+    /// If a setting is invalid, or if the new nodes break an invariant. The message names it.
     #[track_caller]
     pub fn start(self) -> Cluster<N> {
         // Writing and reading the scenario validates the settings as those of a file.
@@ -225,8 +225,10 @@ impl<N: Node<Workload: Workload>> Builder<N> {
 
         let supervision = Supervision::of_cluster(scenario.seed);
         sim.report_handlers_to(supervision.status());
+        sim.attach_invariants(N::invariants());
         sim.start_nodes();
-        Cluster {
+
+        let cluster = Cluster {
             sim,
             scenario,
             journal: Journal::new(self.checks_determinism),
@@ -234,12 +236,13 @@ impl<N: Node<Workload: Workload>> Builder<N> {
             active_faults: Vec::new(),
             fates: None,
             triggers: Vec::new(),
-            invariants: N::invariants(),
             run_failed: Cell::new(false),
             log,
             _names: names,
             supervision,
-        }
+        };
+        cluster.assert_invariants();
+        cluster
     }
 }
 

@@ -58,14 +58,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
     }
 
     /// Replays the run so far, and panics if the replay has a different digest.
-    /// Does nothing if the check is turned off, if a node has panicked, or if no step was made since the last
-    /// check.
+    /// Does nothing if the check is turned off, if the simulator has stopped, or if no step was made since
+    /// the last check.
     #[track_caller]
     pub(super) fn assert_deterministic(&self) {
         let Journal { steps, checked_steps, checks_determinism, .. } = &self.journal;
         let is_already_checked = checked_steps.replace(Some(*steps)) == Some(*steps);
-        let node_has_panicked = self.sim.running_handler().is_some();
-        if !*checks_determinism || is_already_checked || node_has_panicked {
+        if !*checks_determinism || is_already_checked || self.has_stopped() {
             return;
         }
 
@@ -100,6 +99,13 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.play_journal(&mut sim);
         self.journal.checked_steps.set(None);
         (sim, log)
+    }
+
+    /// Continues in a simulator from `rebuild_sim`. The invariants keep what they remember.
+    pub(super) fn replace_sim(&mut self, mut sim: Simulation<'static, N>, log: LogQueue) {
+        sim.attach_invariants(self.sim.detach_invariants());
+        self.sim = sim;
+        self.log = log;
     }
 
     /// Starts a fresh simulator, and repeats the recorded steps with each command at its original place.

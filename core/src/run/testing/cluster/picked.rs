@@ -67,8 +67,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         if self.fates.is_none() {
             let (sim, log) = self.rebuild_sim();
             assert!(sim.digest() == self.digest(), "{}", self.describe_nondeterminism());
-            self.sim = sim;
-            self.log = log;
+            self.replace_sim(sim, log);
             self.fates = Some(Fates::default());
         }
 
@@ -264,8 +263,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             );
         }
 
-        self.sim = sim;
-        self.log = log;
+        self.replace_sim(sim, log);
         let Fates(all) = self.fates.get_or_insert_default();
         all.retain(|(sent, _)| changed.iter().all(|(other, _)| other != sent));
         all.extend(changed);

@@ -73,7 +73,7 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
 
         let scenario = self.scenario();
         let now = self.now;
-        let run_failed = self.run_failed.get() || self.sim.running_handler().is_some();
+        let run_failed = self.run_failed.get() || self.has_stopped();
         let checks_determinism = self.journal.checks_determinism;
         let build_report = || {
             let protocol = of::<N>();
@@ -184,7 +184,7 @@ mod tests {
         assert!(result.is_err(), "the invariant stops the test");
 
         let mut cluster = Cluster::<Forgetful>::new(4).latency(ms(10)).start();
-        cluster.invariants = Invariants::new();
+        cluster.sim.detach_invariants();
         cluster.partition([&[0][..], &[1, 2, 3]]);
         for value in 0..20 {
             cluster.call(value % 4, Request::Broadcast { message: Value::from(i64::from(value)) }).unwrap();
