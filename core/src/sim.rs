@@ -16,7 +16,7 @@ use std::sync::Arc;
 use rumormill_node::internal::{RarePathSwitch, ambient_values_at, begin_ambient, with_rare_paths};
 use serde::Serialize;
 
-use crate::base::id::{Members, NodeId};
+use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::{Adjacency, Topology};
@@ -182,6 +182,8 @@ pub struct Sim<'a, N: Node, W = ()> {
     observer: Option<AttachedObserver<'a>>,
     /// `None` if no invariants are checked.
     invariant_checks: Option<Box<InvariantChecks<N>>>,
+    /// The nodes that `eventually` invariants do not see.
+    gone_nodes: NodeSet,
 }
 
 /// When the event loop stops. [`Time::MAX`] means never.
@@ -299,6 +301,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             collector,
             observer: None,
             invariant_checks: None,
+            gone_nodes: NodeSet::default(),
         }
     }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, VecDeque};
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestError, TestRunner};
 use rumormill::cluster::ms;
-use rumormill::node::{Call, Context, Node};
+use rumormill::node::{Call, Context, Invariants, Node};
 use rumormill::protocol::counter::PnCounter;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{Summary, of, read};
@@ -35,8 +35,8 @@ enum Message {
 }
 
 /// Answers one request after the other, each when enough nodes have confirmed it.
-#[derive(Default)]
 struct Confirmer {
+    needs: Needs,
     waiting: VecDeque<(Value, Call)>,
     round: u64,
     confirmed: BTreeSet<NodeId>,
@@ -50,7 +50,7 @@ impl Confirmer {
         for peer in ctx.peers() {
             ctx.send(peer, Message::Ping { round: self.round });
         }
-        if *ctx.config() != Needs::Luck {
+        if self.needs != Needs::Luck {
             ctx.set_timer((), ms(100));
         }
     }
@@ -63,8 +63,8 @@ impl Node for Confirmer {
     type Timer = ();
     type Durable = ();
 
-    fn start(_: &Needs, (): (), _: &mut Context<'_, Self>) -> Self {
-        Confirmer::default()
+    fn start(&needs: &Needs, (): (), _: &mut Context<'_, Self>) -> Self {
+        Confirmer { needs, waiting: VecDeque::new(), round: 0, confirmed: BTreeSet::new() }
     }
 
     fn on_request(&mut self, Request::Echo { echo }: Request, call: Call, ctx: &mut Context<'_, Self>) {
@@ -82,7 +82,7 @@ impl Node for Confirmer {
         };
 
         let node_count = ctx.nodes().iter().count();
-        let needed_count = if *ctx.config() == Needs::All { node_count - 1 } else { node_count / 2 };
+        let needed_count = if self.needs == Needs::All { node_count - 1 } else { node_count / 2 };
         if self.confirmed.len() >= needed_count
             && let Some((echo, call)) = self.waiting.pop_front()
         {
@@ -97,8 +97,12 @@ impl Node for Confirmer {
         self.ask_peers(ctx);
     }
 
-    fn durable(&self) -> &() {
-        &()
+    fn invariants() -> Invariants<Self> {
+        Invariants::<Self>::new().eventually("all nodes answer, or none", |view| {
+            let idle_count = view.nodes().filter(|(_, node)| node.waiting.is_empty()).count();
+            let has_majority_rule = view.nodes().all(|(_, node)| node.needs == Needs::Majority);
+            !has_majority_rule || idle_count == 0 || idle_count == view.nodes().count()
+        })
     }
 }
 

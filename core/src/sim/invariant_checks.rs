@@ -14,8 +14,9 @@ use rumormill_node::internal::{
 
 use super::Sim;
 use super::host::NodeState;
-use crate::base::id::NodeId;
-use crate::node::{EventOf, Invariants, Node, View, Violation};
+use crate::base::id::{Members, NodeId, NodeSet};
+use crate::base::time::Time;
+use crate::node::{ClusterState, EventOf, Invariants, Node, View, Violation};
 use crate::workload::EventCollector;
 
 /// The invariants of a simulation. Its fields are cells, because a check borrows the whole simulator.
@@ -24,6 +25,26 @@ pub(super) struct InvariantChecks<N> {
     /// The number of events at the last check. `None` before the first one.
     checked_events: Cell<Option<u64>>,
     violation: OnceCell<Violation>,
+}
+
+/// A cluster without the nodes that are gone forever. One that is cut off still runs, but cannot converge.
+struct RemainingNodes<'a, N> {
+    cluster: &'a dyn ClusterState<N>,
+    gone: &'a NodeSet,
+}
+
+impl<N> ClusterState<N> for RemainingNodes<'_, N> {
+    fn time(&self) -> Time {
+        self.cluster.time()
+    }
+
+    fn members(&self) -> &Members {
+        self.cluster.members()
+    }
+
+    fn running(&self, node: NodeId) -> Option<&N> {
+        if self.gone.contains(node) { None } else { self.cluster.running(node) }
+    }
 }
 
 impl<N: Node, W> HostedNodes for Sim<'_, N, W> {
@@ -86,11 +107,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.invariant_checks.as_ref().map_or_else(Vec::new, |checks| checks.invariants.borrow().reached())
     }
 
+    /// Lets `eventually` invariants see these nodes as if they were down.
+    pub(crate) fn set_gone_nodes(&mut self, nodes: NodeSet) {
+        self.gone_nodes = nodes;
+    }
+
     /// Returns the first `eventually` invariant that does not hold now.
     pub(crate) fn check_end(&self) -> Option<Violation> {
         let checks = self.invariant_checks.as_ref()?;
         let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0));
-        check_eventually(&mut checks.invariants.borrow_mut(), self.to_view())
+        let remaining = RemainingNodes { cluster: self, gone: &self.gone_nodes };
+        check_eventually(&mut checks.invariants.borrow_mut(), view_of(&remaining, self))
     }
 
     /// Checks the invariants after a handler of this node, or after the part of one that follows a sync.

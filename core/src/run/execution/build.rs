@@ -34,6 +34,9 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
     let rare_paths = to_rare_path_switch(scenario, setup.storm_end);
     let mut sim = Sim::new(setup, collector);
     sim.set_rare_paths(rare_paths);
+    if !removed.is_empty() && scenario.tolerates().is_some() {
+        sim.set_gone_nodes(removed);
+    }
     sim.report_handlers_to(supervision.status());
     sim
 }

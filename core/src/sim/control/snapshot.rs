@@ -57,6 +57,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             collector,
             observer: None,
             invariant_checks: None,
+            gone_nodes: self.gone_nodes.clone(),
             serialization_check: self.serialization_check.clone(),
             service_queue: self.service_queue.clone(),
         })
