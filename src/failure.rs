@@ -12,6 +12,8 @@ pub(crate) enum Exit {
     ClosedPipe = 0,
     /// The program under test exited before the run began.
     NodeFails = 1,
+    /// A node in Rust lacks a method that the runs need, so there is no verdict.
+    IncompleteNode = 2,
     Usage = 64,
     BadScenario = 65,
     Internal = 70,
@@ -33,6 +35,10 @@ impl Failure {
 
     pub(crate) fn bad_scenario(text: impl ToString) -> Failure {
         Failure { exit: Exit::BadScenario, text: text.to_string() }
+    }
+
+    pub(crate) fn incomplete_node(text: String) -> Failure {
+        Failure { exit: Exit::IncompleteNode, text }
     }
 
     pub(crate) fn interrupted(text: impl Into<String>) -> Failure {

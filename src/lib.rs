@@ -428,8 +428,8 @@ pub mod run {
     };
     #[doc(inline)]
     pub use rumormill_core::run::{
-        MAX_TRACED_VALUES, Protocol, RunOptions, Summary, assert_fixed, assert_seeds_pass, explicit, of,
-        read, run_with_stories,
+        MAX_TRACED_VALUES, MissingDurable, Protocol, RunOptions, Summary, assert_fixed, assert_seeds_pass,
+        explicit, of, read, run_with_stories,
     };
 
     #[cfg(feature = "cli")]

@@ -73,6 +73,11 @@ impl ProtocolEntry {
         Subject { protocol: self.protocol, program: self.program }
     }
 
+    /// Returns whether the nodes are those of a user's own crate, and no program replaces them.
+    pub(crate) fn runs_own_nodes(&self) -> bool {
+        self.origin != Origin::BuiltIn && self.program.is_none()
+    }
+
     /// Returns whether the protocol was added with [`Protocols::and_default`].
     pub(crate) fn is_own_default(&self) -> bool {
         self.origin == Origin::OwnDefault

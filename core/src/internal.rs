@@ -62,6 +62,7 @@ pub use crate::run::search::lasting_outage::{LastingOutage, OutageChoice};
 pub use crate::run::search::lookahead::{Lookahead, with_lookahead};
 pub use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
 pub use crate::run::search::outdated::{find_unasked_path, find_unknown_setting};
+pub use crate::run::search::protocol::missing_durable::{check_durable, check_durable_to_explore};
 pub use crate::run::search::protocol::options::additions_of;
 pub use crate::run::search::protocol::role_names::{show_role_names, with_role_names};
 pub use crate::run::search::shrink::load::{may_depend_on_load, with_only_requests};

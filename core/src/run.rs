@@ -26,7 +26,7 @@ pub use search::explore;
 pub use search::protocol::options::RunOptions;
 #[doc(hidden)]
 pub use search::protocol::{DrawnSchedule, Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
-pub use search::protocol::{MAX_TRACED_VALUES, Protocol, of, read, run_with_stories};
+pub use search::protocol::{MAX_TRACED_VALUES, MissingDurable, Protocol, of, read, run_with_stories};
 #[doc(hidden)]
 pub use search::{shrink, why};
 pub use testing::assertions::{assert_fixed, assert_seeds_pass};

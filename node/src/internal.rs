@@ -14,6 +14,7 @@ pub use crate::node::library::wrappers::has_opaque_parts;
 use crate::node::log::LogQueue;
 pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
+pub use crate::node::missing_durable::{describe_missing_durable, detect_missing_durable};
 pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, with_rare_paths};
 pub use crate::node::roles::layout::{RoleLayout, find_role_disk, list_diskless_nodes, show_to_handlers};
 use crate::node::{Context, Node, QueuedEffect};

@@ -35,6 +35,7 @@ pub mod library;
 pub mod log;
 pub(crate) mod log_files;
 pub(crate) mod machine_settings;
+pub(crate) mod missing_durable;
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub mod notes;
 #[doc(hidden)]
@@ -172,9 +173,11 @@ pub trait Node: Sized + 'static {
     }
 
     /// Returns the state that the node has written to disk.
-    /// Implement either this method or [`to_durable`](Node::to_durable).
+    ///
+    /// Implement either this method or [`to_durable`](Node::to_durable), unless [`Durable`](Node::Durable) is
+    /// `()`. Otherwise commands and tests refuse the node if a run may need its state.
     fn durable(&self) -> &Self::Durable {
-        panic!("{} must implement `durable` or `to_durable`", std::any::type_name::<Self>())
+        missing_durable::default_durable::<Self>()
     }
 
     /// Returns a copy of the state that the node has written to disk.

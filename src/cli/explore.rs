@@ -10,6 +10,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use rumormill_core::internal::check_durable_to_explore;
+
 use super::early_stop::StopArgs;
 use super::load::{self, LoadedScenario};
 use super::output_paths::{check_conflicts, stored_files};
@@ -17,7 +19,7 @@ use super::page::Html;
 use super::progress::progress_output;
 use super::stored_sweep::resume_manifest;
 use super::sweep::restart_sweep;
-use super::tested_program::RunArgs;
+use super::tested_program::{RunArgs, load_with_program};
 use super::{CliResult, Failure, print};
 use crate::base::id::NodeSet;
 use crate::base::time::{Span, Time};
@@ -203,7 +205,11 @@ pub(super) fn explore(
         .storing_runs_in(args.out.as_deref())
         .apply_to(protocols)?;
 
-    let loaded = args.run.load(protocols)?;
+    let loaded = load_with_program(protocols, &args.run.scenario, &args.run.overrides)?;
+    if loaded.registry_entry.runs_own_nodes() {
+        check_durable_to_explore(loaded.protocol(), &loaded.scenario).map_err(Failure::incomplete_node)?;
+    }
+
     let mut reserved = stored_files("a file of the exploration", args.out.as_deref().as_slice());
     reserved.push(loaded.reserved_file());
     check_conflicts(&reserved, &[("--html", args.html.html.as_deref())])?;

@@ -18,7 +18,7 @@ use super::log_options::LogArgs;
 use super::program::ExternalProgramArgs;
 use super::progress::progress_output;
 use super::settings::{ScenarioArgs, load_settings};
-use super::tested_program::load_to_run;
+use super::tested_program::{load_to_run, load_with_program};
 use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
 
 use crate::base::text::file_names::{from_os, to_path};
@@ -163,6 +163,9 @@ fn run_hunt(
 
     settings.disk = args.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
     suite.name.clone_from(&loaded.scenario.name);
+    if loaded.registry_entry.runs_own_nodes() {
+        load(&settings)?.check_durable()?;
+    }
 
     let subject = loaded.subject();
     if subject.program.is_none() && !IS_OPTIMISED {
@@ -367,7 +370,8 @@ impl Args {
     fn to_settings(&self, protocols: &Protocols) -> Result<Settings, Failure> {
         let mut overrides = Overrides { seed: None, ..self.overrides.clone() };
         overrides.set.retain(|change| !is_change_of_nemesis(change));
-        let file = self.file.as_ref().map(|name| load_to_run(protocols, name, &overrides)).transpose()?;
+        let file =
+            self.file.as_ref().map(|name| load_with_program(protocols, name, &overrides)).transpose()?;
         if let Some(file) = &file
             && !(file.scenario.expect.bounds.is_empty() && file.scenario.deviations.is_empty())
         {

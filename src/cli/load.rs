@@ -6,8 +6,8 @@ use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use rumormill_core::internal::{
-    AnchoredFault, FoundRun, NodeLabels, SavedProgram, ScenarioFile, SystemChoices, show_role_names,
-    with_role_names,
+    AnchoredFault, FoundRun, NodeLabels, SavedProgram, ScenarioFile, SystemChoices, check_durable,
+    show_role_names, with_role_names,
 };
 
 use super::output_paths::ReservedFile;
@@ -188,6 +188,19 @@ impl LoadedScenario<'_> {
 
     pub(super) fn subject(&self) -> Subject {
         self.registry_entry.subject()
+    }
+
+    /// Returns an error if a run may need the durable state of a node that has no method for it.
+    /// If no run does, the missing method is only a warning.
+    pub(super) fn check_durable(&self) -> Result<(), Failure> {
+        if !self.registry_entry.runs_own_nodes() {
+            return Ok(());
+        }
+
+        for missing in check_durable(self.protocol(), &self.scenario).map_err(Failure::incomplete_node)? {
+            named_file::print_once(format!("warning: no crash can be tested, because {missing}"));
+        }
+        Ok(())
     }
 
     /// Returns the scenario's file as a path that outputs must not overwrite.

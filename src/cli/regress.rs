@@ -357,6 +357,8 @@ impl Regression<'_> {
             Ok(loaded) => loaded,
             Err(failure) => return self.explain_rejected_setting(name).ok_or(failure),
         };
+        loaded.check_durable()?;
+
         let mut warnings = update_to_system_file(&mut loaded);
         warnings.extend(self.describe_other_nodes(&loaded));
 

@@ -86,8 +86,12 @@ pub(super) fn serve(protocols: &Protocols, args: &Args) -> CliResult {
 }
 
 fn data_failure(error: DataError) -> Failure {
-    let is_bug_of_node = matches!(error, DataError::NotSerializable { .. });
-    Failure { exit: if is_bug_of_node { Exit::Internal } else { Exit::Io }, text: error.to_string() }
+    let exit = match error {
+        DataError::MissingMethod { .. } => Exit::IncompleteNode,
+        DataError::NotSerializable { .. } => Exit::Internal,
+        _ => Exit::Io,
+    };
+    Failure { exit, text: error.to_string() }
 }
 
 /// Returns a random seed from the system, so that each node draws different numbers.

@@ -178,7 +178,9 @@ pub(super) fn sweep_loaded(
 
     let mut loaded = Vec::new();
     for point in &points {
-        loaded.push(load_point(protocols, &base.document, point)?);
+        let point = load_point(protocols, &base.document, point)?;
+        point.check_durable()?;
+        loaded.push(point);
     }
 
     let manifest = Manifest {

@@ -240,6 +240,7 @@ fn load_and_test(
     }
 
     args.reject_unused_options()?;
+    loaded.check_durable()?;
     if seeds.end - seeds.start > 1 && args.trace.is_some() {
         print_note("--trace is not written for several seeds; choose one with --seed");
     }

@@ -64,8 +64,20 @@ impl RunArgs {
     }
 }
 
-/// Loads a scenario to run it. Fails if the run needs a program that is not given.
+/// Loads a scenario to run it. Fails if the run needs a program that is not given, or a method that its
+/// nodes lack.
 pub(super) fn load_to_run<'a>(
+    protocols: &'a Protocols,
+    name: &str,
+    overrides: &Overrides,
+) -> Result<LoadedScenario<'a>, Failure> {
+    let loaded = load_with_program(protocols, name, overrides)?;
+    loaded.check_durable()?;
+    Ok(loaded)
+}
+
+/// Like [`load_to_run`], for a command that chooses the faults itself, and checks the nodes against those.
+pub(super) fn load_with_program<'a>(
     protocols: &'a Protocols,
     name: &str,
     overrides: &Overrides,

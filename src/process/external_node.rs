@@ -95,10 +95,6 @@ impl Node for ExternalNode {
         self.state.lock().handle(Input::Answer(id, Box::new(answer)), ctx);
     }
 
-    fn durable(&self) -> &() {
-        &()
-    }
-
     fn is_tick(timer: &Timer) -> bool {
         *timer == Timer::Tick
     }

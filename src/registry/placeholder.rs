@@ -41,8 +41,4 @@ impl<W: Stub + std::fmt::Debug> Node for Placeholder<W> {
     fn on_timer(&mut self, timer: Self::Timer, _: &mut Context<'_, Self>) {
         match timer {}
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }

@@ -60,9 +60,6 @@ impl Node for Ticker {
             ctx.set_timer((), ms(100));
         }
     }
-    fn durable(&self) -> &() {
-        &()
-    }
     fn invariants() -> Invariants<Self> {
         Invariants::<Self>::new().always("nobody gets 13", |view| {
             let unlucky = view.nodes().find(|(_, node)| node.received.contains(&13));

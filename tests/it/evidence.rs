@@ -133,9 +133,6 @@ impl Node for Obedient {
     }
     fn on_message(&mut self, _: NodeId, _: Message, _: &mut Context<'_, Self>) {}
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-    fn durable(&self) -> &() {
-        &()
-    }
     fn invariants() -> Invariants<Self> {
         Invariants::<Self>::new().always("whole", |view| view.nodes().all(|(_, node)| !node.is_broken))
     }

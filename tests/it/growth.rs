@@ -133,10 +133,6 @@ impl Node for Liar {
     fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Liar>) {}
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Liar>) {}
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 /// Runs a workload in which clients send all values first, and only the final reads return any.

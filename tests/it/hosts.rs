@@ -92,9 +92,6 @@ impl<const KIND: u8> Node for Mixer<KIND> {
         self.mix(&format!("timer {timer}"), ctx);
         ctx.note(format_args!("{} has a timer", ctx.me()));
     }
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl<const KIND: u8> Role for Mixer<KIND> {

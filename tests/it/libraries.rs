@@ -149,9 +149,6 @@ impl Node for Gambler {
         self.1.extend(drawn);
         ctx.set_timer((), Span::from_secs(1));
     }
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 #[test]

@@ -58,10 +58,6 @@ impl Node for Slow {
             ctx.reply(call, Response::GenerateOk { id: id.unwrap() });
         }
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 /// Tracks which clients wait for an answer.

@@ -34,6 +34,8 @@ mod explore;
 #[cfg(unix)]
 mod fault_effects;
 mod fault_tolerance;
+#[path = "../fixtures/first_tries.rs"]
+mod first_tries;
 mod flood;
 #[cfg(unix)]
 mod foreign_texts;
@@ -55,6 +57,7 @@ mod logs;
 mod manual;
 mod many_seeds;
 mod member_faults;
+mod missing_durable;
 mod models;
 mod nemeses;
 mod network;

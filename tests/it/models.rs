@@ -230,9 +230,6 @@ impl Node for Forgetful {
     }
     fn on_message(&mut self, _: NodeId, _: Request, _: &mut Context<'_, Self>) {}
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 #[test]

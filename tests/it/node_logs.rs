@@ -87,10 +87,6 @@ impl Node for Talker {
     fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 fn run_talker(texts: &[&str], observer: Option<&mut dyn Observer>) -> Summary {

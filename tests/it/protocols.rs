@@ -165,10 +165,6 @@ impl Node for Spinner {
             ctx.set_timer((), Span::from_nanos(1));
         }
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 #[test]

@@ -73,10 +73,6 @@ impl Node for Replicator {
     }
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Replicator>) {}
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 #[test]

@@ -93,10 +93,6 @@ impl Node for ServiceClient {
         let draw = ctx.rng().below(1_000_000);
         ctx.reply(call, Response::Heard { answer, draw });
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 fn value(number: i64) -> Value {

@@ -36,9 +36,6 @@ impl Node for Burst {
         ctx.note(format_args!("got {number}"));
     }
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 fn start_burst(network: &str) -> Cluster<Burst> {

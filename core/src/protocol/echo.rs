@@ -38,10 +38,6 @@ impl Node for Echoer {
     fn snapshot(&self) -> Option<Self> {
         Some(self.clone())
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 #[cfg(test)]

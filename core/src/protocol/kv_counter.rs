@@ -143,10 +143,6 @@ impl<D: Deltas> Node for KvCounter<D> {
             (fetch_id, answer) => self.add_fetched_sum(fetch_id, parse_sum(answer), ctx),
         }
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl<D: Deltas> KvCounter<D> {

@@ -150,10 +150,6 @@ impl Node for Log {
     fn on_timer(&mut self, timer: Timer, _: &mut Context<'_, Log>) {
         match timer {}
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 /// Returns the key of a log in `lin-kv`.

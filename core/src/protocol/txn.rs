@@ -271,10 +271,6 @@ impl<S: Store> Node for Logger<S> {
         }
         self.append_waiting(ctx);
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl<S: Store> Logger<S> {

@@ -68,10 +68,6 @@ impl Node for Generator {
     fn snapshot(&self) -> Option<Self> {
         Some(self.clone())
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl Generator {

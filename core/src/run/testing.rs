@@ -4,6 +4,7 @@
 pub(crate) mod assertions;
 pub mod cluster;
 pub(crate) mod determinism;
+mod durable;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;
 pub(crate) mod test_failure;

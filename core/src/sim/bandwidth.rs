@@ -520,9 +520,6 @@ mod tests {
         }
         fn on_message(&mut self, _: NodeId, _: Message, _: &mut Context<'_, Self>) {}
         fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-        fn durable(&self) -> &() {
-            &()
-        }
     }
 
     /// The messages with the times at which they arrived, or were dropped for bandwidth.

@@ -102,6 +102,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.apply_effects_rare(id, outbox);
     }
 
+    /// Starts a node and copies its durable state, but keeps neither the node nor its effects.
+    /// The simulator cannot run afterwards.
+    pub(crate) fn probe_durable(&mut self, id: NodeId) {
+        self.begin_input(id, Source::Start);
+
+        let mut outbox = self.outbox.take().expect(ONE_HANDLER);
+        let (env, _ambient) = self.env.begin_handler(id, 0, Source::Start, self.now, &mut outbox);
+        let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
+        node::start(&self.config, N::Durable::default(), env, &mut outbox).to_durable();
+        running.end();
+    }
+
     /// Counts an input, so that identical inputs and sends at the same instant get different random numbers.
     #[inline(always)]
     pub(super) fn begin_input(&mut self, id: NodeId, source: Source) {

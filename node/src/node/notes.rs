@@ -164,9 +164,6 @@ mod tests {
             tracing::info!(term = 3, "elected");
             tracing::debug!("too detailed");
         }
-        fn durable(&self) -> &() {
-            &()
-        }
     }
 
     #[test]

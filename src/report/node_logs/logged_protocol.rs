@@ -10,7 +10,7 @@ use super::LogSettings;
 use crate::base::hash::{IndexSet, hash_of};
 use crate::base::rng::Reseed;
 use crate::base::value::Value;
-use crate::run::{DrawnSchedule, Protocol, RepeatedRuns, RunOptions, Summary};
+use crate::run::{DrawnSchedule, MissingDurable, Protocol, RepeatedRuns, RunOptions, Summary};
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::Observer;
@@ -123,6 +123,10 @@ impl Protocol for LoggedProtocol {
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
         self.protocol.trials(scenario)
+    }
+
+    fn find_missing_durable(&self, scenario: &Scenario) -> Vec<MissingDurable> {
+        self.protocol.find_missing_durable(scenario)
     }
 
     fn arguments(&self) -> &str {

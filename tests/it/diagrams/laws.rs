@@ -80,10 +80,6 @@ impl Node for Ring {
         ctx.send_to_peers(2, None, Message::Beat);
         ctx.set_timer((), Span::from_millis(200));
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 struct FailedRun {

@@ -94,10 +94,6 @@ impl Node for FaultyRetries {
         }
         ctx.set_timer((), Span::from_millis(200));
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl Liar for FaultyRetries {

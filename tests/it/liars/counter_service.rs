@@ -123,10 +123,6 @@ impl Node for FaultyServiceClient {
     fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 const WRONG_SUM: &[&str] = &["the acknowledged adds sum up to", "final reads disagree"];

@@ -29,9 +29,6 @@ macro_rules! without_messages {
         fn on_timer(&mut self, timer: Never, _: &mut Context<'_, Self>) {
             match timer {}
         }
-        fn durable(&self) -> &() {
-            &()
-        }
     };
 }
 

@@ -124,10 +124,6 @@ impl Node for Quorum {
     }
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 fn scenario(lie: u8, more: &str) -> String {

@@ -140,10 +140,6 @@ impl Node for FaultyLog {
     }
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl Liar for FaultyLog {

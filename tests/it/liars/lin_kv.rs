@@ -149,10 +149,6 @@ impl Node for FaultyKv {
             self.respond(origin, Some(Response::CasOk), ctx);
         }
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 const NO_ORDER: &[&str] = &["had been written at", "had already returned", "but that fits no order"];

@@ -125,10 +125,6 @@ impl<S: Store> Node for FaultyStore<S> {
             self.store.run(&half);
         }
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 /// Reports: either a read returned a value that no client wrote, or the transactions fit into no order.

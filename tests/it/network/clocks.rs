@@ -65,9 +65,6 @@ fn clocks_never_show_a_time_before_the_start() {
         }
         fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, ClockReader>) {}
         fn on_timer(&mut self, (): (), _: &mut Context<'_, ClockReader>) {}
-        fn durable(&self) -> &() {
-            &()
-        }
     }
 
     let ask = |at: Time| Operation {

@@ -106,10 +106,6 @@ impl Node for Mirror {
             ctx.reply(call, Response::Waited);
         }
     }
-
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 fn mirror() -> Stdio {

@@ -15,6 +15,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use super::protocol::missing_durable::check_durable_to_explore;
 use super::protocol::{Judgement, Protocol, RepeatedRuns, no_disk_left};
 use crate::base::id::NodeSet;
 use crate::base::thread_pool::{core_count, run_in_order};
@@ -152,7 +153,7 @@ impl Bounds {
 /// tried.
 ///
 /// # Panics
-/// Panics as [`Protocol::run`] does.
+/// Panics as [`Protocol::run`] does, and if a node has no method that returns its durable state.
 pub fn explore(protocol: &dyn Protocol, scenario: &Scenario, bounds: &Bounds) -> ExploreResults {
     explore_while(protocol, scenario, bounds, &|| true)
 }
@@ -167,6 +168,10 @@ pub fn explore_while(
     bounds: &Bounds,
     keep_going: &(dyn Fn() -> bool + Sync),
 ) -> ExploreResults {
+    if let Err(error) = check_durable_to_explore(protocol, scenario) {
+        panic!("{error}");
+    }
+
     let _quiet = QuietThread::begin();
     let scenario = base(protocol, scenario);
     let explorer = Explorer::new(protocol, &scenario, bounds.clone());

@@ -18,12 +18,14 @@ use crate::sim::{Observer, WhenBusy};
 use crate::watch::log_sink::{LogObserver, LogSink};
 use crate::watch::lost_values::LostValueTraces;
 
+pub(crate) mod missing_durable;
 pub(crate) mod options;
 pub(crate) mod repeated_runs;
 pub(crate) mod role_names;
 mod snapshot_cache;
 mod typed;
 
+pub use missing_durable::MissingDurable;
 use options::{Detail, RunOptions};
 pub use repeated_runs::{Judgement, RepeatedRuns, SnapshotUnsupported, no_disk_left};
 pub use typed::of;
@@ -161,6 +163,15 @@ pub trait Protocol: Sync {
     /// As [`run`](Protocol::run) does.
     #[doc(hidden)]
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a>;
+
+    /// Returns the nodes of a scenario that have a durable state, but no method that returns it.
+    /// To find out, it starts one node of each role outside any run.
+    ///
+    /// # Panics
+    /// As [`run`](Protocol::run) does.
+    fn find_missing_durable(&self, _scenario: &Scenario) -> Vec<MissingDurable> {
+        Vec::new()
+    }
 
     /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with
     /// the same nodes.

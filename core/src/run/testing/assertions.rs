@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
+use super::durable::assert_durable;
 use super::test_failure::{describe_failure, describe_verdict, explain, is_failure, type_in_code};
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
@@ -39,6 +40,7 @@ use crate::workload::{Verdict, Workload};
 #[track_caller]
 pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Range<u64>) {
     let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+    assert_durable(of::<N>(), &scenario);
     or_panic(check_seeds(of::<N>(), &type_in_code::<N>(), with_random_rare_paths(scenario), seeds));
 }
 
@@ -53,6 +55,7 @@ pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Ran
 #[track_caller]
 pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
     let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+    assert_durable(of::<N>(), &scenario);
     // This run is not quiet, so that RUST_BACKTRACE=1 shows the stack of a node that panics.
     let summary = of::<N>().run_without_digest(&scenario);
     if is_failure(&scenario, &summary) {

@@ -35,7 +35,7 @@ use crate::base::time::{Span, Time};
 use crate::node::log::LogQueue;
 use crate::node::{LogLine, Node, RequestOf, ResponseOf, View};
 use crate::run::execution::supervision::Supervision;
-use crate::run::search::protocol::{of, read};
+use crate::run::search::protocol::{MissingDurable, of, read};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::sim::{Digest, Sim};
@@ -104,6 +104,8 @@ pub struct Cluster<N: Node<Workload: Workload>> {
     /// Keeps the names of the roles in use.
     _names: Option<rumormill_node::internal::NodeLabels>,
     supervision: Supervision,
+    /// The nodes that cannot crash, because they have no method for their durable state.
+    missing_durable: Vec<MissingDurable>,
 }
 
 type Condition<N> = Box<dyn Fn(&Cluster<N>) -> bool>;

@@ -41,6 +41,7 @@ use proptest::test_runner::TestRunner;
 
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
+use super::durable::assert_durable;
 use super::test_failure::{describe_failure, explain, is_failure, type_in_code};
 use crate::base::rng::Key;
 use crate::base::time::Time;
@@ -147,6 +148,7 @@ impl Storm {
     #[track_caller]
     pub fn from_scenario<N: Node<Workload: Workload>>(scenario: &str) -> Storm {
         let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
+        assert_durable(of::<N>(), &scenario);
         Storm {
             scenario,
             with_listed_paths: OnceLock::new(),
@@ -465,9 +467,6 @@ mod tests {
         fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
         fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
             assert!(!ctx.rare_path("late"));
-        }
-        fn durable(&self) -> &() {
-            &()
         }
     }
 

@@ -3,6 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::node::missing_durable::describe_missing_durable;
+
 /// The reason why a state cannot be loaded or stored.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -30,6 +32,9 @@ pub enum DataError {
     /// JSON cannot hold the state.
     #[error("the durable state `{type_name}` cannot be stored as JSON: {reason}")]
     NotSerializable { type_name: &'static str, reason: String },
+    /// The node implements neither `durable` nor `to_durable`.
+    #[error("{}", describe_missing_durable(type_name))]
+    MissingMethod { type_name: &'static str },
     /// The operating system has reported an error.
     #[error("{path}: {problem}: {error}")]
     Io { path: PathBuf, problem: &'static str, error: io::Error },

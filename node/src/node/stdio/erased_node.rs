@@ -10,6 +10,7 @@ use crate::base::time::Time;
 use crate::node::data_folder::{DataError, DataFolder, encode_state};
 use crate::node::driver::{Action, Driver};
 use crate::node::log::LogLine;
+use crate::node::missing_durable::detect_missing_durable;
 use crate::node::roles::layout::{RoleLayout, show_role_names};
 use crate::node::service::{Answer, Service};
 use crate::node::wire::{DecodeError, NotSerializable, check_round_trip, decode};
@@ -107,6 +108,23 @@ impl<N: Node> HostedNode<N> {
     }
 }
 
+/// Starts a node whose state will be stored. Returns an error if the node has no method for that state.
+fn start_storing<N: Node>(start: impl FnOnce() -> Driver<N>) -> Result<Driver<N>, DataError> {
+    let mut started = None;
+    let missing = detect_missing_durable(|| {
+        let driver = started.insert(start());
+        // A node that syncs passes its state itself.
+        if !N::DURABILITY.needs_sync() {
+            driver.node().to_durable();
+        }
+    });
+
+    match missing {
+        Some(type_name) => Err(DataError::MissingMethod { type_name }),
+        None => Ok(started.expect("the detection runs its work")),
+    }
+}
+
 impl<N: Node> ErasedNode for HostedNode<N> {
     fn start(
         &mut self,
@@ -126,13 +144,17 @@ impl<N: Node> ErasedNode for HostedNode<N> {
 
         let config = self.config.clone();
         let members = Members::all(names.len() as u32);
-        // The effects of a first start are held back, because peers may not have started yet.
-        self.driver = Some(if earlier_starts == 0 {
-            Driver::start_held(config, stored, me, members, self.seed, now)
-        } else {
+        let seed = self.seed;
+        let start = move || {
+            // The effects of a first start are held back, because peers may not have started yet.
+            if earlier_starts == 0 {
+                return Driver::<N>::start_held(config, stored, me, members, seed, now);
+            }
             // Even with a fixed seed, each incarnation must draw other nonces.
-            Driver::start(config, stored, me, members, hash_of(&(self.seed, earlier_starts)), now)
-        });
+            Driver::start(config, stored, me, members, hash_of(&(seed, earlier_starts)), now)
+        };
+
+        self.driver = Some(if self.has_folder { start_storing(start)? } else { start() });
         Ok(())
     }
 

@@ -7,6 +7,7 @@ use std::ops::Range;
 
 use rumormill_node::internal::RoleLayout;
 
+use super::missing_durable::{MissingDurable, probe_nodes};
 use super::options::{Additions, Detail, RunOptions};
 use super::snapshot_cache::SnapshotCache;
 use super::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, SnapshotUnsupported};
@@ -63,6 +64,10 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
 
     fn role_layout(&self, protocol: &Choice) -> Option<RoleLayout> {
         roles::layout_of::<N>(protocol)
+    }
+
+    fn find_missing_durable(&self, scenario: &Scenario) -> Vec<MissingDurable> {
+        probe_nodes::<N>(scenario, supervise::<N>)
     }
 
     fn keys_of(&self, operation: &ExplicitOperation) -> Vec<Value> {

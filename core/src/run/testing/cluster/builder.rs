@@ -16,6 +16,7 @@ use crate::node::log::LogQueue;
 use crate::run::execution::supervision::Supervision;
 use crate::run::search::explicit::explicit_schedule;
 use crate::run::search::protocol::{of, read};
+use crate::run::testing::durable::assert_durable;
 use crate::scenario::document::Raw;
 use crate::scenario::groups::NodeGroup;
 use crate::scenario::variation::to_rare_path_switch;
@@ -217,6 +218,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         // Writing and reading the scenario validates the settings as those of a file.
         let text = self.scenario.to_concise_json();
         let validated = or_panic(read(of::<N>(), "the cluster", &text));
+        let missing_durable = assert_durable(of::<N>(), &validated);
         let scenario = explicit_schedule(of::<N>(), &validated);
         let names = scenario.show_roles::<N>();
         let mut sim = build_sim::<N>(&scenario);
@@ -240,6 +242,7 @@ impl<N: Node<Workload: Workload>> Builder<N> {
             log,
             _names: names,
             supervision,
+            missing_durable,
         };
         cluster.assert_invariants();
         cluster

@@ -1,7 +1,7 @@
 //! The faults that a test can begin and end by hand.
 
 use super::journal::Command;
-use super::{Cluster, single_node};
+use super::{Cluster, or_panic, single_node};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::Time;
 use crate::node::Node;
@@ -138,6 +138,10 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         if let Some((_, text)) = scheduled.validation_error(&self.scenario.members()) {
             panic!("{}: {text}", fault.name());
         }
+        for missing in &self.missing_durable {
+            or_panic(missing.check_fault(&fault));
+        }
+
         let time = self.next_idle_instant();
         let index = self.schedule(Command::BeginFault(time, fault));
         self.run_through(time);

@@ -85,9 +85,6 @@ impl Node for End {
         self.association.as_mut().unwrap().handle_timeout(Instant::now());
         self.flush(ctx);
     }
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl End {

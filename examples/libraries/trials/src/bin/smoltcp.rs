@@ -108,9 +108,6 @@ impl Node for End {
     fn on_timer(&mut self, (): (), ctx: &mut Context<'_, Self>) {
         self.flush(ctx);
     }
-    fn durable(&self) -> &() {
-        &()
-    }
 }
 
 impl End {

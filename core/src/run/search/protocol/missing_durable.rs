@@ -1,0 +1,161 @@
+//! Finds the nodes that have a durable state but no method for it, and refuses the runs that may need it.
+//!
+//! Such a node would panic at its first crash, which is a mistake in the code and no failure of the protocol.
+//! Scenarios that never ask for the state still run, with a warning.
+
+use std::fmt;
+
+use rumormill_node::internal::{describe_missing_durable, detect_missing_durable};
+
+use super::{Protocol, of};
+use crate::base::id::{NodeId, NodeSet};
+use crate::node::Node;
+use crate::run::execution::build::build_sim;
+use crate::run::execution::panics::{QuietThread, catch_node_panic};
+use crate::run::execution::supervision::Supervision;
+use crate::scenario::{Scenario, roles};
+use crate::sim::deviations::Deviation;
+use crate::sim::fault::program::FaultTiming;
+use crate::sim::fault::table::KindRow;
+use crate::sim::fault::{FaultKind, NemesisKind};
+use crate::workload::Workload;
+
+/// Nodes of one type that have a durable state, but implement neither
+/// [`durable`](crate::node::Node::durable) nor [`to_durable`](crate::node::Node::to_durable).
+/// `Display` says what to write.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct MissingDurable {
+    type_name: &'static str,
+    nodes: NodeSet,
+    /// Whether a run asks for the state even without faults, for example to sync it.
+    is_always_needed: bool,
+}
+
+impl fmt::Display for MissingDurable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&describe_missing_durable(self.type_name))
+    }
+}
+
+impl MissingDurable {
+    /// Returns an error if a fault takes one of these nodes down.
+    pub(crate) fn check_fault(&self, fault: &FaultKind) -> Result<(), String> {
+        let nodes = match fault {
+            FaultKind::Crash(nodes) | FaultKind::Wipe(nodes) | FaultKind::Kill(nodes) => nodes,
+            FaultKind::Aimed(aimed) => &aimed.nodes,
+            FaultKind::Disk(disks) if disks.fails => &disks.nodes,
+            _ => return Ok(()),
+        };
+        if nodes.iter().any(|node| self.nodes.contains(node)) {
+            return Err(self.to_refusal(&format!("the fault `{}`", fault.name())));
+        }
+        Ok(())
+    }
+
+    /// Returns an error if some run of a scenario may ask these nodes for their state.
+    pub(crate) fn check_scenario(&self, scenario: &Scenario) -> Result<(), String> {
+        if self.is_always_needed {
+            return Err(self.to_refusal("a run of this protocol"));
+        }
+
+        for fault in &scenario.faults {
+            self.check_fault(&fault.fault)?;
+        }
+        for deviation in &scenario.deviations {
+            if let Deviation::Crash(outage) | Deviation::Wipe(outage) = deviation {
+                self.check_fault(&FaultKind::Crash(NodeSet::from_nodes([outage.node])))?;
+            }
+        }
+
+        let kinds = scenario.nemesis.as_ref().map(|nemesis| nemesis.kinds_to_mix()).unwrap_or_default();
+        match kinds.into_iter().find(|kind| may_take_down(*kind)) {
+            Some(kind) => Err(self.to_refusal(&format!("the fault `{}`", kind.name()))),
+            None => Ok(()),
+        }
+    }
+
+    fn to_refusal(&self, subject: &str) -> String {
+        format!("{subject} needs the state of a node, but {self}")
+    }
+}
+
+fn may_take_down(kind: NemesisKind) -> bool {
+    KindRow::of(kind).timing == FaultTiming::Outage
+        || matches!(kind, NemesisKind::LongOutage | NemesisKind::Disk)
+}
+
+/// Returns an error if a run of the scenario may need a durable state for which its node has no method.
+/// Otherwise returns the methods that are missing all the same, for a warning.
+pub fn check_durable(protocol: &dyn Protocol, scenario: &Scenario) -> Result<Vec<MissingDurable>, String> {
+    let all_missing = protocol.find_missing_durable(scenario);
+    for missing in &all_missing {
+        missing.check_scenario(scenario)?;
+    }
+    Ok(all_missing)
+}
+
+/// Returns an error if any node has no method for its durable state.
+/// An exploration needs that state whatever its faults are, because it looks for the inputs that change it.
+pub fn check_durable_to_explore(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), String> {
+    match protocol.find_missing_durable(scenario).first() {
+        Some(missing) => Err(missing.to_refusal("an exploration")),
+        None => Ok(()),
+    }
+}
+
+/// Starts the first node of each role outside any run, and asks it for its durable state.
+/// `supervise` returns the guard that reports a `start` which does not return.
+pub(super) fn probe_nodes<N: Node<Workload: Workload>>(
+    scenario: &Scenario,
+    supervise: fn(&Scenario) -> Supervision,
+) -> Vec<MissingDurable> {
+    if size_of::<N::Durable>() == 0 {
+        return Vec::new();
+    }
+
+    let _names = scenario.show_roles::<N>();
+    let probe = |node: NodeId| {
+        let supervision = supervise(scenario);
+        let idle = Scenario { operations: Some(Vec::new()), ..without_faults(scenario) };
+        build_sim(&idle, idle.setup::<N>(), &supervision).probe_durable(node);
+    };
+
+    let members = scenario.members();
+    let roles = match roles::layout_of::<N>(&scenario.protocol) {
+        Some(layout) => layout.split_members(&members),
+        None => vec![members.iter().collect()],
+    };
+    probe_roles(of::<N>(), scenario, roles, &probe)
+}
+
+/// Returns an entry for each role whose first node lacks the method. `probe` asks a node for its state.
+fn probe_roles(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    roles: Vec<Vec<NodeId>>,
+    probe: &dyn Fn(NodeId),
+) -> Vec<MissingDurable> {
+    let _quiet = QuietThread::begin();
+    let mut all_missing = Vec::new();
+    for nodes in roles {
+        // A node that panics does so again in its run, which reports it.
+        if let Some(type_name) = detect_missing_durable(|| _ = catch_node_panic(|| probe(nodes[0]))) {
+            let nodes = NodeSet::from_nodes(nodes);
+            all_missing.push(MissingDurable { type_name, nodes, is_always_needed: false });
+        }
+    }
+
+    // Only a run shows whether the node's own code, or the syncs of another role, ask for the state.
+    if !all_missing.is_empty() {
+        let asked = detect_missing_durable(|| _ = protocol.run_for(&without_faults(scenario), &[]));
+        for missing in &mut all_missing {
+            missing.is_always_needed = asked == Some(missing.type_name);
+        }
+    }
+    all_missing
+}
+
+fn without_faults(scenario: &Scenario) -> Scenario {
+    Scenario { faults: Vec::new(), deviations: Vec::new(), nemesis: None, ..scenario.clone() }
+}
