@@ -38,6 +38,7 @@ mod repetition;
 mod stuck_handlers;
 mod time_limits;
 mod tried_steps;
+mod unserved;
 
 use journal::Journal;
 pub(super) use measured_run::MeasuredRun;
@@ -232,9 +233,13 @@ impl Hunt<'_> {
         let failed_runs = std::mem::take(&mut lock(journal).failed_runs);
         let mut examined = with_deadline(deadline, || examiner.examine(failed_runs));
 
-        let journal = lock(journal);
-        let mut result = journal.to_result(examined.findings);
+        let mut result = lock(journal).to_result(examined.findings);
         result.complete = !self.interrupt.is_set();
+        // The journal must stay unlocked during a run, because a signal or a stuck handler needs it.
+        let unserved_runs = std::mem::take(&mut lock(journal).unserved_runs);
+        result.unknown_run = with_deadline(deadline, || unserved_runs.explain(self, &result));
+
+        let journal = lock(journal);
         let stored = self.folder.map(|folder| stored_hunt::store(result.clone(), folder)).transpose();
         let status = examined.status.and(stored.map(drop));
         if status.is_ok() {

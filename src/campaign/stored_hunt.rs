@@ -8,7 +8,8 @@ use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
 use crate::failure::Failure;
-use crate::results::hunt_result::{Finding, HuntResult};
+use crate::results::hunt_result::{Finding, HuntResult, UnknownRun};
+use crate::workload::Verdict;
 
 /// The file of the result in a folder.
 const RESULT: &str = "hunt.json";
@@ -87,6 +88,18 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
         copies.push(copy);
     }
 
+    // In a merged hunt, another shard may have found a failure or have made up for the missing verdicts.
+    if result.verdict() != Verdict::Unknown {
+        result.unknown_run = None;
+    }
+    if let Some(run) = &mut result.unknown_run
+        && let Some(file) = &run.file
+    {
+        let copy = to_copy(folder, file);
+        write(&copy, &read_file(file)?)?;
+        point_run_to(run, copy);
+    }
+
     write(&folder.join(RESULT), result.to_json().as_bytes())?;
     Ok(result)
 }
@@ -94,15 +107,24 @@ pub(super) fn store(mut result: HuntResult, folder: &Path) -> Result<HuntResult,
 /// Lets a failure and its commands name a copy of its file.
 fn point_to(finding: &mut Finding, copy: PathBuf) {
     let Some(file) = finding.file.replace(copy.clone()) else { return };
-    let redirect = |command: &mut String, name: &str| {
-        let [old, new] =
-            [&file, &copy].map(|path| format!(" {name} {}", shell_word(&from_os(path.as_os_str()))));
-        *command = command.replacen(&old, &new, 1);
-    };
-    redirect(&mut finding.rerun, "run");
+    redirect(&mut finding.rerun, "run", &file, &copy);
     if let Some(command) = &mut finding.continue_command {
-        redirect(command, "shrink");
+        redirect(command, "shrink", &file, &copy);
     }
+}
+
+/// Like [`point_to`], for a run without a verdict.
+fn point_run_to(run: &mut UnknownRun, copy: PathBuf) {
+    if let (Some(file), Some(command)) = (&run.file, &mut run.replay) {
+        redirect(command, "replay", file, &copy);
+    }
+    run.file = Some(copy);
+}
+
+/// Replaces the file that follows the word `name` in a command.
+fn redirect(command: &mut String, name: &str, file: &Path, copy: &Path) {
+    let [old, new] = [file, copy].map(|path| format!(" {name} {}", shell_word(&from_os(path.as_os_str()))));
+    *command = command.replacen(&old, &new, 1);
 }
 
 fn read_file(path: &Path) -> Result<Vec<u8>, Failure> {
@@ -125,6 +147,12 @@ fn read(folder: &Path) -> Result<HuntResult, Failure> {
         if let Some(file) = &finding.file {
             point_to(finding, to_copy(folder, file));
         }
+    }
+
+    if let Some(run) = &mut result.unknown_run
+        && let Some(file) = &run.file
+    {
+        point_run_to(run, to_copy(folder, file));
     }
     Ok(result)
 }

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, Timeline, add_neighbours, run_with_timeline,
-    with_fired_faults,
+    ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, RunQuotes, Timeline, add_neighbours,
+    has_too_little_to_judge, run_with_timeline, with_fired_faults,
 };
 
 use crate::atomic_file::Draft;
@@ -212,6 +212,23 @@ pub(crate) fn record_events(
     let mut timeline = new_focused_timeline(&Focus::new(summary.evidence(), &summary.problems));
     let repetition = run_with_timeline(protocol, &with_fired_faults(scenario, summary), &mut timeline);
     (repetition.digest == summary.digest).then_some(timeline)
+}
+
+/// Repeats a run in which too few requests have succeeded for a verdict, and returns what its nodes say.
+/// For any other run, and after an interrupt, there are no quotes.
+pub(crate) fn quote_unserved_run(
+    protocol: &'static dyn Protocol,
+    scenario: &Scenario,
+    summary: &Summary,
+    interrupt: &Interrupt,
+) -> Result<RunQuotes, Failure> {
+    if !has_too_little_to_judge(scenario, summary) || summary.counters.invocations == 0 || interrupt.is_set()
+    {
+        return Ok(RunQuotes::default());
+    }
+
+    let scenario = scenario.clone();
+    Ok(interrupt.run_interruptible(move || RunQuotes::collect(protocol, &scenario))?.unwrap_or_default())
 }
 
 /// Combines the tracer and the recorder, if they are present, into one observer.

@@ -16,7 +16,7 @@ use super::{CliResult, Failure, format_row, print, regress};
 use crate::campaign::tracing::{self, RecordOptions, TracedRun};
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
-use crate::report::short::Findings;
+use crate::report::short::{Findings, list_quote_rows};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::progress::now;
@@ -127,8 +127,10 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
             let hint = format!("add --verbose, or see it: {}", loaded.command("view", &[]));
             report.pass_text(terminal, elapsed, remarks, Row::command("more", &hint))
         } else {
-            let mut commands: Vec<_> =
-                loaded.latency_guess.iter().map(|text| Row::text("note", text)).collect();
+            let quotes =
+                tracing::quote_unserved_run(loaded.protocol(), &loaded.scenario, &summary, &interrupt)?;
+            let mut commands = list_quote_rows(&quotes);
+            commands.extend(loaded.latency_guess.iter().map(|text| Row::text("note", text)));
             commands.push(Row::command("rerun", &loaded.command("run", &[])));
             commands.extend(point_to_regress(&loaded, &report));
             commands.push(next_step(&loaded, &report));

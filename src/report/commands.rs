@@ -37,9 +37,23 @@ pub(crate) fn program_path() -> String {
 /// Returns the shell command that runs a scenario, with `--bin` if it needs a program.
 /// `args` are the scenario and its options, quoted.
 pub(crate) fn run_command(protocol: &dyn Protocol, scenario: &Scenario, args: &str) -> String {
-    format_run_command(args, if scenario.program.is_some() { protocol.arguments().trim() } else { "" })
+    scenario_command("run", protocol, scenario, args)
+}
+
+/// Like [`run_command`], for any `command` that takes a scenario.
+pub(crate) fn scenario_command(
+    command: &str,
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    args: &str,
+) -> String {
+    format_command(command, args, if scenario.program.is_some() { protocol.arguments().trim() } else { "" })
 }
 
 pub(crate) fn format_run_command(args: &str, program_args: &str) -> String {
-    format!("{} run {args} {program_args}", program_path()).trim_end().to_owned()
+    format_command("run", args, program_args)
+}
+
+fn format_command(command: &str, args: &str, program_args: &str) -> String {
+    format!("{} {command} {args} {program_args}", program_path()).trim_end().to_owned()
 }

@@ -3,21 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use rumormill_core::internal::{RunQuotes, UnknownCause, UnknownCount};
 use serde::{Deserialize, Serialize};
 
 use super::pace::{Pace, Stress};
 use super::reach::{FaultGroup, Reach};
-use super::tally::{CountedWarning, Tally, Tolerance};
+use super::tally::{CountedWarning, Tally};
 use crate::workload::Verdict;
 
 /// The version of the JSON.
 pub(crate) const FORMAT: u32 = 1;
 
-/// A hunt proves nothing if fewer than one in this many requests are served.
-const MIN_SERVED_SHARE: u64 = 50;
-
-/// A pass is thin if it has tried a smaller share of its steps, in percent.
+/// A pass of programs is thin if it has tried a smaller share of its steps, in percent.
 const MIN_TRIED_PERCENT: usize = 50;
+
+/// A pass of nodes in Rust is thin if it has fewer runs. Only so many give each strategy its share, with runs
+/// of all sizes.
+pub(crate) const MIN_RUNS_OF_RUST_NODES: u64 = 100;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct HuntResult {
@@ -47,6 +49,12 @@ pub(crate) struct HuntResult {
     /// Number of runs with a verdict in which a fault took effect, and no known failure stopped the checks.
     #[serde(default)]
     pub(crate) judged_fault_runs: u64,
+    /// Number of runs without a verdict whose own faults have left the judge too little.
+    #[serde(default)]
+    pub(crate) unknown_by_faults: u64,
+    /// A run that shows why the hunt has judged too little.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unknown_run: Option<UnknownRun>,
     /// Whether threads of a server have computed without end in a run.
     /// That may be a bug, so the hunt does not pass.
     #[serde(default)]
@@ -85,6 +93,20 @@ impl NotTried {
     pub(crate) fn new(what: &str, why: &str) -> NotTried {
         NotTried { what: what.to_owned(), why: why.to_owned() }
     }
+}
+
+/// A run without a verdict, or with hardly a success.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct UnknownRun {
+    /// What is wrong with it, and which run of the hunt it is.
+    pub(crate) message: String,
+    #[serde(flatten)]
+    pub(crate) quotes: RunQuotes,
+    /// `None` if it could not be written.
+    #[serde(serialize_with = "serialize_lossily")]
+    pub(crate) file: Option<PathBuf>,
+    /// The command that lists the events of `file`.
+    pub(crate) replay: Option<String>,
 }
 
 /// A seed whose runs differ.
@@ -169,7 +191,8 @@ pub(crate) enum Obstacle {
     MissingShards,
     EndlessComputation,
     TooLittleTime,
-    UnknownVerdicts,
+    UnknownVerdicts(UnknownCause),
+    NoJudgedFault,
     OnlyKnownFailures,
     OnlyStressRuns,
     NoFault,
@@ -289,6 +312,8 @@ impl HuntResult {
         self.calibration_runs += other.calibration_runs;
         self.judged_stress_runs += other.judged_stress_runs;
         self.judged_fault_runs += other.judged_fault_runs;
+        self.unknown_by_faults += other.unknown_by_faults;
+        self.unknown_run = self.unknown_run.take().or(other.unknown_run);
         self.system = self.system.take().or(other.system);
         self.scenario = self.scenario.take().or(other.scenario);
 
@@ -326,13 +351,17 @@ impl HuntResult {
             .then_some(count)
     }
 
-    /// Returns whether a hunt of programs passes, but was too short to say much.
-    /// Nodes in Rust make thousands of runs in the same time, most of which aim at no step.
+    /// Returns whether a hunt passes, but was too short to say much.
     pub(crate) fn is_thin(&self) -> bool {
+        if self.system.is_none() {
+            // Most runs of nodes in Rust aim at no step, so the share of the tried steps says little.
+            return self.verdict() == Verdict::Pass && self.tally.runs < MIN_RUNS_OF_RUST_NODES;
+        }
+
         let is_short = self.count_runs_for_steps().is_some()
             || !self.idle_strategies.is_empty()
             || self.reached.steps.to_percent() < MIN_TRIED_PERCENT;
-        self.system.is_some() && self.verdict() == Verdict::Pass && is_short
+        self.verdict() == Verdict::Pass && is_short
     }
 
     /// Returns why the hunt proves nothing, if it has found no failure and does not pass.
@@ -340,9 +369,7 @@ impl HuntResult {
     /// A pass of a hunt claims that the nodes survive faults.
     /// So its runs must pass, and must also have had faults and successes.
     pub(crate) fn find_obstacle(&self) -> Option<Obstacle> {
-        let Reach { requests, served, .. } = self.reached;
-        let of_runs = self.judge_runs();
-        if of_runs == Verdict::Fail {
+        if self.tally.failed_runs > 0 {
             None
         } else if self.not_deterministic.is_some() {
             Some(Obstacle::NotDeterministic)
@@ -357,8 +384,8 @@ impl HuntResult {
             && self.tally.known.unjudged_runs == 0
         {
             Some(Obstacle::TooLittleTime)
-        } else if of_runs == Verdict::Unknown {
-            Some(Obstacle::UnknownVerdicts)
+        } else if let Some(cause) = self.count_unknown().find_excess() {
+            Some(Obstacle::UnknownVerdicts(cause))
         } else if (self.tally.known.unjudged_runs > 0 && self.judged_fault_runs == 0)
             || self.tally.known.has_judged_too_little()
         {
@@ -367,16 +394,23 @@ impl HuntResult {
             Some(Obstacle::OnlyStressRuns)
         } else if self.reached.fault_count() == 0 {
             Some(Obstacle::NoFault)
+        } else if self.unknown_by_faults > 0 && self.judged_fault_runs == 0 {
+            Some(Obstacle::NoJudgedFault)
         } else {
-            (served * MIN_SERVED_SHARE < requests).then_some(Obstacle::FewSuccesses)
+            self.reached.has_few_successes().then_some(Obstacle::FewSuccesses)
         }
     }
 
-    fn judge_runs(&self) -> Verdict {
-        self.tally.verdicts().verdict_with(Tolerance::OneInHundred)
+    pub(crate) fn count_unknown(&self) -> UnknownCount {
+        let others = self.tally.unknown.saturating_sub(self.unknown_by_faults);
+        UnknownCount { runs: self.tally.runs, by_faults: self.unknown_by_faults, others }
     }
 
     pub(crate) fn verdict(&self) -> Verdict {
-        if self.find_obstacle().is_some() { Verdict::Unknown } else { self.judge_runs() }
+        match self.find_obstacle() {
+            Some(_) => Verdict::Unknown,
+            None if self.tally.failed_runs > 0 => Verdict::Fail,
+            None => Verdict::Pass,
+        }
     }
 }

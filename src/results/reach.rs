@@ -25,6 +25,9 @@ const MIN_LEAD: Span = Span::from_millis(500);
 /// Equal nodes that talk rarely lead for long by chance.
 const MIN_LEAD_MESSAGES: u64 = 8;
 
+/// A hunt proves nothing if fewer than one in this many requests are served.
+const MIN_SERVED_SHARE: u64 = 50;
+
 /// Returns the groups of the faults that took effect in a run.
 pub(crate) fn list_effective_groups(scenario: &Scenario, summary: &Summary) -> BTreeSet<FaultGroup> {
     let faults = summary.faults.iter().zip(fault_effects(summary, scenario));
@@ -81,6 +84,11 @@ impl Reach {
 
     pub(crate) fn fault_count(&self) -> u64 {
         self.faults.values().sum()
+    }
+
+    /// Returns whether so few requests have succeeded that a hunt proves nothing.
+    pub(crate) fn has_few_successes(&self) -> bool {
+        self.served * MIN_SERVED_SHARE < self.requests
     }
 }
 

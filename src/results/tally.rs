@@ -19,7 +19,7 @@ mod verdict_count;
 
 pub(crate) use known::{CountedEntry, KnownRun, KnownTally};
 pub(crate) use outcome::{Cause, RunOutcome};
-pub(crate) use verdict_count::{Tolerance, VerdictCount};
+pub(crate) use verdict_count::VerdictCount;
 
 /// Maximum number of kinds of warnings, and of failures, that are counted apart.
 const MAX_KINDS: usize = 32;
@@ -225,14 +225,6 @@ mod tests {
             tally.add(&outcome(Verdict::Pass, ""));
             assert_eq!(tally.verdicts().verdict(), verdict);
         }
-    }
-
-    #[test]
-    fn only_a_long_search_tolerates_a_run_without_a_verdict() {
-        let with_one_unknown = |runs| VerdictCount { runs, failures: 0, unknown: 1 };
-        assert_eq!(with_one_unknown(99).verdict_with(Tolerance::OneInHundred), Verdict::Unknown);
-        assert_eq!(with_one_unknown(100).verdict_with(Tolerance::OneInHundred), Verdict::Pass);
-        assert_eq!(with_one_unknown(100).verdict(), Verdict::Unknown);
     }
 
     #[test]

@@ -1,13 +1,11 @@
 //! Four ways to test a node: a cluster that the test controls, a single node, fixed seeds, and random storms.
 
 use my_node::{Config, Message, MyNode};
-use proptest::prelude::*;
 use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::node::{Effect, Node};
 use rumormill::run::assert_seeds_pass;
 use rumormill::solo::Solo;
 use rumormill::strategy::storms;
-use rumormill::workload::Verdict;
 use rumormill::workload::broadcast::Request;
 use rumormill::{NodeId, Value};
 
@@ -58,14 +56,11 @@ fn the_scenario_passes() {
     assert_seeds_pass::<MyNode>(STORM, 0..10);
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(50))]
-
-    /// Most cases make many short runs, with dense faults of the kinds that storm.json lists.
-    ///
-    /// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
-    #[test]
-    fn any_storm_passes(storm in storms::<MyNode>(STORM).with_walks()) {
-        prop_assert_eq!(storm.run().verdict, Verdict::Pass);
-    }
+/// Most of the 50 cases make many short runs, with dense faults of the kinds that storm.json lists. For a
+/// longer search, set `PROPTEST_CASES`.
+///
+/// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
+#[test]
+fn any_storm_passes() {
+    storms::<MyNode>(STORM).assert_pass(50);
 }

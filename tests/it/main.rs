@@ -96,5 +96,6 @@ mod single_messages;
 mod stdio;
 mod supervision;
 mod sweep;
+mod unknown_runs;
 mod variation;
 mod why;

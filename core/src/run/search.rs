@@ -9,8 +9,10 @@ pub(crate) mod lookahead;
 pub(crate) mod neighbours;
 pub(crate) mod outdated;
 pub(crate) mod protocol;
+pub(crate) mod quotes;
 #[doc(hidden)]
 pub mod shrink;
+pub(crate) mod unknown_runs;
 pub(crate) mod variation;
 pub(crate) mod walks;
 #[doc(hidden)]

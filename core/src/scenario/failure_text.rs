@@ -12,6 +12,7 @@ pub(crate) struct Command {
 }
 
 pub(crate) const REGRESS: Command = Command { label: "rerun", name: "regress" };
+pub(crate) const REPLAY: Command = Command { label: "see it", name: "replay" };
 pub(crate) const RUN: Command = Command { label: "rerun", name: "run" };
 pub(crate) const VIEW: Command = Command { label: "see it", name: "view" };
 

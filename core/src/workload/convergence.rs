@@ -22,6 +22,9 @@ use difference::Difference;
 
 pub use rumormill_node::workload::convergence::{Convergence, Request, Response, Update};
 
+/// The name of the workload, whatever its types are.
+pub(crate) const NAME: &str = "convergence";
+
 /// Number of reads during the load of a long run.
 /// The history keeps the state of each, so a fixed share would take quadratic memory.
 const READS_PER_RUN: u64 = 16;

@@ -42,9 +42,9 @@ pub fn detect_missing_durable(work: impl FnOnce()) -> Option<&'static str> {
 /// Returns sentences that say what the node of this type lacks, and what to write.
 pub fn describe_missing_durable(type_name: &str) -> String {
     format!(
-        "`{type_name}` has no method that returns its durable state. Add `fn durable(&self) -> &Self::Durable` \
-         to its `impl Node`, or `fn to_durable(&self) -> Self::Durable` to return a copy. If nothing survives \
-         a crash, write `type Durable = ();`"
+        "`{type_name}` has no method that returns its durable state. Add \
+         `fn durable(&self) -> &Self::Durable` to its `impl Node`, or `fn to_durable(&self) -> Self::Durable` \
+         to return a copy. If nothing survives a crash, write `type Durable = ();`"
     )
 }
 

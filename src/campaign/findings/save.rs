@@ -84,8 +84,26 @@ pub(crate) fn save_failure_of_hunt(
     let program = subject.to_saved_program();
     let text =
         format_failure(subject.protocol, scenario, anchors.as_deref(), found.clone(), program.as_ref());
-    match (save_text(scenario, &text, Path::new(FOLDER)), hunt_folder) {
-        (Err(_), Some(folder)) => save_text(scenario, &text, &folder.join(FOLDER)),
+    save_text_of_hunt(scenario, &text, hunt_folder)
+}
+
+/// Like [`save_failure_of_hunt`], for a run that has no verdict. It must list its faults and requests.
+pub(crate) fn save_unknown_run(
+    subject: Subject,
+    scenario: &Scenario,
+    hunt_folder: Option<&Path>,
+) -> Result<PathBuf, Failure> {
+    let text = format_new_file(to_document(scenario)?, subject.to_saved_program().as_ref());
+    Ok(save_text_of_hunt(scenario, &text, hunt_folder)?.path)
+}
+
+fn save_text_of_hunt(
+    scenario: &Scenario,
+    text: &str,
+    hunt_folder: Option<&Path>,
+) -> Result<SavedFile, Failure> {
+    match (save_text(scenario, text, Path::new(FOLDER)), hunt_folder) {
+        (Err(_), Some(folder)) => save_text(scenario, text, &folder.join(FOLDER)),
         (result, _) => result,
     }
 }

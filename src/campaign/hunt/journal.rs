@@ -7,6 +7,9 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use rumormill_core::internal::UnknownCause;
+
+use super::unserved::UnservedRuns;
 use super::{Hunt, MeasuredRun, repetition};
 use crate::campaign::findings::save::{SavedFile, save_failure_of_hunt};
 use crate::campaign::findings::{FailedRun, FailedRuns, MAX_DIFFERENT_FAILURES};
@@ -20,6 +23,7 @@ pub(super) struct Journal<'a> {
     /// The runs that have been counted, without their failures.
     pub(super) result: HuntResult,
     pub(super) failed_runs: FailedRuns,
+    pub(super) unserved_runs: UnservedRuns,
     /// When the first seed had ended.
     pub(super) first_result_at: Option<Instant>,
     /// The runs that were saved when they ended.
@@ -38,6 +42,7 @@ impl<'a> Journal<'a> {
             hunt,
             result,
             failed_runs: FailedRuns::default(),
+            unserved_runs: UnservedRuns::default(),
             first_result_at: None,
             saved: Vec::new(),
             uncounted: Vec::new(),
@@ -110,6 +115,7 @@ impl<'a> Journal<'a> {
     pub(super) fn count(&mut self, run: MeasuredRun) {
         self.uncounted.retain(|other| other.outcome.seed != run.outcome.seed);
         add_run(&mut self.result, &run);
+        self.unserved_runs.add(&run);
         if let Some(scenario) = &run.diverged
             && self.result.not_deterministic.is_none()
         {
@@ -176,6 +182,7 @@ fn add_run(result: &mut HuntResult, run: &MeasuredRun) {
     result.tally.add(&run.outcome);
     result.reached.add(&run.reach);
     result.spins |= run.spins;
+    result.unknown_by_faults += u64::from(run.unknown_cause == Some(UnknownCause::Faults));
     *result.strategies.entry(run.strategy.to_owned()).or_default() += 1;
     result.idle_strategies.retain(|name| name != run.strategy && name != run.dealt_strategy);
     let is_judged = run.outcome.verdict != Verdict::Unknown && run.outcome.known.unjudged_runs == 0;

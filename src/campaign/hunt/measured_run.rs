@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, WarningTopic,
-    lock_driver, move_requests, with_abandonment,
+    DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, UnknownCause,
+    WarningTopic, lock_driver, move_requests, with_abandonment,
 };
 
 use super::repetition::Repetition;
 use super::tried_steps::list_tried_steps;
+use super::unserved::UnservedRun;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::campaign::findings::FailedRun;
@@ -52,6 +53,10 @@ pub(crate) struct MeasuredRun {
     pub(crate) has_failed: bool,
     /// Whether a check of the system has passed.
     pub(crate) has_passed_check: bool,
+    /// Why it has no verdict, if it has none.
+    pub(super) unknown_cause: Option<UnknownCause>,
+    /// The run with its faults and requests written out, if it has no verdict or hardly a success.
+    pub(super) unserved: Option<Arc<UnservedRun>>,
     /// The scenario, if two runs of it have differed.
     pub(super) diverged: Option<Box<Scenario>>,
 }
@@ -87,6 +92,11 @@ impl MeasuredRun {
 
         if run.outcome.verdict == Verdict::Pass {
             run.outcome.warnings.extend(planned.warning);
+        }
+
+        if let Some(unserved) = run.unserved.as_deref().filter(|_| run.unknown_cause.is_some()) {
+            run.unknown_cause =
+                Some(UnknownCause::find(subject.protocol, &unserved.scenario, &unserved.summary));
         }
 
         for failure in &mut run.failures {
@@ -182,6 +192,8 @@ impl MeasuredRun {
             is_too_small,
             is_out_of_events: false,
             failures: Vec::new(),
+            unknown_cause: None,
+            unserved: None,
             diverged: None,
         }
     }
@@ -234,7 +246,7 @@ fn measure_rust_nodes(
     let first = subject.protocol.run_steered_for_verdict(scenario, &steering, &mut counter);
     if first.fingerprint(scenario).is_none() {
         let run = MeasuredRun::new(planned, &steering, &first, counter);
-        if run.outcome.verdict == Verdict::Pass {
+        if run.outcome.verdict == Verdict::Pass && !run.reach.has_few_successes() {
             return run;
         }
     }
@@ -275,29 +287,57 @@ fn measure(
 
     let mut run = MeasuredRun::new(planned, &steering, &summary, counter);
     run.is_out_of_events = is_out_of_events;
-    if run.has_failed && !has_cancelled() {
-        let mut explicit = recorder.finish(scenario, Some(&summary));
-        if !planned.scripts.is_empty() {
-            explicit.scenario.faults.clone_from(&summary.faults);
-        }
+    let is_plain_pass = run.outcome.verdict == Verdict::Pass && !run.reach.has_few_successes();
+    let mut explicit = None;
+    if !is_plain_pass && !has_cancelled() {
+        explicit = Some(write_out(sorter, planned, &steering, recorder, &summary));
+    }
 
-        if let Some(driver) = steering.driver.as_ref().map(lock_driver)
-            && !driver.moved_requests().is_empty()
-        {
-            explicit.run_indices = move_requests(&mut explicit.scenario, driver.moved_requests());
-        }
-
-        if sorter.has_event_budget && !is_used_up(&summary) {
-            explicit.scenario.max_events = DEFAULT_MAX_EVENTS;
-        }
-
+    if let Some(explicit) = explicit.as_ref().filter(|_| run.has_failed) {
         // A failure that was found in time counts, so only the deadline ends the runs that sort it.
-        with_abandonment(|| false, || run.add_failures(sorter, &explicit, &summary));
+        with_abandonment(|| false, || run.add_failures(sorter, explicit, &summary));
     }
 
-    if run.outcome.verdict == Verdict::Unknown {
-        run.outcome.cause.message += &format!(" ({name})");
-    }
+    let message = match run.outcome.verdict {
+        Verdict::Unknown => {
+            // Only a seed is worth the further run that may show its faults to be the cause.
+            run.unknown_cause = Some(UnknownCause::Other);
+            run.outcome.cause.message += &format!(" ({name})");
+            run.outcome.cause.message.clone()
+        }
+        Verdict::Pass if run.reach.has_few_successes() => {
+            format!("{} of {} requests succeeded ({name})", run.reach.served, run.reach.requests)
+        }
+        Verdict::Pass | Verdict::Fail => return (run, summary),
+    };
 
+    if let Some(ExplicitScenario { scenario, .. }) = explicit {
+        run.unserved = Some(Arc::new(UnservedRun { scenario, summary: summary.clone(), message }));
+    }
     (run, summary)
+}
+
+/// Returns the scenario that has the same run without a plan: it lists the requests, and what scripts did.
+fn write_out(
+    sorter: Sorter,
+    planned: &PlannedRun,
+    steering: &Steering,
+    recorder: ExplicitRecorder,
+    summary: &Summary,
+) -> ExplicitScenario {
+    let mut explicit = recorder.finish(&planned.scenario, Some(summary));
+    if !planned.scripts.is_empty() {
+        explicit.scenario.faults.clone_from(&summary.faults);
+    }
+
+    if let Some(driver) = steering.driver.as_ref().map(lock_driver)
+        && !driver.moved_requests().is_empty()
+    {
+        explicit.run_indices = move_requests(&mut explicit.scenario, driver.moved_requests());
+    }
+
+    if sorter.has_event_budget && !is_used_up(summary) {
+        explicit.scenario.max_events = DEFAULT_MAX_EVENTS;
+    }
+    explicit
 }

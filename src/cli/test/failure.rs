@@ -10,11 +10,12 @@ use crate::base::text::shell_word;
 use crate::campaign::findings::failing_run::FailingRun;
 use crate::campaign::findings::shrink::{SearchLimits, ShrinkResult, search};
 use crate::campaign::known::hide_known_failures;
+use crate::campaign::tracing::quote_unserved_run;
 use crate::cli::ci::{Case, Suite};
 use crate::cli::{Failure, extend_json, format_row, print, print_note, regress, shrink};
 use crate::report::Report;
 use crate::report::commands::run_command;
-use crate::report::short::{Findings, SeedsReport};
+use crate::report::short::{Findings, SeedsReport, list_quote_rows};
 use crate::report::terminal::{Row, Terminal};
 use crate::results::progress::now;
 
@@ -111,6 +112,7 @@ impl VirtualTest<'_> {
             )
         });
 
+        findings.remarks.extend(self.quote_nodes(report)?);
         findings.commands.extend(self.list_commands(report, saved.as_deref().ok()));
         findings.commands.extend(self.next_step(report));
         print(out, &report.failure_text(self.terminal, &findings))?;
@@ -120,6 +122,12 @@ impl VirtualTest<'_> {
             plain_report: Some(report.failure_text(Terminal::PIPE, &findings)),
             ..follow_up
         })
+    }
+
+    /// Returns the rows with what the nodes say, if too few requests have succeeded for a verdict.
+    fn quote_nodes(&self, report: &Report<'_>) -> Result<Vec<Row>, Failure> {
+        let (scenario, summary) = report.as_run();
+        Ok(list_quote_rows(&quote_unserved_run(self.loaded.protocol(), scenario, summary, self.interrupt)?))
     }
 
     /// Returns the rows with the saved file, and with the commands that run the failure again.
@@ -171,9 +179,10 @@ impl VirtualTest<'_> {
         saved_path: Option<&Path>,
         out: &mut dyn Write,
     ) -> Result<(), Failure> {
+        let remarks = self.quote_nodes(report)?;
         let commands = self.list_commands(report, saved_path);
         let elapsed = now() - self.started_at;
-        let findings = Findings { seeds: Some(seeds), commands, elapsed, ..Findings::default() };
+        let findings = Findings { seeds: Some(seeds), remarks, commands, elapsed, ..Findings::default() };
         print(out, &report.failure_text(self.terminal, &findings))
     }
 

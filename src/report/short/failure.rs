@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::{DiagramStyle, ProblemKind, Timeline, synopsis};
+use rumormill_core::internal::{DiagramStyle, ProblemKind, RunQuotes, Timeline, synopsis};
 
 use super::forwarding::forwarding_rows;
 use super::pass::warning_rows;
@@ -107,6 +107,11 @@ pub(crate) fn describe_further_failure(summary: &Summary) -> Row {
     Row::marked(Style::Bad, "also", &format!("{}: {sentence}", name_problem(summary)))
 }
 
+/// Returns the rows with the commonest rejection and the log of a run.
+pub(crate) fn list_quote_rows(quotes: &RunQuotes) -> Vec<Row> {
+    quotes.to_rows().iter().map(|(label, text)| Row::text(label, text)).collect()
+}
+
 impl Report<'_> {
     /// Returns whether the run is so small that shrinking would not make it easier to understand.
     fn is_small_run(&self) -> bool {
@@ -140,6 +145,11 @@ impl Report<'_> {
     pub(crate) fn explain_unknown(&self) -> String {
         let first = self.summary.problems.first().map(|problem| problem.text.trim_end_matches('.'));
         truncate_chars(first.unwrap_or_else(|| self.why_nothing_to_judge()), MAX_PROBLEM_CHARS).into_owned()
+    }
+
+    /// Returns the scenario and the summary of the run.
+    pub(crate) fn as_run(&self) -> (&Scenario, &Summary) {
+        (self.scenario, self.summary)
     }
 
     pub(crate) fn seed(&self) -> u64 {

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use super::failure::list_quote_rows;
 use super::known::{NOTHING_TO_JUDGE, add_entry};
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
@@ -9,7 +10,9 @@ use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
-use crate::results::hunt_result::{Calibrated, Divergence, Finding, HuntResult, Obstacle};
+use crate::results::hunt_result::{
+    Calibrated, Divergence, Finding, HuntResult, MIN_RUNS_OF_RUST_NODES, Obstacle,
+};
 use crate::results::reach::{FaultGroup, Reach};
 use crate::results::step_coverage::TaskCoverage;
 use crate::results::tally::{CountedWarning, Tally};
@@ -90,6 +93,7 @@ pub(crate) fn format_hunt(
 fn describe_thinness(result: &HuntResult) -> String {
     match result.reached.steps.to_percent() {
         _ if !result.is_thin() => String::new(),
+        _ if result.system.is_none() => format!("thin: fewer than {MIN_RUNS_OF_RUST_NODES} runs"),
         100 => "thin: some strategies had no run".to_owned(),
         percent => format!("thin: {percent} % of steps tried"),
     }
@@ -143,17 +147,14 @@ pub(crate) fn describe_finding(finding: &Finding) -> String {
 
 /// Says why a hunt without a failure does not pass, if it does not.
 pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
-    let Tally { runs, unknown, .. } = result.tally;
     let text = match result.find_obstacle()? {
         Obstacle::NotDeterministic => "the node is not deterministic",
         Obstacle::Interrupted => "the hunt was interrupted",
         Obstacle::MissingShards => "shards are missing",
         Obstacle::EndlessComputation => "a server computed without end, so it polls or hangs",
         Obstacle::TooLittleTime => "the time was over before the first seed had been run",
-        Obstacle::UnknownVerdicts if unknown == runs => "no run had a verdict",
-        Obstacle::UnknownVerdicts => {
-            &format!("{unknown} of {runs} runs had no verdict, and a pass allows one in a hundred")
-        }
+        Obstacle::UnknownVerdicts(cause) => &result.count_unknown().describe_excess(cause),
+        Obstacle::NoJudgedFault => "no run with a fault had a verdict",
         Obstacle::OnlyKnownFailures => NOTHING_TO_JUDGE,
         Obstacle::OnlyStressRuns => "only stress runs had a verdict, and they have no faults",
         Obstacle::NoFault => "no fault took effect",
@@ -218,11 +219,6 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
 
     let recoveries = (!faults.is_empty()).then(|| count_recoveries(reach));
     let reached = join_facts(served.into_iter().chain(recoveries).chain(changes).chain(seen));
-    let unknown = result
-        .tally
-        .first_unknown
-        .as_ref()
-        .map(|cause| format!("{}, first: {cause}", format_count(result.tally.unknown, "run")));
 
     let idle =
         join_facts(result.tally.fault_kinds.iter().filter(|(_, runs)| **runs == 0).map(|(name, _)| name));
@@ -244,14 +240,49 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         ("no effect", (!idle.is_empty() && result.failures.is_empty()).then_some(idle)),
         ("reached", (!reached.is_empty()).then_some(reached)),
         ("never seen", (!unseen.is_empty()).then(|| unseen + caveat)),
-        ("no verdict", unknown),
         ("not compared", describe_untested_runs(result)),
         ("each run", result.settings.as_ref().map(|settings| describe_settings(settings, reach))),
         ("not tried", describe_untried(result)),
+        ("thin", advise_on_few_runs(result)),
+        ("no verdict", describe_unknown_runs(result)),
     ];
 
     rows.extend(others.into_iter().filter_map(|(label, text)| Some(Row::text(label, &text?))));
+    rows.extend(list_unknown_run(result));
     rows
+}
+
+/// Says how many runs have no verdict, and why the first has none.
+fn describe_unknown_runs(result: &HuntResult) -> Option<String> {
+    let Tally { unknown, first_unknown, .. } = &result.tally;
+    let cause = match result.unknown_by_faults {
+        0 => String::new(),
+        count if count == *unknown => " because of faults".to_owned(),
+        count => format!(", {count} of them because of faults"),
+    };
+    Some(format!("{}{cause}, first: {}", format_count(*unknown, "run"), first_unknown.as_ref()?))
+}
+
+/// Returns the rows about the run that shows why a hunt has judged too little.
+fn list_unknown_run(result: &HuntResult) -> Vec<Row> {
+    let Some(run) = &result.unknown_run else { return Vec::new() };
+    let mut rows = Vec::new();
+    if result.tally.first_unknown.as_ref() != Some(&run.message) {
+        rows.push(Row::text("one run", &run.message));
+    }
+    rows.extend(list_quote_rows(&run.quotes));
+    rows.extend(run.replay.as_ref().map(|command| Row::command("see it", command)));
+    rows
+}
+
+/// Says what to do about a thin pass of nodes in Rust.
+fn advise_on_few_runs(result: &HuntResult) -> Option<String> {
+    (result.is_thin() && result.system.is_none()).then(|| {
+        format!(
+            "all strategies and sizes of runs need {MIN_RUNS_OF_RUST_NODES} seeds. Hunt for longer. If \
+             runs are slow, build with --release, or use fewer nodes or a lower --rate"
+        )
+    })
 }
 
 /// Says what a hunt that passes has left out. Entries with the same reason share it.

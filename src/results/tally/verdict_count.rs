@@ -15,15 +15,6 @@ pub(crate) struct VerdictCount {
     pub(crate) unknown: u64,
 }
 
-/// The share of runs without a verdict that a pass may have.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Tolerance {
-    None,
-    /// For a hunt.
-    /// It chooses its own faults, and among thousands of runs a few may leave the judge too little.
-    OneInHundred,
-}
-
 impl VerdictCount {
     /// Returns the number of runs that passed or failed.
     pub(crate) fn known(self) -> u64 {
@@ -37,19 +28,9 @@ impl VerdictCount {
 
     /// Returns the verdict of all runs: they pass only if each one passes.
     pub(crate) fn verdict(self) -> Verdict {
-        self.verdict_with(Tolerance::None)
-    }
-
-    /// Returns the verdict of all runs: one failure fails them, and more unknown verdicts than are tolerated
-    /// make it unknown.
-    pub(crate) fn verdict_with(self, tolerance: Tolerance) -> Verdict {
-        let max_unknown = match tolerance {
-            Tolerance::None => 0,
-            Tolerance::OneInHundred => self.runs / 100,
-        };
         if self.failures > 0 {
             Verdict::Fail
-        } else if self.unknown > max_unknown {
+        } else if self.unknown > 0 {
             Verdict::Unknown
         } else {
             Verdict::Pass

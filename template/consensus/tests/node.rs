@@ -2,13 +2,10 @@
 //! storms.
 
 use my_node::MyNode;
-
-use proptest::prelude::*;
 use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::explore::{Bounds, Kind, explore};
 use rumormill::run::of;
 use rumormill::strategy::storms;
-use rumormill::workload::Verdict;
 use rumormill::workload::lin_kv::{Request, Response};
 
 /// A test that fails with this cluster prints a scenario that repeats the run.
@@ -65,15 +62,11 @@ fn a_write_survives_any_two_faults() {
     explore(of::<MyNode>(), &cluster.scenario(), &bounds).assert_survived();
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(100))]
-
-    /// Most cases make many short runs, with dense faults of the kinds that storm.json lists.
-    ///
-    /// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
-    #[test]
-    fn no_storm_fails(storm in storms::<MyNode>(include_str!("../storm.json")).with_walks()) {
-        // The verdict is unknown in the rare storm in which no request succeeds.
-        prop_assert_ne!(storm.run().verdict, Verdict::Fail);
-    }
+/// Most of the 100 cases make many short runs, with dense faults of the kinds that storm.json lists. For a
+/// longer search, set `PROPTEST_CASES`.
+///
+/// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
+#[test]
+fn any_storm_passes() {
+    storms::<MyNode>(include_str!("../storm.json")).assert_pass(100);
 }

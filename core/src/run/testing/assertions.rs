@@ -5,7 +5,9 @@ use std::ops::Range;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
-use super::test_failure::{describe_failure, describe_verdict, explain, is_failure, type_in_code};
+use super::test_failure::{
+    describe_failure, describe_unknown, describe_verdict, explain, is_failure, type_in_code,
+};
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
@@ -102,12 +104,17 @@ fn check_seeds(
 
     let total = seeds.end - seeds.start;
     if unknown.count > total / 2 {
-        return Err(format!("{} of {total} seeds have no verdict. {}", unknown.count, unknown.first));
+        scenario.seed = unknown.first_seed;
+        let first = describe_unknown(protocol, &explicit(protocol, &scenario));
+        let SeedCount { count, first_seed, .. } = unknown;
+        return Err(format!(
+            "{count} of {total} seeds have no verdict. The first is seed {first_seed}:\n{first}"
+        ));
     }
 
-    for (SeedCount { count, first }, what) in [(unknown, "no verdict"), (warned, "a warning")] {
+    for (SeedCount { count, first_seed, first }, what) in [(unknown, "no verdict"), (warned, "a warning")] {
         if count > 0 {
-            eprintln!("{count} of {total} seeds have {what}. {first}");
+            eprintln!("{count} of {total} seeds have {what}. The first is seed {first_seed}:\n{first}");
         }
     }
     Ok(())
@@ -128,13 +135,15 @@ fn describe_seed(protocol: &dyn Protocol, node_type: &str, scenario: &Scenario, 
 #[derive(Default)]
 struct SeedCount {
     count: u64,
+    first_seed: u64,
     first: String,
 }
 
 impl SeedCount {
     fn add(&mut self, seed: u64, describe: impl FnOnce() -> String) {
         if self.count == 0 {
-            self.first = format!("The first is seed {seed}:\n{}", describe());
+            self.first_seed = seed;
+            self.first = describe();
         }
         self.count += 1;
     }

@@ -7,6 +7,8 @@
 //! fails, proptest shrinks the storm by testing the property again and again, up to its limit
 //! `max_shrink_iters`. Some hundreds of iterations are needed.
 //!
+//! [`Storms::assert_pass`] is a whole test. For properties of your own, use the strategy in `proptest!`:
+//!
 //! ```
 //! # use rumormill_core as rumormill;
 //! use proptest::prelude::*;
@@ -29,11 +31,14 @@
 //!     }
 //! }
 //! every_storm_passes();
+//!
+//! // Without assertions of your own, this does the same.
+//! storms::<Gossip>(SCENARIO).assert_pass(20);
 //! ```
 
 use std::fmt;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock};
 
 use proptest::prelude::RngExt as _;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
@@ -42,7 +47,7 @@ use proptest::test_runner::TestRunner;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
-use super::test_failure::{describe_failure, explain, is_failure, type_in_code};
+use super::test_failure::{describe_failure, describe_unknown, explain, is_failure, type_in_code};
 use crate::base::rng::Key;
 use crate::base::time::Time;
 use crate::node::Node;
@@ -54,6 +59,7 @@ use crate::run::search::protocol::{Protocol, of, read};
 use crate::run::search::shrink::Shrinker;
 use crate::run::search::shrink::search::shrink_in_test;
 use crate::run::search::shrink::times::storm_end;
+use crate::run::search::unknown_runs::UnknownCount;
 use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
 use crate::scenario::Scenario;
 use crate::scenario::failure_text::{ScenarioText, VIEW};
@@ -66,6 +72,10 @@ use crate::sim::script::effect::Absence;
 use crate::sim::script::scale;
 use crate::sim::step::Clients;
 use crate::workload::{Verdict, Workload};
+
+mod verdicts;
+
+use verdicts::KnownOutcome;
 
 /// If the nemesis reacts, one in this many storms has chains of faults at steps.
 const CHAINED_SHARE: u64 = 3;
@@ -83,6 +93,8 @@ pub struct Storms {
     is_first_storm: AtomicBool,
     /// The scenario before its random choices are made.
     template: Storm,
+    /// The storms so far. They are counted only with walks.
+    count: Mutex<UnknownCount>,
 }
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
@@ -92,11 +104,18 @@ pub struct Storms {
 /// # Panics
 /// If the text is not a valid scenario for the node.
 /// The message contains the error with its position, as from `rumormill check`.
+/// Also if its faults need a durable state for which the node has no method.
 #[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let written = Storm::from_scenario::<N>(scenario);
     let template = written.with_scenario(with_random_rare_paths(written.scenario.clone()));
-    Storms { template, checks_determinism: true, has_walks: false, is_first_storm: AtomicBool::new(true) }
+    Storms {
+        template,
+        checks_determinism: true,
+        has_walks: false,
+        is_first_storm: AtomicBool::new(true),
+        count: Mutex::default(),
+    }
 }
 
 impl Storms {
@@ -111,6 +130,9 @@ impl Storms {
     /// Such a case makes dozens of *walks*: short runs with few requests, whose faults begin and end at
     /// the steps of nodes. Its storm is the first walk that the judge fails, or else the last one. Walks use
     /// only the kinds of faults of the scenario's nemesis, and at most its length and its requests.
+    ///
+    /// As in a hunt, a few storms without a verdict do not matter: the case draws another one. The test gets
+    /// such a storm only if there are too many of them for a pass.
     ///
     /// The seeds in a file `proptest-regressions` draw other storms with this call than without it.
     #[must_use]
@@ -137,6 +159,7 @@ pub struct Storm {
     with_listed_paths: OnceLock<Scenario>,
     protocol: &'static dyn Protocol,
     node_type: fn() -> String,
+    outcome: Option<KnownOutcome>,
 }
 
 impl Storm {
@@ -154,6 +177,7 @@ impl Storm {
             with_listed_paths: OnceLock::new(),
             protocol: of::<N>(),
             node_type: type_in_code::<N>,
+            outcome: None,
         }
     }
 
@@ -176,7 +200,7 @@ impl Storm {
     }
 
     fn with_scenario(&self, scenario: Scenario) -> Storm {
-        Storm { scenario, with_listed_paths: OnceLock::new(), ..*self }
+        Storm { scenario, with_listed_paths: OnceLock::new(), outcome: None, ..*self }
     }
 }
 
@@ -191,6 +215,12 @@ impl fmt::Debug for Storm {
             return write!(f, "a scenario:\n{}", scenario.to_concise_json());
         }
 
+        if let Some(KnownOutcome::TooFewVerdicts(count, cause)) = self.outcome {
+            let excess = count.describe_excess(cause);
+            let run = describe_unknown(*protocol, scenario);
+            return write!(f, "a run without a verdict. This test proves nothing: {excess}.\n\n{run}");
+        }
+
         let summary = self.run();
         if is_failure(scenario, &summary) {
             let failure = describe_failure(*protocol, &node_type(), scenario, &summary);
@@ -200,7 +230,19 @@ impl fmt::Debug for Storm {
         let file = ScenarioText::new(scenario.to_concise_json());
         let test = file.property_test(&node_type());
         let explanation = explain(*protocol, scenario, &summary);
-        write!(f, "a run in which the judge finds no failure. {test}\n{explanation}\n{}", file.save(&[VIEW]))
+        write!(
+            f,
+            "a run in which the judge finds no failure. {test}\n{explanation}\n{}",
+            file.save(&[VIEW])
+        )?;
+
+        // Shrinking has probably removed all requests, and with them the reason.
+        if let Some(KnownOutcome::ShrunkFromUnknown(original)) = &self.outcome {
+            let advice = "`assert_pass` and `with_walks` tolerate a few such storms";
+            let run = describe_unknown(*protocol, original);
+            write!(f, "\nThe storm had no verdict before it was shrunk. {advice}.\n\n{run}")?;
+        }
+        Ok(())
     }
 }
 
@@ -208,10 +250,17 @@ impl Strategy for Storms {
     type Tree = StormTree;
     type Value = Storm;
 
+    fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
+        // Without walks, a saved seed must draw the storm that it drew in released versions.
+        if self.has_walks { self.draw_with_verdict(runner) } else { self.draw(runner) }
+    }
+}
+
+impl Storms {
     /// Draws a seed, and makes a storm of it: a walk, chains of faults, or the plain scenario.
     /// The first storm is also checked for determinism.
-    fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        let Storms { template, checks_determinism, has_walks, is_first_storm } = self;
+    fn draw(&self, runner: &mut TestRunner) -> NewTree<Self> {
+        let Storms { template, checks_determinism, has_walks, is_first_storm, .. } = self;
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
         let walk = if *has_walks { choose_walk(template.protocol, &scenario) } else { None };
@@ -326,17 +375,28 @@ impl ValueTree for StormTree {
 
     fn current(&self) -> Storm {
         let scenario = match &self.search {
-            StormSearch::NotStarted => &self.original.scenario,
+            StormSearch::NotStarted => return self.original.clone(),
             StormSearch::ByJudge(smallest) => smallest,
             StormSearch::ByProperty(shrinker) => shrinker.candidate().unwrap_or_else(|| shrinker.smallest()),
         };
-        self.original.with_scenario(scenario.clone())
+
+        // All other outcomes hold only for the original.
+        let outcome =
+            self.original.outcome.clone().filter(|it| matches!(it, KnownOutcome::ShrunkFromUnknown(_)));
+        Storm { outcome, ..self.original.with_scenario(scenario.clone()) }
     }
 
     /// Called when the property fails for the current storm.
     fn simplify(&mut self) -> bool {
         match &mut self.search {
+            // Any run without requests has no verdict, so a smaller one would explain nothing.
+            StormSearch::NotStarted
+                if matches!(self.original.outcome, Some(KnownOutcome::TooFewVerdicts(..))) =>
+            {
+                false
+            }
             StormSearch::NotStarted => {
+                self.original.outcome = KnownOutcome::before_shrinking(&self.original);
                 self.search = self.start_search();
                 true
             }

@@ -13,10 +13,11 @@ use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
 use crate::run::search::anchors::find_anchors;
 use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
 use crate::run::search::protocol::Protocol;
+use crate::run::search::quotes::RunQuotes;
 use crate::run::search::variation::list_needed_variation;
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
-use crate::scenario::failure_text::{REGRESS, ScenarioText, VIEW};
+use crate::scenario::failure_text::{REGRESS, REPLAY, ScenarioText, VIEW};
 use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
@@ -61,6 +62,17 @@ pub(crate) fn describe_failure(
     let anchored = ScenarioFile { scenario: failing, anchors, found };
     let file = file.with_json(anchored.to_concise_document().root().pretty());
     format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
+}
+
+/// Returns the message for a run without a verdict, and saves its scenario.
+/// The message has the reason, what the nodes say in the run, and the command that shows it.
+pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> String {
+    let _quiet = QuietThread::begin();
+    let mut text = describe_verdict(scenario, &protocol.run_without_digest(scenario)) + "\n\n";
+    for (label, row) in RunQuotes::collect(protocol, scenario).to_rows() {
+        text += &format!("  {label:<9}  {row}\n");
+    }
+    text + &ScenarioText::new(scenario.to_concise_json()).save(&[REPLAY])
 }
 
 /// Returns the diagram of a run, and its verdict with a sentence.

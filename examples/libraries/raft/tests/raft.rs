@@ -4,6 +4,7 @@ use kv_store::storms::find_failure;
 use kv_store::{Bug, Config};
 use raft_node::RaftNode;
 use rumormill::cluster::{Cluster, FaultKind, ms, secs};
+use rumormill::strategy::storms;
 use rumormill::workload::Verdict;
 use rumormill::workload::lin_kv::{Request, Response};
 
@@ -13,6 +14,11 @@ fn storm_with(bug: Bug) -> String {
     let mut storm: serde_json::Value = serde_json::from_str(STORM).unwrap();
     storm["protocol"]["raft-node"]["bug"] = serde_json::json!(bug);
     storm.to_string()
+}
+
+#[test]
+fn any_storm_passes() {
+    storms::<RaftNode>(STORM).assert_pass(20);
 }
 
 #[test]

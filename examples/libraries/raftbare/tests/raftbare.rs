@@ -7,6 +7,12 @@ use rumormill::strategy::storms;
 use rumormill::workload::Verdict;
 
 #[test]
+#[ignore = "fails, and prints the bug"]
+fn any_storm_passes() {
+    storms::<Server>(include_str!("../storm.json")).assert_pass(100);
+}
+
+#[test]
 fn two_nodes_commit_different_entries() {
     let strategy = storms::<Server>(include_str!("../storm.json")).with_walks();
     let mut runner = TestRunner::deterministic();

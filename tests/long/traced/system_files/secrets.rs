@@ -101,3 +101,19 @@ fn the_value_of_a_variable_changes_no_time_and_drops_no_event() {
     assert!(traces[0].iter().any(|line| line.contains("X-Amount: ****")));
     assert_eq!(traces[0], traces[1]);
 }
+
+#[test]
+fn the_quotes_of_a_hunt_without_a_verdict_have_no_secret() {
+    let rest = "rate = 2\nsend = ['POST /leak/log', 'POST /leak/error']";
+    let Some(workspace) = notes(&format!("{TOKEN}\n{rest}")) else { return };
+    assert_no_secret(&workspace, &["hunt --seeds 0..1 OPTIONS --out out/hunt --junit out/junit"]);
+
+    let terminal = workspace.read("out/terminal");
+    let (_, quotes) = terminal.split_once("\n  rejected ").expect(&terminal);
+    assert!(quotes.contains("\n  log ") && quotes.contains("ERROR"), "{terminal}");
+
+    let (_, command) = quotes.split_once("see it").expect(&terminal);
+    let variables = r#"PASSWORD='open "sesame" & co' KEY=swordfish URL=db://me:swordfish@db"#;
+    let replayed = workspace.shell(&format!("{variables} {}", command.lines().next().unwrap()));
+    assert_says(&replayed, 2, &["UNKNOWN"]);
+}
