@@ -3,25 +3,30 @@
 
 use std::ffi::{c_int, c_long, c_uint, c_void};
 use std::sync::OnceLock;
+use std::time::Duration;
 
 use libc::{clockid_t, timespec};
 
-const NANOS_PER_SECOND: u64 = 1_000_000_000;
-
 /// The wall clock at the start of a run, in seconds since 1970: 1 January 2026.
-const WALL_START_SECONDS: i64 = 1_767_225_600;
+const WALL_START_SECONDS: u64 = 1_767_225_600;
 
 /// The monotonic clock at the start of a run, in seconds. Libraries subtract timeouts from it.
-const MONOTONIC_START_SECONDS: i64 = 1_000_000;
+const MONOTONIC_START_SECONDS: u64 = 1_000_000;
 
 type ClockGettime = unsafe extern "C" fn(clockid_t, *mut timespec) -> c_int;
 
 /// The function of the C library, which is faster than the system call.
 static REAL_CLOCK: OnceLock<Option<ClockGettime>> = OnceLock::new();
 
+// SAFETY: the loader calls each function of this section before `main`, and this one needs nothing of std's
+// runtime.
+#[unsafe(link_section = ".init_array")]
+#[used]
+static BEFORE_MAIN: extern "C" fn() = find_real_clock;
+
 /// Looks up the real function. `clock_gettime` must not do that, because the lookup may allocate, and an
 /// allocator may read the clock.
-pub(super) fn find_real_clock() {
+extern "C" fn find_real_clock() {
     // SAFETY: the symbol has this type, and a null pointer becomes `None`.
     REAL_CLOCK.get_or_init(|| unsafe {
         std::mem::transmute::<*mut c_void, Option<ClockGettime>>(libc::dlsym(
@@ -44,14 +49,23 @@ pub(super) fn draw_real_word() -> u64 {
 // SAFETY: the signature is that of the C library, whose contract the callers keep.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
-    if let Some(virtual_time) = read_virtual_clock(clock) {
+    if let Some(virtual_time) = read_virtual_clock(clock).and_then(to_timespec) {
         // SAFETY: the caller passes a place for the result.
         unsafe { time.write(virtual_time) };
         return 0;
     }
 
-    let arguments = [clock.into(), time.expose_provenance() as c_long, 0, 0, 0, 0];
     // SAFETY: the call is passed on as it is.
+    unsafe { call_real_clock(clock, time) }
+}
+
+/// Reads a clock of the machine, whatever the scope.
+///
+/// # Safety
+/// `time` must be a place for the result.
+unsafe fn call_real_clock(clock: clockid_t, time: *mut timespec) -> c_int {
+    let arguments = [clock.into(), time.expose_provenance() as c_long, 0, 0, 0, 0];
+    // SAFETY: both functions write only to that place.
     unsafe {
         match REAL_CLOCK.get() {
             Some(Some(real)) => real(clock, time),
@@ -61,7 +75,7 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_i
 }
 
 /// Returns `None` outside of a scope, and for clocks of CPU time.
-fn read_virtual_clock(clock: clockid_t) -> Option<timespec> {
+fn read_virtual_clock(clock: clockid_t) -> Option<Duration> {
     let values = super::virtual_values()?;
     let (start, time) = match clock {
         libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => (WALL_START_SECONDS, values.wall_time),
@@ -72,11 +86,18 @@ fn read_virtual_clock(clock: clockid_t) -> Option<timespec> {
         _ => return None,
     };
 
-    let nanos = time.as_nanos();
-    Some(timespec {
-        tv_sec: start + (nanos / NANOS_PER_SECOND) as i64,
-        tv_nsec: (nanos % NANOS_PER_SECOND) as i64,
-    })
+    Some(Duration::from_secs(start) + Duration::from_nanos(time.as_nanos()))
+}
+
+/// Returns `None` if the seconds do not fit.
+fn to_timespec(time: Duration) -> Option<timespec> {
+    Some(timespec { tv_sec: time.as_secs().try_into().ok()?, tv_nsec: time.subsec_nanos().into() })
+}
+
+/// Returns `None` if the time is negative or invalid.
+fn to_duration(time: timespec) -> Option<Duration> {
+    let nanos = u32::try_from(time.tv_nsec).ok().filter(|nanos| *nanos < 1_000_000_000)?;
+    Some(Duration::new(time.tv_sec.try_into().ok()?, nanos))
 }
 
 // SAFETY: the signature is that of the C library, whose contract the callers keep.
@@ -96,7 +117,7 @@ unsafe extern "C" fn getrandom(buffer: *mut u8, length: usize, flags: c_uint) ->
     unsafe { call_kernel(libc::SYS_getrandom, arguments) as isize }
 }
 
-// Version 0.2 of the crate `getrandom` calls this function.
+// Version 0.2 of the crate `getrandom` calls this function, and so does std to wait on a futex.
 // SAFETY: on x86-64, variadic integers are passed like fixed ones, and the kernel ignores surplus arguments.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn syscall(
@@ -108,14 +129,41 @@ unsafe extern "C" fn syscall(
     e: c_long,
     f: c_long,
 ) -> c_long {
-    // SAFETY: the call is passed on as it is.
+    // SAFETY: the call is passed on as it is, or with another deadline that outlives it.
     unsafe {
         if number == libc::SYS_getrandom {
             getrandom(std::ptr::with_exposed_provenance_mut(a as usize), b as usize, c as c_uint) as c_long
+        } else if number == libc::SYS_futex
+            && let Some(deadline) =
+                to_real_deadline(b as c_int, std::ptr::with_exposed_provenance(d as usize))
+        {
+            call_kernel(number, [a, b, c, (&raw const deadline).expose_provenance() as c_long, e, f])
         } else {
             call_kernel(number, [a, b, c, d, e, f])
         }
     }
+}
+
+/// Converts the deadline of a handler's wait on a futex from the virtual clock to that of the kernel, so that
+/// the wait takes as long as intended. Returns `None` outside of a scope, and for a call without a deadline.
+///
+/// # Safety
+/// The arguments must be those of a call of `futex`.
+unsafe fn to_real_deadline(operation: c_int, deadline: *const timespec) -> Option<timespec> {
+    if operation & libc::FUTEX_CMD_MASK != libc::FUTEX_WAIT_BITSET {
+        return None;
+    }
+
+    let is_on_wall_clock = operation & libc::FUTEX_CLOCK_REALTIME != 0;
+    let clock = if is_on_wall_clock { libc::CLOCK_REALTIME } else { libc::CLOCK_MONOTONIC };
+    let virtual_now = read_virtual_clock(clock)?;
+    // SAFETY: the deadline of this operation is null or valid.
+    let virtual_deadline = to_duration(*unsafe { deadline.as_ref() }?)?;
+
+    let mut real_now = timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: the variable is a place for the result.
+    unsafe { call_real_clock(clock, &raw mut real_now) };
+    to_timespec(to_duration(real_now)?.checked_add(virtual_deadline.saturating_sub(virtual_now))?)
 }
 
 /// Makes a system call. Returns -1 and sets `errno` if it fails.
@@ -145,4 +193,15 @@ unsafe fn call_kernel(number: c_long, [a, b, c, d, e, f]: [c_long; 6]) -> c_long
     // SAFETY: the C library returns the place of this thread's `errno`.
     unsafe { *libc::__errno_location() = -result as c_int };
     -1
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Otherwise each reading of the clock is a system call.
+    #[test]
+    fn a_program_that_simulates_nothing_has_the_clock_of_the_c_library() {
+        assert!(matches!(REAL_CLOCK.get(), Some(Some(_))));
+    }
 }

@@ -36,14 +36,16 @@ struct Prepared {
 thread_local! {
     static SOURCE: Cell<Source> = const { Cell::new(Source::Real) };
     static PREPARED: Cell<Option<Prepared>> = const { Cell::new(None) };
-    /// The number of open scopes. A simulation inside of a handler keeps the values of that handler.
-    static DEPTH: Cell<u32> = const { Cell::new(0) };
 }
 
+/// # Panics
+/// If a scope is open. Scopes cannot be nested, because the generators of `rand` cannot be saved.
 pub(crate) fn enter(values: AmbientValues) {
-    if DEPTH.replace(DEPTH.get() + 1) > 0 {
-        return;
-    }
+    assert!(
+        virtual_values().is_none(),
+        "a simulation has begun inside a handler of another one, and their clocks and random numbers would mix. \
+         If handlers use rayon, start the runs on threads of their own, and not as tasks of rayon"
+    );
 
     let mut prepared = PREPARED.get().unwrap_or_else(prepare);
     let mut seed = values.seed;
@@ -55,9 +57,6 @@ pub(crate) fn enter(values: AmbientValues) {
 }
 
 pub(crate) fn leave() {
-    if DEPTH.replace(DEPTH.get() - 1) > 1 {
-        return;
-    }
     let prepared = PREPARED.get().expect("a scope has begun");
     prepared.hash_keys.replace(prepared.real_keys);
 
@@ -69,7 +68,6 @@ pub(crate) fn leave() {
 /// Does what a thread does only once, so that its first handler draws like all others.
 #[cold]
 fn prepare() -> Prepared {
-    libc_functions::find_real_clock();
     thread_rngs::reseed();
     let secret = [(); 4].map(|()| libc_functions::draw_real_word());
     Prepared { hash_keys: HashKeys::find(), real_keys: [0; 2], secret }

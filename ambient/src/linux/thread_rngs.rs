@@ -27,10 +27,14 @@ fn reseed_version_0_8() {
     let mut seed = [0; 32];
     super::fill(&mut seed);
 
-    // SAFETY: in every release of 0.8, a `ThreadRng` has one field, of this type.
+    // A new generator takes another seed at its first use only if the process has ever forked. A clone always
+    // does, so its numbers do not depend on that.
+    let generator = ReseedingRng::new(ChaCha12Core::from_seed(seed), BYTES_PER_SEED, OsRng).clone();
+
+    // SAFETY: in every release that Cargo.toml allows, a `ThreadRng` has one field, of this type.
     let shared: Rc<UnsafeCell<ReseedingRng<ChaCha12Core, OsRng>>> =
         unsafe { std::mem::transmute(rand_0_8::thread_rng()) };
 
     // SAFETY: `rand` borrows the generator only during its own calls, none of which runs a simulation.
-    unsafe { *shared.get() = ReseedingRng::new(ChaCha12Core::from_seed(seed), BYTES_PER_SEED, OsRng) };
+    unsafe { *shared.get() = generator };
 }

@@ -1,0 +1,93 @@
+//! What `rumormill-ambient` does if a handler waits, uses a static or simulates, and if the process forks.
+
+#![expect(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "they are the subject of these tests"
+)]
+
+use std::cell::Cell;
+use std::sync::{Condvar, Mutex};
+use std::time::{Duration, Instant};
+
+use rumormill::prelude::*;
+use rumormill::run::{Summary, of, read};
+use rumormill::workload::echo::Echo;
+
+thread_local! {
+    /// What the node does at its start. The result becomes part of the digest.
+    static ACTION: Cell<fn() -> u64> = const { Cell::new(|| 0) };
+}
+
+struct Probe;
+
+impl Node for Probe {
+    const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
+
+    type Workload = Echo;
+    type Config = ();
+    type Message = ();
+    type Timer = u64;
+    type Durable = ();
+
+    fn start(_: &(), (): (), ctx: &mut Context<'_, Self>) -> Self {
+        ctx.set_timer(ACTION.get()(), Span::from_millis(1));
+        Probe
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, _: u64, _: &mut Context<'_, Self>) {}
+
+    fn durable(&self) -> &() {
+        &()
+    }
+}
+
+fn to_scenario(keys: &str) -> String {
+    format!(
+        r#"{{ "name": "x", {keys} "nodes": 1, "protocol": {{ "probe": {{}} }},
+              "workload": {{ "echo": {{ "time_limit": "1s" }} }}, "operations": [] }}"#
+    )
+}
+
+fn run(keys: &str, action: fn() -> u64) -> Summary {
+    ACTION.set(action);
+    of::<Probe>().run(&read(of::<Probe>(), "x", &to_scenario(keys)).unwrap(), None, None)
+}
+
+#[test]
+fn a_fork_changes_no_random_number() {
+    let before = run("", rand_0_8::random).digest;
+    // The standard library forks for a program that has a PATH of its own.
+    std::process::Command::new("true").env("PATH", "/usr/bin:/bin").status().unwrap();
+    assert_eq!(run("", rand_0_8::random).digest, before);
+}
+
+#[test]
+fn a_timeout_takes_its_time_on_the_real_clock() {
+    const TIMEOUT: Duration = Duration::from_millis(20);
+    fn wait() -> u64 {
+        let lock = Mutex::new(());
+        let signal = Condvar::new();
+        let (_guard, result) = signal.wait_timeout(lock.lock().unwrap(), TIMEOUT).unwrap();
+        result.timed_out().into()
+    }
+
+    let started_at = Instant::now();
+    let digest = run("", wait).digest;
+    assert!(started_at.elapsed() >= TIMEOUT);
+    assert_eq!(digest, run("", || 1).digest);
+}
+
+#[test]
+fn a_simulation_inside_a_handler_is_an_error_that_leaves_the_thread_usable() {
+    fn simulate() -> u64 {
+        of::<Probe>().run(&read(of::<Probe>(), "x", &to_scenario("")).unwrap(), None, None).counters.events
+    }
+
+    let before = run("", rand::random).digest;
+    let problems = run("", simulate).problems;
+    assert!(problems[0].text.contains("a simulation has begun inside a handler"), "{problems:?}");
+    assert_eq!(run("", rand::random).digest, before);
+}
