@@ -4,7 +4,7 @@
 //! You can extend the registry: [`Protocols::and`] adds a node of your own, and all commands of
 //! [`cli::main`](crate::cli::main) can then run it.
 
-use rumormill_core::internal::{Registry, ScenarioFile, add_built_ins};
+use rumormill_core::internal::{AmbientKind, Registry, ScenarioFile, add_built_ins};
 use rumormill_core::protocol::{CompiledProtocol, SettingsSchemas, compile};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
@@ -46,6 +46,7 @@ pub struct ProtocolEntry {
     pub(crate) node_count: Option<u32>,
     /// Runs the protocol in virtual time.
     pub protocol: &'static dyn Protocol,
+    ambient: AmbientKind,
     /// The program that `protocol` runs, if it is no node in Rust.
     program: Option<&'static RunningProgram>,
     /// The figures of the workload. [`METRICS`] has the figures that every run has.
@@ -70,7 +71,7 @@ enum Origin {
 
 impl ProtocolEntry {
     pub(crate) fn subject(&self) -> Subject {
-        Subject { protocol: self.protocol, program: self.program }
+        Subject { protocol: self.protocol, ambient: self.ambient, program: self.program }
     }
 
     /// Returns whether the nodes are those of a user's own crate, and no program replaces them.
@@ -226,6 +227,7 @@ impl Protocols {
             survives: N::Workload::SURVIVES,
             node_count: N::Workload::NODE_COUNT,
             protocol: compiled.protocol,
+            ambient: AmbientKind::of::<N>(),
             program: None,
             figures: N::Workload::METRICS,
             schemas: compiled.schemas,

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::{DiskModel, SavedDisk, SavedProgram};
+use rumormill_core::internal::{AmbientKind, DiskModel, SavedDisk, SavedProgram};
 
 use crate::base::hash::stable_hash;
 use crate::deployment::Deployment;
@@ -22,6 +22,8 @@ use variables::format_fingerprint;
 #[derive(Clone, Copy)]
 pub(crate) struct Subject {
     pub(crate) protocol: &'static dyn Protocol,
+    /// Whether nodes in Rust have set `AMBIENT`. It says nothing about a program.
+    pub(crate) ambient: AmbientKind,
     /// `None` for nodes in Rust.
     pub(crate) program: Option<&'static RunningProgram>,
 }

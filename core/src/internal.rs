@@ -2,7 +2,8 @@
 //! Nothing here is promised to users.
 
 pub use rumormill_node::internal::{
-    NodeLabels, RoleLayout, label_of, log_queue, report_file_operation, report_stall, with_shown_labels,
+    AmbientKind, NodeLabels, RoleLayout, label_of, log_queue, report_file_operation, report_stall,
+    with_shown_labels,
 };
 
 pub use crate::base::bounds::round_up;
@@ -65,6 +66,7 @@ pub use crate::run::search::outdated::{find_unasked_path, find_unknown_setting};
 pub use crate::run::search::protocol::missing_durable::{check_durable, check_durable_to_explore};
 pub use crate::run::search::protocol::options::additions_of;
 pub use crate::run::search::protocol::role_names::{show_role_names, with_role_names};
+pub use crate::run::search::protocol::warm_up::warn_of_discarded_run;
 pub use crate::run::search::quotes::RunQuotes;
 pub use crate::run::search::shrink::load::{may_depend_on_load, with_only_requests};
 pub use crate::run::search::shrink::position::SearchPosition;
@@ -72,7 +74,7 @@ pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::search::unknown_runs::{UnknownCause, UnknownCount, has_too_little_to_judge};
 pub use crate::run::search::variation::{Alternatives, list_alternatives};
 pub use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
-pub use crate::run::testing::determinism::find_differing_event;
+pub use crate::run::testing::determinism::{advise_on_nondeterminism, find_differing_event};
 use crate::scenario::document::Document;
 pub use crate::scenario::file::{FoundRun, ScenarioFile};
 pub use crate::scenario::gone_nodes::JudgedFaults;

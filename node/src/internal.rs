@@ -2,7 +2,7 @@
 //! Nothing here is promised to users.
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
-pub use crate::node::ambient::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
+pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 use crate::node::file_operation::FileOperation;
 pub use crate::node::invariants::checks::{
     check_changes, check_eventually, find_unfinished_invariant, note_outage, view_of,

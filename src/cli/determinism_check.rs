@@ -4,6 +4,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use rumormill_core::internal::AmbientKind;
+
 use super::load::LoadedScenario;
 use super::run::{NOT_COMPARED, write_temporary_trace};
 use super::{Failure, program};
@@ -11,7 +13,7 @@ use crate::base::text::file_names::{from_os, to_os};
 use crate::campaign::difference::{find_first_difference, temp_folder};
 use crate::campaign::findings::determinism;
 use crate::interrupt::Interrupt;
-use crate::report::short::ADVICE_ON_DEPENDENCIES;
+use crate::report::short::advise_on_rust_node;
 use crate::report::terminal::{Screen, Terminal};
 
 /// Exit code if a repeated run differs.
@@ -20,10 +22,10 @@ pub(super) const NOT_DETERMINISTIC: u8 = 3;
 /// Returns the result of `--check-determinism` if no run differs.
 pub(super) fn describe_same_runs(loaded: &LoadedScenario<'_>) -> String {
     let result = "three runs, one of them in a fresh process: every event the same";
-    match loaded.scenario.program {
-        Some(_) => result.to_owned(),
-        None => format!("{result}. A read of the real clock shows only if it changes an event"),
+    if loaded.scenario.program.is_some() || loaded.subject().ambient == AmbientKind::Virtual {
+        return result.to_owned();
     }
+    format!("{result}. A read of the real clock shows only if it changes an event")
 }
 
 /// Traces the run three times, twice in this process and once in a new one.
@@ -46,9 +48,7 @@ pub(super) fn find_nondeterminism(
         if let Some(difference) = find_first_difference([("first run", &first), ("other run", rerun)])? {
             let hint = match loaded.scenario.program {
                 Some(_) => determinism::guess_cause(loaded.subject(), &difference),
-                None => &format!(
-                    "A handler may depend only on its state, its input and its context. Look for a static variable, a clock, a HashMap or a memory address.\n{ADVICE_ON_DEPENDENCIES}"
-                ),
+                None => &advise_on_rust_node(loaded.subject().ambient),
             };
 
             let number = difference.event_number;

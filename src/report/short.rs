@@ -29,7 +29,7 @@ mod seeds;
 pub(crate) use failure::{Findings, describe_further_failure, list_quote_rows};
 pub(crate) use history::HistoryReport;
 pub(crate) use hunt::{
-    ADVICE_ON_DEPENDENCIES, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle,
+    advise_on_rust_node, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle,
     describe_progress, describe_warning, format_hunt,
 };
 pub(crate) use seeds::SeedsReport;

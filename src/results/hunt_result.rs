@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use rumormill_core::internal::{RunQuotes, UnknownCause, UnknownCount};
+use rumormill_core::internal::{AmbientKind, RunQuotes, UnknownCause, UnknownCount};
 use serde::{Deserialize, Serialize};
 
 use super::pace::{Pace, Stress};
@@ -115,6 +115,9 @@ pub(crate) struct Divergence {
     pub(crate) seed: u64,
     /// Both versions of the first event that differs, if further runs have shown one.
     pub(crate) difference: Option<String>,
+    /// Whether the node has set `AMBIENT`, which decides the advice.
+    #[serde(default)]
+    pub(crate) ambient: AmbientKind,
     pub(crate) rerun: String,
 }
 

@@ -5,6 +5,8 @@
 
 use std::marker::PhantomData;
 
+use serde::{Deserialize, Serialize};
+
 use super::{HandlerEnv, Node, Outbox};
 use crate::base::time::{Offset, Time};
 
@@ -44,6 +46,24 @@ impl Ambient {
     /// Returns this source, or the other one if this one is real.
     pub(super) const fn or(self, other: Ambient) -> Ambient {
         if self.0.is_some() { self } else { other }
+    }
+}
+
+/// Whether a node type has set [`Node::AMBIENT`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AmbientKind {
+    /// It sees the clocks and the random numbers of the machine.
+    #[default]
+    Real,
+    /// It sees those of the simulation.
+    Virtual,
+}
+
+impl AmbientKind {
+    /// Returns the kind of a node type.
+    pub const fn of<N: Node>() -> AmbientKind {
+        if N::AMBIENT.0.is_some() { AmbientKind::Virtual } else { AmbientKind::Real }
     }
 }
 

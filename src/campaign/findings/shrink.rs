@@ -405,7 +405,7 @@ mod tests {
             Box::leak(Box::new(InterruptingGossip { signal: signal.clone(), runs: AtomicU32::new(0) }));
         let text = include_str!("../../../scenarios/lossy-without-repair.json");
         let mut failing = FailingRun::new(
-            Subject { protocol, program: None },
+            Subject { protocol, ambient: Default::default(), program: None },
             &read(protocol, "lossy", text).unwrap(),
             ProgressOutput::Silent,
         );

@@ -120,8 +120,7 @@ impl<'a> Journal<'a> {
             && self.result.not_deterministic.is_none()
         {
             let rerun = (self.hunt.format_repeat)(&(scenario.seed..scenario.seed.saturating_add(1)));
-            self.result.not_deterministic =
-                Some(repetition::examine(self.hunt.subject.protocol, scenario, rerun));
+            self.result.not_deterministic = Some(repetition::examine(self.hunt.subject, scenario, rerun));
         }
 
         for failure in run.failures {

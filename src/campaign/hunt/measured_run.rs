@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering, UnknownCause,
-    WarningTopic, lock_driver, move_requests, with_abandonment,
+    AmbientKind, DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering,
+    UnknownCause, WarningTopic, lock_driver, move_requests, warn_of_discarded_run, with_abandonment,
 };
 
 use super::repetition::Repetition;
@@ -23,6 +23,7 @@ use crate::campaign::settings::NodeKind;
 use crate::campaign::strategies::{stress, walks};
 use crate::cancellation::has_cancelled;
 use crate::failure::Failure;
+use crate::report::warnings::WarningGroup;
 use crate::results::pace::RequestLog;
 use crate::results::reach::{Reach, ReachCounter};
 use crate::results::tally::RunOutcome;
@@ -252,11 +253,22 @@ fn measure_rust_nodes(
     }
 
     let (mut run, second) = measure_in_full();
-    if first.verdict != second.verdict
-        || first.problems != second.problems
-        || first.counters != second.counters
+    if first.verdict == second.verdict
+        && first.problems == second.problems
+        && first.counters == second.counters
     {
-        run.diverged = Some(Box::new(planned.with_fired_faults(&second)));
+        return run;
+    }
+
+    match subject.ambient {
+        AmbientKind::Real => run.diverged = Some(Box::new(planned.with_fired_faults(&second))),
+        // The first run had no warm-up, so it may differ only because it has initialised a static.
+        AmbientKind::Virtual => {
+            run.repeat(subject, planned, &second);
+            if let Some((text, kind)) = warn_of_discarded_run(&first, &second) {
+                run.outcome.warnings.push(WarningGroup { kind, text });
+            }
+        }
     }
     run
 }

@@ -3,8 +3,8 @@
 use rumormill_core::internal::find_differing_event;
 
 use crate::results::hunt_result::Divergence;
-use crate::run::Protocol;
 use crate::scenario::Scenario;
+use crate::subject::Subject;
 
 /// Number of seeds at the start of a hunt that are all repeated.
 const FIRST_SEEDS: u64 = 2;
@@ -31,7 +31,8 @@ impl Repetition {
 }
 
 /// Searches for an event in which runs of a scenario differ, after two have had different results.
-pub(super) fn examine(protocol: &dyn Protocol, scenario: &Scenario, rerun: String) -> Divergence {
+pub(super) fn examine(subject: Subject, scenario: &Scenario, rerun: String) -> Divergence {
+    let Subject { protocol, ambient, .. } = subject;
     let difference = find_differing_event(&|observer| _ = protocol.run(scenario, None, Some(observer)));
-    Divergence { seed: scenario.seed, difference, rerun }
+    Divergence { seed: scenario.seed, difference, ambient, rerun }
 }

@@ -2,6 +2,8 @@
 
 use std::cmp::Reverse;
 
+use rumormill_core::internal::{AmbientKind, advise_on_nondeterminism};
+
 use super::failure::list_quote_rows;
 use super::known::{NOTHING_TO_JUDGE, add_entry};
 use crate::base::hash::IndexMap;
@@ -112,18 +114,20 @@ fn describe_runs(result: &HuntResult) -> String {
     )
 }
 
-/// What to do if a node in Rust is not deterministic, and its own code is not the cause.
-pub(crate) const ADVICE_ON_DEPENDENCIES: &str = "If a dependency uses them, add the package `rumormill-ambient` to the \
-    node. If that does not help, test it with `--bin PROGRAM --virtual -- serve`, which is slower.";
+/// Returns what to do if a node in Rust is not deterministic.
+pub(crate) fn advise_on_rust_node(ambient: AmbientKind) -> String {
+    let advice = advise_on_nondeterminism(ambient);
+    format!(
+        "{advice} If that does not help, test it with `--bin PROGRAM --virtual -- serve`, which is slower."
+    )
+}
 
-fn add_divergence(screen: &mut Screen, Divergence { seed, difference, rerun }: &Divergence) {
+fn add_divergence(screen: &mut Screen, Divergence { seed, difference, ambient, rerun }: &Divergence) {
+    let advice = advise_on_rust_node(*ambient);
     screen.blank();
     screen.paragraph(
         2,
-        &format!(
-            "NOT DETERMINISTIC: two runs of seed {seed} differ, so a failure may not repeat. Look for a HashMap, \
-             a real clock, a static variable, or random numbers that are not from `ctx.rng()`. {ADVICE_ON_DEPENDENCIES}"
-        ),
+        &format!("NOT DETERMINISTIC: two runs of seed {seed} differ, so a failure may not repeat. {advice}"),
     );
 
     for line in difference.iter().flat_map(|text| text.lines()) {

@@ -24,6 +24,7 @@ pub(crate) mod repeated_runs;
 pub(crate) mod role_names;
 mod snapshot_cache;
 mod typed;
+pub(crate) mod warm_up;
 
 pub use missing_durable::MissingDurable;
 use options::{Detail, RunOptions};

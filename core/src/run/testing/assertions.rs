@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use rumormill_node::internal::AmbientKind;
+
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
@@ -43,28 +45,30 @@ use crate::workload::{Verdict, Workload};
 pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Range<u64>) {
     let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
     assert_durable(of::<N>(), &scenario);
-    or_panic(check_seeds(of::<N>(), &type_in_code::<N>(), with_random_rare_paths(scenario), seeds));
+    let scenario = with_random_rare_paths(scenario);
+    or_panic(check_seeds(of::<N>(), AmbientKind::of::<N>(), &type_in_code::<N>(), scenario, seeds));
 }
 
-/// Runs a saved failure once, and asserts that it no longer fails.
+/// Runs a saved failure twice, and asserts that it no longer fails.
 /// A test that fails prints a call of this function.
 ///
 /// A shrunk run may be too small to prove anything after the fix. That counts as fixed, too.
 ///
 /// # Panics
-/// If the run fails or misses a bound, whatever verdict it expects.
+/// If either run fails or misses a bound, whatever verdict it expects.
 /// Also if the text is not a valid scenario for the node.
 #[track_caller]
 pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
     let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
     assert_durable(of::<N>(), &scenario);
     // This run is not quiet, so that RUST_BACKTRACE=1 shows the stack of a node that panics.
-    let summary = of::<N>().run_without_digest(&scenario);
-    if is_failure(&scenario, &summary) {
-        let _quiet = QuietThread::begin();
-        // Only a quiet run knows the location of a panic.
-        let summary = of::<N>().run_without_digest(&scenario);
-        let explanation = explain(of::<N>(), &scenario, &summary);
+    let first = of::<N>().run(&scenario, None, None);
+    let _quiet = QuietThread::begin();
+    let second = of::<N>().run(&scenario, None, None);
+
+    // Only the quiet run knows the location of a panic.
+    if let Some(summary) = [second, first].iter().find(|summary| is_failure(&scenario, summary)) {
+        let explanation = explain(of::<N>(), &scenario, summary);
         panic!("the run still fails.\n\n{explanation}");
     }
 }
@@ -76,6 +80,7 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 #[expect(clippy::print_stderr, reason = "the output of a test is captured only if a macro prints it")]
 fn check_seeds(
     protocol: &dyn Protocol,
+    ambient: AmbientKind,
     node_type: &str,
     mut scenario: Scenario,
     seeds: Range<u64>,
@@ -86,14 +91,14 @@ fn check_seeds(
 
     let _quiet = QuietThread::begin();
     scenario.seed = seeds.start;
-    check_scenario(protocol, &scenario)?;
+    check_scenario(protocol, ambient, &scenario)?;
     let mut unknown = SeedCount::default();
     let mut warned = SeedCount::default();
     for seed in seeds.clone() {
         scenario.seed = seed;
         let summary = protocol.run_without_digest(&scenario);
         if is_failure(&scenario, &summary) {
-            check_scenario(protocol, &scenario)?;
+            check_scenario(protocol, ambient, &scenario)?;
             return Err(describe_seed(protocol, node_type, &scenario, summary));
         } else if summary.verdict == Verdict::Unknown {
             unknown.add(seed, || describe_verdict(&scenario, &summary));

@@ -1,35 +1,55 @@
 //! The determinism check for tests, and the message that explains a divergence.
 
+use rumormill_node::internal::AmbientKind;
+
 use crate::run::execution::panics::QuietThread;
 use crate::run::search::protocol::Protocol;
 use crate::scenario::Scenario;
-use crate::sim::Observer;
 use crate::sim::observer::WithoutLogs;
+use crate::sim::{MultiObserver, Observer};
 use crate::watch::transcript::{Transcript, Window};
 
 /// Maximum number of reruns in search of the first diverging event.
 const MAX_REPETITIONS: usize = 5;
 
 /// Runs a scenario twice. The error describes how the runs differ.
-pub(crate) fn check_scenario(protocol: &dyn Protocol, scenario: &Scenario) -> Result<(), String> {
+pub(crate) fn check_scenario(
+    protocol: &dyn Protocol,
+    ambient: AmbientKind,
+    scenario: &Scenario,
+) -> Result<(), String> {
     let _quiet = QuietThread::begin();
-    let first = protocol.run(scenario, None, None).digest;
-    let second = protocol.run(scenario, None, None).digest;
+    // Without an observer, a warm-up returns a run because it equals the one before, and so hides rare ones.
+    let first = protocol.run(scenario, None, Some(&mut MultiObserver(Vec::new()))).digest;
+    let second = protocol.run(scenario, None, Some(&mut MultiObserver(Vec::new()))).digest;
     if first == second {
         return Ok(());
     }
-    Err(describe_difference(&|observer| _ = protocol.run(scenario, None, Some(observer))))
+    Err(describe_difference(ambient, &|observer| _ = protocol.run(scenario, None, Some(observer))))
 }
 
 /// Returns the message for a run whose digest has changed. Repeats the run to find an event that differs.
-pub(crate) fn describe_difference(run: &dyn Fn(&mut dyn Observer)) -> String {
+pub(crate) fn describe_difference(ambient: AmbientKind, run: &dyn Fn(&mut dyn Observer)) -> String {
     let difference = find_differing_event(run);
     let difference = difference.as_deref().unwrap_or("A second run had another digest.");
-    format!(
-        "the run cannot be repeated. {difference}\nA handler depends on more than its state, its input and its context: look for \
-         `thread_rng`, the order of a `HashMap`, the real clock, or a static. If a dependency uses the first \
-         three, add the package `rumormill-ambient`. `.once()` turns this check off"
-    )
+    let advice = advise_on_nondeterminism(ambient);
+    format!("the run cannot be repeated. {difference}\n{advice} `.once()` turns this check off")
+}
+
+/// Returns sentences that say what to look for in a node in Rust whose runs differ.
+pub fn advise_on_nondeterminism(ambient: AmbientKind) -> &'static str {
+    match ambient {
+        AmbientKind::Real => {
+            "A handler depends on more than its state, its input and its context: look for `thread_rng`, the \
+             order of a `HashMap`, the real clock, a static, or a memory address. If a dependency uses the \
+             first three, add the package `rumormill-ambient`, and set `AMBIENT` in the node."
+        }
+        AmbientKind::Virtual => {
+            "A handler depends on something that `AMBIENT` does not cover: look for a static that changes, as \
+             in `Uuid::now_v7`, a generator with a seed of its own, as in fastrand, ahash and hashbrown, a \
+             `HashMap` in the settings, another thread, or a memory address."
+        }
+    }
 }
 
 /// Repeats a run a few times, and returns both versions of the first event that differs.

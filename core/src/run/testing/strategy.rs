@@ -43,6 +43,7 @@ use std::sync::{Mutex, OnceLock};
 use proptest::prelude::RngExt as _;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
+use rumormill_node::internal::AmbientKind;
 
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
@@ -158,6 +159,7 @@ pub struct Storm {
     /// The same with these paths written out. Most properties never ask for it, which saves that run.
     with_listed_paths: OnceLock<Scenario>,
     protocol: &'static dyn Protocol,
+    ambient: AmbientKind,
     node_type: fn() -> String,
     outcome: Option<KnownOutcome>,
 }
@@ -176,6 +178,7 @@ impl Storm {
             scenario,
             with_listed_paths: OnceLock::new(),
             protocol: of::<N>(),
+            ambient: AmbientKind::of::<N>(),
             node_type: type_in_code::<N>,
             outcome: None,
         }
@@ -271,7 +274,7 @@ impl Storms {
 
         let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
         if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
-            or_panic(check_scenario(original.protocol, &original.scenario));
+            or_panic(check_scenario(original.protocol, original.ambient, &original.scenario));
         }
 
         Ok(StormTree {
@@ -358,7 +361,7 @@ impl StormTree {
         let scenario = self.original.scenario();
         let _quiet = QuietThread::begin();
         if self.checks_determinism {
-            or_panic(check_scenario(protocol, scenario));
+            or_panic(check_scenario(protocol, self.original.ambient, scenario));
         }
 
         let shorter = self.failing_walk.as_ref().and_then(|walk| walk.shorten(protocol, &|| true));

@@ -54,7 +54,7 @@ pub struct ObservedPair {
 }
 
 /// The steps since the restart or the action of a round has begun.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Watch {
     pub(super) interruption: Interruption,
     steps: Vec<Step>,

@@ -33,7 +33,7 @@ pub fn lock_driver(shared: &SharedDriver) -> MutexGuard<'_, Driver> {
 }
 
 /// Plays scripts in one run.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Driver {
     run: RunState,
     players: Vec<Player>,
@@ -65,7 +65,7 @@ pub(in crate::sim) enum Reaction {
 }
 
 /// What all scripts of a run know about it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct RunState {
     pub(super) finder: StepFinder,
     members: Members,

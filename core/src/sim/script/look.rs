@@ -77,7 +77,7 @@ pub struct ListedLoad {
 }
 
 /// The requests since the faults of a round have ended.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Look {
     /// The requests that wait for a response, by their indices.
     open: IndexMap<usize, OpenRequest>,
@@ -95,7 +95,7 @@ struct OpenRequest {
 }
 
 /// The requests that a look sends itself.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct OwnRequests {
     phase: LookPhase,
     keys: Vec<u64>,

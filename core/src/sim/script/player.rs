@@ -28,7 +28,7 @@ const ACTION_POLL: Span = Span::from_millis(20);
 const ACTION_SHARE: f64 = 0.4;
 
 /// The progress of one script in a run.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Player {
     /// Its rounds are in `rounds`.
     script: Script,
@@ -47,7 +47,7 @@ pub(super) struct Player {
     pair: Option<ObservedPair>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum PlayerState {
     /// The rest of the next round begins at the deadline.
     Ending,

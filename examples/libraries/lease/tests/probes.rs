@@ -7,11 +7,12 @@
 )]
 
 use std::cell::Cell;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Condvar, Mutex};
 use std::time::{Duration, Instant};
 
 use rumormill::prelude::*;
-use rumormill::run::{Summary, of, read};
+use rumormill::run::{Summary, assert_fixed, of, read};
 use rumormill::workload::echo::Echo;
 
 thread_local! {
@@ -90,4 +91,30 @@ fn a_simulation_inside_a_handler_is_an_error_that_leaves_the_thread_usable() {
     let problems = run("", simulate).problems;
     assert!(problems[0].text.contains("a simulation has begun inside a handler"), "{problems:?}");
     assert_eq!(run("", rand::random).digest, before);
+}
+
+#[test]
+fn a_static_with_a_map_does_not_decide_whether_a_failure_is_fixed() {
+    thread_local! {
+        static WEIGHTS: HashMap<u8, u64> = HashMap::from([(0, 1)]);
+    }
+    fn depend_on_order() -> u64 {
+        let weight = WEIGHTS.with(|weights| weights[&0]);
+        assert_eq!(HashSet::from([0, 1]).iter().next(), Some(&0));
+        weight
+    }
+
+    let mut fixed_count = 0;
+    for seed in 0..12 {
+        let text = to_scenario(&format!(r#""seed": {seed},"#));
+        let check_twice = move || {
+            ACTION.set(depend_on_order);
+            [(); 2].map(|()| std::panic::catch_unwind(|| assert_fixed::<Probe>(&text)).is_ok())
+        };
+
+        let [first, second] = std::thread::spawn(check_twice).join().unwrap();
+        assert_eq!(first, second, "seed {seed}");
+        fixed_count += u32::from(first);
+    }
+    assert!((1..12).contains(&fixed_count), "the bug depends on the seed");
 }

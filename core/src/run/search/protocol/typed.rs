@@ -5,11 +5,12 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use rumormill_node::internal::RoleLayout;
+use rumormill_node::internal::{AmbientKind, RoleLayout};
 
 use super::missing_durable::{MissingDurable, probe_nodes};
 use super::options::{Additions, Detail, RunOptions};
 use super::snapshot_cache::SnapshotCache;
+use super::warm_up::{WarmRuns, run_warm};
 use super::{DrawnSchedule, Judgement, Protocol, RepeatedRuns, SnapshotUnsupported};
 use crate::base::rng::Reseed;
 use crate::base::thread_pool::lock;
@@ -84,14 +85,10 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
     }
 
     fn run_with(&self, scenario: &Scenario, options: RunOptions<'_>) -> Summary {
-        let RunOptions { reseed, observer, additions: Additions { log, steering, detail } } = options;
-        let setup = Setup { reseed, ..scenario.setup::<N>() };
-        let driver = steering.and_then(|steering| steering.driver.clone());
-        let Some(log) = log else { return run_and_judge(scenario, setup, detail, observer, driver) };
-
-        // A log also shows the check of recovery, which only a whole summary reports.
-        let mut logger = LogObserver::new(&*log, observer);
-        run_and_judge(scenario, setup, Detail::Everything, Some(&mut logger), driver)
+        match AmbientKind::of::<N>() {
+            AmbientKind::Real => run_once::<N>(scenario, options),
+            AmbientKind::Virtual => run_warm(run_once::<N>, scenario, options),
+        }
     }
 
     fn trials<'a>(&'a self, scenario: &'a Scenario) -> Box<dyn RepeatedRuns + 'a> {
@@ -101,7 +98,8 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
 
         // The supervision copies the names.
         let _names = scenario.show_roles::<N>();
-        Box::new(TypedRuns::<N> {
+        let deviations = scenario.deviations.clone();
+        let runs = Box::new(TypedRuns::<N> {
             setup: scenario.setup::<N>(),
             load: scenario.workload_config::<N::Workload>(),
             serialization_check: SerializationCheck::check_all(),
@@ -109,14 +107,32 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
             walk_setup: None,
             supervision: supervise::<N>(&scenario),
             scenario,
-        })
+        });
+
+        match AmbientKind::of::<N>() {
+            AmbientKind::Real => runs,
+            AmbientKind::Virtual => Box::new(WarmRuns::new(runs, deviations)),
+        }
     }
+}
+
+/// Runs and judges a scenario, without a warm-up.
+fn run_once<N: Node<Workload: Workload>>(scenario: &Scenario, options: RunOptions<'_>) -> Summary {
+    let RunOptions { reseed, observer, additions: Additions { log, steering, detail } } = options;
+    let setup = Setup { reseed, ..scenario.setup::<N>() };
+    let driver = steering.and_then(|steering| steering.driver.clone());
+    let Some(log) = log else { return run_and_judge(scenario, setup, detail, observer, driver) };
+
+    // A log also shows the check of recovery, which only a whole summary reports.
+    let mut logger = LogObserver::new(&*log, observer);
+    run_and_judge(scenario, setup, Detail::Everything, Some(&mut logger), driver)
 }
 
 /// Creates the supervision of a scenario's runs, and tells it how to repeat a run with this node type.
 fn supervise<N: Node<Workload: Workload>>(scenario: &Scenario) -> Supervision {
     Supervision::of_scenario(scenario, |scenario, reseed, observer| {
-        of::<N>().run(scenario, reseed, Some(observer));
+        // A warm-up would be stuck in the same handler before the observer has seen anything.
+        run_once::<N>(scenario, RunOptions::new(reseed, Some(observer)));
     })
 }
 

@@ -4,6 +4,8 @@ use std::cell::Cell;
 use std::fmt;
 use std::marker::PhantomData;
 
+use rumormill_node::internal::AmbientKind;
+
 use super::journal::Journal;
 use super::{Cluster, Simulation, or_panic};
 use crate::base::byte_size::ByteSize;
@@ -13,6 +15,7 @@ use crate::base::time::{Span, Time};
 use crate::base::topology::Topology;
 use crate::node::Node;
 use crate::node::log::LogQueue;
+use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::supervision::Supervision;
 use crate::run::search::explicit::explicit_schedule;
 use crate::run::search::protocol::{of, read};
@@ -226,6 +229,13 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         sim.write_notes_to(&log);
 
         let supervision = Supervision::of_cluster(scenario.seed);
+        if AmbientKind::of::<N>() == AmbientKind::Virtual {
+            // The start is the only part of the run that is known, and so can be warmed up.
+            let mut discarded = build_sim::<N>(&scenario);
+            discarded.report_handlers_to(supervision.status());
+            _ = catch_node_panic(|| discarded.start_nodes());
+        }
+
         sim.report_handlers_to(supervision.status());
         sim.attach_invariants(N::invariants());
         sim.start_nodes();

@@ -2,6 +2,8 @@
 
 use std::cell::Cell;
 
+use rumormill_node::internal::AmbientKind;
+
 use super::builder::build_sim;
 use super::{Cluster, FOREVER, Simulation};
 use crate::base::time::Time;
@@ -68,13 +70,30 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
             return;
         }
 
-        if self.replay(None) != self.digest() {
-            panic!("{}", self.describe_nondeterminism());
+        if self.replay(None) != self.digest() && !self.differs_only_as_first_run() {
+            panic!("{}", self.describe_difference());
         }
     }
 
+    /// Returns whether further replays are equal, after one has differed from the test's run. With virtual
+    /// ambient values, that run has then initialised a static.
+    fn differs_only_as_first_run(&self) -> bool {
+        AmbientKind::of::<N>() == AmbientKind::Virtual && self.replay(None) == self.replay(None)
+    }
+
+    /// Returns the message for a replay that has differed from the test's run.
     pub(super) fn describe_nondeterminism(&self) -> String {
-        describe_difference(&|observer| _ = self.replay(Some(observer)))
+        if self.differs_only_as_first_run() {
+            return "the run cannot be repeated, although its repetitions are equal. It was probably the first to \
+                    use a static, such as a `Regex`, and so got other random numbers. Use that static once \
+                    before the cluster starts"
+                .to_owned();
+        }
+        self.describe_difference()
+    }
+
+    fn describe_difference(&self) -> String {
+        describe_difference(AmbientKind::of::<N>(), &|observer| _ = self.replay(Some(observer)))
     }
 
     /// Replays the journal in a fresh simulator, and returns the digest.

@@ -1,5 +1,7 @@
 //! Converts a manually driven run into a scenario, which is printed if the test fails.
 
+use rumormill_node::internal::AmbientKind;
+
 use super::Cluster;
 use crate::base::time::{Span, Time};
 use crate::node::{LogLine, Node};
@@ -77,7 +79,9 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
         let checks_determinism = self.journal.checks_determinism;
         let build_report = || {
             let protocol = of::<N>();
-            if checks_determinism && let Err(difference) = check_scenario(protocol, &scenario) {
+            if checks_determinism
+                && let Err(difference) = check_scenario(protocol, AmbientKind::of::<N>(), &scenario)
+            {
                 return format!("There is no scenario to replay: {difference}");
             }
             if run_failed

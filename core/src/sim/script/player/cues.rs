@@ -9,7 +9,7 @@ use crate::sim::script::{Anchor, Cue, Line, Mark};
 use crate::sim::step::{Step, StepEvent, TaskClass};
 
 /// The lines of a round that have not fired. There is at least one, and the first waits for its cue.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct WaitingLines {
     pub(super) lines: VecDeque<Line>,
     /// The kinds and nodes of the marked steps that the first line has counted.

@@ -9,7 +9,7 @@ use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::script::driver::{FiredFault, RunState};
 
 /// The faults that the lines of a script have fired.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ScriptFaults {
     /// The faults that have not begun, in their order.
     pending: VecDeque<FiredFault>,

@@ -13,7 +13,7 @@ use crate::sim::step::Step;
 const OPEN_ROUNDS: usize = 6;
 
 /// The rounds that have not begun. The first few that begin at an anchor are *open*: any of them may be next.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct RoundQueue {
     rounds: VecDeque<Round>,
     /// How many times in a row the open rounds have waited in vain.
