@@ -16,8 +16,9 @@ use crate::node::stdio::Stdio;
 #[cfg(unix)]
 use crate::process::{ErasedWorkload, ProgramPool, erase_workload};
 use crate::run::{METRICS, Protocol};
+use crate::scenario::Date;
 use crate::scenario::document::{Document, ScenarioError};
-use crate::subject::{RunningProgram, Subject};
+use crate::subject::{RunningProgram, StartDate, Subject};
 use crate::workload::{FaultClass, Workload};
 
 pub(crate) mod command;
@@ -47,6 +48,8 @@ pub struct ProtocolEntry {
     /// Runs the protocol in virtual time.
     pub protocol: &'static dyn Protocol,
     ambient: AmbientKind,
+    /// The date that the command line gives to its scenarios.
+    start_date: Option<StartDate>,
     /// The program that `protocol` runs, if it is no node in Rust.
     program: Option<&'static RunningProgram>,
     /// The figures of the workload. [`METRICS`] has the figures that every run has.
@@ -173,6 +176,7 @@ impl Protocols {
     pub(crate) fn with_running_program(mut self, program: &'static RunningProgram) -> Protocols {
         for entry in &mut self.0 {
             entry.program = Some(program);
+            entry.start_date = program.start_date;
         }
         self.with_program(program.pool)
     }
@@ -180,6 +184,19 @@ impl Protocols {
     /// Returns the program that has replaced the protocols, if any.
     pub(crate) fn program(&self) -> Option<&'static RunningProgram> {
         self.iter().next()?.program
+    }
+
+    /// Gives the scenarios of nodes in Rust the date of `--start-date`.
+    pub(crate) fn with_start_date(mut self, date: Date) -> Protocols {
+        for entry in &mut self.0 {
+            entry.start_date = Some(StartDate::Given(date));
+        }
+        self
+    }
+
+    /// Returns the date that the command line gives to its scenarios, if any.
+    pub(crate) fn start_date(&self) -> Option<StartDate> {
+        self.iter().next()?.start_date
     }
 
     /// Replaces each protocol by what `wrap` makes of it.
@@ -228,6 +245,7 @@ impl Protocols {
             node_count: N::Workload::NODE_COUNT,
             protocol: compiled.protocol,
             ambient: AmbientKind::of::<N>(),
+            start_date: None,
             program: None,
             figures: N::Workload::METRICS,
             schemas: compiled.schemas,

@@ -40,12 +40,12 @@ pub(crate) struct RunningProgram {
     pub(crate) pool: &'static ProgramPool,
 }
 
-/// The date at which the command line lets the clocks of its program begin.
+/// The date at which the command line lets the clocks of its nodes begin.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum StartDate {
     /// The value of `--start-date`.
     Given(Date),
-    /// The date for a scenario that has none.
+    /// The date for a scenario of a program that has none.
     Default(Date),
 }
 

@@ -182,7 +182,8 @@ pub struct Scenario {
     pub max_events: u64,
     /// The date at which the clocks of a program begin, in UTC, such as "2030-05-17" or
     /// "2030-05-17T08:30:00Z". Without this key, 2037-01-01; but with `--sockets` the command line sets it to
-    /// the coming midnight, so that certificates are valid.
+    /// the coming midnight, so that certificates are valid. It is also the date of `SystemTime` for a node in
+    /// Rust with `AMBIENT`, which otherwise begins on 2026-01-01.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub start_date: Option<Date>,
     /// The roles, checks and settings of the system file that runs the scenario.

@@ -13,6 +13,7 @@
 
 use std::sync::Arc;
 
+use rumormill_node::base::date::Date;
 use rumormill_node::internal::{RarePathSwitch, ambient_values_at, begin_ambient, with_rare_paths};
 use serde::Serialize;
 
@@ -228,6 +229,11 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
     /// If an operation or a fault refers to a node outside the cluster, or if a fault still has parts to be
     /// drawn from the seed.
     pub fn new(setup: Setup<N>, collector: W) -> Sim<'a, N, W> {
+        Sim::with_start_date(setup, collector, None)
+    }
+
+    /// Like [`new`](Sim::new), with the date at which ambient wall clocks begin.
+    pub(crate) fn with_start_date(setup: Setup<N>, collector: W, start_date: Option<Date>) -> Sim<'a, N, W> {
         let node_count = setup.members.id_count();
         for operation in &setup.operations {
             assert!(operation.node.0 < node_count, "every operation is for a node of the cluster");
@@ -248,7 +254,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
         let hosts = {
             // A new host creates the node's default durable state. That is node code, which may read the
             // ambient clock or random numbers.
-            let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed));
+            let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed, start_date));
             (0..node_count).map(|_| Host::new()).collect()
         };
 
@@ -260,6 +266,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             keys: DomainKeys::new(setup.seed, setup.reseed, "node"),
             inputs: OccurrenceCounter::default(),
             clocks: Clocks::default(),
+            start_date,
         };
 
         Sim {

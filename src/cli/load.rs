@@ -6,8 +6,8 @@ use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use rumormill_core::internal::{
-    AnchoredFault, FoundRun, NodeLabels, SavedProgram, ScenarioFile, SystemChoices, check_durable,
-    show_role_names, with_role_names,
+    AmbientKind, AnchoredFault, DATE_WITHOUT_EFFECT, FoundRun, NodeLabels, SavedProgram, ScenarioFile,
+    SystemChoices, check_durable, show_role_names, with_role_names,
 };
 
 use super::output_paths::ReservedFile;
@@ -398,7 +398,7 @@ fn load_with<'a>(
         system_file::fit_scenario(&mut document, deployment, &program.options.env)?;
     }
 
-    let date_assignment = program.and_then(|program| choose_start_date(&document, program.start_date?));
+    let date_assignment = protocols.start_date().and_then(|date| choose_start_date(&document, date));
     if let Some(assignment) = &date_assignment {
         document.set(assignment).map_err(Failure::bad_scenario)?;
     }
@@ -420,6 +420,12 @@ fn load_with<'a>(
         let error = unknown_protocol(protocols, name).under_key(name).under_key("protocol");
         return Err(Failure::bad_scenario(document.locate_error(error)));
     };
+
+    if date_assignment.is_some() && program.is_none() && registry_entry.subject().ambient == AmbientKind::Real
+    {
+        let advice = "For a program, add --bin PROGRAM --virtual";
+        return Err(Failure::usage(format!("--start-date {DATE_WITHOUT_EFFECT}. {advice}")));
+    }
 
     let scenario = registry_entry.protocol.in_full(&scenario, &document).map_err(|error| {
         let hint = explain_foreign_option(protocols, registry_entry.workload, &error);

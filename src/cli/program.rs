@@ -72,9 +72,10 @@ pub(super) struct ExternalProgramArgs {
     pub(super) disk: DiskArgs,
     /// The date at which the program's clocks begin, in UTC, such as 2030-05-17 or 2030-05-17T08:30:00Z.
     /// Unless the scenario sets `start_date`, it is 2037-01-01. With --sockets it is the coming midnight, so
-    /// that today's certificates are valid. This needs --virtual.
-    #[arg(long, value_name = "DATE", requires = "in_virtual_time", help_heading = PROGRAM)]
-    start_date: Option<Date>,
+    /// that today's certificates are valid. This needs --virtual, or a node in Rust that sets `AMBIENT`,
+    /// whose default is 2026-01-01.
+    #[arg(long, value_name = "DATE", help_heading = PROGRAM)]
+    pub(super) start_date: Option<Date>,
     /// Run this shell command as a server on every node. It speaks its own protocol, and its output is its
     /// log. Variables such as RUMORMILL_NODE tell it which node it is (docs/reference/system-file.md). This
     /// needs --client, and implies --virtual --sockets --disk.
@@ -157,13 +158,27 @@ impl ExternalProgramArgs {
     /// If the nodes are programs in virtual time, starts them, and lets them replace each protocol.
     pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
         self.reject_unused_disk_options()?;
+        if self.is_real_time() && self.start_date.is_some() {
+            return Err(Failure::usage(
+                "--start-date: a program in real time has the real date; add --virtual",
+            ));
+        }
+
         if !self.is_given() || (cfg!(unix) && self.is_real_time()) {
-            return Ok(Cow::Borrowed(protocols));
+            return Ok(self.apply_to_rust_nodes(protocols));
         }
         #[cfg(unix)]
         return Ok(Cow::Owned(protocols.clone().with_running_program(self.start(protocols)?)));
         #[cfg(not(unix))]
         return Err(Failure::usage("programs of your own can only be run on Unix; on Windows, use WSL"));
+    }
+
+    /// Returns the registry with the date of `--start-date`, unless that is meant for a program.
+    pub(super) fn apply_to_rust_nodes<'a>(&self, protocols: &'a Protocols) -> Cow<'a, Protocols> {
+        match self.start_date.filter(|_| !self.is_given()) {
+            Some(date) => Cow::Owned(protocols.clone().with_start_date(date)),
+            None => Cow::Borrowed(protocols),
+        }
     }
 
     /// Returns the options as a failure keeps them. `deployment` is the system that they describe or name.

@@ -247,6 +247,7 @@ fn run_files(
     out: &mut dyn Write,
 ) -> CliResult {
     let has_program = args.external.is_given();
+    let built_in = &*args.external.apply_to_rust_nodes(built_in);
     let regression = Regression {
         built_in,
         programs: if has_program { start_programs(built_in, args, files) } else { Vec::new() },

@@ -214,7 +214,7 @@ pub(super) fn stored_document(loaded: &LoadedScenario<'_>) -> Document {
 
 /// Prints a note if a program is given to a command that runs nothing.
 pub(super) fn note_unused_program(args: &ExternalProgramArgs, reason: &str) {
-    note_unused(&[("--bin", args.is_given())], reason);
+    note_unused(&[("--bin", args.is_given()), ("--start-date", args.start_date.is_some())], reason);
 }
 
 /// Prints a note for each option that is given although it has no effect.

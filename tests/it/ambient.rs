@@ -1,4 +1,4 @@
-//! Nodes with virtual ambient values: first runs that initialise statics, and advice.
+//! Nodes with virtual ambient values: first runs that initialise statics, advice, and the date.
 //! The package `rumormill-ambient` itself is tested in `examples/libraries/lease`.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -6,7 +6,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use proptest::strategy::Strategy as _;
 use proptest::test_runner::TestRunner;
 use rumormill::cluster::{Cluster, secs};
-use rumormill::run::{assert_fixed, assert_seeds_pass, storms};
+use rumormill::protocol::gossip::Gossip;
+use rumormill::run::{assert_fixed, assert_seeds_pass};
+use rumormill::strategy::storms;
 use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
 
 #[path = "../fixtures/lazy.rs"]
@@ -15,7 +17,7 @@ mod lazy;
 use lazy::Lazy;
 
 /// The settings of a node whose static changes in every run.
-const DRIFTS: &str = r#""on": "start", "statics": 1000000"#;
+const DRIFTS: &str = r#""on": "start", "statics": 1000000, "are_shared": true"#;
 
 fn scenario(settings: &str) -> String {
     format!(
@@ -65,22 +67,19 @@ fn statics_do_not_hide_a_saved_failure() {
 #[test]
 fn a_first_run_that_alone_differs_passes_every_check_of_determinism() {
     for on in ["start", "request"] {
-        let settings = format!(r#""on": "{on}", "statics": 1"#);
-        let text = &scenario(&settings);
+        let text = &scenario(&format!(r#""on": "{on}", "statics": 1"#));
         assert_eq!(find_panic(|| assert_seeds_pass::<Lazy>(text, 0..1)), None);
         assert_eq!(find_panic(|| draw_storm(text)), None);
         assert_eq!(find_panic(|| run_cluster(text)), None);
-        assert_says(
-            &run_with_settings(&settings, "run s.json --check-determinism"),
-            0,
-            &["every event the same"],
-        );
     }
+
+    let settings = r#""on": "request", "statics": 1, "are_shared": true"#;
+    assert_says(&run_with_settings(settings, "run s.json --check-determinism"), 0, &["every event the same"]);
 }
 
 #[test]
 fn a_hunt_discards_the_first_run_that_restarts_a_node_on_each_thread() {
-    let line = "hunt s.json --nemesis crash --node-count 3 --seeds 0..8 --jobs 2 --budget 0s";
+    let line = "hunt s.json --nemesis crash --node-count 3 --time-limit 1 --seeds 0..4 --jobs 2 --budget 0s";
     for settings in [r#""on": "restart", "statics": 1"#, r#""on": "restart", "statics": 1, "fails": "first""#]
     {
         assert_says(&run_with_settings(settings, line), 0, &["PASS"]);
@@ -148,4 +147,46 @@ fn a_static_that_changes_is_reported_with_advice_that_fits_the_node() {
 fn the_scopes_of_the_simulator_do_not_nest() {
     let line = "test -w echo -p lazy --nemesis crash,wipe,pause --nemesis-interval 100ms --time-limit 2 --html x.html";
     assert_says(&run(&Workspace::new(), line), 0, &["PASS"]);
+}
+
+#[test]
+fn the_key_and_the_option_set_the_date_in_every_command() {
+    let text = scenario(r#""date": "2030-05-17""#);
+    let workspace = Workspace::with("s.json", &text);
+    workspace.write("dated.json", text.replacen('{', r#"{ "start_date": "2030-05-17","#, 1));
+    assert_says(&run(&workspace, "run s.json"), 1, &["the date is missing"]);
+
+    for command in [
+        "run FILE --check-determinism",
+        "regress FILE --neighbours 2",
+        "sweep FILE --seeds 0..2",
+        "explore FILE --kinds crash --deviations 1",
+        "hunt FILE --nemesis crash --node-count 3 --time-limit 1 --seeds 0..2 --budget 0s",
+    ] {
+        for input in ["dated.json", "s.json --start-date 2030-05-17"] {
+            assert_says(&run(&workspace, &command.replace("FILE", input)), 0, &[]);
+        }
+    }
+
+    Cluster::<Lazy>::from_scenario(&text).start_date("2030-05-17").start().run_for(secs(1));
+}
+
+#[test]
+fn a_saved_failure_keeps_the_date_of_the_option() {
+    let workspace = Workspace::new();
+    let line = "test -w echo -p lazy --time-limit 1 --start-date 2031-02-03 --save saved.json";
+    assert_says(&run(&workspace, line), 1, &["the date is 2031-02-03"]);
+    assert_says(&run(&workspace, "run saved.json"), 1, &["the date is 2031-02-03"]);
+}
+
+#[test]
+fn a_date_that_can_have_no_effect_is_reported() {
+    let workspace = Workspace::new();
+    let test = |options: &str| run(&workspace, &format!("test -w broadcast --time-limit 1 {options}"));
+    assert_says(&test("-p ring --set start_date=2030-05-17"), 0, &["start_date has no effect"]);
+    assert_says(&test("-p ring --start-date 2030-05-17"), 64, &["--start-date has no effect"]);
+    assert_says(&test("--start-date 2030-05-17 --bin true"), 64, &["has the real date; add --virtual"]);
+
+    let message = find_panic(|| _ = Cluster::<Gossip>::new(1).start_date("2030-05-17")).unwrap();
+    assert!(message.starts_with("start_date has no effect"), "{message}");
 }

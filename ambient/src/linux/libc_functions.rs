@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use libc::{clockid_t, timespec};
 
-/// The wall clock at the start of a run, in seconds since 1970: 1 January 2026.
+/// The wall clock at the start of a run without a date, in seconds since 1970: 1 January 2026.
 const WALL_START_SECONDS: u64 = 1_767_225_600;
 
 /// The monotonic clock at the start of a run, in seconds. Libraries subtract timeouts from it.
@@ -77,8 +77,9 @@ unsafe fn call_real_clock(clock: clockid_t, time: *mut timespec) -> c_int {
 /// Returns `None` outside of a scope, and for clocks of CPU time.
 fn read_virtual_clock(clock: clockid_t) -> Option<Duration> {
     let values = super::virtual_values()?;
+    let wall_start = values.start_date.map_or(WALL_START_SECONDS, |date| date.as_unix_seconds());
     let (start, time) = match clock {
-        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => (WALL_START_SECONDS, values.wall_time),
+        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => (wall_start, values.wall_time),
         libc::CLOCK_MONOTONIC
         | libc::CLOCK_MONOTONIC_COARSE
         | libc::CLOCK_MONOTONIC_RAW

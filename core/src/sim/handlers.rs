@@ -1,6 +1,7 @@
 //! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the
 //! handler requested.
 
+use rumormill_node::base::date::Date;
 use rumormill_node::internal::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 
 use super::clock::Clocks;
@@ -31,6 +32,8 @@ pub(super) struct NodeEnvironment {
     /// Counts the inputs with the same node, source and instant, so that each gets different random numbers.
     pub(super) inputs: OccurrenceCounter,
     pub(super) clocks: Clocks,
+    /// The date at which ambient wall clocks begin, if the scenario sets one.
+    pub(super) start_date: Option<Date>,
 }
 
 impl NodeEnvironment {
@@ -43,7 +46,7 @@ impl NodeEnvironment {
         source: Source,
         now: Time,
     ) -> HandlerEnv<'_> {
-        let NodeEnvironment { members, adjacency, value_sizes, keys, inputs, clocks } = self;
+        let NodeEnvironment { members, adjacency, value_sizes, keys, inputs, clocks, .. } = self;
         let rng = RngScope { run: keys, incarnation, source, earlier: EarlierInputs::Lazy(inputs) };
         let local_time = clocks.local_time(me, now);
         HandlerEnv { me, host_time: now, now: local_time, members, adjacency, value_sizes, rng }
@@ -60,8 +63,9 @@ impl NodeEnvironment {
         outbox: &mut Outbox<N>,
     ) -> (HandlerEnv<'_>, AmbientScope<N>) {
         let drift = self.clocks.drift(me, now);
+        let start_date = self.start_date;
         let mut env = self.for_handler(me, incarnation, source, now);
-        let ambient = begin_handler(&mut env, outbox, drift);
+        let ambient = begin_handler(&mut env, outbox, drift, start_date);
         (env, ambient)
     }
 
@@ -71,7 +75,7 @@ impl NodeEnvironment {
     pub(super) fn begin_ambient<N: Node>(&self, node: NodeId, now: Time) -> AmbientScope<N> {
         begin_ambient(|| {
             let key = self.keys.key_at(now).with(u64::from(node.0)).with(now.as_nanos());
-            let mut values = ambient_values_at(now, key.stream().next_word());
+            let mut values = ambient_values_at(now, key.stream().next_word(), self.start_date);
             values.wall_time = self.clocks.local_time(node, now);
             values.monotonic_time = now + self.clocks.drift(node, now);
             values

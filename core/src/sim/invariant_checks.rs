@@ -115,7 +115,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the first `eventually` invariant that does not hold now.
     pub(crate) fn check_end(&self) -> Option<Violation> {
         let checks = self.invariant_checks.as_ref()?;
-        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0));
+        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0, self.env.start_date));
         let remaining = RemainingNodes { cluster: self, gone: &self.gone_nodes };
         check_eventually(&mut checks.invariants.borrow_mut(), view_of(&remaining, self))
     }
@@ -157,7 +157,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let is_first = checks.checked_events.replace(Some(self.counters.events)).is_none();
         let changed = if is_first { ChangedNodes::All } else { changed };
 
-        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0));
+        let _ambient = begin_ambient::<N>(|| ambient_values_at(self.now, 0, self.env.start_date));
         let violation = check_changes(&mut checks.invariants.borrow_mut(), self.to_view(), changed);
         if let Some(violation) = violation {
             _ = checks.violation.set(violation);

@@ -1,4 +1,4 @@
-//! The date and time of day at which the clocks of external programs begin.
+//! The date and time of day at which the clocks of a run begin.
 //! Dates are in UTC, without leap seconds, as in POSIX.
 
 use std::fmt;
@@ -20,7 +20,7 @@ const YEARS: Range<u64> = 1970..2200;
 pub struct Date(u64);
 
 impl Date {
-    /// The date of a scenario without one: 2037-01-01.
+    /// The date of programs in a scenario without one: 2037-01-01.
     pub const DEFAULT: Date = Date(2_114_380_800);
 
     /// Returns the first midnight after this many seconds since 1970.

@@ -8,6 +8,7 @@ use std::marker::PhantomData;
 use serde::{Deserialize, Serialize};
 
 use super::{HandlerEnv, Node, Outbox};
+use crate::base::date::Date;
 use crate::base::time::{Offset, Time};
 
 /// The source of `Instant::now()`, `rand::rng()` and the like in a simulation. See [`Node::AMBIENT`].
@@ -31,6 +32,8 @@ pub struct AmbientValues {
     pub monotonic_time: Time,
     /// The seed of all random numbers.
     pub seed: u64,
+    /// The date at which `wall_time` is zero, if the scenario sets one.
+    pub start_date: Option<Date>,
 }
 
 impl Ambient {
@@ -87,12 +90,14 @@ pub fn begin_handler<N: Node>(
     env: &mut HandlerEnv<'_>,
     outbox: &mut Outbox<N>,
     drift: Offset,
+    start_date: Option<Date>,
 ) -> AmbientScope<N> {
     outbox.drift = drift;
     begin_ambient(|| AmbientValues {
         wall_time: env.now,
         monotonic_time: env.host_time + drift,
         seed: env.stream().next_word(),
+        start_date,
     })
 }
 
@@ -106,6 +111,6 @@ pub fn begin_ambient<N: Node>(to_values: impl FnOnce() -> AmbientValues) -> Ambi
 }
 
 /// Returns the values of code that has the true time.
-pub fn ambient_values_at(now: Time, seed: u64) -> AmbientValues {
-    AmbientValues { wall_time: now, monotonic_time: now, seed }
+pub fn ambient_values_at(now: Time, seed: u64, start_date: Option<Date>) -> AmbientValues {
+    AmbientValues { wall_time: now, monotonic_time: now, seed, start_date }
 }

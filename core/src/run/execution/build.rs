@@ -32,7 +32,7 @@ pub(crate) fn build_sim<'a, N: Node<Workload: Workload>>(
     }
 
     let rare_paths = to_rare_path_switch(scenario, setup.storm_end);
-    let mut sim = Sim::new(setup, collector);
+    let mut sim = Sim::with_start_date(setup, collector, scenario.start_date);
     sim.set_rare_paths(rare_paths);
     if !removed.is_empty() && scenario.tolerates().is_some() {
         sim.set_gone_nodes(removed);

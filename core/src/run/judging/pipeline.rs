@@ -4,6 +4,8 @@
 //! Single runs, `explore`, `why` and walks all take it, and differ only in their [`Need`]. It sees a cluster
 //! through trait objects, so it is compiled once.
 
+use rumormill_node::internal::AmbientKind;
+
 use super::Summary;
 use super::patience::wait::{Round, Wait, WaitError};
 use super::patience::{Limit, is_only_late};
@@ -89,6 +91,8 @@ pub(crate) trait SettledCluster {
     fn sends_forever(&mut self) -> bool;
 
     fn review_settings(&self) -> SettingsReview;
+
+    fn ambient_kind(&self) -> AmbientKind;
 }
 
 /// The entries of a history that are judged.
@@ -146,6 +150,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
         .with_reached(cluster.list_reached())
         .check_endless_messages(|| !recovery.has_failed() && cluster.sends_forever())
         .with_setting_warnings(scenario, &cluster.review_settings())
+        .with_date_warning(scenario, cluster.ambient_kind())
         .with_run_warnings(scenario);
     Outcome::Summary(Box::new(summary), Box::new(recovery))
 }

@@ -4,6 +4,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use rumormill_node::internal::AmbientKind;
+
 use super::Summary;
 use super::patience::Limit;
 use super::patience::load::LoadExtender;
@@ -324,6 +326,10 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
 
     fn review_settings(&self) -> SettingsReview {
         self.scenario.review_settings::<N>()
+    }
+
+    fn ambient_kind(&self) -> AmbientKind {
+        AmbientKind::of::<N>()
     }
 }
 

@@ -9,6 +9,8 @@ use std::fmt;
 use std::hash::Hash;
 use std::mem::discriminant;
 
+use rumormill_node::internal::AmbientKind;
+
 use super::Summary;
 use super::fault_effects::{FaultEffect, NoEffectCause, fault_effects};
 use super::figures::{ALL_WARNINGS, WARNINGS};
@@ -28,6 +30,10 @@ use crate::sim::fault::{Fault, FaultKind, Nemesis, NemesisKind};
 use crate::sim::network::Latency;
 use crate::workload::Verdict;
 use crate::workload::time_to_all::{IDLE_MESSAGES, IDLE_RATE, Idle};
+
+/// What follows the name of the key or the option that gives a date to a node which cannot see it.
+pub const DATE_WITHOUT_EFFECT: &str = "has no effect, because the node does not set `AMBIENT`, and so has no \
+    virtual date. Set it to `rumormill_ambient::VIRTUAL`, or remove the date";
 
 /// What a warning is about, the most important first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -233,6 +239,15 @@ impl Summary {
         let name = &scenario.protocol.name;
         self.warnings.extend(review.warnings.iter().map(|warning| format!("protocol.{name}.{warning}")));
         self.warnings.extend(list_unknown_paths(scenario, &self));
+        self
+    }
+
+    /// Adds a warning if the scenario has a date that its nodes in Rust cannot see.
+    /// Call it before [`with_run_warnings`](Summary::with_run_warnings), which counts the warnings.
+    pub(crate) fn with_date_warning(mut self, scenario: &Scenario, ambient: AmbientKind) -> Summary {
+        if scenario.start_date.is_some() && ambient == AmbientKind::Real {
+            self.warnings.push(format!("start_date {DATE_WITHOUT_EFFECT}"));
+        }
         self
     }
 

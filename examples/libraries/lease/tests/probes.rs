@@ -1,4 +1,4 @@
-//! What `rumormill-ambient` does if a handler waits, uses a static or simulates, and if the process forks.
+//! What `rumormill-ambient` does with waits, statics, nested simulations, forks and dates.
 
 #![expect(
     clippy::disallowed_methods,
@@ -9,7 +9,7 @@
 use std::cell::Cell;
 use std::collections::{HashMap, HashSet};
 use std::sync::{Condvar, Mutex};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use rumormill::prelude::*;
 use rumormill::run::{Summary, assert_fixed, of, read};
@@ -117,4 +117,15 @@ fn a_static_with_a_map_does_not_decide_whether_a_failure_is_fixed() {
         fixed_count += u32::from(first);
     }
     assert!((1..12).contains(&fixed_count), "the bug depends on the seed");
+}
+
+#[test]
+fn the_wall_clock_begins_at_the_date_of_the_scenario() {
+    fn read_seconds() -> u64 {
+        SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs()
+    }
+
+    let date = r#""start_date": "2030-05-17T00:00:07Z","#;
+    assert_eq!(run(date, read_seconds).digest, run(date, || 1_905_206_407).digest);
+    assert_eq!(run("", read_seconds).digest, run("", || 1_767_225_600).digest);
 }

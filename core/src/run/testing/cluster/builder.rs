@@ -17,6 +17,7 @@ use crate::node::Node;
 use crate::node::log::LogQueue;
 use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::supervision::Supervision;
+use crate::run::judging::warnings::DATE_WITHOUT_EFFECT;
 use crate::run::search::explicit::explicit_schedule;
 use crate::run::search::protocol::{of, read};
 use crate::run::testing::durable::assert_durable;
@@ -199,6 +200,17 @@ impl<N: Node<Workload: Workload>> Builder<N> {
         self
     }
 
+    /// Sets the date at which `SystemTime` begins, in UTC, such as "2030-05-17" or "2030-05-17T08:30:00Z".
+    ///
+    /// # Panics
+    /// If the text is no such date, or if the node has not set [`AMBIENT`](Node::AMBIENT).
+    #[track_caller]
+    pub fn start_date(mut self, date: &str) -> Self {
+        assert!(AmbientKind::of::<N>() == AmbientKind::Virtual, "start_date {DATE_WITHOUT_EFFECT}");
+        self.scenario.start_date = Some(or_panic(date.parse().map_err(|advice| format!("{date}: {advice}"))));
+        self
+    }
+
     /// Adds random faults for as long as the load lasts.
     pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
         self.scenario.nemesis = Some(nemesis);
@@ -265,7 +277,7 @@ pub(super) fn build_sim<'a, N: Node<Workload: Workload>>(scenario: &Scenario) ->
     setup.operations.retain(|operation| operation.phase == Phase::Storm);
     setup.when_busy = WhenBusy::StandIn;
     let collector = N::Workload::witness(&setup.members);
-    let mut sim = Sim::new(setup, collector).check_serialization();
+    let mut sim = Sim::with_start_date(setup, collector, scenario.start_date).check_serialization();
     // The storm of such a cluster lasts as long as its test.
     sim.set_rare_paths(to_rare_path_switch(scenario, Time::MAX));
     sim
