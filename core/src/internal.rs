@@ -71,7 +71,9 @@ pub use crate::run::search::quotes::RunQuotes;
 pub use crate::run::search::shrink::load::{may_depend_on_load, with_only_requests};
 pub use crate::run::search::shrink::position::SearchPosition;
 pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
-pub use crate::run::search::unknown_runs::{UnknownCause, UnknownCount, has_too_little_to_judge};
+pub use crate::run::search::unknown_runs::{
+    UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge,
+};
 pub use crate::run::search::variation::{Alternatives, list_alternatives};
 pub use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
 pub use crate::run::testing::determinism::{advise_on_nondeterminism, find_differing_event};

@@ -70,9 +70,14 @@ impl ScenarioText {
     /// Writes the scenario to `failures/`, and returns lines for the report: the file's path, and how to run
     /// each of `commands` on it. If writing fails, returns a line that says why.
     pub(crate) fn save(&self, commands: &[Command]) -> String {
-        let path = match self.write() {
+        self.save_in("failures", commands)
+    }
+
+    /// Like [`save`](ScenarioText::save), in another folder.
+    pub(crate) fn save_in(&self, folder: &str, commands: &[Command]) -> String {
+        let path = match self.write(folder) {
             Ok(path) => shell_word(&path.to_string_lossy()),
-            Err(error) => return format!("  The scenario cannot be saved in failures/: {error}\n"),
+            Err(error) => return format!("  The scenario cannot be saved in {folder}/: {error}\n"),
         };
         let mut rows = format!("  saved   {path}\n");
         for Command { label, name } in commands {
@@ -81,11 +86,11 @@ impl ScenarioText {
         rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
     }
 
-    /// Writes the scenario to `failures/NAME.json`, and returns the path of the file.
+    /// Writes the scenario to `FOLDER/NAME.json`, and returns the path of the file.
     /// The path is absolute, because Cargo runs a test in the folder of its package, which may not be the
     /// user's working directory.
-    fn write(&self) -> std::io::Result<PathBuf> {
-        let folder = std::path::absolute(Path::new("failures"))?;
+    fn write(&self, folder: &str) -> std::io::Result<PathBuf> {
+        let folder = std::path::absolute(Path::new(folder))?;
         std::fs::create_dir_all(&folder)?;
         let path = folder.join(format!("{}.json", self.name));
         std::fs::write(&path, &self.json)?;

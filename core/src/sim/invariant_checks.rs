@@ -62,6 +62,10 @@ impl<N: Node, W> HostedNodes for Sim<'_, N, W> {
     fn is_blocked(&self, node: NodeId) -> bool {
         self.hosts[node.index()].waits_for_sync()
     }
+
+    fn is_syncing(&self, node: NodeId) -> bool {
+        self.hosts[node.index()].is_syncing()
+    }
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {

@@ -35,9 +35,6 @@ const MAX_CITED_UPDATES: usize = 6;
 /// A replica that acknowledges none of this many updates gets a warning. Fewer may all have met a fault.
 const MIN_IGNORED_UPDATES: usize = 10;
 
-/// The name of the workload, for any type of replica.
-pub(crate) const NAME: &str = "convergence";
-
 impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
     const NAME: &'static str = NAME;
     const ABOUT: &'static str = "clients update replicas; in the end all must have the same state";

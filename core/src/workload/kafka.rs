@@ -42,8 +42,6 @@ impl Workload for Kafka {
     const ABOUT: &'static str =
         "clients append messages to logs and poll them; none may be lost, skipped or out of order";
     const METRICS: &'static [Figure] = figures::METRICS;
-    // It takes several polls to read the logs.
-    const KEEPS_EARLIER_ANSWERS: bool = true;
     type Config = KafkaConfig;
     type Witness = ();
     type Figures = Figures;

@@ -37,6 +37,8 @@ pub trait HostedNodes {
     fn find_disk(&self, node: NodeId, role: TypeId) -> Option<&dyn Any>;
     /// Returns whether a node waits for a blocking sync.
     fn is_blocked(&self, node: NodeId) -> bool;
+    /// Returns whether a sync of a node has begun and not ended.
+    fn is_syncing(&self, node: NodeId) -> bool;
 }
 
 /// The nodes that may have changed since the last check.
@@ -268,7 +270,8 @@ impl<N> Check<N> {
 fn observe<N>(history: &mut dyn History<N>, view: View<'_, N>, id: NodeId) -> Result<(), String> {
     let Some(node) = view.node(id) else { return Ok(()) };
     let is_blocked = view.hosts.is_some_and(|hosts| hosts.is_blocked(id));
-    history.observe(node, Observation { id, at: view.now(), is_blocked })
+    let is_syncing = view.hosts.is_some_and(|hosts| hosts.is_syncing(id));
+    history.observe(node, Observation { id, at: view.now(), is_blocked, is_syncing })
 }
 
 impl<N> fmt::Debug for Invariant<N> {

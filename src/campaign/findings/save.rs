@@ -6,8 +6,8 @@
 use std::path::{Path, PathBuf};
 
 use rumormill_core::internal::{
-    AnchoredFault, FaultCoverage, FoundRun, SavedProgram, ScenarioFile, fault_coverage, find_anchors,
-    with_node_names,
+    AnchoredFault, FaultCoverage, FoundRun, SavedProgram, ScenarioFile, UNKNOWN_FOLDER, fault_coverage,
+    find_anchors, with_node_names,
 };
 
 use super::FailedRun;
@@ -84,7 +84,7 @@ pub(crate) fn save_failure_of_hunt(
     let program = subject.to_saved_program();
     let text =
         format_failure(subject.protocol, scenario, anchors.as_deref(), found.clone(), program.as_ref());
-    save_text_of_hunt(scenario, &text, hunt_folder)
+    save_text_of_hunt(scenario, &text, FOLDER, hunt_folder)
 }
 
 /// Like [`save_failure_of_hunt`], for a run that has no verdict. It must list its faults and requests.
@@ -93,17 +93,18 @@ pub(crate) fn save_unknown_run(
     scenario: &Scenario,
     hunt_folder: Option<&Path>,
 ) -> Result<PathBuf, Failure> {
-    let text = format_new_file(to_document(scenario)?, subject.to_saved_program().as_ref());
-    Ok(save_text_of_hunt(scenario, &text, hunt_folder)?.path)
+    let text = format_new_file(to_document(scenario), subject.to_saved_program().as_ref());
+    Ok(save_text_of_hunt(scenario, &text, UNKNOWN_FOLDER, hunt_folder)?.path)
 }
 
 fn save_text_of_hunt(
     scenario: &Scenario,
     text: &str,
+    folder: &str,
     hunt_folder: Option<&Path>,
 ) -> Result<SavedFile, Failure> {
-    match (save_text(scenario, text, Path::new(FOLDER)), hunt_folder) {
-        (Err(_), Some(folder)) => save_text(scenario, text, &folder.join(FOLDER)),
+    match (save_text(scenario, text, Path::new(folder)), hunt_folder) {
+        (Err(_), Some(hunt_folder)) => save_text(scenario, text, &hunt_folder.join(FOLDER)),
         (result, _) => result,
     }
 }

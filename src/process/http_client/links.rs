@@ -84,7 +84,7 @@ fn parse_links(header: &str) -> Vec<Link<'_>> {
     {
         rest = after_target;
         let mut parameters = Vec::new();
-        while let Some(parameter) = rest.trim_ascii_start().strip_prefix(';') {
+        while let Some(parameter) = find_parameter_start(rest) {
             let (name, after_name) = split_before(parameter, &['=', ';', ',']);
             let (value, after_value) = match after_name.strip_prefix('=') {
                 Some(text) => parse_value(text.trim_ascii_start()),
@@ -96,6 +96,12 @@ fn parse_links(header: &str) -> Vec<Link<'_>> {
         links.push(Link { target, parameters });
     }
     links
+}
+
+/// Returns the text from the next parameter of a link on. Some servers forget the semicolon before `rel`.
+fn find_parameter_start(text: &str) -> Option<&str> {
+    let text = text.trim_ascii_start();
+    if text.starts_with("rel=") { Some(text) } else { text.strip_prefix(';') }
 }
 
 /// Returns the token or the quoted string with which a text begins, and the rest of the text.

@@ -329,10 +329,15 @@ fn a_judge_of_a_user_gets_more_time_if_it_says_so() {
 }
 
 #[test]
+fn an_unmet_invariant_gives_time_to_a_judge_that_marks_nothing() {
+    assert_eq!(run::<Highest<false>>(Quirk::InventsAndAwaits).verdict, Verdict::Pass);
+}
+
+#[test]
 fn an_answer_that_is_wrong_at_any_time_is_not_waited_away() {
+    assert_fails(run::<Highest<true>>(Quirk::Invents), "n1 names 50");
     for quirk in [Quirk::Invents, Quirk::InventsAndAwaits] {
         assert_fails(run::<GCounter>(quirk), "shows 50");
-        assert_fails(run::<Highest<true>>(quirk), "n1 names 50");
         assert_eq!(run::<GSet>(quirk).verdict, Verdict::Fail);
     }
 }

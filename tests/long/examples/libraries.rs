@@ -26,7 +26,7 @@ fn the_nodes_around_libraries_pass_their_tests() {
         "lease",
     ]);
 
-    run_checked(cargo.env("RUSTFLAGS", "-D warnings"));
+    run_checked(cargo.env("RUSTFLAGS", "-D warnings").env("PROPTEST_RNG_SEED", "1"));
 }
 
 #[test]

@@ -140,6 +140,8 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
         }
     }
 
+    // The write of the check must not make a `sometimes` condition hold.
+    let reached = cluster.list_reached();
     if summary.verdict != Verdict::Fail {
         recovery = check_recovery(cluster, scenario);
     }
@@ -147,7 +149,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
 
     add_warnings(&mut summary, recovery.warning.take());
     let summary = summary
-        .with_reached(cluster.list_reached())
+        .with_reached(reached)
         .check_endless_messages(|| !recovery.has_failed() && cluster.sends_forever())
         .with_setting_warnings(scenario, &cluster.review_settings())
         .with_date_warning(scenario, cluster.ambient_kind())

@@ -202,7 +202,8 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
 
     fn summarize(&self, entries: Entries, problem: Option<Problem>, figures: Option<&[&str]>) -> Summary {
         let mut summary = match entries {
-            Entries::Current if !N::Workload::KEEPS_EARLIER_ANSWERS => {
+            // A client with a state may need several requests for one reading.
+            Entries::Current if !N::Workload::KEEPS_EARLIER_ANSWERS && N::Workload::memory().is_none() => {
                 self.judge_history(Some(&self.list_current_entries()), figures)
             }
             Entries::All | Entries::Current => self.judge_history(None, figures),

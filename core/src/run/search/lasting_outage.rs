@@ -20,7 +20,7 @@ use crate::sim::reactive::busiest::BusiestFinder;
 use crate::sim::reactive::steering::Steering;
 use crate::sim::script::scale;
 use crate::sim::{Observer, TraceEvent};
-use crate::workload::convergence::NAME as CONVERGENCE;
+use crate::workload::convergence;
 
 /// The shares of the load between which an outage begins. The cluster has served by then, and must go on.
 const PERIOD_SHARES: [f64; 2] = [0.25, 0.85];
@@ -144,7 +144,7 @@ impl Candidates {
         }
 
         // It takes two replicas to see whether they converge.
-        let kept_count = if scenario.workload.name == CONVERGENCE { 2 } else { 1 };
+        let kept_count = if scenario.workload.name == convergence::NAME { 2 } else { 1 };
         let spare_count = members.present_count().saturating_sub(kept_count);
         let max_count = scenario.tolerates().unwrap_or(1).min(spare_count) as usize;
         if roles.is_empty() || kinds.is_empty() || max_count == 0 {

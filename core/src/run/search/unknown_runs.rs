@@ -8,6 +8,9 @@ use crate::scenario::Scenario;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Problem, Verdict, convergence};
 
+/// The folder for runs without a verdict. It is hidden, so that `regress` does not take them for failures.
+pub const UNKNOWN_FOLDER: &str = "failures/.unknown";
+
 /// A pass may have one run in this many that has no verdict for another reason than its faults.
 const RUNS_PER_OTHER_UNKNOWN: u64 = 100;
 
@@ -30,8 +33,8 @@ impl UnknownCause {
 
         let control = Scenario { faults: Vec::new(), deviations: Vec::new(), ..scenario.clone() };
         match protocol.run_for(&control, &[]).verdict {
-            Verdict::Pass | Verdict::Fail => UnknownCause::Faults,
-            Verdict::Unknown => UnknownCause::Other,
+            Verdict::Pass => UnknownCause::Faults,
+            Verdict::Fail | Verdict::Unknown => UnknownCause::Other,
         }
     }
 }

@@ -56,6 +56,7 @@ use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
 use crate::run::search::explicit::{explicit, explicit_schedule};
+use crate::run::search::lasting_outage::{LastingOutage, OutageChoice};
 use crate::run::search::protocol::{Protocol, of, read};
 use crate::run::search::shrink::Shrinker;
 use crate::run::search::shrink::search::shrink_in_test;
@@ -86,6 +87,9 @@ const CHAIN_PERIOD_SHARE: f64 = 0.75;
 
 /// With walks, one in this many storms is still a long one, because some bugs need many requests.
 const UNWALKED_SHARE: u64 = 3;
+
+/// With the key `tolerates`, one in this many storms has nodes that are gone forever.
+const OUTAGE_SHARE: u64 = 5;
 
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
@@ -260,16 +264,19 @@ impl Strategy for Storms {
 }
 
 impl Storms {
-    /// Draws a seed, and makes a storm of it: a walk, chains of faults, or the plain scenario.
+    /// Draws a seed, and makes a storm of it: a lasting outage, a walk, chains of faults, or the plain scenario.
     /// The first storm is also checked for determinism.
     fn draw(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let Storms { template, checks_determinism, has_walks, is_first_storm, .. } = self;
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
-        let walk = if *has_walks { choose_walk(template.protocol, &scenario) } else { None };
-        let (scenario, failing_walk) = match walk {
-            Some(chosen) => (chosen.scenario, chosen.failing),
-            None => (with_chained_faults(template.protocol, &scenario).unwrap_or(scenario), None),
+        let (scenario, failing_walk) = if let Some(outage) = draw_lasting_outage(template.protocol, &scenario)
+        {
+            (outage.scenario, None)
+        } else if *has_walks && let Some(chosen) = choose_walk(template.protocol, &scenario) {
+            (chosen.scenario, chosen.failing)
+        } else {
+            (with_chained_faults(template.protocol, &scenario).unwrap_or(scenario), None)
         };
 
         let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
@@ -284,6 +291,14 @@ impl Storms {
             search: StormSearch::NotStarted,
         })
     }
+}
+
+/// Takes nodes away forever for one in `OUTAGE_SHARE` seeds, if the scenario says how many it tolerates.
+fn draw_lasting_outage(protocol: &dyn Protocol, scenario: &Scenario) -> Option<LastingOutage> {
+    if scenario.tolerates().is_none() || Key::new(scenario.seed, "outage").stream().below(OUTAGE_SHARE) > 0 {
+        return None;
+    }
+    LastingOutage::draw(protocol, scenario, OutageChoice::Drawn)
 }
 
 /// Runs a batch of walks (short runs with faults at steps), and returns the failing or else the last one.

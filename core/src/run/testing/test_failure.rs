@@ -14,6 +14,7 @@ use crate::run::search::anchors::find_anchors;
 use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::quotes::RunQuotes;
+use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::run::search::variation::list_needed_variation;
 use crate::scenario::Scenario;
 use crate::scenario::expect::Expect;
@@ -72,7 +73,7 @@ pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> 
     for (label, row) in RunQuotes::collect(protocol, scenario).to_rows() {
         text += &format!("  {label:<9}  {row}\n");
     }
-    text + &ScenarioText::new(scenario.to_concise_json()).save(&[REPLAY])
+    text + &ScenarioText::new(scenario.to_concise_json()).save_in(UNKNOWN_FOLDER, &[REPLAY])
 }
 
 /// Returns the diagram of a run, and its verdict with a sentence.

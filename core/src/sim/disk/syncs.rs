@@ -45,6 +45,10 @@ impl<N: Node> Disk<N> {
         self.blocked_effects.is_some()
     }
 
+    pub(crate) fn is_syncing(&self) -> bool {
+        !self.pending.is_empty()
+    }
+
     /// Returns a copy, or `None` during a sync, because the effects that wait for a sync cannot be copied.
     pub(crate) fn snapshot(&self) -> Option<Box<Disk<N>>> {
         if !self.pending.is_empty() || self.blocks_node() {

@@ -166,7 +166,7 @@ fn describe_losses(
         let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
         // A value may still arrive. But a node that has had it may lack it only after a restart.
         let problem = run_context.mark_eventual_if(problem, || {
-            never_held_count == lacking.len() || run_context.may_have_restarted_since(add.invoked.at)
+            never_held_count > 0 || run_context.may_have_restarted_since(add.invoked.at)
         });
         problems.push(run_context.cite(problem, || cite_loss(add, kind, lacking, &final_reads, reads)));
     }

@@ -37,6 +37,8 @@ pub(super) struct Observation {
     /// Whether the node waits for a blocking sync. Its state then includes what its handler does after the
     /// sync, which a real program would not have done yet.
     pub(super) is_blocked: bool,
+    /// Whether a sync of the node has begun and not ended.
+    pub(super) is_syncing: bool,
 }
 
 /// The memory of an invariant.
@@ -156,6 +158,8 @@ struct Fact<V> {
     /// The nodes that have had the value, and have not been wiped since.
     holders: BitSet,
     holder_count: u32,
+    /// The holders that have had the value only during syncs, and so have not yet relied on it.
+    tentative: BitSet,
 }
 
 impl<K, V, F> Agreement<K, V, F> {
@@ -191,24 +195,35 @@ where
             let fact = match known {
                 Some(fact) => fact,
                 None => {
-                    let fact = Fact { value, source: now, holders: BitSet::default(), holder_count: 0 };
+                    let fact = Fact {
+                        value,
+                        source: now,
+                        holders: BitSet::default(),
+                        holder_count: 0,
+                        tentative: BitSet::default(),
+                    };
                     self.facts.entry(key).or_insert(fact)
                 }
             };
             if fact.holders.insert(now.id.index()) {
                 fact.holder_count += 1;
+                fact.tentative.insert(now.id.index());
+            }
+            if !now.is_syncing {
+                fact.tentative.remove(now.id.index());
             }
         }
         Ok(())
     }
 
     fn note_outage(&mut self, id: NodeId, loss: StateLoss) {
-        if loss != StateLoss::Everything {
+        if loss == StateLoss::Nothing {
             return;
         }
 
         for fact in self.facts.values_mut() {
-            if fact.holders.remove(id.index()) {
+            let is_lost = fact.tentative.remove(id.index()) || loss == StateLoss::Everything;
+            if is_lost && fact.holders.remove(id.index()) {
                 fact.holder_count -= 1;
             }
         }

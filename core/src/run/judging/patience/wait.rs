@@ -11,6 +11,7 @@ use crate::run::judging::pipeline::{Entries, SettledCluster};
 use crate::run::judging::recovery::{PastFaults, Recovery};
 use crate::run::judging::warnings::{WarningKind, add_warnings};
 use crate::scenario::Scenario;
+use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Verdict};
 
 /// The pauses after which nodes that were right late must still be right.
@@ -62,10 +63,13 @@ enum WaitEnd {
 
 impl Wait<'_> {
     /// Judges a run that no problem has stopped. `unmet` is an `eventually` invariant that does not hold yet.
-    /// It replaces the problems of the judge, unless one of those is not eventual.
+    /// It replaces the problems of the judge, unless a built-in judge has found one that is not eventual. A judge of
+    /// the user need not mark its problems for that.
     pub(crate) fn summarize(&self, entries: Entries, unmet: Option<&Violation>) -> Summary {
         let judged = self.cluster.summarize(entries, None, self.figures).with_missing_answers(self.scenario);
-        let is_wrong_for_good = judged.verdict == Verdict::Fail && !is_only_late(&judged);
+        let is_final =
+            |problem| ProblemKind::of(problem).is_some() && !judged.evidence_table.eventual.contains(problem);
+        let is_wrong_for_good = judged.verdict == Verdict::Fail && judged.problems.iter().any(is_final);
         let Some(problem) = unmet.filter(|_| !is_wrong_for_good).map(to_problem) else { return judged };
 
         let mut summary = self.cluster.summarize(entries, Some(problem.clone()), self.figures);

@@ -20,6 +20,10 @@ use crate::workload::Verdict;
 /// If they leave none in a fifth of all storms, about one test in 100,000 does so by chance.
 const MIN_STORMS: u64 = 40;
 
+/// Minimum number of storms without a verdict for another reason from which a test concludes that they are too
+/// common. With two, a node that passes a long hunt would fail one test in ten.
+const MIN_OTHER_UNKNOWNS: u64 = 5;
+
 /// What the strategy knows about a storm.
 #[derive(Clone)]
 pub(super) enum KnownOutcome {
@@ -90,6 +94,8 @@ impl Storms {
                     let cause = UnknownCause::find(*protocol, scenario, &summary);
                     let count = self.count_unknown(cause);
                     if count.has_too_many(cause) && is_conclusive(count, cause) {
+                        // A test that accepts this storm goes on, and must get storms with verdicts again.
+                        *lock(&self.count) = UnknownCount::default();
                         return Ok(tree.with_outcome(KnownOutcome::TooFewVerdicts(count, cause)));
                     }
                 }
@@ -124,7 +130,7 @@ impl StormTree {
 fn is_conclusive(count: UnknownCount, cause: UnknownCause) -> bool {
     match cause {
         UnknownCause::Faults => count.runs >= MIN_STORMS,
-        UnknownCause::Other => count.others > 1,
+        UnknownCause::Other => count.others >= MIN_OTHER_UNKNOWNS,
     }
 }
 
