@@ -71,8 +71,10 @@
 //! | you want to | look at |
 //! |---|---|
 //! | control a cluster in a test, step by step | [`cluster`] |
-//! | write a node | [`node`] has the trait and its rules, [`protocol::gossip`] is an example, and the [`prelude`] has the usual imports |
-//! | run a node for real, in your own event loop | [`driver`], [`data_folder`]; the small package `rumormill-node` has them, too |
+//! | write a node | [`node`] has the trait and its rules, [`protocol::gossip`] is an example, and the
+//! [`prelude`] has the usual imports |
+//! | run a node for real, in your own event loop | [`driver`], [`data_folder`]; the small package
+//! `rumormill-node` has them, too |
 //! | test a library that you use | [`library`] |
 //! | use Maelstrom's key-value stores from a node | [`service`] |
 //! | find replies that leave before their `fsync` | [`Durability`](node::Durability) |
@@ -86,7 +88,8 @@
 //! | watch every event of a run | [`Observer`](sim::Observer) |
 //! | reduce a failing scenario | [`shrink`] |
 //! | test random storms, and shrink one that fails | `strategy` (feature `proptest`) |
-//! | check that a node tolerates every combination of two faults | [`explore`], described in `docs/guides/explore.md` |
+//! | check that a node tolerates every combination of two faults | [`explore`], described in
+//! `docs/guides/explore.md` |
 //! | use your node with every command of the program | `cli::main` (feature `cli`, on by default) |
 //!
 //! These pages show what the guides use.
@@ -281,7 +284,8 @@ pub mod scenario {
 /// use rumormill::protocol::gossip::Gossip;
 /// use rumormill::run::{of, read};
 ///
-/// let scenario = r#"{ "name": "small", "nodes": 3, "protocol": { "gossip": {} }, "network": { "latency": { "constant": "10ms" } },
+/// let scenario = r#"{ "name": "small", "nodes": 3, "protocol": { "gossip": {} }, "network": { "latency": {
+/// "constant": "10ms" } },
 ///     "workload": { "broadcast": { "rate": 1.0, "time_limit": "1s" } },
 ///     "operations": [{ "at": "0s", "node": "n0", "request": { "type": "broadcast", "message": 1 } }] }"#;
 /// let scenario = read(of::<Gossip>(), "small", scenario).unwrap();

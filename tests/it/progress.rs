@@ -1,5 +1,5 @@
-//! The rule for progress: healthy and connected nodes must serve, whatever the loss, and without as many nodes
-//! as the scenario `tolerates`.
+//! The rule for progress: healthy and connected nodes must serve, whatever the loss, and without as many
+//! nodes as the scenario `tolerates`.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -210,17 +210,18 @@ fn a_property_test_takes_nodes_away_and_shrinks_to_a_cluster_that_can_spare_them
     let test = |needs: Needs, keys: Json| {
         let rng_seed = RngSeed::Fixed(1);
         let config = ProptestConfig { cases: 20, rng_seed, failure_persistence: None, ..Default::default() };
-        TestRunner::new(config).run(&storms::<Confirmer>(&to_text(needs, &keys)), |storm| {
+        let result = TestRunner::new(config).run(&storms::<Confirmer>(&to_text(needs, &keys)), |storm| {
             prop_assert_eq!(storm.run().verdict, Verdict::Pass);
             Ok(())
-        })
+        });
+        result.err()
     };
 
-    assert!(test(Needs::All, json!({ "nodes": 5 })).is_ok());
-    assert!(test(Needs::Majority, json!({ "nodes": 5, "tolerates": 2 })).is_ok());
+    assert!(test(Needs::All, json!({ "nodes": 5 })).is_none());
+    assert!(test(Needs::Majority, json!({ "nodes": 5, "tolerates": 2 })).is_none());
 
     let result = test(Needs::All, json!({ "nodes": 5, "tolerates": 2 }));
-    let Err(TestError::Fail(_, storm)) = result else { panic!("it needs all nodes") };
+    let Some(TestError::Fail(_, storm)) = result else { panic!("it needs all nodes") };
     let smallest = storm.scenario();
     assert_eq!((smallest.faults.len(), smallest.members().present_count()), (1, 4), "{storm:?}");
 }

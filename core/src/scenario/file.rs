@@ -132,7 +132,8 @@ fn take_key<T: DeserializeOwned>(
     Ok(value)
 }
 
-/// Adds `anchors`, `found` and `tolerates` to the allowed keys of an error about an unknown key of the root object.
+/// Adds `anchors`, `found` and `tolerates` to the allowed keys of an error about an unknown key of the root
+/// object.
 /// `Scenario` does not know these keys. Other errors are returned unchanged.
 fn offer_own_keys(mut error: ScenarioError) -> ScenarioError {
     // Only the root object has the key `$schema`.

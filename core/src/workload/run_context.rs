@@ -180,8 +180,8 @@ pub(super) struct Departures {
 impl Departures {
     /// Returns whether `node` is gone, and may have had the last copy of a write.
     ///
-    /// `find_copy_time` says when a remaining node first reported that it had the write. Such a copy is safe only
-    /// if no remaining node went down afterwards, since it need not have been on a disk yet.
+    /// `find_copy_time` says when a remaining node first reported that it had the write. Such a copy is safe
+    /// only if no remaining node went down afterwards, since it need not have been on a disk yet.
     pub(super) fn may_have_taken(&self, node: NodeId, find_copy_time: impl FnOnce() -> Option<Time>) -> bool {
         self.gone.contains(node) && find_copy_time().is_none_or(|time| self.last_outage >= Some(time))
     }

@@ -1,7 +1,7 @@
 //! Some nodes go down or are cut off forever, and the others must serve.
 //!
-//! Only the key `tolerates` says that they must. Without it the outage is merely tried: the run of the seed has
-//! the same faults with an end, and a cluster that needs the node gets a warning.
+//! Only the key `tolerates` says that they must. Without it the outage is merely tried: the run of the seed
+//! has the same faults with an end, and a cluster that needs the node gets a warning.
 
 use rumormill_core::internal::{LastingOutage, OutageChoice, WarningKind};
 

@@ -1,5 +1,5 @@
-//! The rule for progress: nodes that are healthy and connected must serve, unless more nodes are gone than the
-//! scenario tolerates. The final requests and the check of recovery both apply it, in both engines.
+//! The rule for progress: nodes that are healthy and connected must serve, unless more nodes are gone than
+//! the scenario tolerates. The final requests and the check of recovery both apply it, in both engines.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Lasting outages: a scenario gets faults that take as many nodes away forever as it tolerates.
 //!
-//! The outage begins right after a step, because a node that leaves in the middle of an exchange is what blocks
-//! the others. The result is an ordinary scenario, and the pipeline demands progress in it.
+//! The outage begins right after a step, because a node that leaves in the middle of an exchange is what
+//! blocks the others. The result is an ordinary scenario, and the pipeline demands progress in it.
 
 use std::ops::Range;
 
@@ -75,12 +75,12 @@ impl LastingOutage {
     /// The result is also `None` if each attempt has split a topology that the user has chosen.
     pub fn draw(protocol: &dyn Protocol, scenario: &Scenario, choice: OutageChoice) -> Option<LastingOutage> {
         let candidates = Candidates::find(protocol, scenario)?;
-        let stream = &mut Key::new(scenario.seed, "lasting outage").stream();
+        let stream = &mut Key::new(scenario.seed, "lasting").stream();
         let mut base = scenario.clone();
         base.set_tolerates(scenario.tolerates().or(Some(1)));
 
-        // No protocol survives if the last copy of a value is wiped. And programs do not say where a value is,
-        // so their judges could not tell that other faults have kept it on the node that goes.
+        // No protocol survives if the last copy of a value is wiped. And programs do not say where a value
+        // is, so their judges could not tell that other faults have kept it on the node that goes.
         let must_be_calm = list_kinds(scenario).contains(&NemesisKind::Wipe) || scenario.program.is_some();
         if choice == OutageChoice::LeaderAlone || must_be_calm || stream.below(3) == 0 {
             base.nemesis = None;

@@ -264,7 +264,8 @@ impl Strategy for Storms {
 }
 
 impl Storms {
-    /// Draws a seed, and makes a storm of it: a lasting outage, a walk, chains of faults, or the plain scenario.
+    /// Draws a seed, and makes a storm of it: a lasting outage, a walk, chains of faults, or the plain
+    /// scenario.
     /// The first storm is also checked for determinism.
     fn draw(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let Storms { template, checks_determinism, has_walks, is_first_storm, .. } = self;
@@ -295,7 +296,8 @@ impl Storms {
 
 /// Takes nodes away forever for one in `OUTAGE_SHARE` seeds, if the scenario says how many it tolerates.
 fn draw_lasting_outage(protocol: &dyn Protocol, scenario: &Scenario) -> Option<LastingOutage> {
-    if scenario.tolerates().is_none() || Key::new(scenario.seed, "outage").stream().below(OUTAGE_SHARE) > 0 {
+    if scenario.tolerates().is_none() || Key::new(scenario.seed, "minority").stream().below(OUTAGE_SHARE) > 0
+    {
         return None;
     }
     LastingOutage::draw(protocol, scenario, OutageChoice::Drawn)

@@ -63,8 +63,8 @@ enum WaitEnd {
 
 impl Wait<'_> {
     /// Judges a run that no problem has stopped. `unmet` is an `eventually` invariant that does not hold yet.
-    /// It replaces the problems of the judge, unless a built-in judge has found one that is not eventual. A judge of
-    /// the user need not mark its problems for that.
+    /// It replaces the problems of the judge, unless a built-in judge has found one that is not eventual. A
+    /// judge of the user need not mark its problems for that.
     pub(crate) fn summarize(&self, entries: Entries, unmet: Option<&Violation>) -> Summary {
         let judged = self.cluster.summarize(entries, None, self.figures).with_missing_answers(self.scenario);
         let is_final =

@@ -1,7 +1,8 @@
 //! The rule that nodes answer the final request. It holds for every workload and in both engines, because a
 //! judge that looks only at the answers would pass a cluster that gives none.
 //!
-//! A correct node may need others for its answer, so it is [excused](Progress::excuses_silence) if too many are gone.
+//! A correct node may need others for its answer, so it is [excused](Progress::excuses_silence) if too many
+//! are gone.
 
 use super::Summary;
 use crate::base::hash::IndexMap;

@@ -20,8 +20,8 @@ use crate::workload::Verdict;
 /// If they leave none in a fifth of all storms, about one test in 100,000 does so by chance.
 const MIN_STORMS: u64 = 40;
 
-/// Minimum number of storms without a verdict for another reason from which a test concludes that they are too
-/// common. With two, a node that passes a long hunt would fail one test in ten.
+/// Minimum number of storms without a verdict for another reason from which a test concludes that they are
+/// too common. With two, a node that passes a long hunt would fail one test in ten.
 const MIN_OTHER_UNKNOWNS: u64 = 5;
 
 /// What the strategy knows about a storm.

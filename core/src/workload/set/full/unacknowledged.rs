@@ -126,7 +126,8 @@ impl Unacknowledged<'_> {
     }
 
     /// Returns whether the loss is excused: the nodes that showed the value lost their disks before they
-    /// could pass it on or within the grace period, they are all gone, or the user forgives a power loss then.
+    /// could pass it on or within the grace period, they are all gone, or the user forgives a power loss
+    /// then.
     fn is_loss_forgiven(
         &self,
         first_two: Option<FirstTwo>,
