@@ -72,7 +72,7 @@ pub use crate::run::search::shrink::load::{may_depend_on_load, with_only_request
 pub use crate::run::search::shrink::position::SearchPosition;
 pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::search::unknown_runs::{
-    UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge,
+    UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge, is_lost_to_wipes,
 };
 pub use crate::run::search::variation::{Alternatives, list_alternatives};
 pub use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};

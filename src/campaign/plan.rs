@@ -10,7 +10,9 @@ use std::sync::Arc;
 use rumormill_core::internal::script::{
     Clients, Interruptions, ListedLoad, RequestOrder, Rest, Script, scale,
 };
-use rumormill_core::internal::{FailingWalk, FaultScope, SharedDriver, to_driver, with_random_rare_paths};
+use rumormill_core::internal::{
+    FailingWalk, FaultScope, SharedDriver, is_lost_to_wipes, to_driver, with_random_rare_paths,
+};
 
 use super::hunt::Hunt;
 use super::settings::{NodeKind, Settings};
@@ -26,7 +28,7 @@ use crate::results::hunt_result::{Calibrated, HuntResult, NotTried};
 use crate::results::step_coverage::{StepCoverage, StepFault};
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
-use crate::sim::fault::{Fault, NemesisKind};
+use crate::sim::fault::{Fault, FaultKind, NemesisKind};
 
 pub(crate) mod deal;
 pub(super) mod event_budget;
@@ -325,6 +327,30 @@ impl Plan {
             run.load = placement::list_load(&self.basis, protocol, &mut run.scenario);
         }
         run
+    }
+
+    /// Returns the run that replaces a failing one of nodes in Rust, if the hunt's own wipes have destroyed
+    /// every copy of the data. It has the other faults of `failing`, which lists them all.
+    pub(super) fn to_run_without_wipes(
+        &self,
+        protocol: &dyn Protocol,
+        planned: &PlannedRun,
+        failing: &Scenario,
+    ) -> Option<PlannedRun> {
+        let draws_wipes =
+            matches!(self.basis.nodes, NodeKind::Rust) && self.basis.kinds.contains(&NemesisKind::Wipe);
+        if !draws_wipes || !is_lost_to_wipes(protocol, failing, &protocol.run_for(failing, &[])) {
+            return None;
+        }
+
+        let mut scenario = failing.clone();
+        scenario.faults.retain(|fault| !matches!(fault.fault, FaultKind::Wipe(_)));
+        Some(PlannedRun {
+            strategy: planned.strategy,
+            drawn_count: scenario.faults.len(),
+            walk_count: planned.walk_count,
+            ..PlannedRun::new(scenario, planned.nodes)
+        })
     }
 
     /// Returns the run that replaces one that was too small for a verdict or a fault.

@@ -157,8 +157,7 @@ fn run_hunt(
     let is_maelstrom_node =
         matches!(settings.nodes, NodeKind::Program { has_disks: false, has_sockets: false });
     settings.faults.kinds = kinds::for_hunt(&settings, loaded.registry_entry.survives);
-    let may_ask_too_much = settings.faults.has_all || settings.faults.kinds.contains(&NemesisKind::Wipe);
-    if may_ask_too_much && !settings.nodes.has_disks() {
+    if settings.faults.has_all && !settings.nodes.has_disks() {
         super::fault_tolerance::note_unsupported_faults(loaded.registry_entry, &kinds::to_drawn(&settings));
     }
 

@@ -1,7 +1,9 @@
 //! Runs without a verdict: how many of them a search tolerates, and how its report explains the others.
 
 use proptest::prelude::*;
+use proptest::strategy::ValueTree;
 use proptest::test_runner::{RngSeed, TestRunner};
+use rumormill::protocol::gossip::Gossip;
 use rumormill::run::assert_seeds_pass;
 use rumormill::strategy::{Storms, storms};
 use rumormill::workload::Verdict;
@@ -192,4 +194,27 @@ fn one_call_is_a_whole_property_test() {
     assert_says(&run(LIES, "0"), 101, &["a run that fails"]);
 
     assert_says(&run(NEVER_SERVES, "1"), 101, &["too few storms have a verdict", "certificate"]);
+}
+
+#[test]
+#[ignore = "slow without the optimiser"]
+fn a_search_does_not_blame_nodes_for_wipes_that_destroy_every_copy() {
+    let to_text = |anti_entropy: &str| {
+        format!(
+            r#"{{ "name": "wipes", "nodes": 3, "protocol": {{ "gossip": {{ "anti_entropy": {anti_entropy} }} }},
+                  "workload": {{ "broadcast": {{ "rate": 10.0, "time_limit": "2s" }} }},
+                  "nemesis": {{ "kinds": ["swarm", "wipe", "partition"], "interval": "300ms", "max_faults": 6 }} }}"#
+        )
+    };
+
+    for (anti_entropy, code) in [(r#""1s""#, 0), ("null", 1)] {
+        let text = to_text(anti_entropy);
+        let hunt = Workspace::with("x.json", &text).run("hunt x.json --seeds 0..40 --budget 0s".split(' '));
+        assert_eq!(hunt.code, code, "{hunt:?}");
+
+        let mut runner = TestRunner::deterministic();
+        let strategy = storms::<Gossip>(&text).with_walks();
+        let mut verdicts = (0..40).map(|_| strategy.new_tree(&mut runner).unwrap().current().run().verdict);
+        assert_eq!(verdicts.any(|verdict| verdict == Verdict::Fail), code == 1);
+    }
 }

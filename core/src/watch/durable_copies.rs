@@ -19,11 +19,11 @@ use crate::workload::counter::{self, Slot};
 #[derive(Debug)]
 pub struct DurableCopies<'a> {
     values: Vec<ValueCopies<'a>>,
-    /// For each counter slot, the extent that each node knows.
+    /// The copies of each counter slot.
     ///
     /// A slot holds the increments that one node accepted.
     /// Its extent is the sum of their absolute values, so it only grows.
-    slots: IndexMap<Slot, IndexMap<NodeId, u64>>,
+    slots: IndexMap<Slot, SlotCopies>,
     /// Whether a wipe destroyed the last copy of some increment.
     has_lost_increment: bool,
 }
@@ -40,6 +40,27 @@ struct ValueCopies<'a> {
     reported: Holders,
     /// Nodes that received the value in a message or request.
     received: Holders,
+    /// The nodes that have reported it since their last sync.
+    unsynced: IndexSet<NodeId>,
+    /// Whether a wipe has destroyed a reported copy.
+    was_wiped: bool,
+}
+
+/// How much of a counter slot the nodes know.
+#[derive(Debug, Default)]
+struct SlotCopies {
+    extents: IndexMap<NodeId, u64>,
+    /// The extent of each node at the end of its last sync.
+    synced: IndexMap<NodeId, u64>,
+    /// The greatest extent that a wipe has destroyed.
+    wiped_extent: u64,
+}
+
+impl SlotCopies {
+    /// Returns whether a wiped node knew more than any node does now.
+    fn has_lost_increment(&self) -> bool {
+        self.wiped_extent > self.extents.values().copied().max().unwrap_or(0)
+    }
 }
 
 #[derive(Debug, Default)]
@@ -58,7 +79,13 @@ impl Holders {
 
 impl<'a> ValueCopies<'a> {
     fn new(value: &'a Value) -> ValueCopies<'a> {
-        ValueCopies { value, reported: Holders::default(), received: Holders::default() }
+        ValueCopies {
+            value,
+            reported: Holders::default(),
+            received: Holders::default(),
+            unsynced: IndexSet::default(),
+            was_wiped: false,
+        }
     }
 
     /// Returns whether the last copy was lost. Received messages count only if no node has reported the
@@ -95,29 +122,52 @@ impl<'a> DurableCopies<'a> {
         let body = event.body();
         let Ok(event) = decode::<counter::Event>(&body_type(&body), &body) else { return };
         let (counter::Event::Added { slot, extent, .. } | counter::Event::Learned { slot, extent }) = event;
-        let max_extent = self.slots.entry(slot).or_default().entry(node).or_default();
+        let max_extent = self.slots.entry(slot).or_default().extents.entry(node).or_default();
         *max_extent = extent.max(*max_extent);
     }
 
     /// Removes the copies on the disk of `node`, and records whether any of them was the last one.
     fn wipe(&mut self, node: NodeId) {
         for copies in &mut self.values {
+            copies.was_wiped |= copies.reported.nodes.contains(&node);
             copies.reported.wipe(node);
             copies.received.wipe(node);
         }
-        for extents in self.slots.values_mut() {
-            let wiped_extent = extents.swap_remove(&node).unwrap_or(0);
-            // A slot of a counter holds the increments that one node has accepted, and an extent is how much
-            // of them a node knows. An increment is lost if the wiped node knew more than any other node
-            // does.
-            self.has_lost_increment |=
-                wiped_extent > 0 && extents.values().all(|extent| *extent < wiped_extent);
+        for slot in self.slots.values_mut() {
+            slot.synced.swap_remove(&node);
+            slot.wiped_extent = slot.wiped_extent.max(slot.extents.swap_remove(&node).unwrap_or(0));
+            self.has_lost_increment |= slot.has_lost_increment();
+        }
+    }
+
+    fn finish_sync(&mut self, node: NodeId) {
+        for copies in &mut self.values {
+            copies.unsynced.swap_remove(&node);
+        }
+        for slot in self.slots.values_mut() {
+            slot.synced.extend(slot.extents.get(&node).map(|extent| (node, *extent)));
+        }
+    }
+
+    /// Removes the copies that a crashed node had not synced. They were never durable, so a wipe of another
+    /// node may have destroyed the last durable one.
+    fn lose_unsynced(&mut self, node: NodeId) {
+        for copies in &mut self.values {
+            if copies.unsynced.swap_remove(&node) && copies.reported.nodes.swap_remove(&node) {
+                copies.reported.was_lost |= copies.was_wiped && copies.reported.nodes.is_empty();
+            }
+        }
+        for slot in self.slots.values_mut() {
+            slot.extents.insert(node, slot.synced.get(&node).copied().unwrap_or(0));
+            self.has_lost_increment |= slot.has_lost_increment();
         }
     }
 
     fn record_report(&mut self, node: NodeId, event: &dyn Payload) {
         for copies in self.values.iter_mut().filter(|copies| event.mentions(copies.value)) {
-            copies.reported.nodes.insert(node);
+            if copies.reported.nodes.insert(node) {
+                copies.unsynced.insert(node);
+            }
         }
     }
 
@@ -138,6 +188,8 @@ impl Observer for DurableCopies<'_> {
             // The target of a client's request counts as a holder, because it may acknowledge the value.
             TraceEvent::Invoke(_, _, node, request, _) => self.record_receipt(*node, *request),
             TraceEvent::Wipe(node) => self.wipe(*node),
+            TraceEvent::Synced { node, .. } => self.finish_sync(*node),
+            TraceEvent::WritesLost(node) => self.lose_unsynced(*node),
             _ => {}
         }
     }
@@ -187,5 +239,30 @@ impl Observer for IntactDisks {
 
     fn wants_logs(&self) -> bool {
         false
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::workload::broadcast::Event;
+
+    #[test]
+    fn a_copy_that_a_crash_loses_before_its_sync_was_not_durable() {
+        let values = [Value::from(7)];
+        let event = Event::Delivered { value: Value::from(7), hops: 0 };
+        for (is_synced, is_lost) in [(false, true), (true, false)] {
+            let mut copies = DurableCopies::new(&values);
+            copies.record_report(NodeId(0), &event);
+            copies.record_report(NodeId(1), &event);
+            if is_synced {
+                copies.finish_sync(NodeId(1));
+            }
+
+            copies.lose_unsynced(NodeId(1));
+            assert!(!copies.has_lost_all_copies());
+            copies.wipe(NodeId(0));
+            assert_eq!(copies.has_lost_all_copies(), is_lost);
+        }
     }
 }

@@ -73,7 +73,7 @@ impl MeasuredRun {
             None => measure_rust_nodes(sorter, planned, repetition, &name),
         };
 
-        let planned = plan.to_run(subject.protocol, seed);
+        let mut planned = plan.to_run(subject.protocol, seed);
         let mut run = make(&planned);
         if run.is_too_small
             && let Some(larger) = plan.to_larger_run(subject.protocol, &planned)
@@ -89,6 +89,14 @@ impl MeasuredRun {
                     run.outcome.warnings.push(warning);
                 }
             }
+        }
+
+        if let Some(failure) = run.failures.first()
+            && run.diverged.is_none()
+            && let Some(milder) = plan.to_run_without_wipes(subject.protocol, &planned, &failure.scenario)
+        {
+            planned = milder;
+            run = MeasuredRun { dealt_strategy: run.dealt_strategy, ..make(&planned) };
         }
 
         if run.outcome.verdict == Verdict::Pass {

@@ -2,7 +2,7 @@
 //!
 //! Hunts and property tests share it. Commands that make only the runs that the user asks for tolerate none.
 
-use super::protocol::Protocol;
+use super::protocol::{Judgement, Protocol, no_disk_left};
 use crate::run::judging::Summary;
 use crate::scenario::Scenario;
 use crate::workload::problem_kind::ProblemKind;
@@ -51,6 +51,16 @@ pub fn has_too_little_to_judge(scenario: &Scenario, summary: &Summary) -> bool {
     // A check of a system that has not ended also leaves no verdict and no problem.
     let has_served_system = scenario.system.is_some() && summary.stats.load_responses.answered > 0;
     summary.verdict == Verdict::Unknown && summary.problems.iter().all(is_about_lack) && !has_served_system
+}
+
+/// Returns whether a run has failed only because wipes destroyed data that no protocol could have kept.
+/// A search that has drawn these wipes must not blame the nodes. The scenario must list its faults.
+pub fn is_lost_to_wipes(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> bool {
+    let Judgement { verdict, wipes, values, .. } = Judgement::from_summary(summary, scenario);
+    verdict == Verdict::Fail
+        && wipes > 0
+        && !summary.stopped_at_failure()
+        && no_disk_left(protocol, scenario, &values)
 }
 
 /// The runs of a search, and how many of them have no verdict.

@@ -12,8 +12,9 @@ use proptest::test_runner::{Config, TestCaseError, TestCaseResult, TestRunner, c
 use super::{Storm, StormTree, Storms};
 use crate::base::thread_pool::lock;
 use crate::run::execution::panics::QuietThread;
-use crate::run::search::unknown_runs::{UnknownCause, UnknownCount};
+use crate::run::search::unknown_runs::{UnknownCause, UnknownCount, is_lost_to_wipes};
 use crate::scenario::Scenario;
+use crate::sim::fault::NemesisKind;
 use crate::workload::Verdict;
 
 /// Minimum number of storms from which a test concludes that their faults leave too few verdicts.
@@ -79,19 +80,27 @@ impl Storms {
     /// If the rule is clearly broken, returns a storm without a verdict instead.
     pub(super) fn draw_with_verdict(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let _quiet = QuietThread::begin();
+        let nemesis = self.template.scenario.nemesis.as_ref();
+        let draws_wipes = nemesis.is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
+
         let mut passing = None;
         loop {
             let tree = self.draw(runner)?;
             let Storm { protocol, scenario, .. } = &tree.original;
             let summary = protocol.run_for(scenario, &[]);
+            let is_unfair = draws_wipes && is_lost_to_wipes(*protocol, scenario, &summary);
             match summary.verdict {
-                Verdict::Fail => return Ok(tree),
+                Verdict::Fail if !is_unfair => return Ok(tree),
                 Verdict::Pass => {
                     lock(&self.count).runs += 1;
                     passing.get_or_insert(tree.with_outcome(KnownOutcome::Passes));
                 }
-                Verdict::Unknown => {
-                    let cause = UnknownCause::find(*protocol, scenario, &summary);
+                Verdict::Fail | Verdict::Unknown => {
+                    let cause = if is_unfair {
+                        UnknownCause::Faults
+                    } else {
+                        UnknownCause::find(*protocol, scenario, &summary)
+                    };
                     let count = self.count_unknown(cause);
                     if count.has_too_many(cause) && is_conclusive(count, cause) {
                         // A test that accepts this storm goes on, and must get storms with verdicts again.
