@@ -1,5 +1,9 @@
 //! The protocols of the benchmark, each with its scenario and its bugs.
 
+use bugs::held_out::hinted_flood::HintedFlood;
+use bugs::held_out::id_blocks::IdBlocks;
+use bugs::held_out::primary::Replica;
+use bugs::held_out::pull_set::PullSet;
 use bugs::members::Members;
 use bugs::paxos::Paxos;
 use bugs::raft::Raft;
@@ -57,6 +61,10 @@ pub(crate) fn list_subjects() -> Vec<Subject> {
         subject::<LogCounter>("log-counter", "KeepsGeneration RepairsListedLogs RetiresGenerations"),
         subject::<Abd>("abd", "RetriesFromStart DefersIncarnation"),
         subject::<Viewstamped>("viewstamped", "RestartsAsNormal JoinsByTruncating RepeatsStartView"),
+        subject::<HintedFlood>("hinted-flood", "SkipsRepair"),
+        subject::<PullSet>("pull-set", "MixesResponses TrimsResponse NeglectsPeers"),
+        subject::<IdBlocks>("id-blocks", "MiscountsGrants RevivesClaim"),
+        subject::<Replica>("primary", "RepeatsRequest MiscountsQuorum MisranksCandidate AssumesRole"),
     ]
 }
 
@@ -69,6 +77,10 @@ pub(crate) fn list_protocols() -> Protocols {
         .and::<LogCounter>("log-counter")
         .and::<Abd>("abd")
         .and::<Viewstamped>("viewstamped")
+        .and::<HintedFlood>("hinted-flood")
+        .and::<PullSet>("pull-set")
+        .and::<IdBlocks>("id-blocks")
+        .and::<Replica>("primary")
 }
 
 impl Subject {

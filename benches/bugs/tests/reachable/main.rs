@@ -7,6 +7,7 @@ use std::process::Command;
 use serde_json::Value;
 use support::{CommandOutput, Workspace};
 
+mod held_out;
 mod unseen;
 
 /// The files in failures/ are shrunk finds, one for each bug on which the search was tuned.

@@ -13,20 +13,20 @@ const DISK_SEEDS: u64 = 8;
 
 /// Asserts that a script fails with the bug, and passes without it.
 #[track_caller]
-fn assert_reachable<B>(bug: B, script: impl Fn(Option<B>) -> Verdict) {
+pub(crate) fn assert_reachable<B>(bug: B, script: impl Fn(Option<B>) -> Verdict) {
     assert_eq!(script(None), Verdict::Pass, "without the bug");
     assert_eq!(script(Some(bug)), Verdict::Fail, "with the bug");
 }
 
 /// Asserts that a script fails with the bug for some outcome of its crashes, and always passes without it.
 #[track_caller]
-fn assert_reachable_by_lost_write<B: Copy>(bug: B, script: impl Fn(Option<B>, u64) -> Verdict) {
+pub(crate) fn assert_reachable_by_lost_write<B: Copy>(bug: B, script: impl Fn(Option<B>, u64) -> Verdict) {
     assert!((0..DISK_SEEDS).all(|seed| script(None, seed) == Verdict::Pass), "without the bug");
     assert!((0..DISK_SEEDS).any(|seed| script(Some(bug), seed) == Verdict::Fail), "with the bug");
 }
 
 /// Returns a cluster that has finished starting. Its messages and syncs take 5 ms.
-fn start<N: Node<Workload: Workload>>(nodes: u32, config: &N::Config, seed: u64) -> Cluster<N> {
+pub(crate) fn start<N: Node<Workload: Workload>>(nodes: u32, config: &N::Config, seed: u64) -> Cluster<N> {
     let mut cluster =
         Cluster::<N>::new(nodes).config(config).seed(seed).latency(ms(5)).sync_time(ms(5)).start();
     cluster.run_for(ms(220));
@@ -34,7 +34,7 @@ fn start<N: Node<Workload: Workload>>(nodes: u32, config: &N::Config, seed: u64)
 }
 
 /// Crashes a node, and runs the cluster until the node has started again.
-fn reboot<N: Node<Workload: Workload>>(cluster: &mut Cluster<N>, node: u32) {
+pub(crate) fn reboot<N: Node<Workload: Workload>>(cluster: &mut Cluster<N>, node: u32) {
     cluster.crash(node);
     cluster.run_for(ms(1));
     cluster.restart(node);
@@ -43,7 +43,7 @@ fn reboot<N: Node<Workload: Workload>>(cluster: &mut Cluster<N>, node: u32) {
 
 /// Runs the cluster until a matching message is in flight from one node to another.
 #[track_caller]
-fn run_until_sent<N: Node<Workload: Workload>>(
+pub(crate) fn run_until_sent<N: Node<Workload: Workload>>(
     cluster: &mut Cluster<N>,
     from: u32,
     to: u32,
@@ -59,11 +59,11 @@ fn add(delta: i64) -> counter::Request {
     counter::Request::Add { delta }
 }
 
-fn read() -> lin_kv::Request {
+pub(crate) fn read() -> lin_kv::Request {
     lin_kv::Request::Read { key: 0.into() }
 }
 
-fn write(value: i64) -> lin_kv::Request {
+pub(crate) fn write(value: i64) -> lin_kv::Request {
     lin_kv::Request::Write { key: 0.into(), value: value.into() }
 }
 
