@@ -175,7 +175,11 @@ impl ExternalProgramArgs {
 
     /// Returns the registry with the date of `--start-date`, unless that is meant for a program.
     pub(super) fn apply_to_rust_nodes<'a>(&self, protocols: &'a Protocols) -> Cow<'a, Protocols> {
-        match self.start_date.filter(|_| !self.is_given()) {
+        if self.is_given() {
+            return Cow::Borrowed(protocols);
+        }
+
+        match self.start_date {
             Some(date) => Cow::Owned(protocols.clone().with_start_date(date)),
             None => Cow::Borrowed(protocols),
         }

@@ -103,7 +103,9 @@ impl MeasuredRun {
             run.outcome.warnings.extend(planned.warning);
         }
 
-        if let Some(unserved) = run.unserved.as_deref().filter(|_| run.unknown_cause.is_some()) {
+        if run.unknown_cause.is_some()
+            && let Some(unserved) = &run.unserved
+        {
             run.unknown_cause =
                 Some(UnknownCause::find(subject.protocol, &unserved.scenario, &unserved.summary));
         }
@@ -313,7 +315,9 @@ fn measure(
         explicit = Some(write_out(sorter, planned, &steering, recorder, &summary));
     }
 
-    if let Some(explicit) = explicit.as_ref().filter(|_| run.has_failed) {
+    if run.has_failed
+        && let Some(explicit) = &explicit
+    {
         // A failure that was found in time counts, so only the deadline ends the runs that sort it.
         with_abandonment(|| false, || run.add_failures(sorter, explicit, &summary));
     }

@@ -70,8 +70,11 @@ impl Wait<'_> {
         let is_final =
             |problem| ProblemKind::of(problem).is_some() && !judged.evidence_table.eventual.contains(problem);
         let is_wrong_for_good = judged.verdict == Verdict::Fail && judged.problems.iter().any(is_final);
-        let Some(problem) = unmet.filter(|_| !is_wrong_for_good).map(to_problem) else { return judged };
+        if is_wrong_for_good {
+            return judged;
+        }
 
+        let Some(problem) = unmet.map(to_problem) else { return judged };
         let mut summary = self.cluster.summarize(entries, Some(problem.clone()), self.figures);
         summary.evidence_table.eventual.insert(problem);
         summary

@@ -86,7 +86,11 @@ fn is_same_run(first: &Summary, second: &Summary) -> bool {
 /// That failure is real, although no command repeats it. It may also be the cause of the kept one, if it has
 /// poisoned a static.
 pub fn warn_of_discarded_run(discarded: &Summary, kept: &Summary) -> Option<(String, WarningKind)> {
-    let problem = discarded.problems.first().filter(|_| discarded.verdict == Verdict::Fail)?;
+    if discarded.verdict != Verdict::Fail {
+        return None;
+    }
+
+    let problem = discarded.problems.first()?;
     if kept.problems.iter().any(|other| other.kind == problem.kind) {
         return None;
     }
