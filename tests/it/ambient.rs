@@ -78,6 +78,13 @@ fn a_first_run_that_alone_differs_passes_every_check_of_determinism() {
 }
 
 #[test]
+fn a_cluster_reports_a_replay_that_alone_differs() {
+    // The starts are those of the warm-up, of the test's run, and of its first replay.
+    let message = find_panic(|| run_cluster(&scenario(r#""on": "start", "odd_use": 2"#))).unwrap();
+    assert!(message.contains("the run cannot be repeated"), "{message}");
+}
+
+#[test]
 fn a_hunt_discards_the_first_run_that_restarts_a_node_on_each_thread() {
     let line = "hunt s.json --nemesis crash --node-count 3 --time-limit 1 --seeds 0..4 --jobs 2 --budget 0s";
     for settings in [r#""on": "restart", "statics": 1"#, r#""on": "restart", "statics": 1, "fails": "first""#]

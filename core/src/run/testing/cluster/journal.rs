@@ -75,10 +75,15 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         }
     }
 
-    /// Returns whether further replays are equal, after one has differed from the test's run. With virtual
-    /// ambient values, that run has then initialised a static.
+    /// Returns whether further replays equal each other, but not the test's run. With virtual ambient values,
+    /// that run has then initialised a static.
     fn differs_only_as_first_run(&self) -> bool {
-        AmbientKind::of::<N>() == AmbientKind::Virtual && self.replay(None) == self.replay(None)
+        if AmbientKind::of::<N>() == AmbientKind::Real {
+            return false;
+        }
+
+        let digest = self.replay(None);
+        digest != self.digest() && digest == self.replay(None)
     }
 
     /// Returns the message for a replay that has differed from the test's run.
