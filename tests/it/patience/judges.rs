@@ -33,6 +33,8 @@ enum Quirk {
     InventsAndAwaits,
     /// n0 never passes 2 on.
     Withholds,
+    /// n1 forgets 2 soon after each read, until it hears from n0 again.
+    Flaps,
 }
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
@@ -97,6 +99,9 @@ impl<W: OfNumbers> Node for Slow<W> {
                 return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "catching up");
             }
             (Quirk::Invents | Quirk::InventsAndAwaits, None) if !self.has_heard => shown.extend([50]),
+            (Quirk::Flaps, None) if ctx.me() == NodeId(1) => {
+                ctx.set_timer(Timer::Forget, Span::from_millis(300))
+            }
             _ => {}
         }
         ctx.reply(call, W::respond(&request, &shown));
@@ -311,6 +316,11 @@ fn only_a_restart_excuses_a_value_that_is_lost_and_comes_back() {
 fn a_replica_of_a_log_may_lag() {
     assert_passes_late(run::<Kafka>(Quirk::None));
     assert_fails(run::<Kafka>(Quirk::Withholds), "Nodes had `settle` (10 s) and another");
+}
+
+#[test]
+fn a_replica_of_a_log_that_has_caught_up_must_keep_its_messages() {
+    assert_fails(run::<Kafka>(Quirk::Flaps), "the final polls of n1 lack");
 }
 
 #[test]

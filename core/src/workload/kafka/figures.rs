@@ -132,9 +132,7 @@ struct FinalPolls<'a> {
 impl<'a> FinalPolls<'a> {
     /// Finds the nodes whose final polls lack messages, and the surviving nodes that answered no final poll.
     fn new(history: &'a [Entry], logs: &KeyLogs<'a>, run_context: &RunContext<'_>) -> FinalPolls<'a> {
-        let mut polls: Vec<&Entry> =
-            history.iter().filter(|op| op.phase == Phase::Final && polled_messages(op).is_some()).collect();
-        polls.sort_by_key(|poll| poll.node);
+        let polls = list_current_polls(history);
 
         let mut behind = Vec::new();
         for node_polls in polls.chunk_by(|a, b| a.node == b.node) {
@@ -178,6 +176,34 @@ impl<'a> FinalPolls<'a> {
         }
         problems.extend(self.silent.iter().map(|node| run_context.silence(*node, "poll")));
     }
+}
+
+/// Returns the answered final polls that no later reading has replaced, sorted by node.
+fn list_current_polls(history: &[Entry]) -> Vec<&Entry> {
+    let mut polls: Vec<&Entry> = history
+        .iter()
+        .filter(|op| op.phase == Phase::Final && matches!(op.request, Request::Poll { .. }))
+        .collect();
+    polls.sort_by_key(|poll| poll.node);
+
+    let mut current = Vec::new();
+    for node_polls in polls.chunk_by(|a, b| a.node == b.node) {
+        let node_start = current.len();
+        for reading in node_polls.chunk_by(|a, b| is_same_reading(a, b)) {
+            // A reading with a failed poll may have ended early, so it only adds to the earlier ones.
+            if reading.iter().all(|poll| polled_messages(poll).is_some()) {
+                current.truncate(node_start);
+            }
+            current.extend(reading.iter().filter(|poll| polled_messages(poll).is_some()));
+        }
+    }
+    current
+}
+
+/// Returns whether two consecutive final polls of a node belong to one reading of its logs.
+/// A run that waits has a new client for each reading. One also takes over after an unknown outcome.
+fn is_same_reading(poll: &Entry, next: &Entry) -> bool {
+    poll.client == next.client || matches!(poll.outcome, Outcome::Info(_))
 }
 
 /// Judges the history of a kafka run by Maelstrom's rules and by the strict rules.

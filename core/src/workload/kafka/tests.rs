@@ -196,10 +196,14 @@ fn polling_a_rejected_or_future_message_fails() {
             behind: the final polls of n0 lack message 4 of key "k", which other polls showed"#]],
     );
 
-    assert_passes("c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4\n final c8 n0 poll k@5 = k 5:4");
-    assert_passes(
-        "50ms..90ms c2 n0 poll k@5 = k 5:4\n 60ms..95ms c1 n0 send k 4 info\n final c8 n0 poll k@5 = k 5:4",
-    );
+    for operations in [
+        "c1 n0 send k 4 info\n c2 n0 poll k@5 = k 5:4",
+        "50ms..90ms c2 n0 poll k@5 = k 5:4\n 60ms..95ms c1 n0 send k 4 info",
+    ] {
+        let text = format!("{THREE_SENDS}\n{operations}\n 100ms..101ms {FINAL_POLL} 5:4");
+        let (maelstrom, strict, problems) = verdicts(&text);
+        assert_eq!((maelstrom, strict), PASS, "{problems:?}");
+    }
 }
 
 /// A message that a poll showed may not vanish, even if no client knows that it was appended.
