@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 
 use rumormill::cluster::secs;
 use rumormill::prelude::*;
-use rumormill::run::Summary;
+use rumormill::run::{Judgement, Summary, no_disk_left, of, read};
 use rumormill::workload::Verdict;
 use rumormill::workload::counter::{self, GCounter};
 use rumormill::workload::g_set::{self, GSet};
@@ -261,8 +261,8 @@ impl<const IS_PATIENT: bool> OfNumbers for Highest<IS_PATIENT> {
     }
 }
 
-/// Writes 1 and 2 to n0.
-fn run_with<W: OfNumbers>(quirk: Quirk, faults: serde_json::Value, reads: &[&str]) -> Summary {
+/// Returns a scenario that writes 1 and 2 to n0.
+fn to_scenario<W: OfNumbers>(quirk: Quirk, faults: serde_json::Value, reads: &[&str]) -> String {
     let mut operations = vec![
         json!({ "at": "100ms", "client": 0, "node": "n0", "request": W::write(1) }),
         json!({ "at": "200ms", "client": 0, "node": "n0", "request": W::write(2) }),
@@ -275,7 +275,11 @@ fn run_with<W: OfNumbers>(quirk: Quirk, faults: serde_json::Value, reads: &[&str
         "name": "slow", "nodes": 2, "protocol": { "slow": { "quirk": quirk } },
         "workload": { W::NAME: { "time_limit": "2s" } }, "operations": operations, "faults": faults,
     });
-    run_text::<Slow<W>>(&scenario.to_string())
+    scenario.to_string()
+}
+
+fn run_with<W: OfNumbers>(quirk: Quirk, faults: serde_json::Value, reads: &[&str]) -> Summary {
+    run_text::<Slow<W>>(&to_scenario::<W>(quirk, faults, reads))
 }
 
 fn run<W: OfNumbers>(quirk: Quirk) -> Summary {
@@ -355,4 +359,28 @@ fn an_answer_that_is_wrong_at_any_time_is_not_waited_away() {
 #[test]
 fn a_failure_after_a_wait_is_about_a_value_that_has_not_arrived() {
     assert_fails(run::<GSet>(Quirk::Withholds), "acknowledged value 2");
+}
+
+/// Returns whether a search excuses the failure of a run in which n0 is wiped at this time.
+fn is_excused_by_wipe(quirk: Quirk, at: &str) -> bool {
+    let protocol = of::<Slow<GSet>>();
+    let wipe = json!([{ "at": at, "for": "10ms", "fault": { "wipe": ["n0"] } }]);
+    let scenario = read(protocol, "slow", &to_scenario::<GSet>(quirk, wipe, &[])).unwrap();
+
+    let judgement = Judgement::from_summary(&protocol.run(&scenario, None, None), &scenario);
+    assert_eq!(judgement.verdict, Verdict::Fail);
+    no_disk_left(protocol, &scenario, &judgement.values)
+}
+
+#[test]
+fn a_wipe_excuses_a_lost_value_even_if_another_one_is_late() {
+    assert!(is_excused_by_wipe(Quirk::None, "150ms"));
+    assert!(!is_excused_by_wipe(Quirk::Withholds, "150ms"));
+}
+
+#[test]
+fn a_wipe_excuses_only_the_problems_that_a_loss_explains() {
+    assert!(is_excused_by_wipe(Quirk::None, "500ms"));
+    assert!(is_excused_by_wipe(Quirk::RefusesReads, "500ms"));
+    assert!(!is_excused_by_wipe(Quirk::Invents, "500ms"));
 }

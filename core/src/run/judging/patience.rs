@@ -8,6 +8,7 @@ use crate::base::bounds::{round_span_down, round_span_up};
 use crate::base::hash::IndexSet;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
+use crate::base::value::Value;
 use crate::scenario::{DEFAULT_SETTLE, Scenario};
 use crate::workload::{Problem, Verdict};
 
@@ -99,6 +100,22 @@ impl Summary {
 
         judged.evidence_table.eventual.extend(judged.problems.iter().cloned());
         judged
+    }
+
+    /// Returns the problems without those that a wait has removed.
+    pub(crate) fn lasting_problems(&self) -> &[Problem] {
+        self.evidence_table.after_wait.as_ref().unwrap_or(&self.problems)
+    }
+
+    /// Returns the values that the lasting problems are about.
+    pub(crate) fn list_lost_values(&self) -> Vec<Value> {
+        self.lasting_problems().iter().filter_map(|problem| problem.value.clone()).collect()
+    }
+
+    /// Remembers the problems of the last summary of a wait that has expired.
+    fn record_lasting_problems(&mut self, late: &Summary) {
+        self.evidence_table.eventual.extend(late.problems.iter().cloned());
+        self.evidence_table.after_wait = Some(late.problems.clone());
     }
 
     /// Moves a problem to the front that is of the first one's kind, and that a later summary still has.

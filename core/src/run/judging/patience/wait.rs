@@ -109,10 +109,12 @@ impl Wait<'_> {
             }
             // What was missing at first has come, but something else has not.
             WaitEnd::Expired(mut late, limit) if late.problems[0].kind != summary.problems[0].kind => {
+                summary.record_lasting_problems(&late);
                 late.name_limit(limit, self.scenario);
                 return self.to_failure(&late);
             }
             WaitEnd::Expired(late, limit) => {
+                summary.record_lasting_problems(&late);
                 summary.prefer_lasting_problem(&late);
                 summary.name_limit(limit, self.scenario);
             }

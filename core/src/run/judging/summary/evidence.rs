@@ -37,6 +37,8 @@ pub struct EvidenceTable {
     pub(super) by_problem: IndexMap<Problem, Evidence>,
     /// The problems that more time may remove.
     pub(crate) eventual: IndexSet<Problem>,
+    /// The problems that were left when a wait expired. The summary shows those from before the wait.
+    pub(crate) after_wait: Option<Vec<Problem>>,
     /// The unanswered final requests. Whether they are problems is decided when the history is gone.
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
     /// The rare paths about which the nodes have asked.

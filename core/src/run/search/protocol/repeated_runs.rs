@@ -81,7 +81,7 @@ impl Judgement {
         Judgement {
             verdict: summary.verdict,
             fails: summary.fingerprint(scenario),
-            values: summary.problems.iter().filter_map(|problem| problem.value.clone()).collect(),
+            values: summary.list_lost_values(),
             wipes: summary.counters.wipes,
             missed: summary.missed.len(),
         }
@@ -92,8 +92,8 @@ impl Judgement {
 ///
 /// That is so if they destroyed every durable copy of each of `values`. Some judges name no values. For a
 /// counter, it is then enough that every copy of one increment was destroyed. For other stored data, all
-/// disks of the cluster, or of a role that it relies on, must have been lost before the failure, and that
-/// loss must be able to explain every problem.
+/// disks of the cluster, or of a role that it relies on, must have been lost before the failure. In each
+/// case the loss must be able to explain every problem that a wait has not removed.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
     let mut copies = DurableCopies::new(values);
     let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();
@@ -101,12 +101,18 @@ pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Valu
     observers.0.extend(stores.iter_mut().map(|store| store as &mut dyn Observer));
 
     let summary = protocol.run(scenario, None, Some(&mut observers));
+    let problems = summary.lasting_problems();
+
+    // Without `values`, `copies` has tracked the increments of a counter.
+    if copies.has_lost_all_copies() {
+        return problems
+            .iter()
+            .all(|problem| is_missing_write(problem, &summary) || may_be_lost_data(problem));
+    }
 
     let certain_at = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);
     let has_lost_store = stores.iter().any(|store| store.has_lost_all_by(certain_at));
-    // Without `values`, `copies` has tracked the increments of a counter.
-    copies.has_lost_all_copies()
-        || (values.is_empty() && has_lost_store && summary.problems.iter().all(may_be_lost_data))
+    values.is_empty() && has_lost_store && problems.iter().all(may_be_lost_data)
 }
 
 /// Returns the sets of nodes that may have the only copies of some data.
@@ -124,6 +130,16 @@ fn list_stores(protocol: &dyn Protocol, scenario: &Scenario) -> Vec<Vec<NodeId>>
         store.retain(|node| !diskless.contains(*node));
     }
     stores
+}
+
+/// Returns whether this problem of `summary` is that a set or a counter lacks a write.
+fn is_missing_write(problem: &Problem, summary: &Summary) -> bool {
+    match ProblemKind::of(problem) {
+        Some(ProblemKind::NeverArrived | ProblemKind::NeverShown | ProblemKind::Vanished) => true,
+        // A wrong sum is eventual if it only lacks adds.
+        Some(ProblemKind::Unacceptable) => summary.evidence_table.eventual.contains(problem),
+        Some(_) | None => false,
+    }
 }
 
 /// Returns whether the loss of all data can cause this problem even in a correct store.

@@ -196,7 +196,7 @@ pub(super) fn lost_after_wipes(summary: &Summary) -> Option<Vec<Value>> {
     if summary.counters.wipes == 0 {
         return None;
     }
-    Some(summary.problems.iter().filter_map(|problem| problem.value.clone()).collect())
+    Some(summary.list_lost_values())
 }
 
 fn has_acknowledged(summary: &Summary) -> bool {
