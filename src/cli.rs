@@ -28,14 +28,14 @@ mod compare;
 mod completions;
 mod determinism_check;
 mod early_stop;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 mod exercise;
 mod experiment;
 mod explore;
 mod fanout;
 mod fanout_requests;
 mod fault_tolerance;
-#[cfg(target_os = "linux")]
+#[cfg(all(target_os = "linux", feature = "cli"))]
 mod guard;
 mod help;
 mod hunt;
@@ -52,6 +52,7 @@ mod output_paths;
 mod page;
 mod probability_format;
 mod program;
+mod program_support;
 mod progress;
 mod regress;
 mod replay;
@@ -85,10 +86,11 @@ const OUTPUT: &str = "Output";
 type CliResult = Result<u8, Failure>;
 
 fn format_welcome(program: &str) -> String {
-    format!(
-        "rumormill is a deterministic cluster simulator.\n\n{}\n`{program} --help` lists all commands.\n",
+    let text = format!(
+        "rumormill is a deterministic cluster simulator.\n\n{}\n`{program} --help` lists all commands.",
         help::format_first_steps(program)
-    )
+    );
+    program_support::append_note(&text) + "\n"
 }
 
 #[derive(Parser)]
@@ -107,7 +109,7 @@ struct Args {
     #[arg(short, long, global = true, help_heading = "All commands")]
     verbose: bool,
     /// Print the number of ptrace stops to stderr, as JSON. For benchmarks.
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     #[arg(long, global = true, hide = true)]
     count_stops: bool,
     #[command(subcommand)]
@@ -184,12 +186,12 @@ enum Command {
     ///
     /// The node must forward each new value once, to K random peers.
     /// Unlike `test`, this does not require that all values arrive.
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     Exercise(exercise::Args),
     /// Run a single node on stdin and stdout, for Maelstrom.
     Serve(serve::Args),
     /// Start a node, and kill all of its processes when it ends. For internal use by `test --bin`.
-    #[cfg(target_os = "linux")]
+    #[cfg(all(target_os = "linux", feature = "cli"))]
     #[command(hide = true)]
     Guard(guard::Args),
     /// Print a completion script for your shell.
@@ -208,6 +210,8 @@ enum Command {
 ///     cli::main(protocol::all().and::<Gossip>("mine"))
 /// }
 /// ```
+///
+/// With the feature `commands` in place of `cli`, the program builds sooner, and tests only nodes in Rust.
 pub fn main(protocols: Protocols) -> ExitCode {
     interrupt::ignore_file_size_signal();
     // Stdout is not locked, because handlers on other threads may print.
@@ -230,12 +234,12 @@ pub fn command() -> clap::Command {
 /// Parses the arguments, runs the command, and returns the exit code.
 fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
     let words = strip_dashes_before_file(std::env::args_os().collect());
-    #[cfg(target_os = "linux")]
+    #[cfg(all(target_os = "linux", feature = "cli"))]
     if let Some(args) = guard::parse_alone(&words) {
         return end_command(guard::guard(&args, out), out);
     }
 
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "cli"))]
     if let Some(client) = crate::process::http_client::HttpClient::from_arguments(&words) {
         let result = client.serve(out).map_err(|error| Failure::io("the HTTP client", &error));
         return end_command(result.map(|()| 0), out);
@@ -251,7 +255,10 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
 
     let (args, matches) = match matches.and_then(|matches| Ok((Args::from_arg_matches(&matches)?, matches))) {
         Ok(parsed) => parsed,
-        Err(error) => return print_clap_error(&error),
+        Err(error) => match program_support::explain_unknown_word(&error) {
+            Some(failure) => return end_command(Err(failure), out),
+            None => return print_clap_error(&error),
+        },
     };
     let Some(command) = args.command else {
         _ = io::stderr().write_all(format_welcome(&program_path()).as_bytes());
@@ -279,16 +286,16 @@ fn run_args(protocols: &Protocols, out: &mut dyn Write) -> u8 {
         Command::List(args) => list::list(protocols, &args, terminal, out),
         Command::Fanout(args) => fanout::fanout(&args, out),
         Command::Spread(args) => spread::spread(&args, out),
-        #[cfg(unix)]
+        #[cfg(all(unix, feature = "cli"))]
         Command::Exercise(args) => exercise::exercise(&args, terminal, out),
         Command::Serve(args) => serve::serve(protocols, &args),
-        #[cfg(target_os = "linux")]
+        #[cfg(all(target_os = "linux", feature = "cli"))]
         Command::Guard(args) => guard::guard(&args, out),
         Command::Completions(args) => completions::completions(protocols, Args::command(), &args, out),
         Command::Man(args) => man::man(self::command(), &args, out),
     };
 
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     if args.count_stops {
         print_note(&serde_json::json!(crate::process::STOP_COUNTS).to_string());
     }

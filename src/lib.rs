@@ -91,6 +91,7 @@
 //! | check that a node tolerates every combination of two faults | [`explore`], described in
 //! `docs/guides/explore.md` |
 //! | use your node with every command of the program | `cli::main` (feature `cli`, on by default) |
+//! | build only the commands for nodes in Rust | the feature `commands` in place of `cli` |
 //!
 //! These pages show what the guides use.
 //! Other public items stay available, but are hidden; `tests/public-interface.txt` lists them all.
@@ -102,58 +103,61 @@
 //! struct literal keep compiling, because only types that are `#[non_exhaustive]` or have private fields can
 //! grow. Later versions also read the files of released versions. `docs/reference/formats.md` has the
 //! complete promise.
-#![cfg_attr(not(unix), expect(dead_code, unused_imports, reason = "programs can only be run on Unix"))]
+#![cfg_attr(
+    all(feature = "commands", not(all(unix, feature = "cli"))),
+    expect(dead_code, unused_imports, reason = "this build runs no external programs")
+)]
 
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod atomic_file;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod campaign;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod cancellation;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub mod cli;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod deployment;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod descriptions;
 #[cfg(all(unix, feature = "cli"))]
 mod exercise;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod failure;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod history;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod interrupt;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod network_files;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 #[doc(hidden)]
 pub mod packets;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 #[doc(hidden)]
 pub mod picture;
 #[cfg(all(unix, feature = "cli"))]
 #[doc(hidden)]
 pub mod process;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod registry;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 #[doc(hidden)]
 pub mod report;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod results;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod subject;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 #[doc(hidden)]
 pub mod sweep;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod test_mode;
 
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 #[doc(hidden)]
 pub use picture::svg;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 use rumormill_core::base;
 #[cfg(feature = "epidemic")]
 #[doc(hidden)]
@@ -268,7 +272,7 @@ pub mod scenario {
     pub mod links {
         pub use rumormill_core::scenario::links::*;
 
-        #[cfg(feature = "cli")]
+        #[cfg(feature = "commands")]
         pub use crate::network_files::parse_csv;
     }
 }
@@ -397,7 +401,7 @@ pub mod value {
 
 /// The built-in protocols, and the registry of all protocols by name.
 pub mod protocol {
-    #[cfg(not(feature = "cli"))]
+    #[cfg(not(feature = "commands"))]
     #[doc(hidden)]
     pub use rumormill_core::protocol::built_in;
     #[doc(inline)]
@@ -408,14 +412,14 @@ pub mod protocol {
         gossipsub, heartbeat, knobs, kv_counter, log, plumtree, push_pull, relay, rumors, swim, txn,
         unique_ids,
     };
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "commands")]
     #[doc(hidden)]
     pub use rumormill_protocols::built_in;
 
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "commands")]
     #[doc(hidden)]
     pub use crate::registry::{ProtocolEntry, ProtocolEntry as Named, glossary, schema};
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "commands")]
     pub use crate::registry::{Protocols, all};
 }
 
@@ -436,7 +440,7 @@ pub mod run {
         explicit, of, read, run_with_stories,
     };
 
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "commands")]
     #[doc(hidden)]
     pub use crate::{report, sweep};
 }

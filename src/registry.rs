@@ -13,7 +13,7 @@ use crate::deployment::REQUESTS;
 use crate::descriptions::join_lines;
 use crate::node::Node;
 use crate::node::stdio::Stdio;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 use crate::process::{ErasedWorkload, ProgramPool, erase_workload};
 use crate::run::{METRICS, Protocol};
 use crate::scenario::Date;
@@ -59,7 +59,7 @@ pub struct ProtocolEntry {
     /// Serves a node on stdin and stdout. Takes the settings as a document, and a seed.
     pub serve: fn(&Document, u64) -> Result<Stdio, ScenarioError>,
     /// Runs the workload against real processes and judges the result.
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     pub judge: &'static dyn ErasedWorkload,
     origin: Origin,
 }
@@ -158,7 +158,7 @@ impl Protocols {
     }
 
     /// Replaces every protocol by an external program that serves the same workload in virtual time.
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     #[must_use]
     #[doc(hidden)]
     pub fn with_program(mut self, pool: &'static ProgramPool) -> Protocols {
@@ -168,11 +168,11 @@ impl Protocols {
         self
     }
 
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     rumormill_core::former_name!(played_by => with_program(self: Self, pool: &'static ProgramPool) -> Protocols);
 
     /// Replaces every protocol by a program that a command has started.
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     pub(crate) fn with_running_program(mut self, program: &'static RunningProgram) -> Protocols {
         for entry in &mut self.0 {
             entry.program = Some(program);
@@ -251,7 +251,7 @@ impl Protocols {
             schemas: compiled.schemas,
             serve: compiled.serve,
             origin: Origin::Own,
-            #[cfg(unix)]
+            #[cfg(all(unix, feature = "cli"))]
             judge: erase_workload::<N::Workload>(),
         });
     }

@@ -11,7 +11,7 @@ use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Date;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 use crate::{base::time::Time, failure::Exit, process::ProgramPool};
 
 pub(crate) mod variables;
@@ -36,7 +36,7 @@ pub(crate) struct RunningProgram {
     pub(crate) deployment: Option<&'static Deployment>,
     /// The names of the environment variables that the program inherits.
     pub(crate) inherited_names: BTreeSet<String>,
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     pub(crate) pool: &'static ProgramPool,
 }
 
@@ -101,9 +101,9 @@ impl Subject {
 
     /// Returns whether a run has warned that the machine forbids a call that makes runs repeatable.
     pub(crate) fn is_restricted(self) -> bool {
-        #[cfg(unix)]
+        #[cfg(all(unix, feature = "cli"))]
         return self.program.is_some_and(|program| program.pool.is_restricted());
-        #[cfg(not(unix))]
+        #[cfg(not(all(unix, feature = "cli")))]
         return false;
     }
 }
@@ -111,7 +111,7 @@ impl Subject {
 /// Returns an error with the logs if the servers of a run did not start.
 /// Nothing was tested, so there is nothing to save or to shrink.
 pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     if let Some(problem) = summary.problems.first().filter(|_| summary.ended == Time::ZERO)
         && crate::process::is_start_failure(problem)
     {
@@ -122,7 +122,7 @@ pub(crate) fn require_start(summary: &Summary) -> Result<(), Failure> {
         return Err(Failure { exit: Exit::NodeFails, text });
     }
 
-    #[cfg(not(unix))]
+    #[cfg(not(all(unix, feature = "cli")))]
     let _ = summary;
     Ok(())
 }

@@ -6,6 +6,8 @@ use std::fmt::Write as _;
 
 use clap::{Arg, Command};
 
+use super::program_support::{CAN_RUN_PROGRAMS, append_note};
+
 /// What the program is, in one sentence.
 pub(super) const ABOUT: &str = "A deterministic cluster simulator: it runs your nodes or servers with faults, checks the results, and repeats any failure exactly";
 
@@ -50,12 +52,20 @@ const MAIN_OPTIONS: [(&str, &str); 12] = [
 const SHORT_PAGE_WIDTH: usize = 100;
 
 /// Returns a first command, and the three ways to test a program of one's own, in the order of the README.
+/// It leaves out the ways that this build lacks.
 pub(super) fn format_first_steps(program: &str) -> String {
-    format!(
+    let for_rust = format!(
         "\
 Start here:
   {program} run quickstart           simulate 25 nodes with a partition
-  {program} new --crate my-node      write and test a node in Rust
+  {program} new --crate my-node      write and test a node in Rust"
+    );
+    if !CAN_RUN_PROGRAMS {
+        return for_rust + "\n";
+    }
+
+    format!(
+        "{for_rust}
   {program} hunt -w broadcast --bin ./node.py --virtual
                                      test a Maelstrom node in any language
   {program} new --system my-service  test a service, with `hunt` in that folder
@@ -69,14 +79,15 @@ pub(super) fn group_commands(command: Command) -> Command {
     for (title, names) in GROUPS {
         _ = writeln!(page, "\n{title}:");
         for name in names {
-            let about = command.find_subcommand(name).and_then(Command::get_about);
-            _ = writeln!(page, "  {name:<12} {}", about.map(ToString::to_string).unwrap_or_default());
+            if let Some(about) = command.find_subcommand(name).and_then(Command::get_about) {
+                _ = writeln!(page, "  {name:<12} {about}");
+            }
         }
     }
 
     // clap's `{all-args}` would list the commands a second time.
     page.push_str("\nOptions:\n{options}{after-help}");
-    command.help_template(page).after_help(AFTER_HELP)
+    command.help_template(page).after_help(append_note(AFTER_HELP))
 }
 
 /// Moves the main options of each command out of their groups, to the top of its page.
@@ -95,11 +106,28 @@ pub(super) fn list_main_options_first(program: Command) -> Command {
     })
 }
 
-/// Hides the options for programs of the user where none can be run.
-pub(super) fn hide_unsupported(command: Command) -> Command {
-    let is_unsupported = |arg: &Arg| cfg!(not(unix)) && arg.get_help_heading() == Some(super::PROGRAM);
-    let hide = |arg: Arg| if is_unsupported(&arg) { arg.hide(true) } else { arg };
-    command.mut_subcommands(|command| command.mut_args(hide))
+/// Hides the options for external programs if this build runs none, and says how to get them.
+pub(super) fn hide_unsupported(program: Command) -> Command {
+    if CAN_RUN_PROGRAMS {
+        return program;
+    }
+
+    program.mut_subcommands(|command| {
+        let examples = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let command = command.mut_args(|arg| if is_only_for_programs(&arg) { arg.hide(true) } else { arg });
+        end_page_with(command, examples)
+    })
+}
+
+fn is_only_for_programs(arg: &Arg) -> bool {
+    // Nodes in Rust have a date, too, if they set `AMBIENT`.
+    arg.get_help_heading() == Some(super::PROGRAM) && arg.get_id() != "start_date"
+}
+
+/// Sets the end of a command's page. If the command takes programs, adds what this build lacks.
+fn end_page_with(command: Command, text: String) -> Command {
+    let takes_programs = command.get_arguments().any(|arg| arg.get_id() == "bin");
+    command.after_help(if takes_programs { append_note(&text) } else { text })
 }
 
 /// Returns whether the arguments ask for the short form of a help page.
@@ -118,9 +146,8 @@ pub(super) fn shorten_pages(mut command: Command) -> Command {
         let start = format!("  rumormill {name} ");
         let examples = examples.lines().filter(|line| line.starts_with(&start)).take(2);
         let examples: String = examples.map(|line| format!("{line}\n")).collect();
-        command
+        end_page_with(command, format!("{examples}\n`rumormill {name} --help` explains all options."))
             .mut_args(|arg| shorten_option(arg, main_options.map(|(_, options)| *options)))
-            .after_help(format!("{examples}\n`rumormill {name} --help` explains all options."))
             .help_template("{about}\n{usage-heading} {usage}\n{positionals}\n{options}{after-help}")
             .term_width(SHORT_PAGE_WIDTH)
     })
@@ -147,7 +174,7 @@ fn first_sentence(text: &str) -> &str {
 
 #[cfg(test)]
 // Elsewhere, the commands and options for programs are missing.
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 mod tests {
     use std::collections::BTreeSet;
 

@@ -163,7 +163,6 @@ pub(super) struct LoadedScenario<'a> {
     pub(super) scenario: Scenario,
     pub(super) document: Document,
     /// While the scenario is loaded, reports call its nodes by the names of their roles.
-    #[cfg_attr(not(unix), expect(dead_code, reason = "only `--exec` looks names up"))]
     pub(super) labels: NodeLabels,
     pub(super) overridden: Overridden,
     /// The value of the key `tested_program`.

@@ -10,11 +10,12 @@ use std::path::{Path, PathBuf};
 use clap::builder::Resettable;
 use rumormill_core::internal::{SavedDisk, SavedProgram};
 
+use super::program_support::{self, CAN_RUN_PROGRAMS};
 use super::system_file::HERE;
 use super::{Exit, Failure, PROGRAM, shell_words};
 use crate::base::text::file_names::from_os;
 use crate::cancellation::{self, Shortage};
-use crate::deployment::Deployment;
+use crate::deployment::{Deployment, FILE_NAME};
 use crate::registry::Protocols;
 use crate::report::commands::to_public_option;
 use crate::scenario::Date;
@@ -22,9 +23,9 @@ use crate::scenario::Date;
 mod disk;
 mod environment;
 mod saved_settings;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 mod start;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 pub(super) mod start_errors;
 
 use disk::DiskArgs;
@@ -34,7 +35,7 @@ pub(super) use saved_settings::{SavedSettings, list_missing_options, without_unk
 
 /// How a command line names a program. Errors and their advice use the same form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 pub(super) enum ProgramSyntax {
     /// `--bin PROGRAM -- ARGUMENTS`
     #[default]
@@ -57,7 +58,7 @@ pub(super) struct ExternalProgramArgs {
     /// Arguments for the program come after --.
     #[arg(long, value_name = "PROGRAM", requires = "in_virtual_time", help_heading = PROGRAM)]
     pub(super) bin: Option<PathBuf>,
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     #[arg(skip)]
     pub(super) syntax: ProgramSyntax,
     /// Run the program in virtual time, which is fast and deterministic. On x86-64 Linux this works with any
@@ -157,6 +158,10 @@ impl ExternalProgramArgs {
     /// Returns the registry of protocols.
     /// If the nodes are programs in virtual time, starts them, and lets them replace each protocol.
     pub(super) fn apply_to<'a>(&self, protocols: &'a Protocols) -> Result<Cow<'a, Protocols>, Failure> {
+        if self.is_given() && !CAN_RUN_PROGRAMS {
+            return Err(program_support::reject(self.name_source()));
+        }
+
         self.reject_unused_disk_options()?;
         if self.is_real_time() && self.start_date.is_some() {
             return Err(Failure::usage(
@@ -164,13 +169,21 @@ impl ExternalProgramArgs {
             ));
         }
 
-        if !self.is_given() || (cfg!(unix) && self.is_real_time()) {
-            return Ok(self.apply_to_rust_nodes(protocols));
+        #[cfg(all(unix, feature = "cli"))]
+        if self.is_given() && !self.is_real_time() {
+            return Ok(Cow::Owned(protocols.clone().with_running_program(self.start(protocols)?)));
         }
-        #[cfg(unix)]
-        return Ok(Cow::Owned(protocols.clone().with_running_program(self.start(protocols)?)));
-        #[cfg(not(unix))]
-        return Err(Failure::usage("programs of your own can only be run on Unix; on Windows, use WSL"));
+        Ok(self.apply_to_rust_nodes(protocols))
+    }
+
+    /// Returns the option or the file that asks for programs.
+    fn name_source(&self) -> &'static str {
+        match &self.system {
+            Some(path) if path == Path::new(HERE) => FILE_NAME,
+            Some(_) => "--system",
+            None if self.client.is_some() => "--client",
+            None => "--bin",
+        }
     }
 
     /// Returns the registry with the date of `--start-date`, unless that is meant for a program.
@@ -251,11 +264,11 @@ pub(super) fn format_options(program: &SavedProgram) -> String {
 /// files or memory.
 pub(super) fn resource_failure() -> Option<Failure> {
     let Shortage { program, error } = cancellation::shortage()?;
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     if error.raw_os_error().is_some() {
         return Some(start_errors::spawn_failure(ProgramSyntax::Positional, program, error));
     }
-    #[cfg(not(unix))]
+    #[cfg(not(all(unix, feature = "cli")))]
     let _ = program;
     Some(Failure { exit: Exit::Io, text: error.to_string() })
 }

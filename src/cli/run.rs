@@ -25,7 +25,7 @@ use crate::subject::variables::describe_difference;
 use crate::watch::transcript::Window;
 use crate::workload::Verdict;
 
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 mod exec;
 
 const EXAMPLES: &str = "\
@@ -54,7 +54,7 @@ pub(super) struct Args {
     /// Run a shell command on a node at a moment, and stop. The run up to that moment, such as n1@4.2s, is
     /// the same. What the node logs meanwhile goes to stderr. If the node is down or paused, or runs --bin
     /// --disk, the command sees only its files. Exit with 1 if it fails.
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     #[arg(long, num_args = 2, action = clap::ArgAction::Set, value_names = ["NODE@TIME", "COMMAND"])]
     #[arg(conflicts_with_all = ["trace", "html", "check_determinism", "json"])]
     exec: Vec<String>,
@@ -67,7 +67,7 @@ pub(super) fn run(protocols: &Protocols, args: &Args, terminal: Terminal, out: &
     let started_at = now();
     let protocols = &args.run.logged_protocols(protocols)?;
     let loaded = args.run.load(protocols)?;
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     if let [moment, command] = &args.exec[..] {
         return exec::run(&loaded, moment, command, terminal, out);
     }

@@ -12,7 +12,7 @@ use rumormill_core::internal::{SystemChoices, with_node_names, with_value};
 use serde_json::{Value, json};
 
 use super::load::read_bytes;
-use super::{Exit, Failure, print_note, regress};
+use super::{Exit, Failure, print_note, program_support, regress};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Span;
@@ -114,6 +114,10 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
         _ => path.to_owned(),
     };
     let name = path.display().to_string();
+    if cfg!(not(feature = "cli")) {
+        return Err(program_support::reject(&name));
+    }
+
     if !path.exists() {
         let text =
             format!("{name}: there is no such system file; `{} new --system` writes one", program_path());

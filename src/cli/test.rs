@@ -42,7 +42,7 @@ mod failure;
 mod findings;
 mod many_seeds;
 mod nodes;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 mod real_time;
 mod single_seed;
 
@@ -220,7 +220,7 @@ fn load_and_test(
     check_conflicts(&[], &outputs)?;
     note_unfair_faults(&settings, &loaded);
     let _quiet = QuietPanics::begin();
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     if args.program.is_real_time() {
         let virtual_only = [
             ("--shrink", args.shrink),

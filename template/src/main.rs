@@ -1,4 +1,4 @@
-//! The program: all commands of rumormill, with this node as their default: `cargo run -- run storm.json`.
+//! The program: the commands of rumormill, with this node as their default: `cargo run -- run storm.json`.
 
 use std::process::ExitCode;
 

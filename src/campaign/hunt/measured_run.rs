@@ -181,9 +181,9 @@ impl MeasuredRun {
             outcome.warnings.retain(|warning| warning.kind.topic == WarningTopic::Nodes);
         }
 
-        #[cfg(unix)]
+        #[cfg(all(unix, feature = "cli"))]
         let spins = summary.problems.iter().any(crate::process::is_spin);
-        #[cfg(not(unix))]
+        #[cfg(not(all(unix, feature = "cli")))]
         let spins = false;
         let is_too_small = match outcome.verdict {
             Verdict::Pass => scenario.nemesis.is_some() && summary.faults.len() == scenario.faults.len(),

@@ -25,7 +25,7 @@ use crate::workload::{Problem, problem_title};
 /// have its `requests` or its `role`.
 pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> {
     let mut kinds = list_problem_kinds();
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     kinds.extend(crate::process::ViolationKind::IDS.iter().map(|id| (*id).to_owned()));
     kinds.retain(|kind| kind != ProblemKind::Check.id());
 
@@ -150,9 +150,9 @@ fn has_text(
 }
 
 fn is_forbidden_line(kind: &str) -> bool {
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     return kind == crate::process::ViolationKind::ForbiddenLine.id();
-    #[cfg(not(unix))]
+    #[cfg(not(all(unix, feature = "cli")))]
     return kind.is_empty();
 }
 

@@ -9,7 +9,7 @@ use crate::base::text::file_names::{from_os, to_path};
 use crate::base::time::Span;
 use crate::cli::{Failure, PROGRAM, system_file};
 use crate::deployment::Deployment;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 use crate::process::{DiskOptions, PrivatePaths};
 use crate::scenario::document::ScenarioError;
 
@@ -134,7 +134,7 @@ impl ExternalProgramArgs {
     }
 
     /// Checks the folders that the options name. Returns `None` without a disk.
-    #[cfg(unix)]
+    #[cfg(all(unix, feature = "cli"))]
     pub(super) fn to_disk_options(
         &self,
         deployment: Option<&Deployment>,

@@ -8,7 +8,7 @@ use rumormill_core::internal::SavedProgram;
 
 use crate::cli::{Failure, PROGRAM, shell_word};
 use crate::deployment::Deployment;
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 use crate::process::ChosenVariables;
 
 /// The variables with which runtimes find libraries. No script mentions them.
@@ -62,7 +62,7 @@ fn mentioned_words(command: &str, folder: &Path) -> Vec<String> {
 ///
 /// Servers and clients always have a clean environment, with the variables that their commands and scripts
 /// mention.
-#[cfg(unix)]
+#[cfg(all(unix, feature = "cli"))]
 pub(super) fn choose_variables(
     options: &SavedProgram,
     deployment: Option<&Deployment>,

@@ -7,9 +7,15 @@ use regex_lite::Regex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+#[cfg(feature = "cli")]
 use serde_json_path::JsonPath;
 
 use crate::deployment::Pattern;
+
+#[cfg(not(feature = "cli"))]
+mod without_json_path;
+#[cfg(not(feature = "cli"))]
+use without_json_path::JsonPath;
 
 /// Maximum nesting of a JSONPath, in opening brackets. Its parser is recursive, and takes exponential time.
 const MAX_DEPTH: usize = 6;

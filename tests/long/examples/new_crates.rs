@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
-use support::{TRACING, fixed_command, program, root, skip_without};
+use support::{TRACING, Workspace, assert_says, fixed_command, program, root, skip_without};
 
 use crate::commands::{cargo_in, in_repository, run_checked};
 
@@ -17,6 +17,9 @@ pub(crate) const PLAIN_BUILD: [(&str, &str); 5] = [
     ("CARGO_PROFILE_DEV_DEBUG_ASSERTIONS", "false"),
     ("CARGO_PROFILE_DEV_OVERFLOW_CHECKS", "false"),
 ];
+
+/// What the program of a new crate advises if it lacks a command or an option.
+const REMEDY: &str = r#"replace "commands" with "cli""#;
 
 /// The folder in which all tests build their new crates, so that they compile the simulator only once.
 /// One test has it at a time, because their programs have the same names.
@@ -64,7 +67,20 @@ impl SharedFolder {
         let tree = run_checked(self.cargo(name).args(["tree", "--edges", "normal", "--package", name]));
         assert!(!tree.contains("rumormill-core"), "the library depends on the simulator:\n{tree}");
 
+        let tree = run_checked(self.cargo(name).args(["tree", "--workspace", "--prefix", "none"]));
+        for package in ["icu_", "procfs", "rumormill-linux", "serde_json_path"] {
+            assert!(!tree.lines().any(|line| line.starts_with(package)), "it builds {package}:\n{tree}");
+        }
+
         run_checked(self.cargo(name).args(["run", "--", "run", "storm.json"]));
+    }
+
+    /// Follows the [`REMEDY`], and builds the crate's program again.
+    fn build_with_all_commands(&self, name: &str) {
+        let path = self.path.join(name).join("Cargo.toml");
+        let manifest = std::fs::read_to_string(&path).unwrap();
+        std::fs::write(path, manifest.replace(r#""commands""#, r#""cli""#)).unwrap();
+        run_checked(self.cargo(name).arg("build"));
     }
 }
 
@@ -79,18 +95,18 @@ fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
 
     let unoptimised = folder.target().join("debug/my-node");
     let scenarios = run_checked(in_repository("find").args(["scenarios", "-name", "*.json"]));
-    let mut commands: Vec<_> = scenarios.lines().map(|scenario| vec!["run", scenario]).collect();
-    assert!(commands.len() > 5, "{scenarios}");
+    assert!(scenarios.lines().count() > 5, "{scenarios}");
+    for scenario in scenarios.lines() {
+        assert_same_digest(&unoptimised, &["run", scenario]);
+    }
+
+    assert_help_names_the_remedy(&unoptimised);
+    assert_errors_name_the_remedy(&unoptimised);
+    folder.build_with_all_commands("my-node");
+    assert!(!run_checked(fixed_command(&unoptimised).arg("--help")).contains(REMEDY));
 
     // Here each build also runs inside the simulation, as the HTTP client.
-    commands.push(vec!["test", "--system", "template/system", "--start-date", "2030-01-01"]);
-    for arguments in commands {
-        assert_eq!(
-            read_digest(program(), &arguments),
-            read_digest(&unoptimised, &arguments),
-            "{arguments:?}"
-        );
-    }
+    assert_same_digest(&unoptimised, &["test", "--system", "template/system", "--start-date", "2030-01-01"]);
 }
 
 #[test]
@@ -98,6 +114,38 @@ fn the_template_for_consensus_works() {
     if !skip_without(&["cargo", "rustfmt"]) {
         SharedFolder::lock().assert_crate_works("my-register", &["--example", "consensus"]);
     }
+}
+
+fn assert_help_names_the_remedy(own_program: &Path) {
+    for line in ["--help", "hunt -h", "test --help"] {
+        let page = run_checked(fixed_command(own_program).args(line.split(' ')));
+        assert!(page.contains(REMEDY), "{page}");
+        assert!(!page.contains("--bin <PROGRAM>") && !page.contains("  exercise"), "{page}");
+    }
+
+    let page = run_checked(fixed_command(own_program).args(["run", "--help"]));
+    assert!(page.contains("--start-date <DATE>"), "{page}");
+}
+
+fn assert_errors_name_the_remedy(own_program: &Path) {
+    let workspace = Workspace::with("rumormill.toml", "");
+    for (line, source) in [
+        ("test -w broadcast --bin ./node.py", "--bin:"),
+        ("run quickstart --bin ./node.py --virtual", "--bin:"),
+        ("test -w lin-kv --server ./server --client ./client", "--client:"),
+        ("test --system rumormill.toml", "--system:"),
+        ("hunt", "rumormill.toml:"),
+        ("check rumormill.toml", "rumormill.toml:"),
+        ("run quickstart --exec n1@1s ls", "--exec:"),
+        ("exercise ./node.py", "exercise:"),
+    ] {
+        let output = workspace.shell(&format!("'{}' {line}", own_program.display()));
+        assert_says(&output, 64, &[source, REMEDY]);
+    }
+}
+
+fn assert_same_digest(own_program: &Path, arguments: &[&str]) {
+    assert_eq!(read_digest(program(), arguments), read_digest(own_program, arguments), "{arguments:?}");
 }
 
 fn read_digest(program: &Path, arguments: &[&str]) -> String {

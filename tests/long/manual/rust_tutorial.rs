@@ -8,11 +8,13 @@ use crate::examples::new_crates::{PLAIN_BUILD, SharedFolder};
 
 pub(super) const PAGE: &str = "docs/tutorials/rust.md";
 
-/// Sends the crate's program through the stand-in for rumormill.
+/// Sends the programs of the checkout and of the crate through the stand-in for rumormill.
 const CARGO: &str = r#"
 export CARGO_NET_OFFLINE=true
 cargo() {
-    if [ "$1 $2" = "run --" ]; then
+    if [ "$1 $2" = "run --" ] && [ "${PWD##*/}" = checkout ]; then
+        rumormill "${@:3}"
+    elif [ "$1 $2" = "run --" ]; then
         command cargo build &&
             MANUAL_NAME=target/debug/my-node MANUAL_PROGRAM=$CARGO_TARGET_DIR/debug/my-node rumormill "${@:3}"
     else
@@ -30,6 +32,7 @@ fn the_rust_tutorial_works() {
     let settings = PLAIN_BUILD.map(|(name, value)| format!("{name}={value}")).join(" ");
     let session =
         Session::new(&format!("export {settings} CARGO_TARGET_DIR='{}'{CARGO}", folder.target().display()));
+    session.run_script("mkdir checkout; cd checkout");
     session.run_page(PAGE);
 
     session.run_script("cd ..; rm -r my-node");
