@@ -1,7 +1,8 @@
-//! What the simulator and the tracer need from this crate, but does not re-export.
+//! What the simulator, the tracer and `rumormill-tokio` need from this crate, but do not re-export.
 //! Nothing here is promised to users.
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
+pub use crate::node::adapters::{DetachedContext, HostKind, PANIC_FILTER, Starting, without_starting_nodes};
 pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 use crate::node::file_operation::FileOperation;
 pub use crate::node::invariants::checks::{
@@ -16,7 +17,9 @@ pub use crate::node::log_files::is_log_file;
 pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
 pub use crate::node::missing_durable::{describe_missing_durable, detect_missing_durable};
 pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, with_rare_paths};
-pub use crate::node::roles::layout::{RoleLayout, find_role_disk, list_diskless_nodes, show_to_handlers};
+pub use crate::node::roles::layout::{
+    RoleLayout, find_role_disk, list_diskless_nodes, list_nodes_of_role, show_to_handlers,
+};
 use crate::node::{Context, Node, QueuedEffect};
 
 /// Returns the queue to which a handler's notes go, if they are read.

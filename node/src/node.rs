@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use crate::base::id::NodeId;
 use crate::node::service::Answer;
 
+pub(crate) mod adapters;
 pub(crate) mod ambient;
 #[doc(hidden)]
 pub mod client_hosts;

@@ -399,6 +399,7 @@ impl StepFinder {
             Some("udp") => Some(Transport::Datagram),
             Some("tcp_open") => Some(Transport::Handshake),
             Some("tcp_ack" | "tcp_keepalive") => return None,
+            Some("stream") if name == "stream:ack" => return None,
             // These packets have no data, but programs go on when they arrive.
             Some("tcp_accept" | "tcp_close" | "tcp_reset" | "udp_refused") => None,
             Some(_) | None => Some(Transport::Message),

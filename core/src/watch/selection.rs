@@ -40,6 +40,7 @@ mod repeats;
 pub(crate) mod rows;
 pub(crate) mod rules;
 mod steps;
+mod syncs;
 mod texts;
 pub(crate) mod timeline;
 

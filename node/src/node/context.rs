@@ -117,7 +117,8 @@ impl<'a, N: Node> Context<'a, N> {
     #[must_use]
     pub fn rare_path(&mut self, name: &'static str) -> bool {
         let Some(switch) = &self.outbox.rare_paths.0 else { return false };
-        let is_taken = switch.decide(name, &mut self.env);
+        // `stream` creates the handler's generator anew, so its first word identifies the handler.
+        let is_taken = switch.decide(name, self.env.host_time, &mut || self.env.stream().next_word());
         if is_taken {
             self.note(format_args!("takes the rare path `{name}`"));
         }

@@ -140,7 +140,7 @@ impl<N: Node> Driver<N> {
         };
 
         let log = LogQueue::default();
-        let mut outbox = Outbox::with_log(&log);
+        let mut outbox = Outbox::of_real_host(&log);
         let node = node::start(&config, stored, env.for_handler(Source::Start, now), &mut outbox);
         Driver {
             node,
@@ -283,7 +283,7 @@ impl<N: Node> Driver<N> {
     fn handle(&mut self, input: InputOf<N>, source: Source, time: HandlerTime) {
         let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
         self.release_start(time.now);
-        let mut outbox = Outbox::with_log(&self.log);
+        let mut outbox = Outbox::of_real_host(&self.log);
         node::dispatch(
             &mut self.node,
             &self.config,

@@ -5,6 +5,7 @@
 
 use std::hash::Hash;
 
+use super::adapters::HostKind;
 use super::file_operation::FileOperation;
 use super::kernel::ThreadStall;
 use super::log::{LogQueue, NoteSink};
@@ -152,6 +153,7 @@ pub struct Outbox<N: Node> {
     pub(crate) rare_paths: SwitchSlot,
     /// How far the node's monotonic clock is ahead of the host's time.
     pub(crate) drift: Offset,
+    pub(crate) host_kind: HostKind,
 }
 
 /// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
@@ -188,6 +190,7 @@ impl<N: Node> Outbox<N> {
             notes: NoteSink(None),
             rare_paths: SwitchSlot(None),
             drift: Offset::from_nanos(0),
+            host_kind: HostKind::Simulated,
         }
     }
 
@@ -197,14 +200,21 @@ impl<N: Node> Outbox<N> {
         Outbox { notes: NoteSink(Some(log.clone())), ..Outbox::new() }
     }
 
-    /// Copies what the host has attached to `outer`: the sink for notes, the switch for rare paths, and the
-    /// drift of the clock. Effects and syncs are not copied.
+    /// Like [`with_log`](Outbox::with_log), for a node that runs for real.
+    pub(super) fn of_real_host(log: &LogQueue) -> Outbox<N> {
+        Outbox { host_kind: HostKind::Real, ..Outbox::with_log(log) }
+    }
+
+    /// Copies what the host has attached to `outer`: its kind, the sink for notes, the switch for rare paths,
+    /// and the drift of the clock. Effects and syncs are not copied.
     pub(super) fn inherit_from<M: Node>(&mut self, outer: &Outbox<M>) {
         // The pattern names every field, so that a new one cannot be forgotten here.
-        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes, rare_paths, drift } = outer;
+        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes, rare_paths, drift, host_kind } =
+            outer;
         self.notes = notes.clone();
         self.rare_paths = rare_paths.clone();
         self.drift = *drift;
+        self.host_kind = *host_kind;
     }
 
     /// Prepares the outbox for the next handler.

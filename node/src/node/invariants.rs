@@ -5,6 +5,7 @@ use std::any::{Any, TypeId};
 use std::fmt;
 use std::hash::Hash;
 
+use super::adapters::Starting;
 use super::{Node, Role};
 use crate::base::id::{Members, NodeId};
 use crate::base::rounded::format_time;
@@ -147,6 +148,9 @@ impl<'a, N: Node> View<'a, N> {
     }
 
     fn find_disk<R: Node>(self, node: NodeId) -> Option<&'a R::Durable> {
+        if let Some(Starting::<R>(disk)) = self.node_in_any_role(node).and_then(|node| node.downcast_ref()) {
+            return Some(disk);
+        }
         self.hosts?.find_disk(node, TypeId::of::<R>())?.downcast_ref()
     }
 
@@ -400,11 +404,19 @@ impl<N> Invariants<N> {
     }
 
     /// Adds the invariants of the role `R`. They see only the nodes for which `as_role` returns a state.
-    pub(super) fn with_role<R: Node>(mut self, as_role: fn(&N) -> Option<&R>) -> Self
+    pub(super) fn with_role<R: Node>(self, as_role: fn(&N) -> Option<&R>) -> Self
     where
         N: Node,
     {
-        for Invariant { name, kind, check, .. } in R::invariants().list {
+        self.with_part(R::invariants(), as_role)
+    }
+
+    /// Adds invariants that see only the nodes for which `as_role` returns a state.
+    pub(super) fn with_part<R: Node>(mut self, part: Invariants<R>, as_role: fn(&N) -> Option<&R>) -> Self
+    where
+        N: Node,
+    {
+        for Invariant { name, kind, check, .. } in part.list {
             self = match check {
                 Check::Condition(mut holds) => self.add(kind, name, move |whole| {
                     holds(View { state: &RoleState { whole, as_role }, hosts: whole.hosts })

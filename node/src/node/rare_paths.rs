@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::{HandlerEnv, Node, Outbox};
+use super::{Node, Outbox};
 use crate::base::hash::stable_hash;
 use crate::base::ratio::Chance;
 use crate::base::rng::Key;
@@ -90,18 +90,23 @@ impl RarePathSwitch {
     }
 
     /// Returns whether the current handler takes the rare path `name`, and counts the use if so.
-    /// The path is listed for `list_uses` even if the answer is no.
-    pub(super) fn decide(&self, name: &'static str, env: &mut HandlerEnv<'_>) -> bool {
+    /// The path is listed for `list_uses` even if the answer is no. `identify` returns a random word that is
+    /// the same throughout the handler.
+    pub(super) fn decide(
+        &self,
+        name: &'static str,
+        host_time: Time,
+        identify: &mut dyn FnMut() -> u64,
+    ) -> bool {
         let mut state = self.lock();
-        let is_over = env.host_time > state.until;
+        let is_over = host_time > state.until;
         let path = state.find_or_add(name);
         if is_over || path.chance == Chance::NEVER {
             return false;
         }
 
-        // A handler may ask several times, and each of its questions gets a draw of its own. `stream` creates
-        // the handler's generator anew, so its first word identifies the handler.
-        let handler = env.stream().next_word();
+        // A handler may ask several times, and each of its questions gets a draw of its own.
+        let handler = identify();
         if path.last_handler != handler {
             path.last_handler = handler;
             path.question_count = 0;

@@ -8,6 +8,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use rumormill_node::internal::PANIC_FILTER;
+
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
@@ -151,6 +153,10 @@ fn install_hook() {
     INSTALLED.call_once(|| {
         let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
+            if PANIC_FILTER.get().is_some_and(|is_ignored| is_ignored(info)) {
+                return;
+            }
+
             let is_quiet = THREAD_GUARDS.get() > 0 || PROCESS_GUARDS.load(Ordering::Relaxed) > 0;
             if is_quiet && RUNS_A_NODE.get() {
                 PANICKED_AT.set(info.location().map(ToString::to_string));

@@ -367,10 +367,10 @@ fn single_node(node: u32) -> NodeSet {
     NodeSet::from_nodes([NodeId(node)])
 }
 
-/// Returns the name of a type, without its path and its parameters.
+/// Returns the name of a type, without its path and its parameters. For `Async<A>` it is that of `A`.
 fn type_name<N>() -> &'static str {
     let name = std::any::type_name::<N>();
-    let name = name.split('<').next().unwrap_or(name);
+    let name = name.split(['<', '>']).find(|part| !part.starts_with("rumormill_tokio::")).unwrap_or(name);
     name.rsplit("::").next().unwrap_or(name)
 }
 

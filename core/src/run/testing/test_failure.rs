@@ -132,6 +132,7 @@ pub(crate) fn type_in_code<N: Node>() -> String {
         let root_and_path = if N::LIST_ROLES.is_some() { part.split_once("::") } else { None };
         code += &match root_and_path {
             Some(("rumormill_node", _)) if name == "Roles<" => format!("rumormill::node::{name}"),
+            Some(("rumormill_tokio", _)) => format!("rumormill_tokio::{name}"),
             // `None` is a part of a plain node, or a part without a path. The listed crates define their
             // types in private modules, whose paths a test cannot write.
             None | Some(("rumormill_node" | "rumormill_core" | "std" | "core" | "alloc", _)) => {

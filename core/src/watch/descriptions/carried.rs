@@ -1,10 +1,13 @@
 //! What the wrappers of `library` carry: the content of a frame, and the text of a packet or an `Opaque`.
+//! The envelopes of async nodes count as frames.
 //!
 //! This module reads JSON bodies, so it serves stored traces, too.
 
 use std::borrow::Cow;
 
+use serde::Deserialize;
 use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
 use super::Fields;
 use crate::base::text::printable;
@@ -20,10 +23,63 @@ pub(crate) struct CarriedText {
     pub(crate) fields: Vec<String>,
 }
 
-/// Removes the framing from the JSON body of a message that was sent over a simulated connection.
+/// The part that a message of an async node has in a call, with the id of that call.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Rpc {
+    Send,
+    Call(u64),
+    Reply(u64),
+}
+
+/// The body in which `rumormill-tokio` sends a message.
+#[derive(Deserialize)]
+pub(crate) struct AsyncEnvelope<'a> {
+    #[serde(rename = "type")]
+    tag: &'a str,
+    #[serde(rename = "async")]
+    pub(crate) rpc: Rpc,
+    content: &'a RawValue,
+}
+
+impl AsyncEnvelope<'_> {
+    /// Returns `None` for any other body.
+    pub(crate) fn parse(body: &str) -> Option<AsyncEnvelope<'_>> {
+        if body.contains("\"async\"") { serde_json::from_str(body).ok() } else { None }
+    }
+
+    /// Returns whether the message only acknowledges the bytes of streams, or asks for more.
+    pub(crate) fn is_flow_control(&self) -> bool {
+        matches!(self.tag, "stream:ack" | "stream:window")
+    }
+
+    /// Returns the body that a handler would have sent. Content without named fields becomes a `value`.
+    fn to_plain_body(&self) -> String {
+        let content = self.content.get();
+        let tag = Json::from(self.tag).to_string();
+        let variant: Fields<'_> = serde_json::from_str(content).unwrap_or_default();
+        let fields = variant.get(self.tag).map(|fields| fields.get());
+
+        if (fields.is_some() || self.tag.starts_with("stream:"))
+            && let Some(flat) = flatten_variant(content)
+        {
+            read_frame(&flat).unwrap_or(flat)
+        } else if content == tag {
+            format!(r#"{{"type": {tag}}}"#)
+        } else {
+            format!(r#"{{"type": {tag}, "value": {}}}"#, fields.unwrap_or(content))
+        }
+    }
+}
+
+/// Removes the framing from the JSON body of a message of an async node or of a simulated connection.
 /// A frame with `content` is replaced by that content. A frame without content loses only its field `ends`,
 /// which identifies the connection. A body that is not a frame is returned unchanged.
 pub(crate) fn strip_frame(body: &str) -> Cow<'_, str> {
+    if let Some(envelope) = AsyncEnvelope::parse(body) {
+        return Cow::Owned(envelope.to_plain_body());
+    }
+
     // The substring test is only a fast filter that avoids parsing most bodies.
     if body.contains("\"ends\"")
         && let Some(stripped) = read_frame(body)

@@ -135,6 +135,10 @@ pub(super) fn list_causes(steps: &Steps, index: usize) -> Vec<Link> {
         causes.push((sender, if is_echo { SENT + EARLIER } else { SENT }));
     }
 
+    if let Some(callee) = step.callee.filter(|callee| step.sender != Some(*callee)) {
+        causes.push((callee, SENT));
+    }
+
     if !step.is_drop {
         causes.extend(list_earlier(steps, step.node, index));
     }

@@ -14,7 +14,7 @@ use super::event_kind::{TYPE_KEYS, words};
 use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::watch::descriptions::Fields;
-use crate::watch::descriptions::carried::{CarriedText, read_text, strip_frame};
+use crate::watch::descriptions::carried::{AsyncEnvelope, CarriedText, read_text, strip_frame};
 
 /// Keys that match a reply with its request.
 pub(super) const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
@@ -94,6 +94,10 @@ impl Labeller<'_> {
     /// Returns the label of a JSON body, and how much that label says about the data.
     /// A body may be a packet, a message with a text from its sender, an HTTP message, or any other JSON.
     pub(super) fn label(self, body: &str) -> (Label, Content) {
+        if AsyncEnvelope::parse(body).is_some_and(|envelope| envelope.is_flow_control()) {
+            return (Label::plain("stream ack"), Content::TcpControl);
+        }
+
         let body = &*strip_frame(body);
         match serde_json::from_str::<Fields<'_>>(body) {
             Ok(fields) if fields.contains_key("packet_header") => self.label_packet(&fields),

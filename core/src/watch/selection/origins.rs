@@ -89,6 +89,9 @@ impl OriginFinder<'_> {
             }
             Event::Ends { .. } => root,
             Event::Message(envelope, _) => self.find_for_effect(position, envelope.src, envelope.sent),
+            Event::Note(node, Note::HasSynced) if self.entries[position].cause.is_some() => {
+                self.find_for_effect(position, node, at)
+            }
             // These continue what the node was doing, however long the service or the disk takes.
             Event::Note(node, Note::Asks(_) | Note::Told(_) | Note::MissesAnswer(_) | Note::HasSynced) => {
                 self.latest_input(node, at).map_or(root, |(_, input)| self.after(input))

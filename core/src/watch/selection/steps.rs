@@ -12,6 +12,7 @@ use super::timeline::{Event, Fate, Life, Note, Outcome};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
+use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc};
 use crate::workload::ReadOrWrite;
 
 /// One run of a handler. A dropped message counts as a step of its receiver, because it may be missed there.
@@ -26,6 +27,8 @@ pub(super) struct HandlerStep {
     pub(super) effects: Vec<usize>,
     /// The index of the step that has sent its input.
     pub(super) sender: Option<usize>,
+    /// If its input is the reply of an async node: the index of the step that has received the call.
+    pub(super) callee: Option<usize>,
     pub(super) influence: Influence,
     /// How many steps of the run are like it.
     pub(super) frequency: usize,
@@ -104,8 +107,26 @@ impl Steps {
             steps.list[index].influence = steps.find_influence(analysis, &steps.list[index]);
         }
 
+        steps.link_replies(analysis);
         steps.classify(analysis);
         steps
+    }
+
+    /// Sets `callee` of each step. A task may wait for other inputs before it replies, so that can be an
+    /// earlier step than `sender`.
+    fn link_replies(&mut self, analysis: &Analysis<'_>) {
+        let mut calls = IndexMap::default();
+        for (index, step) in self.list.iter_mut().enumerate() {
+            let Some(entry) = step.input.map(|input| &analysis.entries[input]) else { continue };
+            let Event::Message(envelope, _) = entry.event else { continue };
+            match AsyncEnvelope::parse(&entry.body).map(|body| body.rpc) {
+                Some(Rpc::Call(id)) if !step.is_drop => {
+                    calls.entry((envelope.src, envelope.dst, id)).or_insert(index);
+                }
+                Some(Rpc::Reply(id)) => step.callee = calls.get(&(envelope.dst, envelope.src, id)).copied(),
+                Some(Rpc::Call(_) | Rpc::Send) | None => {}
+            }
+        }
     }
 
     /// Returns the index of the step that gets the event at this position.
@@ -217,6 +238,7 @@ impl HandlerStep {
             is_drop: false,
             effects: Vec::new(),
             sender: None,
+            callee: None,
             influence: Influence::Unseen,
             frequency: 1,
             is_routine: false,

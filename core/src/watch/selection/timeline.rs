@@ -10,6 +10,7 @@ use super::changes::Change;
 use super::contrast::{FEW, find_starts};
 use super::event_kind::EventKind;
 use super::handlers::Handlers;
+use super::syncs::BackgroundSyncs;
 use super::{Focus, Tally};
 use crate::base::hash::{IndexSet, hash_of};
 use crate::base::id::{ClientId, NodeId, NodeSet};
@@ -70,6 +71,7 @@ pub struct Timeline {
     handlers: Option<Handlers>,
     /// The node and the serial number of an input whose handler has not been seen yet.
     open_input: Option<(NodeId, u64)>,
+    syncs: BackgroundSyncs,
 }
 
 /// A number of messages and notes, and the length of their bodies.
@@ -542,6 +544,19 @@ impl Timeline {
         };
     }
 
+    /// Returns the position of the input of the handler that has just run at `node`.
+    /// If that input is the end of a sync, it gets the beginning of the sync as its `cause`.
+    fn take_input(&mut self, node: NodeId) -> Option<usize> {
+        if let Some((_, serial)) = self.open_input.take().filter(|(receiver, _)| *receiver == node) {
+            return self.entries.iter().rposition(|entry| entry.serial == serial);
+        }
+
+        let sync = self.syncs.take_unhandled(node)?;
+        let position = self.entries.binary_search_by_key(&sync.end, |entry| entry.serial).ok()?;
+        self.entries[position].cause = Some(sync.begin);
+        Some(position)
+    }
+
     /// Adds a line about a lost change to the last entry, if that entry is a loss of writes.
     fn push_lost_change(&mut self, change: &str) {
         if let Some(Entry { event: Event::Life(_, Life::LosesWrites), body, .. }) = self.entries.last_mut() {
@@ -681,6 +696,7 @@ impl Observer for Timeline {
         }
 
         self.link_last_entry(now, event);
+        self.syncs.see(self.serial, event);
     }
 
     fn wants_states(&self) -> bool {
@@ -690,10 +706,8 @@ impl Observer for Timeline {
     /// Records the outputs and the changes of the handler that has just run at `node`, for the open input.
     /// If the input has no entry, the timeline forgets what it knows about the handlers of the node.
     fn see_state(&mut self, now: Time, node: NodeId, state: &InspectedState<'_>) {
+        let position = self.take_input(node);
         let handlers = self.handlers.get_or_insert_default();
-        let open_input = self.open_input.take().filter(|(receiver, _)| *receiver == node);
-        let position =
-            open_input.and_then(|(_, serial)| self.entries.iter().rposition(|entry| entry.serial == serial));
         let Some(position) = position else {
             handlers.skip(node);
             return;

@@ -14,7 +14,8 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{Context, Node};
 
-/// A message of a connection. It is the [`Node::Message`] of a node with [`Connections`].
+/// A message of a connection. It is the [`Node::Message`] of a node with [`Connections`], or a part of it
+/// if that type implements `From<Frame>`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Frame<M> {
@@ -82,6 +83,7 @@ pub enum Arrival<M> {
 #[derive(Clone, Debug)]
 pub struct Connections<M> {
     timeout: Span,
+    has_monotonic_clock: bool,
     peers: BTreeMap<NodeId, Connection<M>>,
     /// For each peer, the connection id that it used in the last closed connection.
     /// Late frames with that id must not open a new one.
@@ -123,7 +125,23 @@ const TICKS_PER_KEEP_ALIVE: u64 = 3;
 impl<M: Clone> Connections<M> {
     /// Returns an empty set of connections. A connection is broken if the peer is silent for `timeout`.
     pub fn new(timeout: Span) -> Connections<M> {
-        Connections { timeout, peers: BTreeMap::new(), closed_ids: BTreeMap::new() }
+        Connections {
+            timeout,
+            has_monotonic_clock: false,
+            peers: BTreeMap::new(),
+            closed_ids: BTreeMap::new(),
+        }
+    }
+
+    /// Measures timeouts with [`Context::monotonic_now`], so that a jump of the node's clock neither breaks a
+    /// connection nor delays a retransmission.
+    #[must_use]
+    pub fn with_monotonic_clock(self) -> Connections<M> {
+        Connections { has_monotonic_clock: true, ..self }
+    }
+
+    fn read_clock<N: Node>(&self, ctx: &Context<'_, N>) -> Time {
+        if self.has_monotonic_clock { ctx.monotonic_now() } else { ctx.now() }
     }
 
     /// Iterates over the peers to which a connection is open.
@@ -132,20 +150,25 @@ impl<M: Clone> Connections<M> {
     }
 
     /// Sends a message, and opens a connection if there is none.
-    pub fn send<N: Node<Message = Frame<M>>>(&mut self, ctx: &mut Context<'_, N>, to: NodeId, content: M) {
-        let now = ctx.now();
+    pub fn send<N: Node<Message: From<Frame<M>>>>(
+        &mut self,
+        ctx: &mut Context<'_, N>,
+        to: NodeId,
+        content: M,
+    ) {
+        let now = self.read_clock(ctx);
         let connection =
             self.peers.entry(to).or_insert_with(|| Connection::new(ctx.rng().next_word(), None, now));
         let number = connection.acked + connection.unacked.len() as u64;
         connection.unacked.push_back(Outgoing { content: content.clone(), first_sent: now, last_sent: now });
         connection.sent_at = now;
-        ctx.send(to, Frame::Data { ends: connection.ends(), number, content });
+        ctx.send(to, Frame::Data { ends: connection.ends(), number, content }.into());
     }
 
     /// Ends a connection. The peer learns that it is broken.
-    pub fn close<N: Node<Message = Frame<M>>>(&mut self, ctx: &mut Context<'_, N>, peer: NodeId) {
+    pub fn close<N: Node<Message: From<Frame<M>>>>(&mut self, ctx: &mut Context<'_, N>, peer: NodeId) {
         if let Some(ends) = self.remove(peer) {
-            ctx.send(peer, Frame::Close { ends });
+            ctx.send(peer, Frame::Close { ends }.into());
         }
     }
 
@@ -162,13 +185,14 @@ impl<M: Clone> Connections<M> {
     /// a connection broke.
     /// Data is acknowledged, and may open a new connection. Any other data or acknowledgement of an unknown
     /// connection is answered with `Close`.
-    pub fn receive<N: Node<Message = Frame<M>>>(
+    pub fn receive<N: Node<Message: From<Frame<M>>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
         from: NodeId,
         frame: Frame<M>,
     ) -> Vec<Arrival<M>> {
         let (Frame::Data { ends, .. } | Frame::Ack { ends, .. } | Frame::Close { ends }) = frame;
+        let now = self.read_clock(ctx);
         let mut arrivals = Vec::new();
         let is_known = self.peers.get(&from).is_some_and(|connection| connection.accepts(ends));
         if matches!(frame, Frame::Close { .. }) {
@@ -189,7 +213,7 @@ impl<M: Clone> Connections<M> {
                 // The frame belongs to a connection that this node no longer has, so `Close` returns its ids,
                 // swapped. If the peer knew no id of this node, 0 is a placeholder.
                 let ends = Ends { sender: ends.receiver.unwrap_or(0), receiver: Some(ends.sender) };
-                ctx.send(from, Frame::Close { ends });
+                ctx.send(from, Frame::Close { ends }.into());
                 return arrivals;
             }
 
@@ -197,18 +221,18 @@ impl<M: Clone> Connections<M> {
             if self.remove(from).is_some() {
                 arrivals.push(Arrival::Broken);
             }
-            let connection = Connection::new(ctx.rng().next_word(), Some(ends.sender), ctx.now());
+            let connection = Connection::new(ctx.rng().next_word(), Some(ends.sender), now);
             self.peers.insert(from, connection);
         }
 
         let connection = self.peers.get_mut(&from).expect("the connection is known or new");
         connection.remote_id = Some(ends.sender);
-        connection.received_at = ctx.now();
+        connection.received_at = now;
         match frame {
             Frame::Data { number, content, .. } => {
                 arrivals.extend(connection.reassemble(number, content).into_iter().map(Arrival::Content));
-                connection.sent_at = ctx.now();
-                ctx.send(from, Frame::Ack { ends: connection.ends(), received: connection.received });
+                connection.sent_at = now;
+                ctx.send(from, Frame::Ack { ends: connection.ends(), received: connection.received }.into());
             }
             Frame::Ack { received, .. } => connection.handle_ack(received),
             Frame::Close { .. } => {}
@@ -218,12 +242,12 @@ impl<M: Clone> Connections<M> {
 
     /// Closes connections that timed out, retransmits unacknowledged messages, and sends keep-alives.
     /// Sets `timer` for the next call, and returns the peers whose connections timed out.
-    pub fn tick<N: Node<Message = Frame<M>>>(
+    pub fn tick<N: Node<Message: From<Frame<M>>>>(
         &mut self,
         ctx: &mut Context<'_, N>,
         timer: N::Timer,
     ) -> Vec<NodeId> {
-        let now = ctx.now();
+        let now = self.read_clock(ctx);
         let tick = Span::from_nanos((self.timeout.as_nanos() / TICKS_PER_TIMEOUT).max(1));
         let keep_alive_interval = Span::from_nanos(tick.as_nanos() * TICKS_PER_KEEP_ALIVE);
         ctx.set_timer(timer, tick);
@@ -241,14 +265,14 @@ impl<M: Clone> Connections<M> {
                 if now.since(outgoing.last_sent) >= tick {
                     outgoing.last_sent = now;
                     connection.sent_at = now;
-                    ctx.send(*peer, Frame::Data { ends, number, content: outgoing.content.clone() });
+                    ctx.send(*peer, Frame::Data { ends, number, content: outgoing.content.clone() }.into());
                 }
             }
 
             // Keep-alive: without it, an idle connection would time out.
             if connection.remote_id.is_some() && now.since(connection.sent_at) >= keep_alive_interval {
                 connection.sent_at = now;
-                ctx.send(*peer, Frame::Ack { ends, received: connection.received });
+                ctx.send(*peer, Frame::Ack { ends, received: connection.received }.into());
             }
         }
         broken

@@ -72,6 +72,13 @@ impl RoleIds {
     }
 }
 
+/// Returns the members that have the role `R`, or `None` if that is not a role of `N`.
+pub fn list_nodes_of_role<N: Node, R: Role>(config: &N::Config, members: &Members) -> Option<Vec<NodeId>> {
+    let RoleLayout(roles) = N::LIST_ROLES?(config);
+    let role = roles.iter().find(|role| role.disk.role == TypeId::of::<R>())?;
+    Some(role.nodes(members.id_count()).filter(|id| members.contains(*id)).collect())
+}
+
 /// Shows the names of the roles of `N` to its handlers, if it has roles.
 pub(crate) fn show_role_names<N: Node>(config: &N::Config, id_count: u32) -> Option<NodeLabels> {
     RoleLayout::of::<N>(config).map(|layout| show_to_handlers(&layout, id_count))

@@ -1,0 +1,82 @@
+//! What a node needs from its host to run tasks, which outlive a handler and so cannot borrow its context.
+//! The package `rumormill-tokio` uses this through `internal`. This module knows no runtime.
+
+use std::fmt;
+use std::panic::PanicHookInfo;
+use std::sync::OnceLock;
+
+use super::log::NoteSink;
+use super::rare_paths::SwitchSlot;
+use super::{Context, Invariants, Node};
+use crate::base::id::NodeId;
+use crate::base::time::Time;
+
+/// The kind of host that calls a handler.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HostKind {
+    /// The simulator or `Solo`, whose time is virtual.
+    Simulated,
+    /// A `Driver`, as in a served node.
+    Real,
+}
+
+impl HostKind {
+    /// Returns the kind of a handler's host.
+    pub fn of<N: Node>(ctx: &Context<'_, N>) -> HostKind {
+        ctx.outbox.host_kind
+    }
+}
+
+/// The notes and the rare paths of one handler, as an owned value.
+#[derive(Clone, Debug)]
+pub struct DetachedContext {
+    me: NodeId,
+    host_time: Time,
+    /// A random word that identifies the handler.
+    handler: u64,
+    notes: NoteSink,
+    rare_paths: SwitchSlot,
+}
+
+impl DetachedContext {
+    /// Copies these parts of a context, and draws one of its random numbers.
+    pub fn new<N: Node>(ctx: &mut Context<'_, N>) -> DetachedContext {
+        DetachedContext {
+            me: ctx.me(),
+            host_time: ctx.host_time(),
+            handler: ctx.rng().next_word(),
+            notes: ctx.outbox.notes.clone(),
+            rare_paths: ctx.outbox.rare_paths.clone(),
+        }
+    }
+
+    /// Does what [`Context::note`] does.
+    pub fn note(&self, text: &dyn fmt::Display) {
+        if let Some(log) = &self.notes.0 {
+            log.push(self.host_time, self.me, text);
+        }
+    }
+
+    /// Does what [`Context::rare_path`] does.
+    pub fn rare_path(&self, name: &'static str) -> bool {
+        let Some(switch) = &self.rare_paths.0 else { return false };
+        let is_taken = switch.decide(name, self.host_time, &mut || self.handler);
+        if is_taken {
+            self.note(&format_args!("takes the rare path `{name}`"));
+        }
+        is_taken
+    }
+}
+
+/// The disk of a node whose start takes several handlers.
+/// While [`Node::as_any_role`] returns this, invariants find the node among those that are down.
+pub struct Starting<N: Node>(pub N::Durable);
+
+/// Returns invariants for which a node is not up while it is [`Starting`].
+pub fn without_starting_nodes<N: Node>(invariants: Invariants<N>) -> Invariants<N> {
+    Invariants::<N>::new().with_part(invariants, |node| node.as_any_role().downcast_ref())
+}
+
+/// A function that sees each panic before the simulator's hook does, and returns whether to ignore it.
+/// A hook of the adapter could not do that, because the simulator may install its own later.
+pub static PANIC_FILTER: OnceLock<fn(&PanicHookInfo<'_>) -> bool> = OnceLock::new();
