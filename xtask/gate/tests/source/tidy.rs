@@ -30,7 +30,8 @@ pub(crate) fn list_files(folder: &str) -> Vec<String> {
 
 /// Returns the paths of all Rust files, except those of released versions, which never change.
 pub(crate) fn list_rust_files() -> Vec<String> {
-    let folders = "src ambient core linux node protocols tests benches examples template xtask".split(' ');
+    let folders =
+        "src ambient core linux node protocols tests benches examples template tokio xtask".split(' ');
     let files = folders.flat_map(list_files);
     files.filter(|file| file.ends_with(".rs") && !file.starts_with("tests/released/")).collect()
 }

@@ -1,0 +1,353 @@
+//! The [`Node`] that runs an async node.
+//!
+//! Each handler turns its input into a task or a wake-up, runs the tasks, passes on their effects, and sets
+//! one timer for the next deadline. This module does not know how tokio is driven.
+
+use std::any::Any;
+use std::cell::{OnceCell, RefCell};
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt;
+use std::ops::Deref;
+use std::rc::Rc;
+
+use rumormill_node::NodeId;
+use rumormill_node::internal::{HostKind, Starting, without_starting_nodes};
+use rumormill_node::node::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, Role};
+use rumormill_node::service::Answer;
+use rumormill_node::time::Time;
+use serde::Serialize;
+use tokio::sync::oneshot;
+
+use crate::envelope::{Content, Rpc};
+use crate::host::Effect;
+use crate::runtime::{Runtime, Spawner, Turn};
+use crate::{AsyncNode, AsyncRole, Envelope, Host, RequestOf};
+
+/// Maximum number of unfinished syncs. Further ones are combined, so that a slow disk builds no backlog.
+const MAX_SYNCS: u64 = 2;
+
+/// The [`Node`] that runs the [`AsyncNode`] `A`. It dereferences to `A`, for invariants and tests.
+pub struct Async<A: AsyncNode> {
+    runtime: Runtime,
+    host: Host<A>,
+    /// `None` only while this is dropped.
+    instance: Option<Rc<Instance<A>>>,
+    starting: Option<Starting<Self>>,
+    /// When [`Timer::Wake`] fires, on the node's monotonic clock.
+    deadline: Option<Time>,
+    syncs: Syncs,
+    questions: BTreeMap<u64, oneshot::Sender<Result<Answer, Rejection>>>,
+    question_count: u64,
+    /// Empty between handlers. It is kept so that they do not allocate.
+    effects: Vec<Effect<A>>,
+}
+
+/// The timers of an [`Async`] node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Timer {
+    /// A timer of tokio may be due, or tasks are still ready.
+    Wake,
+    /// Byte streams retransmit data, and check their timeouts.
+    Streams,
+    /// The sync with this number has finished.
+    Synced(u64),
+}
+
+/// What the tasks of requests and messages share.
+struct Instance<A: AsyncNode> {
+    host: Host<A>,
+    spawner: Spawner,
+    node: OnceCell<A>,
+    /// The inputs that wait for the end of `start`.
+    early_inputs: RefCell<Vec<Input<A>>>,
+}
+
+enum Input<A: AsyncNode> {
+    Request(RequestOf<A>, Call),
+    Message { from: NodeId, call_id: Option<u64>, message: A::Message },
+}
+
+impl<A: AsyncNode> Instance<A> {
+    async fn start(self: Rc<Self>) {
+        let node = A::start(self.host.clone()).await;
+        self.node.get_or_init(|| node);
+        for input in self.early_inputs.take() {
+            Rc::clone(&self).handle(input);
+        }
+    }
+
+    /// Spawns the task of an input, or queues the input until the node has started.
+    fn handle(self: Rc<Self>, input: Input<A>) {
+        if self.node.get().is_none() {
+            self.early_inputs.borrow_mut().push(input);
+            return;
+        }
+
+        let spawner = self.spawner.clone();
+        match input {
+            Input::Request(request, call) => spawner.spawn(async move {
+                let result = self.started().on_request(request).await;
+                self.host.push(Effect::Respond(call, result));
+            }),
+            Input::Message { from, call_id, message } => spawner.spawn(async move {
+                if let Some(reply) = self.started().on_message(from, message).await
+                    && let Some(id) = call_id
+                {
+                    self.host.push(Effect::Send(from, Envelope::new(Rpc::Reply(id), reply)));
+                }
+            }),
+        }
+    }
+
+    #[track_caller]
+    fn started(&self) -> &A {
+        self.node.get().expect("the node's `start` has not returned; wait until `started()` is `Some`")
+    }
+}
+
+/// The tasks that wait for the disk.
+#[derive(Default)]
+struct Syncs {
+    /// Each has the number of its sync. They are in ascending order.
+    waiters: VecDeque<(u64, oneshot::Sender<()>)>,
+    begun_count: u64,
+    finished_count: u64,
+}
+
+impl Syncs {
+    fn add_waiter(&mut self, waiter: oneshot::Sender<()>) {
+        self.waiters.push_back((self.begun_count + 1, waiter));
+    }
+
+    /// Returns the number of a sync that must begin now.
+    fn begin_next(&mut self) -> Option<u64> {
+        let &(number, _) = self.waiters.back()?;
+        if number == self.begun_count || self.begun_count - self.finished_count >= MAX_SYNCS {
+            return None;
+        }
+        self.begun_count = number;
+        Some(number)
+    }
+
+    /// Removes and returns the waiters of all syncs up to this one.
+    fn finish(&mut self, number: u64) -> Vec<oneshot::Sender<()>> {
+        self.finished_count = self.finished_count.max(number);
+        let count = self.waiters.partition_point(|(awaited, _)| *awaited <= number);
+        self.waiters.drain(..count).map(|(_, waiter)| waiter).collect()
+    }
+}
+
+impl<A: AsyncNode> Async<A> {
+    /// Returns the node, or `None` until its [`start`](AsyncNode::start) has returned.
+    pub fn started(&self) -> Option<&A> {
+        self.instance().node.get()
+    }
+
+    /// Returns the node's host, through which an invariant can read its disk.
+    pub fn host(&self) -> &Host<A> {
+        &self.host
+    }
+
+    fn instance(&self) -> &Rc<Instance<A>> {
+        self.instance.as_ref().expect("the node has not been dropped")
+    }
+
+    fn handle(&mut self, input: Input<A>, ctx: &mut Context<'_, Self>) {
+        let instance = Rc::clone(self.instance());
+        self.run(ctx, || instance.handle(input));
+    }
+
+    /// Calls `deliver` inside the runtime, runs the tasks, and passes on their effects.
+    fn run(&mut self, ctx: &mut Context<'_, Self>, deliver: impl FnOnce()) {
+        let now = ctx.monotonic_now();
+        self.host.begin_handler(ctx);
+        let turn = Turn { now, seed: ctx.rng().next_word(), is_slow: &mut || ctx.rare_path("slow tasks") };
+        let delay = self.runtime.run(turn, deliver);
+
+        if self.started().is_some() {
+            self.starting = None;
+        }
+        self.pass_effects(ctx);
+
+        let deadline = delay.map(|delay| now + delay);
+        if deadline != self.deadline {
+            self.deadline = deadline;
+            match delay {
+                Some(delay) => ctx.set_timer(Timer::Wake, delay),
+                None => ctx.cancel_timer(Timer::Wake),
+            }
+        }
+    }
+
+    fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
+        self.host.end_handler(&mut self.effects);
+        for effect in self.effects.drain(..) {
+            match effect {
+                Effect::Send(to, envelope) => ctx.send(to, envelope),
+                Effect::Respond(call, Ok(response)) => ctx.reply(call, response),
+                Effect::Respond(call, Err(error)) => ctx.reject(call, error.code, error.text),
+                Effect::Emit(event) => ctx.emit(event),
+                Effect::Sync(waiter) => self.syncs.add_waiter(waiter),
+                Effect::Ask(service, ask, waiter) => {
+                    self.question_count += 1;
+                    self.questions.insert(self.question_count, waiter);
+                    ctx.ask(service, self.question_count, *ask);
+                }
+            }
+        }
+
+        if let Some(streams) = self.host.used_streams() {
+            streams.flush(ctx);
+        }
+        if let Some(number) = self.syncs.begin_next() {
+            self.host.disk(|disk| ctx.start_sync(disk, Timer::Synced(number)));
+        }
+    }
+}
+
+impl<A: AsyncNode> Node for Async<A> {
+    const ABOUT: &'static str = A::ABOUT;
+    const DURABILITY: Durability = A::DURABILITY;
+    const AMBIENT: Ambient = A::AMBIENT;
+
+    type Workload = A::Workload;
+    type Config = A::Config;
+    type Message = Envelope<A::Message>;
+    type Timer = Timer;
+    type Durable = A::Durable;
+
+    fn start(_: &A::Config, disk: A::Durable, ctx: &mut Context<'_, Self>) -> Self {
+        let runtime = Runtime::new(HostKind::of(ctx), ctx.monotonic_now(), ctx.rng().next_word());
+        let spawner = runtime.spawner();
+        let host = Host::new(disk.clone(), ctx);
+        let instance = Rc::new(Instance {
+            host: host.clone(),
+            spawner: spawner.clone(),
+            node: OnceCell::new(),
+            early_inputs: RefCell::default(),
+        });
+
+        let mut node = Async {
+            runtime,
+            host,
+            instance: Some(Rc::clone(&instance)),
+            starting: Some(Starting(disk)),
+            deadline: None,
+            syncs: Syncs::default(),
+            questions: BTreeMap::new(),
+            question_count: 0,
+            effects: Vec::new(),
+        };
+        node.run(ctx, || spawner.spawn(instance.start()));
+        node
+    }
+
+    fn on_request(&mut self, request: RequestOf<A>, call: Call, ctx: &mut Context<'_, Self>) {
+        self.handle(Input::Request(request, call), ctx);
+    }
+
+    fn on_message(&mut self, from: NodeId, Envelope(content): Self::Message, ctx: &mut Context<'_, Self>) {
+        match content {
+            Content::Message(Rpc::Send, message) => {
+                self.handle(Input::Message { from, call_id: None, message }, ctx);
+            }
+            Content::Message(Rpc::Call(id), message) => {
+                self.handle(Input::Message { from, call_id: Some(id), message }, ctx);
+            }
+            Content::Message(Rpc::Reply(id), message) => {
+                let waker = self.host.state().calls.add_reply(id, from, message);
+                if let Some(waker) = waker {
+                    self.run(ctx, || waker.wake());
+                }
+            }
+            Content::Stream(frame) => {
+                self.host.streams().receive(from, *frame, ctx);
+                self.run(ctx, || {});
+            }
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
+        let mut synced = Vec::new();
+        match timer {
+            Timer::Wake => self.deadline = None,
+            Timer::Streams => self.host.streams().tick(ctx),
+            Timer::Synced(number) => synced = self.syncs.finish(number),
+        }
+
+        self.run(ctx, || {
+            for waiter in synced {
+                _ = waiter.send(());
+            }
+        });
+    }
+
+    fn on_topology(&mut self, ctx: &mut Context<'_, Self>) {
+        self.host.set_neighbours(ctx.neighbours());
+    }
+
+    fn on_answer(&mut self, question: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {
+        if let Some(waiter) = self.questions.remove(&question) {
+            self.run(ctx, || _ = waiter.send(answer));
+        }
+    }
+
+    fn to_durable(&self) -> A::Durable {
+        self.host.disk(|disk| disk.clone())
+    }
+
+    fn inspect_state(&self) -> impl Serialize {
+        let _clock = self.runtime.enter();
+        self.started().map(A::inspect_state)
+    }
+
+    fn invariants() -> Invariants<Self> {
+        without_starting_nodes(A::invariants())
+    }
+
+    /// The end of a sync has its own event. Without a timer after it, the steps that follow belong to the
+    /// request that has begun the sync.
+    fn is_tick(timer: &Timer) -> bool {
+        matches!(timer, Timer::Synced(_))
+    }
+
+    fn as_any_role(&self) -> &dyn Any {
+        match &self.starting {
+            Some(starting) => starting,
+            None => self,
+        }
+    }
+}
+
+impl<A: AsyncRole> Role for Async<A> {
+    const NAME: &'static str = A::NAME;
+    const HAS_CLIENTS: bool = A::HAS_CLIENTS;
+
+    fn count(config: &A::Config) -> u32 {
+        A::count(config)
+    }
+}
+
+impl<A: AsyncNode> Deref for Async<A> {
+    type Target = A;
+
+    /// # Panics
+    /// If the node has not [started](Async::started). Its invariants never see such a node.
+    #[track_caller]
+    fn deref(&self) -> &A {
+        self.instance().started()
+    }
+}
+
+impl<A: AsyncNode + fmt::Debug> fmt::Debug for Async<A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Async").field(&self.started()).finish()
+    }
+}
+
+impl<A: AsyncNode> Drop for Async<A> {
+    fn drop(&mut self) {
+        self.runtime.shut_down(self.instance.take());
+    }
+}

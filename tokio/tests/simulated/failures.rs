@@ -1,0 +1,101 @@
+//! Panics, endless loops, and what cannot be simulated.
+
+use std::process::Command;
+
+use rumormill_core::cluster::ms;
+use rumormill_tokio::prelude::*;
+use tokio::sync::oneshot;
+use tokio::task::{spawn_blocking, yield_now};
+
+use crate::script::{Message, assert_says, begin, catch_failure, report, run, sleep_ms, three_nodes};
+
+#[test]
+fn the_panic_of_a_detached_task_has_its_own_text_and_line() {
+    let place = format!("{}:{}:", file!(), line!() + 1);
+    let text = report(async |_| drop(tokio::spawn(async { panic!("nobody waits for this") })));
+    assert_says(&text, &[&format!("n0 panicked at {place}"), "nobody waits for this"]);
+}
+
+#[test]
+fn the_panic_of_a_blocking_task_has_its_own_text_and_line() {
+    let place = format!("{}:{}:", file!(), line!() + 1);
+    let text = report(async |_| drop(spawn_blocking(|| panic!("nobody waits for this"))));
+    assert_says(&text, &[&format!("a blocking task panicked at {place}"), "nobody waits for this"]);
+}
+
+#[test]
+fn a_caught_panic_is_no_failure() {
+    assert!(run(0, async |_| std::panic::catch_unwind(|| panic!("caught")).is_err()));
+}
+
+#[test]
+fn a_task_that_is_always_ready_is_named() {
+    async fn spin() {
+        loop {
+            yield_now().await;
+        }
+    }
+    let place = format!("{}:{}:", file!(), line!() + 1);
+    let text = catch_failure(|| _ = run(0, async |_| tokio::spawn(spin()).await));
+    assert_says(&text, &[&format!("spawned at {place}"), "keeps running"]);
+}
+
+/// The watchdog ends the process, so this test starts itself again.
+#[test]
+fn a_task_that_never_yields_is_reported() {
+    if std::env::var_os("NEVER_YIELD").is_some() {
+        report(async |_| while std::hint::black_box(true) {});
+    }
+
+    let mut test = Command::new(std::env::current_exe().unwrap());
+    test.env("RUMORMILL_HANDLER_LIMIT", "1s");
+    let output = test.args(["never_yields", "--nocapture"]).env("NEVER_YIELD", "1").output().unwrap();
+    assert!(!output.status.success());
+    assert_says(&String::from_utf8_lossy(&output.stderr), &["n0 was handling the request", "endless loop"]);
+}
+
+#[test]
+fn real_sockets_and_files_are_named() {
+    let text = report(async |_| tokio::net::TcpListener::bind("127.0.0.1:0").await.is_ok());
+    assert_says(&text, &["`tokio::net`", "`Host::listen`"]);
+
+    let text = report(async |_| tokio::fs::metadata("Cargo.toml").await.is_ok());
+    assert_says(&text, &["`tokio::fs`", "`Host::disk`"]);
+}
+
+#[test]
+fn another_thread_that_wakes_a_task_is_named() {
+    async fn spawn_waiter(_: Host<crate::script::Scripted>) -> oneshot::Sender<()> {
+        let (sender, receiver) = oneshot::channel();
+        tokio::spawn(async { tokio::join!(receiver, sleep_ms(100)) });
+        sleep_ms(10).await;
+        sender
+    }
+    fn wake_from_thread(sender: oneshot::Sender<()>) {
+        std::thread::spawn(|| sender.send(())).join().unwrap().unwrap();
+    }
+
+    let during_handler = report(async |host| wake_from_thread(spawn_waiter(host).await));
+    let between_handlers = catch_failure(|| {
+        let mut cluster = three_nodes().start();
+        wake_from_thread(begin(&mut cluster, 0, spawn_waiter).wait(&mut cluster));
+        cluster.run_for(ms(200));
+    });
+    for text in [during_handler, between_handlers] {
+        assert_says(&text, &["another thread has woken a task"]);
+    }
+}
+
+#[tokio::test]
+async fn a_simulation_inside_tokio_says_what_to_do() {
+    assert_says(&catch_failure(|| run(0, async |_| ())), &["Use `#[test]`"]);
+}
+
+#[test]
+fn a_wrong_use_of_the_host_is_reported_at_its_line() {
+    let text = report(async |host| host.disk(|_| host.disk(|_| ())));
+    assert_says(&text, &[&format!("panicked at {}", file!()), "`disk` is called inside `disk`"]);
+
+    let text = report(async |host| host.call(NodeId(3), Message::Stored).await);
+    assert_says(&text, &[&format!("panicked at {}", file!()), "n3 is not a node"]);
+}

@@ -1,0 +1,10 @@
+//! Async nodes in the simulator.
+#![cfg(tokio_unstable)]
+
+mod calls;
+mod failures;
+mod reports;
+mod roles;
+mod script;
+mod streams;
+mod tasks;
