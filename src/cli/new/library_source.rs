@@ -9,7 +9,7 @@ use crate::cli::shell_word;
 const EXPECTED_CHECKOUT: &str = "../rumormill";
 
 /// The packages that a new crate depends on, as what follows the path of a checkout.
-const PACKAGE_FOLDERS: [&str; 3] = ["", "/core", "/node"];
+const PACKAGE_FOLDERS: [&str; 4] = ["", "/core", "/node", "/tokio"];
 
 /// Where Cargo gets the library.
 #[derive(Debug, PartialEq, Eq)]
@@ -88,7 +88,7 @@ impl LibrarySource {
                 "The crate needs the source of rumormill {}, and this program does not know where it is.\n\
                  With the URL of rumormill's repository, run this in the current folder:\n\n  \
                  git clone URL {checkout}\n\n\
-                 Or change the three paths that begin with {EXPECTED_CHECKOUT} in {name}/Cargo.toml:\n\
+                 Or change the paths that begin with {EXPECTED_CHECKOUT} in {name}/Cargo.toml:\n\
                  let them lead to your checkout, or replace each `path = ...` with `git = \"URL\"`.\n\n",
                 env!("CARGO_PKG_VERSION"),
             )

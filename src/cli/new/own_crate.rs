@@ -35,7 +35,30 @@ pub(super) enum Example {
     Gossip,
     /// A replicated register with majorities, disk syncs and an invariant (workload lin-kv).
     Consensus,
+    /// A replicated register as async code on tokio, with calls and timeouts (workload lin-kv).
+    Tokio,
 }
+
+/// What the example on tokio replaces in the shared files, and with what.
+const TOKIO_EDITS: [(&str, &str); 8] = [
+    (
+        "\n[dev-dependencies]",
+        "rumormill-tokio.workspace = true\ntokio = { version = \"1.55\", features = [\"io-util\", \"macros\", \"rt\", \"sync\", \"time\"] }\n\n[dev-dependencies]",
+    ),
+    (
+        "[workspace.dependencies]\n",
+        "[workspace.dependencies]\nrumormill-tokio = { path = \"../rumormill/tokio\" }\n",
+    ),
+    ("rumormill.workspace = true\n", "rumormill.workspace = true\nrumormill-tokio.workspace = true\n"),
+    ("<my_node::MyNode>", "<rumormill_tokio::Async<my_node::MyNode>>"),
+    (
+        "handlers use nothing but their state, their input and `ctx`",
+        "tasks use nothing but tokio and their `Host`",
+    ),
+    ("ctx.now()", "tokio::time::Instant or host.now()"),
+    ("ctx.rng()", "host.rng()"),
+    ("ctx.set_timer()", "tokio's tasks and timers"),
+];
 
 impl Example {
     fn files(self) -> &'static [(&'static str, &'static str)] {
@@ -50,6 +73,22 @@ impl Example {
                 "tests/node.rs" from "consensus/tests/node.rs",
                 "storm.json" from "consensus/storm.json",
             ],
+            Example::Tokio => template![
+                "src/lib.rs" from "tokio/src/lib.rs",
+                "tests/node.rs" from "tokio/tests/node.rs",
+                "storm.json" from "tokio/storm.json",
+                ".cargo/config.toml" from "tokio/cargo-config.toml",
+            ],
+        }
+    }
+
+    /// Returns the text of a file with this example's changes to the shared files.
+    fn adapt(self, text: &str) -> String {
+        match self {
+            Example::Gossip | Example::Consensus => text.to_owned(),
+            Example::Tokio => {
+                TOKIO_EDITS.iter().fold(text.to_owned(), |text, (old, new)| text.replace(old, new))
+            }
         }
     }
 
@@ -90,13 +129,15 @@ pub(super) fn write(
         return Err(Failure::usage(text));
     }
 
-    if RESERVED_NAMES.contains(&name.replace('_', "-").as_str()) || protocols.find(name).is_some() {
+    let package = name.replace('_', "-");
+    let is_dependency = matches!((example, &*package), (Example::Tokio, "tokio" | "rumormill-tokio"));
+    if RESERVED_NAMES.contains(&&*package) || is_dependency || protocols.find(name).is_some() {
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
 
     let source = LibrarySource::of_this_program();
     let files = SHARED_FILES.iter().chain(example.files()).map(|(path, text)| {
-        let text = rename_node_type(text, name, example);
+        let text = rename_node_type(&example.adapt(text), name, example);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
         (folder.join(path), source.fill_in(&text))
     });
@@ -127,6 +168,7 @@ fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     let builder = match example {
         Example::Gossip => "Cluster::<MyNode>::new(5)",
         Example::Consensus => "Cluster::<MyNode>::new(3)",
+        Example::Tokio => "Cluster::<Async<MyNode>>::new(3)",
     };
     text.replace(builder, &format!("{builder}.protocol_name(\"{name}\")"))
 }
