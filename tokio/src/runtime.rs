@@ -182,7 +182,7 @@ mod simulated {
     use super::Turn;
     use crate::lock;
 
-    /// One in this many handlers disturbs the order of its tasks. That doubles the cost of a handler.
+    /// One in this many handlers disturbs the order of its tasks. Not all do, because it needs more polls.
     const DISTURBED_SHARE: u64 = 4;
     /// Number of polls that take a millisecond of virtual time, so that a busy wait ends.
     const POLLS_PER_MILLISECOND: usize = 200;

@@ -102,7 +102,13 @@ struct Port {
 #[async_trait::async_trait]
 impl Socket for Port {
     async fn send(&mut self, to: SocketAddr, message: ChitchatMessage) -> anyhow::Result<()> {
-        self.host.send(to_node(to), Packet::new(message.serialize_to_vec()));
+        let text = match message {
+            ChitchatMessage::Syn { .. } => "syn",
+            ChitchatMessage::SynAck { .. } => "syn-ack",
+            ChitchatMessage::Ack { .. } => "ack",
+            ChitchatMessage::BadCluster => "bad cluster",
+        };
+        self.host.send(to_node(to), Packet::new(message.serialize_to_vec()).with_text(text));
         Ok(())
     }
 

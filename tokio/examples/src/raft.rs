@@ -16,6 +16,7 @@ declare_raft_types!(Types: D = u64, R = (), Node = EmptyNode);
 type Meta = SnapshotMeta<u64, EmptyNode>;
 type Stored<T> = Result<T, StorageError<u64>>;
 type Called<T, E = Infallible> = Result<T, RPCError<u64, EmptyNode, RaftError<u64, E>>>;
+type Flushed = LogFlushed<Types>;
 type Appended = Called<AppendEntriesResponse<u64>>;
 type Installed = Called<InstallSnapshotResponse<u64>, InstallSnapshotError>;
 
@@ -57,9 +58,7 @@ impl AsyncNode for Server {
 
     async fn start(host: Host<Self>) -> Self {
         let mut config = openraft::Config { max_in_snapshot_log_to_keep: 1, ..Default::default() };
-        if let Some(entry_count) = host.config().snapshots {
-            config.snapshot_policy = SnapshotPolicy::LogsSinceLast(entry_count);
-        }
+        config.snapshot_policy = SnapshotPolicy::LogsSinceLast(host.config().snapshots.unwrap_or(5_000));
 
         let store = Store(host.clone());
         store.report_restore();
@@ -102,9 +101,7 @@ impl AsyncNode for Server {
 fn has_majority(view: View<'_, Async<Server>>) -> bool {
     let applied = view.nodes().filter_map(|(_, node)| node.host().disk(|disk| disk.applied.last_log_id));
     let Some(last) = applied.max() else { return true };
-    let has_last = |disk: &Disk| {
-        disk.purged >= Some(last) || disk.log.get(&last.index).is_some_and(|entry| entry.log_id == last)
-    };
+    let has_last = |disk: &Disk| disk.purged >= Some(last) || disk.log.values().any(|it| it.log_id == last);
 
     let up = view.nodes().filter(|(_, node)| node.host().disk(|disk| has_last(disk)));
     let down = view.down_nodes().filter(|(_, disk)| has_last(disk));
@@ -176,9 +173,8 @@ impl RaftLogStorage<Types> for Store {
     }
 
     async fn get_log_state(&mut self) -> Stored<LogState<Types>> {
-        let last_log_id =
-            self.0.disk(|disk| disk.log.values().last().map(|last| last.log_id).or(disk.purged));
-        Ok(LogState { last_purged_log_id: self.0.disk(|disk| disk.purged), last_log_id })
+        let (purged, last) = self.0.disk(|disk| (disk.purged, disk.log.values().last().cloned()));
+        Ok(LogState { last_purged_log_id: purged, last_log_id: last.map(|last| last.log_id).or(purged) })
     }
 
     async fn read_vote(&mut self) -> Stored<Option<Vote<u64>>> {
@@ -189,11 +185,8 @@ impl RaftLogStorage<Types> for Store {
         self.write(|disk| disk.vote = Some(*vote)).await
     }
 
-    async fn append<I>(&mut self, entries: I, done: LogFlushed<Types>) -> Stored<()>
-    where
-        I: IntoIterator<Item = Entry<Types>>,
-    {
-        self.0.disk(|disk| disk.log.extend(entries.into_iter().map(|entry| (entry.log_id.index, entry))));
+    async fn append<I: IntoIterator<Item = Entry<Types>>>(&mut self, new: I, done: Flushed) -> Stored<()> {
+        self.0.disk(|disk| disk.log.extend(new.into_iter().map(|entry| (entry.log_id.index, entry))));
         if !self.0.config().bug {
             self.0.sync().await;
         }

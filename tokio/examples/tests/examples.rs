@@ -44,7 +44,7 @@ fn an_unsynced_log_of_openraft_is_found() {
 
 #[test]
 fn a_restart_of_chitchat_without_seeds_is_found() {
-    assert_bug_is_found::<gossip::Member>(GOSSIP, "restart");
+    assert_bug_is_found::<gossip::Member>(GOSSIP, "does not list");
 }
 
 #[test]
@@ -58,23 +58,24 @@ fn assert_one_digest<A: AsyncNode<Workload: Workload>>(text: &str) {
     let digests =
         [0, 1, 2].map(|seed| protocol.run(&Scenario { seed, ..scenario.clone() }, None, None).digest);
 
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("storm.json"), text).unwrap();
     for (line, expected) in [
         ("run storm.json --seed 2 --verbose", &digests[2..]),
         ("replay storm.json --seed 2", &digests[2..]),
-        ("view storm.json --seed 2 --html out", &digests[2..]),
-        ("sweep storm.json --seeds 0..3 --jobs 1 --csv out", &digests),
-        ("sweep storm.json --seeds 0..3 --jobs 3 --csv out", &digests),
+        ("view storm.json --seed 2", &digests[2..]),
+        ("sweep storm.json --seeds 0..3 --jobs 1 --out out", &digests),
+        ("sweep storm.json --seeds 0..3 --jobs 3 --out out", &digests),
     ] {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("storm.json"), text).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_async-examples"));
         let output = command.current_dir(&folder).args(line.split(' ')).output().unwrap();
         assert!(output.status.success(), "{line}: {output:?}");
 
-        let file = folder.path().join("out");
-        let result = String::from_utf8(std::fs::read(&file).unwrap_or(output.stdout)).unwrap();
+        let file = ["storm.html", "out/runs.jsonl"]
+            .iter()
+            .find_map(|name| std::fs::read(folder.path().join(name)).ok());
+        let result = String::from_utf8(file.unwrap_or(output.stdout)).unwrap();
         assert!(expected.iter().all(|digest| result.contains(&digest.to_string())), "{line}: {expected:?}");
-        _ = std::fs::remove_file(file);
     }
 }
 
