@@ -934,6 +934,28 @@ fn the_error_for_a_workload_of_rust_nodes_says_what_programs_can_use() {
     assert!(output.code == 64 && output.stderr.contains("a check that has `equal = true`"), "{output:?}");
 }
 
+/// The gate's stage `tokio` builds and tests the node itself.
+#[test]
+fn new_crate_writes_the_tokio_example() {
+    let workspace = Workspace::new();
+    assert_eq!(workspace.run(["new", "--crate", "my-store", "--example", "tokio"]).code, 0);
+    for (file, expected) in [
+        (".cargo/config.toml", "tokio_unstable"),
+        ("Cargo.toml", "rumormill-tokio.workspace = true\ntokio = "),
+        ("Cargo.toml", "[workspace.dependencies]\nrumormill-tokio = "),
+        ("tool/Cargo.toml", "rumormill-tokio.workspace = true"),
+        ("src/lib.rs", "impl AsyncNode for MyStore"),
+        ("src/main.rs", "rumormill_tokio::Async<my_store::MyStore>"),
+        ("clippy.toml", "host.rng()"),
+    ] {
+        let text = workspace.read(&format!("my-store/{file}"));
+        assert!(text.contains(expected), "{file}: {text}");
+        assert!(!text.contains("ctx.") && !text.contains("\"../rumormill"), "{file}: {text}");
+    }
+
+    assert_eq!(workspace.run(["new", "--crate", "tokio", "--example", "tokio"]).code, 64);
+}
+
 #[test]
 fn new_crate_writes_the_consensus_example() {
     let workspace = Workspace::new();
