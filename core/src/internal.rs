@@ -75,7 +75,9 @@ pub use crate::run::search::unknown_runs::{
     UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge, is_lost_to_wipes,
 };
 pub use crate::run::search::variation::{Alternatives, list_alternatives};
-pub use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
+pub use crate::run::search::walks::{
+    ChosenWalk, FailingWalk, Omission, OpenSettings, SMALL_BATCH_COUNT, Walks,
+};
 pub use crate::run::testing::determinism::{advise_on_nondeterminism, find_differing_event};
 use crate::scenario::document::Document;
 pub use crate::scenario::file::{FoundRun, ScenarioFile};
@@ -135,6 +137,7 @@ pub use crate::workload::synopsis::format_all_nodes;
 pub mod script {
     pub use crate::sim::script::aftermath::{Interruption, Interruptions, ObservedPair};
     pub use crate::sim::script::effect::{Absence, Effect, Target};
+    pub use crate::sim::script::failovers::Failovers;
     pub use crate::sim::script::look::{ListedLoad, ListedRequest, MovedRequest, RequestOrder};
     pub use crate::sim::script::{Anchor, Cue, Line, Mark, Rest, Round, Script, TICK, scale};
     pub use crate::sim::step::log::{StepLog, UsualTask};

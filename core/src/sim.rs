@@ -78,7 +78,7 @@ pub use crate::node::file_operation::{FileCall, FileOperation};
 pub(crate) use client::outcomes;
 pub use client::pacing::Pace;
 pub use client::when_busy::WhenBusy;
-pub(crate) use control::{continuation, stepping};
+pub(crate) use control::{continuation, late_messages, stepping};
 pub use counters::Counters;
 pub use digest::Digest;
 pub use disk::{DiskConfig, DiskCounters};
@@ -175,6 +175,8 @@ pub struct Sim<'a, N: Node, W = ()> {
     faults: FaultSchedule,
     /// `None` if no deviations are left to apply and no injection points are recorded.
     fault_injector: Option<Box<FaultInjector>>,
+    /// `None` unless a walk makes messages late.
+    late_messages: Option<Box<late_messages::LateMessages>>,
 
     // Results.
     digest: RunningDigest,
@@ -302,6 +304,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
 
             faults: FaultSchedule::new(setup.faults, setup.storm_end),
             fault_injector: FaultInjector::for_deviations(setup.deviations),
+            late_messages: None,
 
             digest: RunningDigest { time_hash: digest::hash_time(Time::ZERO), events: 0, is_skipped: false },
             counters: Counters::default(),

@@ -61,6 +61,9 @@ const OUTAGES_WITH_PEERS: [OutageSeconds; 2] = [
     OutageSeconds { before: CALM_SECONDS, during: 72, after: 6 },
 ];
 
+/// The outage that nodes in Rust get before those. It shows most failovers, and keeps the data of slow nodes small.
+const SHORT_OUTAGE: OutageSeconds = OutageSeconds { before: 1, during: 3, after: 1 };
+
 /// The outages of a node without peers. The second one is tried if no request succeeds after the first.
 const OUTAGES_WITHOUT_PEERS: [OutageSeconds; 2] = [
     OutageSeconds { before: 1, during: 1, after: 2 },
@@ -243,27 +246,32 @@ impl Calibration<'_> {
         }
     }
 
-    /// Returns the trials that take a node away, the shorter one first, each with the period of its outage.
-    fn list_trials(&self, node: NodeId, fault: &FaultKind) -> [(Trial, Range<Time>); 2] {
-        let lengths = if self.has_peers(node) { OUTAGES_WITH_PEERS } else { OUTAGES_WITHOUT_PEERS };
-        lengths.map(|OutageSeconds { before, during, after }| {
+    /// Returns the trials that take a node away, the shortest first, each with the period of its outage.
+    fn list_trials(&self, node: NodeId, fault: &FaultKind) -> Vec<(Trial, Range<Time>)> {
+        let mut lengths =
+            Vec::from(if self.has_peers(node) { OUTAGES_WITH_PEERS } else { OUTAGES_WITHOUT_PEERS });
+        if self.has_peers(node) && self.hunt.subject.program.is_none() {
+            lengths.insert(0, SHORT_OUTAGE);
+        }
+
+        let mut trials = Vec::new();
+        for OutageSeconds { before, during, after } in lengths {
             let start = Time::ZERO + self.scenario.warmup + Span::from_secs(before);
             let outage = Fault { at: start, lasts: Some(Span::from_secs(during)), fault: fault.clone() };
             let time_limit = Span::from_secs(before + during + after);
             let rate = (TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(CALM_RATES[0]);
-            (
-                Trial { time_limit, rate, fault: Some(outage), cost: self.cost.get() },
-                start..start + Span::from_secs(during),
-            )
-        })
+            let trial = Trial { time_limit, rate, fault: Some(outage), cost: self.cost.get() };
+            trials.push((trial, start..start + Span::from_secs(during)));
+        }
+        trials
     }
 
-    /// Returns the shorter trial of each outage.
+    /// Returns the shortest trial of each outage.
     fn list_first_trials(&self, outages: &[(NodeId, FaultKind)]) -> Vec<Trial> {
         let mut trials = Vec::new();
         for (node, fault) in outages {
-            let [(shorter, _), _] = self.list_trials(*node, fault);
-            trials.push(shorter);
+            let (shortest, _) = self.list_trials(*node, fault).swap_remove(0);
+            trials.push(shortest);
         }
         trials
     }

@@ -23,7 +23,7 @@ use crate::registry::Protocols;
 use crate::report::commands::run_command;
 use crate::results::hunt_result::Finding;
 use crate::results::progress::{ProgressOutput, StatusLine, now};
-use crate::results::reach::{FaultGroup, list_effective_groups};
+use crate::results::reach::{FaultGroup, list_effective_groups, list_message_faults};
 use crate::results::tally::Cause;
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -105,7 +105,7 @@ impl FailedRun {
 
     /// Smaller runs are easier to shrink, and say more about which faults a failure needs.
     fn size(&self) -> (usize, usize) {
-        (self.faults.len(), self.scenario.faults.len())
+        (self.faults.len(), self.scenario.faults.len() + self.scenario.deviations.len())
     }
 
     /// Returns whether the run has the problem of a finding, and all its kinds of faults.
@@ -343,7 +343,7 @@ impl Examiner<'_> {
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
         let cause = Cause::of_failure(scenario, summary);
-        let mut faults = BTreeSet::new();
+        let mut faults: BTreeSet<_> = list_message_faults(scenario).collect();
         for (fault, effect) in scenario.faults.iter().zip(fault_effects(summary, scenario)) {
             // A search that was stopped may have left faults that do nothing.
             if effect == FaultEffect::TookEffect || shrunk.continue_command.is_none() {

@@ -11,12 +11,13 @@ use rumormill_core::internal::script::{
     Clients, Interruptions, ListedLoad, RequestOrder, Rest, Script, scale,
 };
 use rumormill_core::internal::{
-    FailingWalk, FaultScope, SharedDriver, is_lost_to_wipes, to_driver, with_random_rare_paths,
+    FailingWalk, FaultScope, SMALL_BATCH_COUNT, SharedDriver, is_lost_to_wipes, to_driver,
+    with_random_rare_paths,
 };
 
 use super::hunt::Hunt;
 use super::settings::{NodeKind, Settings};
-use super::strategies::{self, lasting_outages, nemesis, steps, stress, swarm};
+use super::strategies::{self, lasting_outages, nemesis, steps, stress, swarm, walks};
 use super::strategy::{Refusal, Strategy};
 use crate::base::hash::stable_hash;
 use crate::base::id::NodeId;
@@ -262,9 +263,16 @@ impl Plan {
         let mut strategies = Vec::new();
         let mut not_tried = planner.list_untried();
         let mut inapplicable = BTreeMap::new();
+        let has_walks = walks::offer(&planner).is_ok();
         for (name, offer) in strategies::ALL {
-            match offer(&planner) {
-                Ok(strategy) => strategies.push((name, strategy)),
+            let is_replaced = has_walks && strategies::REPLACED_BY_WALKS.contains(&name);
+            let offer =
+                if is_replaced { Err(Refusal::System("walks take its place")) } else { offer(&planner) };
+            match offer {
+                Ok(strategy) => {
+                    not_tried.extend(strategy.list_untried());
+                    strategies.push((name, strategy));
+                }
                 Err(Refusal::Choice(because)) => not_tried.push(NotTried::new(name, because)),
                 Err(Refusal::System(because)) => _ = inapplicable.insert(name.to_owned(), because.to_owned()),
                 Err(Refusal::Error(failure)) => return Err(failure),
@@ -285,6 +293,9 @@ impl Plan {
             Deal::new(&strategies.iter().map(|(_, strategy)| strategy.share()).collect::<Vec<_>>(), &openers);
         if !matches!(given.nodes, NodeKind::Rust) {
             deal = deal.with_broad_start();
+        }
+        if let Some(index) = strategies.iter().position(|(name, _)| *name == walks::NAME) {
+            deal = deal.with_first(index, SMALL_BATCH_COUNT as usize);
         }
 
         let mut calibrated = planner.to_calibrated();

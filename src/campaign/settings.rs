@@ -196,6 +196,71 @@ impl Settings {
         self.scenario_file = Some(document);
     }
 
+    /// Returns whether `--set` replaces the key with this path, a part of it, or a key that contains it.
+    pub(crate) fn replaces(&self, path: &str) -> bool {
+        self.replaced_keys.iter().any(|key| key.trim().split('.').zip(path.split('.')).all(|(a, b)| a == b))
+    }
+
+    /// Takes the settings that `--set` replaces from a scenario that has them, so that they count like options.
+    pub(crate) fn merge_replaced(&mut self, scenario: &Scenario) {
+        // A scenario file was changed when it was read, apart from its nemesis.
+        if self.scenario_file.is_none() {
+            let load = Document::parse("the workload", &scenario.workload.config.0).expect("it was checked");
+            if self.replaces(&format!("workload.{}.rate", self.workload)) {
+                self.load.rate = load.get("rate").and_then(Result::ok);
+            }
+            if self.replaces(&format!("workload.{}.time_limit", self.workload)) {
+                self.load.time_limit = load.get("time_limit").and_then(Result::ok);
+            }
+            // These keys refer to the number of nodes.
+            if ["nodes", "tolerates", "absent", "faults"].iter().any(|key| self.replaces(key)) {
+                self.node_count = Some(scenario.nodes);
+            }
+        }
+
+        let Some(nemesis) = &scenario.nemesis else { return };
+        if self.replaces("nemesis.kinds") {
+            self.faults.kinds.clone_from(&nemesis.kinds);
+        }
+        if self.replaces("nemesis.interval") {
+            self.faults.interval = Some(nemesis.interval);
+        }
+        if self.replaces("nemesis.delay") {
+            self.faults.delay = Some(nemesis.delay);
+        }
+    }
+
+    /// Returns why all runs must have the usual length, if they must, and how to change that.
+    pub(super) fn explain_fixed_length(&self) -> Option<&'static str> {
+        let is_listed = |key: &str| match &self.scenario_file {
+            Some(file) => has_key(file, &format!("{key}.0")),
+            None => self.replaces(key),
+        };
+
+        if let Some(reason) = self.explain_bounds() {
+            Some(reason)
+        } else if ["faults", "operations", "deviations"].into_iter().any(is_listed) {
+            Some("listed faults or requests fix the length; leave them out")
+        } else if self.load.time_limit.is_some() {
+            Some("the time limit is given; leave it out")
+        } else {
+            None
+        }
+    }
+
+    /// Returns which option sets a bound that only runs of the usual size need to keep, if any.
+    pub(super) fn explain_bounds(&self) -> Option<&'static str> {
+        if self.load.availability.is_some() {
+            Some("--availability is given; leave it out")
+        } else if self.scenario_file.is_none() && self.replaces("expect") {
+            Some("--set has bounds on figures; leave them out")
+        } else if self.replaces("max_events") {
+            Some("--set has max_events; leave it out")
+        } else {
+            None
+        }
+    }
+
     /// Fills the open settings from the system file, if there is one.
     /// Its time limit stays open, because a hunt may need longer runs.
     pub(crate) fn merge_system_file(&mut self) {

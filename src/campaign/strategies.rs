@@ -32,6 +32,9 @@ pub(super) const ALL: [Entry; 12] = [
     ("resumed actions", actions::offer),
     (stress::NAME, stress::offer),
     ("restarts", restarts::offer),
-    ("long outages", long_outages::offer),
+    (long_outages::NAME, long_outages::offer),
     ("one kind", one_kind::offer),
 ];
+
+/// The strategies that a hunt with walks leaves out, because they find nothing that walks miss.
+pub(super) const REPLACED_BY_WALKS: [&str; 2] = [swarm::NAME, long_outages::NAME];

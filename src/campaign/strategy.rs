@@ -6,12 +6,18 @@
 use super::plan::deal::Turn;
 use super::plan::{Basis, PlannedRun};
 use crate::failure::Failure;
+use crate::results::hunt_result::NotTried;
 use crate::run::Protocol;
 
 /// A strategy that applies to a hunt.
 pub(super) trait Strategy: Send + Sync {
     /// Returns its weight when seeds are dealt. Faults at steps of servers have 10.
     fn share(&self) -> u32;
+
+    /// Returns the parts of it that choices of the user rule out.
+    fn list_untried(&self) -> Vec<NotTried> {
+        Vec::new()
+    }
 
     /// Returns the run of a seed. It must depend on nothing else.
     fn to_run(&self, basis: &Basis, protocol: &dyn Protocol, turn: Turn) -> PlannedRun;

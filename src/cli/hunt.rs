@@ -147,9 +147,15 @@ fn run_hunt(
         load_settings(protocols, settings, &overrides)
     };
 
+    if !settings.replaced_keys.is_empty() {
+        let mut with_nemesis = settings.clone();
+        with_nemesis.faults.kinds = kinds::with_strategy(with_nemesis.faults.kinds);
+        settings.merge_replaced(&load(&with_nemesis)?.scenario);
+    }
+
     let named_kinds = settings.faults.kinds.clone();
     // Without a strategy, this kind needs a long `--time-limit`. The plan chooses one.
-    if named_kinds.contains(&NemesisKind::LongOutage) && settings.load.time_limit.is_none() {
+    if named_kinds.contains(&NemesisKind::LongOutage) {
         settings.faults.kinds = kinds::with_strategy(named_kinds.clone());
     }
 

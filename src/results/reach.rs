@@ -32,7 +32,12 @@ const MIN_SERVED_SHARE: u64 = 50;
 pub(crate) fn list_effective_groups(scenario: &Scenario, summary: &Summary) -> BTreeSet<FaultGroup> {
     let faults = summary.faults.iter().zip(fault_effects(summary, scenario));
     let effective = faults.filter(|(_, effect)| *effect == FaultEffect::TookEffect);
-    effective.map(|(fault, _)| FaultGroup::with_length(fault)).collect()
+    effective.map(|(fault, _)| FaultGroup::with_length(fault)).chain(list_message_faults(scenario)).collect()
+}
+
+/// Returns the group of link faults once for each deviation of a message, such as a late one of a walk.
+pub(crate) fn list_message_faults(scenario: &Scenario) -> impl Iterator<Item = FaultGroup> {
+    scenario.deviations.iter().filter(|deviation| deviation.affects_message()).map(|_| FaultGroup::BadLinks)
 }
 
 /// Sums over runs.
@@ -139,6 +144,9 @@ impl ReachCounter {
                 *self.reach.actions.entry(printable(&action.name)).or_default() +=
                     u64::from(effect == FaultEffect::TookEffect);
             }
+        }
+        for group in list_message_faults(scenario) {
+            *self.reach.faults.entry(group).or_default() += 1;
         }
 
         let seen = summary.reached.iter().map(|(name, is_seen)| ((*name).to_owned(), u64::from(*is_seen)));

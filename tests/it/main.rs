@@ -99,4 +99,5 @@ mod supervision;
 mod sweep;
 mod unknown_runs;
 mod variation;
+mod walks;
 mod why;

@@ -23,9 +23,6 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 /// The distance between the seeds at which searches begin. It is a multiple of a hunt's cycle.
 const SEED_DISTANCE: u64 = 100_000;
 
-/// The number of cases of the property test in the template for consensus.
-const PROPERTY_CASES: u32 = 100;
-
 /// Print the median CPU seconds until each bug is found. The columns take turns for each seed.
 #[derive(Parser)]
 struct Args {
@@ -40,6 +37,9 @@ struct Args {
     /// The number of searches for each cell.
     #[arg(long, default_value_t = 5)]
     seeds: u64,
+    /// The cases after which a property test counts as a miss. The templates have 50 and 100.
+    #[arg(long, default_value_t = 100)]
+    cases: u32,
 }
 
 /// One search for one bug.
@@ -48,6 +48,7 @@ struct Search<'a> {
     scenario_text: &'a str,
     seed: u64,
     limit_seconds: f64,
+    cases: u32,
 }
 
 fn main() -> Result<ExitCode> {
@@ -77,7 +78,7 @@ fn measure_row(args: &Args, subject: &Subject, bug: &str) -> Result<Vec<String>>
     let mut columns = vec![Vec::new(); args.columns.len()];
     for number in 0..args.seeds {
         let seed = number * SEED_DISTANCE;
-        let search = Search { subject, scenario_text, seed, limit_seconds: args.seconds };
+        let search = Search { subject, scenario_text, seed, limit_seconds: args.seconds, cases: args.cases };
         for (name, times) in args.columns.iter().zip(&mut columns) {
             if 2 * times.iter().filter(|time: &&Option<f64>| time.is_none()).count() as u64 > args.seeds {
                 continue;
@@ -144,7 +145,7 @@ impl Search<'_> {
         let start = read_cpu_seconds();
         let strategy = (self.subject.storms)(self.scenario_text).with_walks();
         let mut runner = TestRunner::new(Config { rng_seed: RngSeed::Fixed(self.seed), ..Config::default() });
-        for _ in 0..PROPERTY_CASES {
+        for _ in 0..self.cases {
             let storm = strategy.new_tree(&mut runner).map_err(|reason| reason.to_string())?.current();
             if storm.run().verdict == Verdict::Fail {
                 return Ok(Some(read_cpu_seconds() - start));

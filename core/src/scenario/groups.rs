@@ -184,7 +184,7 @@ pub(crate) fn with_explicit_nodes(scenario: &Scenario) -> Vec<NodeGroup> {
 }
 
 /// Returns the bandwidth of each node, indexed by node, or `None` if no group has a limit.
-pub(super) fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
+pub(crate) fn node_rates(scenario: &Scenario) -> Option<Arc<[NodeRates]>> {
     let groups = &scenario.groups;
     if groups.iter().all(|group| group.up.is_none() && group.down.is_none()) {
         return None;

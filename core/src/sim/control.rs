@@ -5,5 +5,6 @@
 
 mod by_hand;
 pub(crate) mod continuation;
+pub(crate) mod late_messages;
 mod snapshot;
 pub(crate) mod stepping;

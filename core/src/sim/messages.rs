@@ -92,6 +92,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             observer.report_send(self.now, src, &dst, &message);
         }
 
+        if self.keep_back(envelope, planned, &message) {
+            return;
+        }
+
         // `None` if neither bandwidth nor the size of messages is limited. Otherwise the sender's queue
         // refuses the message, or gives its `transit` (its progress through the queues) and its delay so far.
         let queued = self.send_queues.as_mut().map(|queues| queues.send(envelope, &message));
@@ -175,7 +179,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Schedules one or two deliveries of a stored message.
-    fn schedule_slot(&mut self, slot: u32, delivery: Delivery) {
+    pub(super) fn schedule_slot(&mut self, slot: u32, delivery: Delivery) {
         let envelope = self.envelope_of(slot);
         match delivery {
             Delivery::Lost => unreachable!("a lost message has no slot"),

@@ -18,6 +18,7 @@ pub(crate) mod aftermath;
 pub(crate) mod chains;
 pub(crate) mod driver;
 pub(crate) mod effect;
+pub(crate) mod failovers;
 pub(crate) mod look;
 mod player;
 #[cfg(test)]

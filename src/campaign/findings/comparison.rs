@@ -139,6 +139,18 @@ impl Examiner<'_> {
 
     fn compare(&self, run: &FailedRun, finding: &Finding) -> Comparison {
         let differ = || Comparison::Different(Box::new(run.clone()));
+
+        // The late messages of a walk count as link faults, so they go first if those are in question.
+        let needs_links = finding.faults.contains(&FaultGroup::BadLinks);
+        if !run.scenario.deviations.is_empty() && (needs_links || finding.faults.is_empty()) {
+            return match self.repeat_as(run, Scenario { deviations: Vec::new(), ..run.scenario.clone() }) {
+                Repetition::Fails(repeated) => self.compare(&repeated, finding),
+                Repetition::IsCured if needs_links => Comparison::Same,
+                Repetition::IsCured => differ(),
+                Repetition::IsUnclear => Comparison::Untested,
+            };
+        }
+
         if finding.faults.is_empty() {
             if run.faults.is_empty() {
                 return Comparison::Same;
@@ -165,12 +177,16 @@ impl Examiner<'_> {
 
     /// Repeats a run with other faults, and looks for its failure.
     pub(super) fn repeat(&self, run: &FailedRun, faults: &[Fault]) -> Repetition {
+        self.repeat_as(run, Scenario { faults: faults.to_vec(), ..run.scenario.clone() })
+    }
+
+    /// Runs a variant of a run's scenario, and looks for its failure.
+    fn repeat_as(&self, run: &FailedRun, scenario: Scenario) -> Repetition {
         if self.interrupt.is_set() || is_past_deadline() {
             return Repetition::IsUnclear;
         }
 
         let protocol = self.sorter.subject.protocol;
-        let scenario = Scenario { faults: faults.to_vec(), ..run.scenario.clone() };
         let work = move || (protocol.run_without_digest(&scenario), scenario);
         let Ok(Some((summary, scenario))) = self.interrupt.run_interruptible(work) else {
             return Repetition::IsUnclear;

@@ -94,6 +94,16 @@ impl Deal {
         self
     }
 
+    /// Moves so many first runs of a strategy before all others.
+    pub(super) fn with_first(mut self, strategy: usize, count: usize) -> Deal {
+        for place in 0..count {
+            if let Some(distance) = self.0[place..].iter().position(|other| *other == strategy) {
+                self.0[place..=place + distance].rotate_right(1);
+            }
+        }
+        self
+    }
+
     /// Returns the number of seeds that a strategy has in each cycle.
     pub(super) fn count_seeds(&self, strategy: usize) -> u64 {
         self.0.iter().filter(|other| **other == strategy).count() as u64

@@ -30,8 +30,8 @@ pub(in crate::campaign) struct EventBudget {
 impl EventBudget {
     /// Returns `None` if the runs keep their own limit, as when the user has chosen one.
     pub(in crate::campaign) fn new(settings: &Settings) -> Option<EventBudget> {
-        let is_given = settings.scenario_file.as_ref().is_some_and(|file| has_key(file, KEY))
-            || settings.replaced_keys.iter().any(|key| key == KEY);
+        let is_given =
+            settings.scenario_file.as_ref().is_some_and(|file| has_key(file, KEY)) || settings.replaces(KEY);
         match settings.nodes {
             _ if is_given => None,
             NodeKind::Rust => Some(EventBudget { factor: 1_000.0, least: 5_000_000 }),

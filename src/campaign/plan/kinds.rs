@@ -39,16 +39,6 @@ pub(crate) fn for_hunt(settings: &Settings, survives: &[FaultClass]) -> Vec<Neme
         let is_fair =
             |kind: &NemesisKind| KindRow::of(*kind).class.is_none_or(|class| survives.contains(&class));
         kinds.extend(list_defaults(settings).into_iter().filter(is_fair));
-
-        // Only a hunt chooses the length that these need.
-        let long_outage = KindRow::of(NemesisKind::LongOutage);
-        let is_open = settings.load.time_limit.is_none()
-            && settings.load.availability.is_none()
-            && settings.replaced_keys.is_empty();
-
-        if matches!(settings.nodes, NodeKind::Rust) && is_open && long_outage.contains.iter().all(is_fair) {
-            kinds.push(long_outage.kind);
-        }
     }
     with_strategy(kinds)
 }
@@ -145,13 +135,6 @@ pub(crate) fn list_untried(settings: &Settings) -> Vec<NotTried> {
         } else {
             entries.push(NotTried::new(name_of(kind), "--nemesis all"));
         }
-    }
-
-    if matches!(settings.nodes, NodeKind::Rust) && !is_drawn(NemesisKind::LongOutage) {
-        entries.push(NotTried::new(
-            name_of(NemesisKind::LongOutage),
-            "it needs open kinds and an open time limit",
-        ));
     }
 
     if settings.nodes.has_disks() && settings.disk != Some(DiskModel::Strict) && !draws_disk(settings) {

@@ -152,7 +152,7 @@ impl<'a> Planner<'a> {
 
         let mut kinds = self.largest().nemesis.clone().unwrap_or_default().kinds;
         // Where they can, long outages have runs of their own.
-        let has_own_runs = |kind| kind == NemesisKind::LongOutage && self.require_open_length().is_ok();
+        let has_own_runs = |kind| kind == NemesisKind::LongOutage && self.require_long_runs().is_ok();
         kinds.retain(|kind| !kinds::is_strategy(kind) && !has_own_runs(*kind));
         self.basis.kinds = kinds;
         self.basis.variants = super::variants::list_variants(self);
@@ -235,10 +235,7 @@ impl<'a> Planner<'a> {
         let mut kinds = self.basis.kinds.clone();
         // Among the defaults, `kill-all` stands for all kills.
         // By its name it does not allow that of a single node.
-        let in_file = self.given.nodes.servers().map(|file| &file.faults.kinds[..]).unwrap_or_default();
-        let is_named = self.hunt.named_kinds.contains(&NemesisKind::KillAll)
-            || in_file.contains(&KindName::One(NemesisKind::KillAll));
-        let allows_one = !is_named || self.largest().nodes == 1;
+        let allows_one = !self.is_named(NemesisKind::KillAll) || self.largest().nodes == 1;
         if kinds.contains(&NemesisKind::KillAll) && !kinds.contains(&NemesisKind::Kill) && allows_one {
             kinds.push(NemesisKind::Kill);
         }
@@ -308,15 +305,20 @@ impl<'a> Planner<'a> {
         let named = &self.hunt.named_kinds;
         // Both together are the default, which `all` also names.
         let has_one = named.contains(&NemesisKind::Swarm) != named.contains(&NemesisKind::Reactive);
-        require(!has_one, Refusal::Choice("--nemesis names swarm or reactive"))?;
-        let is_replaced = |key: &String| key == "nemesis" || key.starts_with("nemesis.kinds");
+        // The kinds of a file say how its own runs combine faults, which does not contradict other ways.
+        let in_file = self.given.scenario_file.as_ref().and_then(|file| file.get("nemesis.kinds")?.ok());
+        let is_chosen = has_one && in_file.as_ref() != Some(named);
         require(
-            !self.given.replaced_keys.iter().any(is_replaced),
-            Refusal::Choice("--set changes the nemesis"),
+            !is_chosen,
+            Refusal::Choice("an option names only one of swarm and reactive; add the other"),
         )?;
+        require(self.largest().nemesis.is_some(), Refusal::Choice("--set removes the nemesis"))?;
 
         // Churn changes the members for the whole run, which only the nemesis can do.
-        require(!self.basis.kinds.contains(&NemesisKind::Churn), Refusal::Choice("--nemesis has churn"))
+        require(
+            !self.basis.kinds.contains(&NemesisKind::Churn),
+            Refusal::Choice("the kinds have churn; leave it out"),
+        )
     }
 
     /// Refuses unless scripts may fire one fault after the other.
@@ -324,18 +326,31 @@ impl<'a> Planner<'a> {
         self.require_open_faults()?;
         let is_limited =
             self.given.scenario_file.as_ref().is_some_and(|file| has_key(file, "nemesis.max_faults"))
-                || self.given.replaced_keys.iter().any(|key| key == "nemesis.max_faults");
-        require(!is_limited, Refusal::Choice("max_faults is given"))?;
-        require(self.given.load.availability.is_none(), Refusal::Choice("--availability is given"))?;
+                || (self.given.replaces("nemesis.max_faults")
+                    && self.largest().nemesis.iter().any(|nemesis| nemesis.max_faults.is_some()));
+        require(!is_limited, Refusal::Choice("max_faults is given; leave it out"))?;
+        require(
+            self.given.load.availability.is_none(),
+            Refusal::Choice("--availability is given; leave it out"),
+        )?;
         require(self.given.workload != command::NAME, Refusal::System("the command is one long request"))
     }
 
     /// Refuses unless runs may differ in length.
-    /// What `--set` adds may need the usual one, and so may a share of successes.
     pub(in crate::campaign) fn require_open_length(&self) -> Result<(), Refusal> {
-        require(self.given.load.time_limit.is_none(), Refusal::Choice("the time limit is given"))?;
-        require(self.given.load.availability.is_none(), Refusal::Choice("--availability is given"))?;
-        require(self.given.replaced_keys.is_empty(), Refusal::Choice("--set is given"))
+        self.given.explain_fixed_length().map_or(Ok(()), |reason| Err(Refusal::Choice(reason)))
+    }
+
+    /// Refuses unless runs may be long enough for a long outage. A user who names that kind asks for them.
+    pub(in crate::campaign) fn require_long_runs(&self) -> Result<(), Refusal> {
+        let is_asked_for = self.is_named(NemesisKind::LongOutage) && self.given.explain_bounds().is_none();
+        if is_asked_for { Ok(()) } else { self.require_open_length() }
+    }
+
+    /// Returns whether an option or a file names a kind of fault.
+    pub(in crate::campaign) fn is_named(&self, kind: NemesisKind) -> bool {
+        let in_file = self.given.nodes.servers().map(|file| &file.faults.kinds[..]).unwrap_or_default();
+        self.hunt.named_kinds.contains(&kind) || in_file.contains(&KindName::One(kind))
     }
 
     /// Refuses unless the hunt may give a run a load of its own, apart from its rate.
@@ -462,7 +477,7 @@ impl<'a> Planner<'a> {
     pub(in crate::campaign) fn with_few_clients(&self, mut timed: TimedScenario) -> TimedScenario {
         let is_given = self.given.load.varies
             || self.given.scenario_file.is_some()
-            || !self.given.replaced_keys.is_empty();
+            || self.given.replaces("load_ranges");
         if let Some(ranges) = &mut timed.scenario.load_ranges
             && !is_given
         {

@@ -23,18 +23,18 @@ const LOADS: [(f64, f64); 4] = [(0.125, 1.5), (0.125, 1.5), (0.5, 1.0), (4.0, 0.
 
 /// Returns the variants, which have their nemesis. There are none for programs.
 pub(super) fn list_variants(planner: &Planner<'_>) -> Vec<TimedScenario> {
-    // What `--set` adds may need the usual settings, and so may a share of successes.
+    // Bounds on figures, and what is listed at fixed times, need the usual settings.
     let given = &planner.given;
-    if !matches!(given.nodes, NodeKind::Rust)
-        || !given.replaced_keys.is_empty()
-        || given.load.availability.is_some()
-    {
+    let is_fixed = given.load.time_limit.is_none() && given.explain_fixed_length().is_some();
+    if !matches!(given.nodes, NodeKind::Rust) || is_fixed || given.explain_bounds().is_some() {
         return Vec::new();
     }
 
     let mut variants = Vec::new();
     // Only nodes that must survive slow links get a latency near their timeouts.
-    let has_long_latency = given.is_latency_open() && planner.basis.kinds.contains(&NemesisKind::Slow);
+    let has_long_latency = given.is_latency_open()
+        && !["settle", "timeout"].iter().any(|key| given.replaces(key))
+        && planner.basis.kinds.contains(&NemesisKind::Slow);
     let long_latency = has_long_latency.then(|| scale(planner.basis.unit, LATENCY_UNITS));
     let loads =
         if given.load.rate.is_some() && given.load.time_limit.is_some() { &LOADS[..1] } else { &LOADS };

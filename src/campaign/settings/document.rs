@@ -173,7 +173,7 @@ impl Settings {
         let mut ranges = Map::new();
         let mut vary = |key: &str, range: [u32; 2]| {
             let in_workload = format!("workload.{}.{key}", self.workload);
-            if !self.replaced_keys.iter().any(|replaced| replaced == key || *replaced == in_workload) {
+            if !self.replaces(key) && !self.replaces(&in_workload) {
                 ranges.insert(key.to_owned(), json!(range));
             }
         };

@@ -29,7 +29,10 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     if is_claimed {
         let has_servers = planner.given.nodes.servers().is_some();
         require(!has_servers, Refusal::Choice("for servers, list a fault that lasts forever"))?;
-        require(planner.given.load.availability.is_none(), Refusal::Choice("--availability is given"))?;
+        require(
+            planner.given.load.availability.is_none(),
+            Refusal::Choice("--availability is given; leave it out"),
+        )?;
     } else {
         // Programs get too few runs to spend some on a question that the user has not asked.
         let is_open = matches!(planner.given.nodes, NodeKind::Rust) && planner.require_scripts().is_ok();

@@ -6,12 +6,17 @@ use crate::base::id::NodeSet;
 use crate::base::rng::Key;
 use crate::base::time::Span;
 use crate::campaign::plan::deal::{Size, Turn};
+use crate::campaign::plan::kinds::name_of;
 use crate::campaign::plan::planner::{Planner, TimedScenario};
 use crate::campaign::plan::series::{draw_faults, list_lasting, take_in_turn};
 use crate::campaign::plan::{Basis, PlannedRun};
+use crate::campaign::settings::NodeKind;
 use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::results::hunt_result::NotTried;
 use crate::run::Protocol;
 use crate::sim::fault::{FaultKind, NemesisKind};
+
+pub(super) const NAME: &str = "long outages";
 
 /// The lengths of the runs, in seconds.
 /// The outage takes more than half, so it outlasts 45 s, 100 s and 5 minutes.
@@ -33,7 +38,10 @@ const SHARE: u32 = 2;
 struct LongOutages(Vec<TimedScenario>);
 
 /// Faults of one lasting kind.
-struct SlowFaults(TimedScenario);
+struct SlowFaults {
+    timed: TimedScenario,
+    nodes: NodeKind,
+}
 
 pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let has_kind =
@@ -42,19 +50,27 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
         return offer_slow_faults(planner);
     }
 
-    planner.require_open_length()?;
-    if !planner.basis.kinds.is_empty() {
+    planner.require_long_runs()?;
+    let is_named = planner.hunt.named_kinds.contains(&NemesisKind::LongOutage);
+    if !planner.is_named(NemesisKind::LongOutage) {
         planner.require_open_faults()?;
     }
 
+    // This option is applied last, so the hunt cannot replace its value.
+    let given = &planner.given;
+    let is_replaced =
+        given.scenario_file.is_none() && given.replaces(&format!("workload.{}.time_limit", given.workload));
+    let is_too_short = is_replaced && planner.time_limit < Span::from_secs(RUN_SECONDS[0]);
+    require(!is_too_short, Refusal::Choice("--set fixes the time limit; use --time-limit instead"))?;
+
     let affordable =
         planner.measured.calm.measure_cost().to_affordable_time().as_secs_f64() as u64 * MAX_COST;
-    let is_named = planner.hunt.named_kinds.contains(&NemesisKind::LongOutage);
 
     let mut scenarios = Vec::new();
     for seconds in RUN_SECONDS {
         if scenarios.is_empty() || is_named || (seconds <= affordable && !planner.is_rate_given()) {
             let time_limit = Span::from_secs(seconds) + planner.given.faults.delay.unwrap_or_default();
+            let time_limit = time_limit.max(given.load.time_limit.unwrap_or_default());
             let rate = planner.choose_rate(planner.rate.min(REQUEST_COUNT / seconds as f64));
             scenarios.push(planner.with_few_clients(planner.load(
                 planner.given.clone(),
@@ -76,14 +92,14 @@ fn offer_slow_faults(planner: &Planner<'_>) -> Offer {
     require(planner.time_limit < SLOW_TIME_LIMIT, Refusal::System("the usual runs are as long"))?;
     planner.require_open_faults()?;
     planner.require_open_length()?;
-    require(planner.given.faults.interval.is_none(), Refusal::Choice("the interval is given"))?;
+    require(planner.given.faults.interval.is_none(), Refusal::Choice("the interval is given; leave it out"))?;
 
     let mut settings = planner.given.clone();
     settings.faults.interval = Some(SLOW_INTERVAL);
     let sparse_rate =
         (planner.rate * planner.time_limit.as_secs_f64() / SLOW_TIME_LIMIT.as_secs_f64()).ceil();
     let timed = planner.load(settings, SLOW_TIME_LIMIT, planner.given.load.rate.unwrap_or(sparse_rate))?;
-    Ok(Box::new(SlowFaults(planner.with_few_clients(timed))))
+    Ok(Box::new(SlowFaults { timed: planner.with_few_clients(timed), nodes: planner.given.nodes }))
 }
 
 impl Strategy for SlowFaults {
@@ -91,9 +107,17 @@ impl Strategy for SlowFaults {
         SHARE
     }
 
+    fn list_untried(&self) -> Vec<NotTried> {
+        match self.nodes {
+            NodeKind::Rust => vec![NotTried::new(name_of(NemesisKind::LongOutage), "add it to the kinds")],
+            // For programs, the list of the missing kinds has it if it applies.
+            NodeKind::Program { .. } | NodeKind::Servers(_) => Vec::new(),
+        }
+    }
+
     fn to_run(&self, basis: &Basis, protocol: &dyn Protocol, turn: Turn) -> PlannedRun {
         let kind = take_in_turn(&list_lasting(&basis.kinds), turn.number);
-        basis.begin(&self.0, turn.seed, Size::Medium).with_one_kind(basis, protocol, kind)
+        basis.begin(&self.timed, turn.seed, Size::Medium).with_one_kind(basis, protocol, kind)
     }
 }
 

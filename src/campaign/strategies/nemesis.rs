@@ -14,11 +14,16 @@ pub(in crate::campaign) const NAME: &str = "nemesis";
 /// Its first runs are as long as the later ones of a swarm, because its faults wait for recoveries.
 const HEAD_START: u64 = 3;
 
+/// Its share of the seeds, and its share if swarms or walks do a part of its work.
+const SHARE: u32 = 10;
+const SMALL_SHARE: u32 = 4;
+
 struct OwnNemesis {
     /// Whether its swarms are left to the strategy of that name, because restarts are costly.
     only_reacts: bool,
     /// Whether its long runs have the variants of the scenario.
     is_varied: bool,
+    share: u32,
 }
 
 pub(super) fn offer(planner: &Planner<'_>) -> Offer {
@@ -30,15 +35,20 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
 
     let kinds = [&planner.basis.kinds[..], &[NemesisKind::Reactive]].concat();
     let can_react = Nemesis { kinds, ..nemesis }.validation_error().is_none();
-    Ok(Box::new(OwnNemesis {
-        only_reacts: is_open && can_react && planner.given.nodes.has_disks(),
-        is_varied: is_open,
-    }))
+    let only_reacts = is_open && can_react && planner.given.nodes.has_disks();
+    let has_walks = super::walks::offer(planner).is_ok();
+    let share = if only_reacts || has_walks { SMALL_SHARE } else { SHARE };
+    Ok(Box::new(OwnNemesis { only_reacts, is_varied: is_open, share }))
 }
 
 /// Returns the run with the largest load.
 pub(in crate::campaign) fn to_largest_run(basis: &Basis, protocol: &dyn Protocol, seed: u64) -> PlannedRun {
-    OwnNemesis { only_reacts: false, is_varied: false }.to_sized_run(basis, protocol, seed, Size::Dense)
+    OwnNemesis { only_reacts: false, is_varied: false, share: SHARE }.to_sized_run(
+        basis,
+        protocol,
+        seed,
+        Size::Dense,
+    )
 }
 
 impl OwnNemesis {
@@ -66,7 +76,7 @@ impl OwnNemesis {
 
 impl Strategy for OwnNemesis {
     fn share(&self) -> u32 {
-        if self.only_reacts { 4 } else { 10 }
+        self.share
     }
 
     fn to_run(&self, basis: &Basis, protocol: &dyn Protocol, turn: Turn) -> PlannedRun {

@@ -49,9 +49,10 @@ pub(in crate::campaign) fn choose_loads(planner: &Planner<'_>) -> Result<[pace::
     let capacity = planner.measured.calm.measure_capacity(client_count);
     require(capacity > 2.0 * planner.rate, Refusal::System("the other runs keep the clients busy"))?;
     planner.require_open_load()?;
-    let has_ranges = planner.given.scenario_file.as_ref().is_some_and(|file| has_key(file, "load_ranges"));
-    require(!has_ranges, Refusal::Choice("load_ranges is given"))?;
-    require(planner.given.load.rate.is_none(), Refusal::Choice("the rate is given"))?;
+    let has_ranges = planner.given.scenario_file.as_ref().is_some_and(|file| has_key(file, "load_ranges"))
+        || planner.given.replaces("load_ranges");
+    require(!has_ranges, Refusal::Choice("load_ranges is given; leave it out"))?;
+    require(planner.given.load.rate.is_none(), Refusal::Choice("the rate is given; leave it out"))?;
     Ok(REQUEST_COUNTS.map(|count| pace::Stress::new(capacity, planner.time_limit.as_secs_f64(), count)))
 }
 

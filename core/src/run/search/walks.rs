@@ -2,38 +2,42 @@
 //!
 //! Bugs that need three faults show far sooner in such runs than in long ones. A walk is only screened. One
 //! that looks wrong is repeated as an ordinary scenario, with its whole settling and recovery, and only that
-//! run can fail. A batch of walks depends on nothing but its scenario and the seed in it.
+//! run can fail. A batch of walks depends on nothing but its scenario, the seed in it, and its number.
 
 use std::ops::Range;
 
 use super::explicit::explicit_without_run;
 use super::protocol::Protocol;
-use super::shrink::times::storm_end;
+use super::shrink::times::{set_storm_end, storm_end};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
 use crate::scenario::{ExplicitOperation, Scenario};
+use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, NemesisKind};
+use crate::sim::late_messages::Lateness;
 use crate::sim::script::scale;
 use crate::workload::Verdict;
 
 pub(crate) mod cluster;
 mod moves;
+mod omissions;
 mod rarity;
 mod shortening;
+pub(crate) mod size;
 mod style;
 #[cfg(test)]
 mod tests;
 mod walker;
 
 use moves::Move;
+pub use omissions::Omission;
 use rarity::Rarity;
 pub use shortening::FailingWalk;
+use size::WalkSize;
+pub use size::{OpenSettings, SMALL_BATCH_COUNT};
 use walker::Guide;
 pub(crate) use walker::Walker;
-
-/// The events of a batch. They cost a few times as much as the whole run that follows it.
-const BATCH_EVENTS: u64 = 30_000;
 
 /// The events that cost as much as the preparation of a run. So a batch of idle nodes ends, too.
 const START_EVENTS: u64 = 50;
@@ -44,18 +48,33 @@ const FAULT_SHARE: f64 = 0.75;
 /// The longest unit of time, as a share of the load.
 const MAX_UNIT_SHARE: f64 = 0.2;
 
-/// What the walks of a scenario may do.
+/// The bounds of a wait in seconds: with the kind "long-outage", and otherwise if the times are open.
+/// The latter are those of the faults that a nemesis draws by default.
+const LONG_WAIT_SECONDS: [f64; 2] = [30.0, 600.0];
+const SHORT_WAIT_SECONDS: [f64; 2] = [5.0, 20.0];
+
+/// The least `max_events` of a stretched walk. A lower one was meant for a run of the usual length.
+const STRETCHED_MAX_EVENTS: u64 = 5_000_000;
+
+/// What the walks of a batch may do.
 #[derive(Clone, Debug)]
 pub struct Walks {
-    /// The scenario without its nemesis. Its length and its requests are the upper limits of a walk.
+    /// The scenario without its nemesis. Its requests are the upper limit of a walk.
     scenario: Scenario,
+    size: WalkSize,
     kinds: Vec<NemesisKind>,
     moves: Vec<Move>,
+    /// The moves with which a stretch may begin.
+    outages: Vec<Move>,
+    latenesses: &'static [Lateness],
+    /// `None` if no walk may wait.
+    wait_seconds: Option<[f64; 2]>,
     nodes: Vec<NodeId>,
     /// A time that outlasts a failover.
     unit: Span,
-    /// The time in which faults begin and end.
+    /// The time in which faults begin and end, and the end of the load. Stretches postpone both ends.
     period: Range<Time>,
+    storm_end: Time,
     max_latency: Span,
 }
 
@@ -63,6 +82,10 @@ pub struct Walks {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Walk {
     faults: Vec<Fault>,
+    /// Its late messages.
+    deviations: Vec<Deviation>,
+    storm_end: Time,
+    is_stretched: bool,
     /// The time of each request, and its index among those that the scenario draws.
     requests: Vec<(Time, usize)>,
     /// The reads of its screening so far.
@@ -89,25 +112,48 @@ pub struct ChosenWalk {
 
 impl Walks {
     /// Prepares walks that replace the nemesis of a scenario, with its kinds of faults and its initial delay.
+    /// The number of the batch in its search, from 0, decides their size.
     ///
     /// Returns `None` if the scenario has no nemesis, if walks can use none of its kinds, or if the load
-    /// leaves no time for faults.
-    pub fn new(scenario: &Scenario) -> Option<Walks> {
+    /// leaves no time for faults. That does not depend on the number.
+    pub fn new(scenario: &Scenario, open: OpenSettings, batch_number: u64) -> Option<Walks> {
         let nemesis = scenario.nemesis.as_ref()?;
         let nodes: Vec<_> = scenario.members().iter().collect();
         let kinds = nemesis.kinds_to_mix();
         let moves = Move::list_allowed(&kinds, nodes.len());
+        let has_long_outages = kinds.contains(&NemesisKind::LongOutage);
 
         let load_start = Time::ZERO + scenario.warmup;
         let length = storm_end(scenario)?.since(load_start);
         let period = load_start + nemesis.delay..load_start + scale(length, FAULT_SHARE);
         let unit = nemesis.interval.min(scale(length, MAX_UNIT_SHARE));
-        if moves.is_empty() || period.is_empty() || unit.is_zero() {
+        if (moves.is_empty() && !has_long_outages) || period.is_empty() || unit.is_zero() {
             return None;
         }
 
+        let wait_seconds = if has_long_outages {
+            Some(LONG_WAIT_SECONDS)
+        } else if open.time_limit && open.interval {
+            Some(SHORT_WAIT_SECONDS)
+        } else {
+            None
+        };
+        let size = match WalkSize::of_batch(batch_number) {
+            _ if moves.is_empty() => WalkSize::Waiting,
+            WalkSize::Waiting if wait_seconds.is_none() => WalkSize::Usual,
+            WalkSize::Loaded if !open.time_limit => WalkSize::Usual,
+            allowed => allowed,
+        };
+
+        let mut scenario = Scenario { nemesis: None, ..scenario.clone() };
+        size.fit_load(&mut scenario, open, length, unit);
         Some(Walks {
-            scenario: Scenario { nemesis: None, ..scenario.clone() },
+            outages: Move::list_outages(&kinds, nodes.len()),
+            latenesses: omissions::list_latenesses(&scenario, &kinds),
+            storm_end: load_start + length,
+            scenario,
+            size,
+            wait_seconds,
             kinds,
             moves,
             nodes,
@@ -127,7 +173,7 @@ impl Walks {
         let mut passing = None;
         let mut event_count = 0;
         let mut walk_count = 0;
-        while event_count < BATCH_EVENTS {
+        while event_count < self.size.batch_events() {
             let key = Key::new(self.scenario.seed, "walk").with(walk_count);
             let mut walker =
                 Walker::new(self, key, Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX });
@@ -135,9 +181,9 @@ impl Walks {
             walk_count += 1;
             event_count += START_EVENTS + screening.event_count;
 
-            let (walk, turns) = walker.finish();
+            let (walk, recipe) = walker.finish();
             match screening.verdict {
-                Verdict::Pass if !walk.faults.is_empty() => passing = Some(walk),
+                Verdict::Pass if walk.count_faults() > 0 => passing = Some(walk),
                 Verdict::Pass | Verdict::Unknown => {}
                 // The screening settles only briefly, so a whole run must confirm the failure.
                 Verdict::Fail => {
@@ -145,7 +191,8 @@ impl Walks {
                     let summary = protocol.run_for(&scenario, &[]);
                     event_count += summary.counters.events;
                     if summary.verdict == Verdict::Fail {
-                        let failing = FailingWalk::new(self, key, turns, &scenario, &summary);
+                        let failing =
+                            FailingWalk::new(self, recipe, walk.count_faults(), &scenario, &summary);
                         return Some(ChosenWalk { scenario, walk_count, failing });
                     }
                 }
@@ -158,10 +205,37 @@ impl Walks {
 }
 
 impl Walk {
+    /// Returns the number of its faults and late messages.
+    fn count_faults(&self) -> usize {
+        self.faults.len() + self.deviations.len()
+    }
+
+    /// Adds the deviation of a late message, in place of an earlier one of that message.
+    fn set_deviation(&mut self, deviation: Deviation) {
+        let message = deviation.injection_point();
+        match self.deviations.iter_mut().find(|other| other.injection_point() == message) {
+            Some(earlier) => *earlier = deviation,
+            None => self.deviations.push(deviation),
+        }
+    }
+
     /// Returns the scenario that has the same events as this walk of `base`, and then goes on without faults.
     pub(crate) fn to_scenario(&self, protocol: &dyn Protocol, base: &Scenario) -> Scenario {
         let mut scenario = explicit_without_run(protocol, base);
+        if storm_end(base) != Some(self.storm_end) {
+            set_storm_end(&mut scenario, self.storm_end);
+        }
+        if self.is_stretched {
+            scenario.max_events = scenario.max_events.max(STRETCHED_MAX_EVENTS);
+        }
         scenario.faults.extend_from_slice(&self.faults);
+        // If a panic has ended the walk, the messages that are still kept back have no time of arrival.
+        for deviation in &self.deviations {
+            scenario
+                .deviations
+                .push(deviation.map_times(|at| if at == Time::MAX { self.storm_end } else { at }));
+        }
+
         // Listed requests stay as they are. Of drawn ones, the walk has sent only some, at its own times.
         if base.operations.is_none() {
             let drawn = scenario.operations.take().unwrap_or_default();
@@ -176,9 +250,8 @@ impl Walk {
     /// It includes the reads that the screening has sent during the storm, as one may be the cause.
     pub(crate) fn to_unfinished_scenario(&self, protocol: &dyn Protocol, base: &Scenario) -> Scenario {
         let mut scenario = self.to_scenario(protocol, base);
-        let end = storm_end(base).unwrap_or(Time::ZERO);
         let operations = scenario.operations.get_or_insert_default();
-        operations.extend(self.early_reads.iter().filter(|read| read.at < end).cloned());
+        operations.extend(self.early_reads.iter().filter(|read| read.at < self.storm_end).cloned());
         operations.sort_by_key(|operation| operation.at);
         scenario
     }

@@ -49,47 +49,27 @@ use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
 use super::test_failure::{describe_failure, describe_unknown, explain, is_failure, type_in_code};
-use crate::base::rng::Key;
-use crate::base::time::Time;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
 use crate::run::search::explicit::{explicit, explicit_schedule};
-use crate::run::search::lasting_outage::{LastingOutage, OutageChoice};
 use crate::run::search::protocol::{Protocol, of, read};
 use crate::run::search::shrink::Shrinker;
 use crate::run::search::shrink::search::shrink_in_test;
-use crate::run::search::shrink::times::storm_end;
 use crate::run::search::unknown_runs::UnknownCount;
-use crate::run::search::walks::{ChosenWalk, FailingWalk, Walks};
+use crate::run::search::walks::{FailingWalk, OpenSettings};
 use crate::scenario::Scenario;
 use crate::scenario::failure_text::{ScenarioText, VIEW};
-use crate::scenario::system::to_driver;
 use crate::scenario::variation::with_random_rare_paths;
-use crate::sim::MultiObserver;
-use crate::sim::reactive::steering::Steering;
-use crate::sim::script::chains::Chains;
-use crate::sim::script::effect::Absence;
-use crate::sim::script::scale;
-use crate::sim::step::Clients;
-use crate::workload::{Verdict, Workload};
+use crate::workload::{FaultClass, Workload};
 
+mod cases;
+mod omissions;
 mod verdicts;
 
+use cases::Case;
 use verdicts::KnownOutcome;
-
-/// If the nemesis reacts, one in this many storms has chains of faults at steps.
-const CHAINED_SHARE: u64 = 3;
-
-/// The share of the load in which chains of faults may happen.
-const CHAIN_PERIOD_SHARE: f64 = 0.75;
-
-/// With walks, one in this many storms is still a long one, because some bugs need many requests.
-const UNWALKED_SHARE: u64 = 3;
-
-/// With the key `tolerates`, one in this many storms has nodes that are gone forever.
-const OUTAGE_SHARE: u64 = 5;
 
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
@@ -98,6 +78,8 @@ pub struct Storms {
     is_first_storm: AtomicBool,
     /// The scenario before its random choices are made.
     template: Storm,
+    open: OpenSettings,
+    survives: &'static [FaultClass],
     /// The storms so far. They are counted only with walks.
     count: Mutex<UnknownCount>,
 }
@@ -116,6 +98,8 @@ pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
     let template = written.with_scenario(with_random_rare_paths(written.scenario.clone()));
     Storms {
         template,
+        open: cases::find_open_settings(scenario, &written.scenario),
+        survives: N::Workload::SURVIVES,
         checks_determinism: true,
         has_walks: false,
         is_first_storm: AtomicBool::new(true),
@@ -134,7 +118,9 @@ impl Storms {
     ///
     /// Such a case makes dozens of *walks*: short runs with few requests, whose faults begin and end at
     /// the steps of nodes. Its storm is the first walk that the judge fails, or else the last one. Walks use
-    /// only the kinds of faults of the scenario's nemesis, and at most its length and its requests.
+    /// only the kinds of faults of the scenario's nemesis. They choose the rate, the time limit and the
+    /// interval if the scenario leaves them out, and with the kind "long-outage" some last for minutes.
+    /// If the scenario rules out something that often finds bugs, the first case says so on stderr.
     ///
     /// As in a hunt, a few storms without a verdict do not matter: the case draws another one. The test gets
     /// such a storm only if there are too many of them for a pass.
@@ -264,24 +250,29 @@ impl Strategy for Storms {
 }
 
 impl Storms {
-    /// Draws a seed, and makes a storm of it: a lasting outage, a walk, chains of faults, or the plain
-    /// scenario.
+    /// Draws a seed, and makes a storm of it.
     /// The first storm is also checked for determinism.
     fn draw(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        let Storms { template, checks_determinism, has_walks, is_first_storm, .. } = self;
+        let Storms { template, checks_determinism, has_walks, is_first_storm, open, .. } = self;
+        let is_first = is_first_storm.swap(false, Ordering::Relaxed);
+        if is_first
+            && *has_walks
+            && let Some(omissions) = omissions::describe_omissions(&template.scenario, *open, self.survives)
+        {
+            omissions::print_omissions(&template.scenario, &omissions);
+        }
+
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
-        let (scenario, failing_walk) = if let Some(outage) = draw_lasting_outage(template.protocol, &scenario)
-        {
-            (outage.scenario, None)
-        } else if *has_walks && let Some(chosen) = choose_walk(template.protocol, &scenario) {
-            (chosen.scenario, chosen.failing)
+        let Case { scenario, outcome, failing_walk } = if *has_walks {
+            cases::draw_like_hunt(template.protocol, scenario, *open)
         } else {
-            (with_chained_faults(template.protocol, &scenario).unwrap_or(scenario), None)
+            cases::draw_without_walks(template.protocol, scenario)
         };
 
-        let original = template.with_scenario(explicit_schedule(template.protocol, &scenario));
-        if *checks_determinism && is_first_storm.swap(false, Ordering::Relaxed) {
+        let original =
+            Storm { outcome, ..template.with_scenario(explicit_schedule(template.protocol, &scenario)) };
+        if *checks_determinism && is_first {
             or_panic(check_scenario(original.protocol, original.ambient, &original.scenario));
         }
 
@@ -292,57 +283,6 @@ impl Storms {
             search: StormSearch::NotStarted,
         })
     }
-}
-
-/// Takes nodes away forever for one in `OUTAGE_SHARE` seeds, if the scenario says how many it tolerates.
-fn draw_lasting_outage(protocol: &dyn Protocol, scenario: &Scenario) -> Option<LastingOutage> {
-    if scenario.tolerates().is_none() || Key::new(scenario.seed, "minority").stream().below(OUTAGE_SHARE) > 0
-    {
-        return None;
-    }
-    LastingOutage::draw(protocol, scenario, OutageChoice::Drawn)
-}
-
-/// Runs a batch of walks (short runs with faults at steps), and returns the failing or else the last one.
-///
-/// Returns `None` if the case should be an ordinary storm: without a nemesis, with one that limits its
-/// faults, for one in `UNWALKED_SHARE` seeds, and if the search finds no walk with a verdict.
-fn choose_walk(protocol: &dyn Protocol, scenario: &Scenario) -> Option<ChosenWalk> {
-    let is_limited = scenario.nemesis.as_ref()?.max_faults.is_some();
-    if is_limited || Key::new(scenario.seed, "walked").stream().below(UNWALKED_SHARE) == 0 {
-        return None;
-    }
-
-    let chosen = Walks::new(scenario)?.search(protocol)?;
-    // Few requests of a walk succeed, so its run may have no verdict. Tests expect one, so drop such a walk.
-    let verdict = protocol.run_for(&chosen.scenario, &[]).verdict;
-    if verdict == Verdict::Unknown { None } else { Some(chosen) }
-}
-
-/// Returns the scenario with its nemesis replaced by chains of faults that begin at the steps of nodes.
-///
-/// This applies to one in `CHAINED_SHARE` seeds, and only if the nemesis is reactive, does not limit its
-/// faults, and has kinds that can be chained. Otherwise the result is `None`.
-fn with_chained_faults(protocol: &dyn Protocol, scenario: &Scenario) -> Option<Scenario> {
-    let nemesis =
-        scenario.nemesis.as_ref().filter(|nemesis| nemesis.is_reactive() && nemesis.max_faults.is_none())?;
-    let absences: Vec<_> = nemesis.kinds_to_mix().into_iter().flat_map(Absence::list_of).copied().collect();
-    if absences.is_empty() || Key::new(scenario.seed, "chained").stream().below(CHAINED_SHARE) > 0 {
-        return None;
-    }
-
-    let load_start = Time::ZERO + scenario.warmup;
-    let end = load_start + scale(storm_end(scenario)?.since(load_start), CHAIN_PERIOD_SHARE);
-    let period = (load_start + nemesis.delay).min(end)..end;
-    let replicas = scenario.members().iter().collect();
-    let scripts = Chains { absences, unit: nemesis.interval, period, replicas }.draw(scenario.seed);
-
-    // Only a run shows when the steps happen. Its faults are then written into the scenario.
-    let calm = Scenario { nemesis: None, ..scenario.clone() };
-    let driver = to_driver(&calm, scripts, Clients::Simulated, None).into_shared();
-    let steering = Steering { driver: Some(driver), ..Steering::default() };
-    let summary = protocol.run_steered_for_verdict(&calm, &steering, &mut MultiObserver(Vec::new()));
-    Some(Scenario { faults: summary.faults, ..calm })
 }
 
 /// A storm, and the search for a smaller one after it has failed.
@@ -461,6 +401,7 @@ mod tests {
     use crate::base::time::Span;
     use crate::node::{Call, Context};
     use crate::protocol::gossip::Gossip;
+    use crate::workload::Verdict;
     use crate::workload::echo::{Echo, Request, Response};
 
     fn scenario(anti_entropy: &str) -> String {

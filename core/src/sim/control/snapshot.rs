@@ -44,6 +44,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             responses: self.responses.clone(),
             clients,
             fault_injector: self.fault_injector.clone(),
+            late_messages: self.late_messages.clone(),
             send_queues: self.send_queues.clone(),
             adjusts_deliveries,
             timeout,

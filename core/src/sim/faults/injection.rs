@@ -3,7 +3,7 @@
 //! An injection point is a sent message, a node's input, or an event of its disk.
 //! Runs that neither inject nor record skip this module.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::base::hash::hash_of;
@@ -39,6 +39,8 @@ const NO_RECORDING: Range<Time> = Time::ZERO..Time::ZERO;
 #[derive(Clone, Debug)]
 pub(in crate::sim) struct FaultInjector {
     deviations: Vec<Deviation>,
+    /// Their times. A walk may have hundreds of deviations, and each event asks for its own.
+    times: BTreeSet<Time>,
     was_injected: Vec<bool>,
     /// Number of deviations that have not been injected yet.
     remaining: usize,
@@ -82,6 +84,7 @@ impl FaultInjector {
     fn new(deviations: Vec<Deviation>, recorded_range: Range<Time>) -> FaultInjector {
         FaultInjector {
             was_injected: vec![false; deviations.len()],
+            times: deviations.iter().map(|deviation| deviation.injection_point().at).collect(),
             remaining: deviations.len(),
             deviations,
             recorded_range,
@@ -94,7 +97,7 @@ impl FaultInjector {
     }
 
     fn has_deviation_at(&self, now: Time) -> bool {
-        self.remaining > 0 && self.deviations.iter().any(|deviation| deviation.injection_point().at == now)
+        self.remaining > 0 && self.times.contains(&now)
     }
 
     /// Returns the first deviation at this injection point, and marks it as injected. The caller applies it.

@@ -19,6 +19,7 @@ use crate::base::id::{ClientId, NodeId};
 use crate::base::time::{Span, Time};
 use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
+use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 use crate::workload::ReadOrWrite;
 
@@ -112,6 +113,8 @@ pub struct Analysis<'a> {
     pub(super) repeats: Repeats,
     /// A message that takes longer than this is late.
     pub usual_latency: Span,
+    /// When the messages that deviations have made late were sent, and when they arrive.
+    delayed: IndexSet<(Time, Time)>,
     pub(super) total: Tally,
     /// For the chains of events that begin or answer a request that matters: its index in `requests`.
     chains: IndexMap<usize, usize>,
@@ -168,6 +171,7 @@ impl<'a> Analysis<'a> {
             change_counts: count_changes(entries),
             repeats: Repeats::default(),
             usual_latency,
+            delayed: list_delayed(entries),
             total: count_events(entries, timeline.discarded),
             holders: IndexMap::default(),
             owners: find_owners(entries, &texts, &origins),
@@ -352,6 +356,7 @@ impl<'a> Analysis<'a> {
         let entry = &self.entries[position];
         let Event::Message(envelope, Fate::Delivered) = entry.event else { return false };
         entry.at.since(envelope.sent) > self.usual_latency
+            || self.delayed.contains(&(envelope.sent, entry.at))
     }
 
     /// Returns the state of a node just after the event at `position`.
@@ -782,4 +787,17 @@ fn usual_latency(entries: &[Entry]) -> Span {
     latencies.sort_unstable();
     let median = latencies.get(latencies.len().saturating_sub(1) / 2).copied().unwrap_or(0);
     Span::from_nanos(median.saturating_mul(MEDIAN_FACTOR).saturating_add(MARGIN.as_nanos()))
+}
+
+/// Returns the times of sending and of arrival of each message that a deviation delays or repeats.
+fn list_delayed(entries: &[Entry]) -> IndexSet<(Time, Time)> {
+    let mut delayed = IndexSet::default();
+    for entry in entries {
+        if let Event::Deviates(deviation) = &entry.event
+            && let Deviation::Delay(late) | Deviation::Duplicate(late) = **deviation
+        {
+            delayed.insert((late.at, late.until));
+        }
+    }
+    delayed
 }

@@ -269,8 +269,10 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         });
 
         let shared = walk_setup.get_or_insert_with(|| WalkSetup::new(scenario, setup.clone()));
-        let sim = build_sim(scenario, shared.setup.clone(), supervision).without_digest();
-        let cluster = SimulatedCluster::new(scenario, load, RunPlan::from_setup(&shared.setup), sim);
+        let setup = shared.to_setup(walker.storm_end());
+        let plan = RunPlan::from_setup(&setup);
+        let sim = build_sim(scenario, setup, supervision).without_digest();
+        let cluster = SimulatedCluster::new(scenario, load, plan, sim);
         Some(shared.screen(scenario, cluster, walker))
     }
 

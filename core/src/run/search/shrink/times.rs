@@ -51,7 +51,7 @@ pub(super) fn cut_at(scenario: &Scenario, end: Time) -> Scenario {
 
 /// Sets the time limit so that the storm ends at `end`.
 /// A fault of finite duration that is active then would end with the storm, so it is shortened to match.
-pub(super) fn set_storm_end(scenario: &mut Scenario, end: Time) {
+pub(crate) fn set_storm_end(scenario: &mut Scenario, end: Time) {
     let assignment = format!("time_limit={}", end.since(load_start(scenario)));
     let set_limit = |settings: &mut Document| settings.set(&assignment).expect("settings are an object");
     scenario.workload = edit_settings(&scenario.workload, set_limit);
@@ -62,7 +62,7 @@ pub(super) fn set_storm_end(scenario: &mut Scenario, end: Time) {
     }
 }
 
-pub(super) fn edit_settings(workload: &Choice, edit: impl Fn(&mut Document)) -> Choice {
+pub(crate) fn edit_settings(workload: &Choice, edit: impl Fn(&mut Document)) -> Choice {
     let mut settings =
         Document::parse("the workload", &workload.config.0).expect("its settings were read before");
     edit(&mut settings);

@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use super::{Screening, Walk, Walker};
 use crate::base::id::NodeId;
@@ -33,9 +33,19 @@ const PAUSE_FACTOR: f64 = 3.0;
 /// A deadline that no run reaches. At [`Time::MAX`] itself, the end of the faults would always be due.
 const FAR_FUTURE: Time = Time::from_nanos(u64::MAX / 2);
 
+/// What a walker knows of a request that the scenario draws.
+#[derive(Clone, Copy)]
+pub(super) struct DrawnRequest {
+    pub(super) due: Time,
+    pub(super) node: NodeId,
+    pub(super) effect: ReadOrWrite,
+}
+
 /// A running cluster of any node type.
 pub(super) trait WalkedCluster {
     fn now(&self) -> Time;
+
+    fn event_count(&self) -> u64;
 
     /// Runs until a node has done something. Returns `None` at the deadline, and if the cluster is broken.
     fn next_step(&mut self, deadline: Time) -> Option<HandledStep>;
@@ -48,8 +58,10 @@ pub(super) trait WalkedCluster {
 
     fn end_fault(&mut self, index: usize, at: Time);
 
-    /// Returns the time and the node of each request that the scenario draws.
-    fn drawn_requests(&self) -> &[(Time, NodeId)];
+    /// Delivers the messages that are kept back just after `at`, and keeps no further ones.
+    fn end_late_messages(&mut self, at: Time);
+
+    fn drawn_requests(&self) -> &[DrawnRequest];
 
     /// Returns false for a request that would have to wait for its client.
     fn may_send(&self, index: usize) -> bool;
@@ -60,9 +72,9 @@ pub(super) trait WalkedCluster {
 /// What the walks of a scenario share.
 pub(crate) struct WalkSetup<N: Node> {
     /// It has only the operations that the scenario lists.
-    pub(crate) setup: Setup<N>,
+    setup: Setup<N>,
     drawn: Vec<Operation<RequestOf<N>>>,
-    drawn_requests: Vec<(Time, NodeId)>,
+    drawn_requests: Vec<DrawnRequest>,
     final_reads: Vec<Operation<RequestOf<N>>>,
     /// The nodes that need not answer a final read.
     excused: BTreeSet<NodeId>,
@@ -73,6 +85,7 @@ struct SteppedCluster<'a, N: Node<Workload: Workload>> {
     shared: &'a WalkSetup<N>,
     cluster: SimulatedCluster<'a, 'static, N>,
     stepper: Stepper,
+    walk: Arc<Mutex<Walk>>,
     is_broken: bool,
 }
 
@@ -81,6 +94,8 @@ struct WalkRun<'a, 'w, N: Node<Workload: Workload>> {
     stepped: SteppedCluster<'a, N>,
     walker: &'a mut Walker<'w>,
     faults_end: Time,
+    /// The time of the final reads in the walk's scenario.
+    settled: Time,
     /// The latest pause, and when it ended.
     pause: Span,
     read_at: Time,
@@ -99,11 +114,23 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
         WalkSetup {
             // Only in an open loop can requests be added.
             setup: Setup { when_busy: WhenBusy::StandIn, ..setup },
-            drawn_requests: drawn.iter().map(|operation| (operation.at, operation.node)).collect(),
+            drawn_requests: drawn
+                .iter()
+                .map(|&Operation { at, node, effect, .. }| DrawnRequest { due: at, node, effect })
+                .collect(),
             drawn,
             final_reads,
             excused: list_nodes_without_clients(scenario, &scenario.nodes_of_inner_roles::<N>()),
         }
+    }
+
+    /// Returns the setup of a walk whose load ends at `storm_end`.
+    pub(crate) fn to_setup(&self, storm_end: Time) -> Setup<N> {
+        Setup { storm_end, end: storm_end + self.settle_time(), ..self.setup.clone() }
+    }
+
+    fn settle_time(&self) -> Span {
+        self.setup.end.since(self.setup.storm_end)
     }
 
     /// Lets a walker drive a new simulation of the setup, and screens the result.
@@ -115,10 +142,17 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
     ) -> Screening {
         let stepper = Stepper::new(&self.setup.members);
         let mut run = WalkRun {
-            stepped: SteppedCluster { shared: self, cluster, stepper, is_broken: false },
+            stepped: SteppedCluster {
+                shared: self,
+                cluster,
+                stepper,
+                walk: walker.share_walk(),
+                is_broken: false,
+            },
             pause: scale(walker.unit(), FIRST_PAUSE_UNITS),
             walker,
             faults_end: Time::ZERO,
+            settled: Time::ZERO,
             read_at: Time::ZERO,
             reads: 0..0,
             first_entry: 0,
@@ -136,19 +170,23 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
 impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
     /// Lets the walker take all its turns, then pauses and reads the nodes for the first time.
     fn settle(&mut self) {
+        if let Some((plan, start)) = self.walker.late_messages() {
+            self.stepped.cluster.sim.begin_late_messages(plan, start);
+        }
         self.stepped.cluster.sim.start_nodes();
         self.stepped.is_broken = self.stepped.cluster.sim.is_stopped();
         self.faults_end = self.walker.run(&mut self.stepped);
+        self.settled = self.walker.storm_end() + self.stepped.shared.settle_time();
 
         // Clients with state read only once, so they wait for the whole settling.
-        let Setup { end, memory, .. } = self.stepped.shared.setup;
+        let Setup { memory, .. } = self.stepped.shared.setup;
         let has_client_state = memory().is_some();
-        self.read_at = if has_client_state { end } else { self.faults_end };
+        self.read_at = if has_client_state { self.settled } else { self.faults_end };
         self.pause_and_read();
     }
 
     fn settle_longer(&mut self) -> bool {
-        if self.stepped.is_broken || self.read_at == self.stepped.shared.setup.end {
+        if self.stepped.is_broken || self.read_at == self.settled {
             return false;
         }
         self.pause = scale(self.pause, PAUSE_FACTOR) + Span::from_nanos(1);
@@ -197,8 +235,8 @@ impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
     /// Then sends the reads and waits for their responses, unless the cluster is broken.
     fn pause_and_read(&mut self) {
         let stepped = &mut self.stepped;
-        let Setup { end, timeout, memory, .. } = stepped.shared.setup;
-        self.read_at = end.min(self.read_at.max(stepped.now()) + self.pause);
+        let Setup { timeout, memory, .. } = stepped.shared.setup;
+        self.read_at = self.settled.min(self.read_at.max(stepped.now()) + self.pause);
         while stepped.next_event(self.read_at) {}
         if stepped.is_broken {
             return;
@@ -206,7 +244,7 @@ impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
 
         self.first_entry = stepped.cluster.sim.history().len();
         let at = self.read_at.max(stepped.now()) + Span::from_nanos(1);
-        self.reads = stepped.send_reads(at, &self.walker.share_walk());
+        self.reads = stepped.send_reads(at);
         // Clients with state read only once, so wait without a deadline until their operations have ended.
         let has_client_state = memory().is_some();
         if has_client_state {
@@ -214,7 +252,7 @@ impl<N: Node<Workload: Workload>> WalkRun<'_, '_, N> {
         }
 
         // The last reads get the whole timeout. Earlier ones get only one more pause, and can be repeated.
-        let deadline = self.read_at + if self.read_at == end { timeout } else { self.pause };
+        let deadline = self.read_at + if self.read_at == self.settled { timeout } else { self.pause };
         for index in self.reads.clone() {
             while !stepped.has_ended(index) && stepped.next_event(deadline) {}
         }
@@ -225,7 +263,7 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
     /// Sends the final requests at `at`, or the reads of the check of recovery if the workload has none.
     /// Returns their indices among the operations. Also adds them to `walk.early_reads`, because a scenario
     /// must repeat them if a handler does not return.
-    fn send_reads(&mut self, at: Time, walk: &Mutex<Walk>) -> Range<usize> {
+    fn send_reads(&mut self, at: Time) -> Range<usize> {
         let WalkSetup { setup, final_reads, excused, .. } = self.shared;
         let first = self.cluster.sim.operations().len();
         for read in final_reads {
@@ -244,7 +282,7 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
 
         for Operation { node, request, .. } in &self.cluster.sim.operations()[first..] {
             let request = Raw(request.body());
-            lock(walk).early_reads.push(ExplicitOperation { at, client: node.0, node: *node, request });
+            lock(&self.walk).early_reads.push(ExplicitOperation { at, client: node.0, node: *node, request });
         }
 
         first..self.cluster.sim.operations().len()
@@ -274,9 +312,17 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
         self.cluster.sim.operation(operation).is_some_and(|entry| !matches!(entry.outcome, Outcome::Open))
     }
 
+    /// Adds the new late messages to the walk at once, because the next handler may not return.
+    fn record_late_messages(&mut self) {
+        for deviation in self.cluster.sim.take_late_messages() {
+            lock(&self.walk).set_deviation(deviation);
+        }
+    }
+
     /// Processes one event, and checks the invariants if it has changed a node.
     /// Returns false at the deadline, and if the cluster is broken.
     fn next_event(&mut self, deadline: Time) -> bool {
+        self.record_late_messages();
         if self.is_broken || !self.stepper.process_next(&mut self.cluster.sim, deadline) {
             return false;
         }
@@ -293,6 +339,10 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
 impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
     fn now(&self) -> Time {
         self.cluster.sim.now()
+    }
+
+    fn event_count(&self) -> u64 {
+        self.stepper.event_count()
     }
 
     fn next_step(&mut self, deadline: Time) -> Option<HandledStep> {
@@ -316,7 +366,12 @@ impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
         self.cluster.sim.end_fault_at(index, at);
     }
 
-    fn drawn_requests(&self) -> &[(Time, NodeId)] {
+    fn end_late_messages(&mut self, at: Time) {
+        self.cluster.sim.end_late_messages(at);
+        self.record_late_messages();
+    }
+
+    fn drawn_requests(&self) -> &[DrawnRequest] {
         &self.shared.drawn_requests
     }
 

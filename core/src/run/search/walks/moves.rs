@@ -6,6 +6,7 @@ use super::style::{draw_between, draw_share};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
+use crate::sim::fault::table::KindRow;
 use crate::sim::fault::{DiskFault, FaultKind, Group, NemesisKind, Outage, Partition, draw_kind};
 use crate::sim::network::{Latency, LinkOverride};
 use crate::sim::script::scale;
@@ -63,6 +64,26 @@ impl Move {
     pub(super) fn list_allowed(kinds: &[NemesisKind], node_count: usize) -> Vec<Move> {
         let moves = kinds.iter().flat_map(|kind| Move::list_of_kind(*kind));
         moves.filter(|allowed| node_count > 1 || !allowed.needs_peer()).collect()
+    }
+
+    /// Returns the allowed moves that take a node or its links away, each as often as it should be drawn.
+    /// If no other kind has any, "long-outage" stands for the kinds that it contains.
+    pub(super) fn list_outages(kinds: &[NemesisKind], node_count: usize) -> Vec<Move> {
+        let mut outages = Vec::new();
+        for allowed in Move::list_allowed(kinds, node_count) {
+            let weight = match allowed {
+                Move::Split => 4,
+                Move::TakeDown(_) => 2,
+                Move::Cut | Move::Hold | Move::Pause | Move::Suspend => 1,
+                _ => 0,
+            };
+            outages.extend(std::iter::repeat_n(allowed, weight));
+        }
+
+        if outages.is_empty() && kinds.contains(&NemesisKind::LongOutage) {
+            return Move::list_outages(KindRow::of(NemesisKind::LongOutage).contains, node_count);
+        }
+        outages
     }
 
     fn list_of_kind(kind: NemesisKind) -> Vec<Move> {

@@ -5,9 +5,9 @@
 //! second.
 
 use super::rarity::Rarity;
-use super::walker::{Cue, Guide, Turn};
+use super::walker::{Cue, Guide, Recipe, Turn};
 use super::{Walker, Walks};
-use crate::base::rng::{Key, Stream};
+use crate::base::rng::Stream;
 use crate::run::judging::Summary;
 use crate::run::search::protocol::Protocol;
 use crate::scenario::Scenario;
@@ -29,8 +29,8 @@ const MAX_EVENTS: u64 = 30_000_000;
 #[derive(Clone, Debug)]
 pub struct FailingWalk {
     walks: Walks,
-    key: Key,
-    turns: Vec<Turn>,
+    recipe: Recipe,
+    /// Late messages count as faults, here and below.
     fault_count: usize,
     fingerprint: String,
 }
@@ -39,14 +39,13 @@ impl FailingWalk {
     /// Records a walk and the failure of its whole run, or returns `None` if that run passes.
     pub(super) fn new(
         walks: &Walks,
-        key: Key,
-        turns: Vec<Turn>,
+        recipe: Recipe,
+        fault_count: usize,
         scenario: &Scenario,
         summary: &Summary,
     ) -> Option<FailingWalk> {
         let fingerprint = summary.fingerprint(scenario)?;
-        let fault_count = scenario.faults.len() - walks.scenario.faults.len();
-        Some(FailingWalk { walks: walks.clone(), key, turns, fault_count, fingerprint })
+        Some(FailingWalk { walks: walks.clone(), recipe, fault_count, fingerprint })
     }
 
     /// Returns the scenario of a walk with fewer faults that fails for the same reason, if it finds one.
@@ -58,10 +57,9 @@ impl FailingWalk {
         let base = &self.walks.scenario;
         let mut runs = protocol.trials(base);
         // A walker draws its first requests and its turns from the streams 1 and 2 of this key.
-        let stream = &mut self.key.with(3).stream();
+        let stream = &mut self.recipe.key.with(3).stream();
         let mut rarity = Rarity::default();
-        let mut best_key = self.key;
-        let mut best_turns = self.turns.clone();
+        let mut best_recipe = self.recipe.clone();
         let mut best_count = self.fault_count;
         let mut best = None;
         let mut event_count = 0;
@@ -74,19 +72,19 @@ impl FailingWalk {
             let candidate;
             let (key, guide) = if is_new {
                 let guide = Guide::Rarity { rarity: &mut rarity, max_turns: best_count };
-                (self.key.with(stream.next_word()), guide)
+                (self.recipe.key.with(stream.next_word()), guide)
             } else {
-                candidate = draw_candidate(&best_turns, stream);
-                (best_key, Guide::Turns(&candidate))
+                candidate = draw_candidate(&best_recipe, stream);
+                (candidate.key, Guide::Recipe(&candidate))
             };
 
             let mut walker = Walker::new(&self.walks, key, guide);
             let screening = runs.screen_walk(&mut walker)?;
             event_count += super::START_EVENTS + screening.event_count;
 
-            let (walk, turns) = walker.finish();
-            let fault_count = walk.faults.len();
-            let is_larger = (fault_count, turns.len()) > (best_count, best_turns.len());
+            let (walk, recipe) = walker.finish();
+            let fault_count = walk.count_faults();
+            let is_larger = (fault_count, recipe.turns.len()) > (best_count, best_recipe.turns.len());
             if screening.verdict != Verdict::Fail || is_larger {
                 continue;
             }
@@ -105,16 +103,33 @@ impl FailingWalk {
                 best = Some(scenario);
             }
 
-            best_key = key;
-            best_turns = turns;
+            best_recipe = recipe;
             best_count = fault_count;
         }
         best
     }
 }
 
+/// Returns the recipe with fewer turns, or with fewer late messages.
+fn draw_candidate(recipe: &Recipe, stream: &mut Stream) -> Recipe {
+    let mut candidate = recipe.clone();
+    let tickets = &mut candidate.late_tickets;
+    if tickets.is_empty() || stream.below(3) > 0 {
+        candidate.turns = remove_turns(&recipe.turns, stream);
+        return candidate;
+    }
+
+    let middle = tickets.start + stream.below(tickets.end - tickets.start);
+    match stream.below(5) {
+        0 => tickets.end = tickets.start,
+        1 | 2 => tickets.end = middle,
+        _ => tickets.start = middle,
+    }
+    candidate
+}
+
 /// Returns the turns without some consecutive ones, and with another timing of a few others.
-fn draw_candidate(turns: &[Turn], stream: &mut Stream) -> Vec<Turn> {
+fn remove_turns(turns: &[Turn], stream: &mut Stream) -> Vec<Turn> {
     let mut candidate = turns.to_vec();
     if turns.is_empty() {
         return candidate;

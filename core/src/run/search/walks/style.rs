@@ -4,10 +4,24 @@
 
 use super::Walks;
 use super::moves::Move;
-use crate::base::id::NodeId;
-use crate::base::rng::Stream;
+use super::size::WalkSize;
+use crate::base::id::{NodeId, NodeSet};
+use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
+use crate::sim::fault::NemesisKind;
+use crate::sim::late_messages::{LatePlan, Similarity, TICKET_COUNT};
 use crate::sim::script::scale;
+
+/// The share of walks that have late messages, if the scenario allows them.
+const LATE_SHARE: f64 = 0.35;
+
+/// The share of calm walks among those with late messages or stretches, and how many times as many steps the
+/// former have. These do harm once a cluster has moved on, which dense faults prevent.
+const CALM_SHARE: f64 = 0.4;
+const CALM_STEP_FACTOR: u32 = 3;
+
+/// The most requests of a small walk.
+const MAX_SMALL_REQUESTS: usize = 12;
 
 /// What a walk keeps from its start to its end.
 pub(super) struct Style {
@@ -32,6 +46,14 @@ pub(super) struct Style {
     pub(super) patience: Span,
     /// Only this node loses its disk, because no protocol survives the loss of all copies.
     pub(super) wiped: NodeId,
+    pub(super) late_messages: Option<LatePlan>,
+    /// The numbers of the steps from which the next turn has a stretch, the first one last.
+    pub(super) stretch_steps: Vec<u32>,
+    /// Whether faults may last for the whole walk.
+    pub(super) has_background: bool,
+    pub(super) max_requests: usize,
+    /// The nodes that are down throughout, so that the others are a smaller cluster.
+    pub(super) spare_nodes: NodeSet,
 }
 
 impl Style {
@@ -45,9 +67,12 @@ impl Style {
         // A round of messages has more steps in a larger cluster, so a walk gets more steps, and fewer turns
         // per step. The factor is the number of a node's peers, relative to a cluster of three.
         let size_factor = (walks.nodes.len().clamp(3, 12) - 1) as f64 / 2.0;
-        Style {
+        let is_small = matches!(walks.size, WalkSize::Small { .. });
+        let max_steps = if is_small { 100.0 } else { 1_000.0 };
+        let step_count = (size_factor * draw_between(30.0, max_steps, stream)) as u32;
+        let style = Style {
             moves: draw_moves(&walks.moves, stream),
-            step_count: (size_factor * draw_between(30.0, 1_000.0, stream)) as u32,
+            step_count,
             start: walks.period.start + delay,
             turn_chance: draw_between(0.03, 0.4, stream) / size_factor,
             request_chance: stream.pick_one(&[0.0, 0.3, 1.0]),
@@ -57,8 +82,77 @@ impl Style {
             burst_size: stream.pick_one(&[1, 1, 3, 10]),
             patience: scale(walks.unit, draw_between(0.1, 2.0, stream)),
             wiped: stream.pick_one(&walks.nodes),
+            late_messages: draw_late_messages(walks, stream),
+            stretch_steps: draw_stretch_steps(walks.size, step_count, stream),
+            max_requests: if is_small { MAX_SMALL_REQUESTS } else { usize::MAX },
+            spare_nodes: if is_small { draw_spare_nodes(walks, stream) } else { NodeSet::default() },
+            has_background: true,
+        };
+
+        let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
+        if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
+            style.into_calm(walks, stream)
+        } else {
+            style
         }
     }
+
+    /// Returns the style with a steady load, and with no faults but instant restarts.
+    fn into_calm(mut self, walks: &Walks, stream: &mut Stream) -> Style {
+        self.moves.retain(|chosen| matches!(chosen, Move::Restart(_)));
+        self.moves.push(Move::Burst);
+        if self.stretch_steps.is_empty() {
+            self.step_count *= CALM_STEP_FACTOR;
+        }
+        Style {
+            turn_chance: self.turn_chance * draw_between(0.02, 0.5, stream),
+            request_gap: scale(walks.unit, draw_between(0.02, 0.3, stream)),
+            has_background: false,
+            ..self
+        }
+    }
+}
+
+fn draw_late_messages(walks: &Walks, stream: &mut Stream) -> Option<LatePlan> {
+    if walks.latenesses.is_empty() || draw_share(stream) >= LATE_SHARE {
+        return None;
+    }
+
+    let max_age = match walks.wait_seconds {
+        // Such a message may return after its receiver has forgotten that it had it.
+        Some([_, most]) if walks.size == WalkSize::Waiting => scale(Span::from_secs(1), most),
+        _ if walks.size == WalkSize::Loaded => scale(walks.unit, draw_between(1.0, 30.0, stream)),
+        _ => scale(walks.unit, draw_between(0.05, 5.0, stream)),
+    };
+    Some(LatePlan {
+        key: Key::new(stream.next_word(), "late"),
+        tickets: 0..(TICKET_COUNT as f64 * draw_between(0.05, 0.7, stream)) as u64,
+        lateness: stream.pick_one(walks.latenesses),
+        similarity: if stream.below(3) == 0 { Similarity::Type } else { Similarity::TypeAndSender },
+        max_age: max_age.max(Span::from_nanos(1)),
+    })
+}
+
+/// Draws where the one or two stretches of a long walk are.
+/// Many are at its end, so that no later write repairs the damage.
+fn draw_stretch_steps(size: WalkSize, step_count: u32, stream: &mut Stream) -> Vec<u32> {
+    let earlier = stream.below(u64::from(step_count) / 2) as u32;
+    match (size, stream.below(6)) {
+        (WalkSize::Small { .. } | WalkSize::Usual, _) => Vec::new(),
+        (WalkSize::Waiting | WalkSize::Loaded, 0) => vec![step_count, earlier],
+        (WalkSize::Waiting | WalkSize::Loaded, 1 | 2) => vec![step_count],
+        (WalkSize::Waiting | WalkSize::Loaded, _) => vec![earlier],
+    }
+}
+
+/// Draws a largest minority for half of the walks, if nodes may crash.
+fn draw_spare_nodes(walks: &Walks, stream: &mut Stream) -> NodeSet {
+    if !walks.kinds.contains(&NemesisKind::Crash) || stream.below(2) == 0 {
+        return NodeSet::default();
+    }
+    let mut nodes = stream.pick_many(walks.nodes.clone(), (walks.nodes.len() - 1) / 2);
+    nodes.sort_unstable();
+    NodeSet::from_nodes(nodes)
 }
 
 /// Draws a weight for each allowed move, and returns a list that repeats each move that often.
@@ -66,6 +160,10 @@ impl Style {
 /// About half of the moves get the weight 0, so that a move which repairs or hides damage is often missing.
 /// The draw is repeated until at least one fault remains. Bursts of requests are then added in the same way.
 fn draw_moves(allowed: &[Move], stream: &mut Stream) -> Vec<Move> {
+    if allowed.is_empty() {
+        return vec![Move::Burst];
+    }
+
     let mut moves = Vec::new();
     while moves.is_empty() {
         for &allowed in allowed {

@@ -96,6 +96,10 @@ impl Node for Pinger {
 }
 
 fn to_walks(seed: u64, changes: &Value) -> Walks {
+    to_batch(seed, changes, OpenSettings::default(), SMALL_BATCH_COUNT)
+}
+
+fn to_batch(seed: u64, changes: &Value, open: OpenSettings, batch_number: u64) -> Walks {
     let mut file = json!({
         "name": "x", "seed": seed, "nodes": 3, "protocol": { "pinger": false }, "settle": "200ms",
         "network": { "latency": "10ms" }, "disk": { "sync": "5ms" },
@@ -103,7 +107,7 @@ fn to_walks(seed: u64, changes: &Value) -> Walks {
         "nemesis": { "kinds": ["partition", "crash", "kill", "pause", "flaky", "slow", "slow-sync"], "interval": "500ms" }
     });
     file.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
-    Walks::new(&read(of::<Pinger>(), "x", &file.to_string()).unwrap()).unwrap()
+    Walks::new(&read(of::<Pinger>(), "x", &file.to_string()).unwrap(), open, batch_number).unwrap()
 }
 
 /// Returns the scenario of a single walk, as read from its file, and the inputs that the walk had.
@@ -122,15 +126,18 @@ fn walk_once(walks: &Walks) -> (Scenario, Vec<(Time, NodeId, u64)>) {
 }
 
 #[test]
-fn the_scenario_of_a_walk_has_the_same_inputs() {
+fn the_scenario_of_a_walk_of_any_size_has_the_same_inputs() {
+    let open = OpenSettings { rate: true, time_limit: true, interval: true };
+    let mut late_kinds = BTreeSet::new();
     for changes in [
         json!({}),
         json!({ "network": {}, "disk": {} }),
         json!({ "warmup": "300ms", "absent": ["n1"], "nodes": 4 }),
         json!({ "faults": [{ "at": "1s", "for": "1s", "fault": { "crash": ["n0"] } }] }),
     ] {
-        for seed in 0..10 {
-            let (scenario, mut walked) = walk_once(&to_walks(seed, &changes));
+        for seed in 0..16 {
+            let (scenario, mut walked) = walk_once(&to_batch(seed, &changes, open, seed));
+            late_kinds.extend(scenario.deviations.iter().map(Deviation::kind));
             of::<Pinger>().run(&scenario, None, None);
 
             // Afterwards the screening sends reads of its own.
@@ -140,6 +147,7 @@ fn the_scenario_of_a_walk_has_the_same_inputs() {
             assert_eq!(walked, INPUTS.take()[..walked.len()], "seed {seed} of {changes}");
         }
     }
+    assert_eq!(late_kinds, BTreeSet::from(["delay", "duplicate"]));
 }
 
 #[test]
@@ -175,7 +183,11 @@ fn walks_keep_to_the_kinds_the_delay_the_length_and_the_rate() {
 fn a_batch_of_a_correct_node_is_the_same_each_time_and_passes() {
     let [first, second] = [(); 2].map(|()| to_walks(1, &json!({})).search(of::<Pinger>()).unwrap());
     assert_eq!(first.scenario.to_concise_json(), second.scenario.to_concise_json());
-    assert!(first.failing.is_none() && first.walk_count > 10 && !first.scenario.faults.is_empty());
+    assert!(
+        first.failing.is_none()
+            && first.walk_count > 10
+            && first.scenario.faults.len() + first.scenario.deviations.len() > 0
+    );
     assert_eq!(of::<Pinger>().run(&first.scenario, None, None).verdict, Verdict::Pass);
 }
 

@@ -1,11 +1,13 @@
 //! One walk: chooses the steps at which it takes a *turn*. A turn may end each active fault, and makes one
 //! [`Move`]. It knows no node type.
 
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use super::cluster::WalkedCluster;
 use super::moves::{Ending, Move, Targets, draw_background};
 use super::rarity::Rarity;
+use super::size::WalkSize;
 use super::style::{Style, draw_share};
 use super::{Walk, Walks};
 use crate::base::id::NodeId;
@@ -13,8 +15,15 @@ use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Fault, FaultKind};
+use crate::sim::late_messages::LatePlan;
 use crate::sim::script::scale;
 use crate::sim::stepping::HandledStep;
+
+mod stretches;
+
+/// The time without faults that a scenario gains at its end, as a share of its stretches.
+/// Nodes that have backed off during an outage need it.
+const RECOVERY_SHARE: f64 = 0.125;
 
 /// The greatest probability of a turn after a step. Otherwise a rare step would never go undisturbed.
 const MAX_TURN_CHANCE: f64 = 0.7;
@@ -33,7 +42,16 @@ pub(super) enum Guide<'a> {
     /// They are drawn, and mostly follow rare steps. There are at most so many.
     Rarity { rarity: &'a mut Rarity, max_turns: usize },
     /// They are those of an earlier walk with the same key.
-    Turns(&'a [Turn]),
+    Recipe(&'a Recipe),
+}
+
+/// What repeats a walk, also after parts of it were removed.
+#[derive(Clone, Debug)]
+pub(super) struct Recipe {
+    pub(super) key: Key,
+    pub(super) turns: Vec<Turn>,
+    /// See [`LatePlan::tickets`].
+    pub(super) late_tickets: Range<u64>,
 }
 
 /// A turn in a form that can be taken again after earlier ones were removed.
@@ -44,6 +62,14 @@ pub(super) struct Turn {
     pub(super) wait: Span,
     /// All its choices are drawn from this.
     pub(super) key: u64,
+    pub(super) length: TurnLength,
+}
+
+/// Whether a [stretch](stretches) follows the move of a turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TurnLength {
+    Short,
+    Stretched,
 }
 
 /// What a turn has followed.
@@ -91,15 +117,25 @@ struct Course<'a> {
     /// The last instant that has been used, and that of the last turn.
     clock: Time,
     last_turn: Time,
+    /// The time that its stretches have taken.
+    stretched: Span,
 }
 
 impl<'a> Walker<'a> {
     pub(super) fn new(walks: &'a Walks, key: Key, guide: Guide<'a>) -> Walker<'a> {
+        let mut style = Style::draw(walks, &mut key.stream());
+        if let (Guide::Recipe(recipe), Some(plan)) = (&guide, &mut style.late_messages) {
+            plan.tickets = recipe.late_tickets.clone();
+        }
+
+        let max_stretched =
+            if style.stretch_steps.is_empty() { Span::ZERO } else { stretches::MAX_STRETCHED };
+        let walk = Walk { storm_end: to_storm_end(walks, max_stretched), ..Walk::default() };
         let course = Course {
             walks,
-            style: Style::draw(walks, &mut key.stream()),
+            style,
             key,
-            walk: Arc::default(),
+            walk: Arc::new(Mutex::new(walk)),
             turns: Vec::new(),
             steps: Vec::new(),
             leader: None,
@@ -107,12 +143,23 @@ impl<'a> Walker<'a> {
             unsent: Vec::new(),
             clock: Time::ZERO,
             last_turn: Time::ZERO,
+            stretched: Span::ZERO,
         };
         Walker { guide, course }
     }
 
     pub(super) fn unit(&self) -> Span {
         self.course.walks.unit
+    }
+
+    /// Returns the end of the walk's load. Until the walk has run, that is the latest possible one.
+    pub(crate) fn storm_end(&self) -> Time {
+        lock(&self.course.walk).storm_end
+    }
+
+    /// Returns the plan of its late messages, and the time from which it applies.
+    pub(super) fn late_messages(&self) -> Option<(LatePlan, Time)> {
+        Some((self.course.style.late_messages.clone()?, self.course.style.start))
     }
 
     pub(crate) fn share_walk(&self) -> Arc<Mutex<Walk>> {
@@ -125,16 +172,25 @@ impl<'a> Walker<'a> {
         course.begin(cluster);
         match &mut self.guide {
             Guide::Rarity { rarity, max_turns } => course.draw_turns(rarity, *max_turns, cluster),
-            Guide::Turns(turns) => course.repeat_turns(turns, cluster),
+            Guide::Recipe(recipe) => course.repeat_turns(&recipe.turns, cluster),
         }
         let end = course.next_instant(cluster);
         course.end_faults(end, cluster, &|_| true);
+        cluster.end_late_messages(end);
+        lock(&course.walk).storm_end = to_storm_end(course.walks, course.stretched);
         end
     }
 
-    pub(super) fn finish(self) -> (Walk, Vec<Turn>) {
-        (std::mem::take(&mut *lock(&self.course.walk)), self.course.turns)
+    pub(super) fn finish(self) -> (Walk, Recipe) {
+        let Course { walk, key, turns, style, .. } = self.course;
+        let late_tickets = style.late_messages.map_or(0..0, |plan| plan.tickets);
+        (std::mem::take(&mut *lock(&walk)), Recipe { key, turns, late_tickets })
     }
+}
+
+/// Returns the end of the load of a walk whose stretches take this long.
+fn to_storm_end(walks: &Walks, stretched: Span) -> Time {
+    walks.storm_end + Span::from_secs((stretched.as_secs_f64() * (1.0 + RECOVERY_SHARE)).ceil() as u64)
 }
 
 impl Course<'_> {
@@ -142,11 +198,16 @@ impl Course<'_> {
     fn begin(&mut self, cluster: &mut dyn WalkedCluster) {
         let stream = &mut self.key.with(1).stream();
         // The walks of a batch share their requests, so half of them begin further on in the list.
+        // A flood may need all of them.
         let request_count = cluster.drawn_requests().len();
-        let first =
-            if stream.below(2) == 0 { 0 } else { stream.below(1 + request_count as u64 / 2) as usize };
+        let skips = stream.below(2) > 0 && self.walks.size != WalkSize::Loaded;
+        let first = if skips { stream.below(1 + request_count as u64 / 2) as usize } else { 0 };
         // The next request to send is the last of `unsent`.
         self.unsent = (first..request_count).rev().collect();
+        let spare_nodes = self.style.spare_nodes.clone();
+        if !spare_nodes.is_empty() {
+            self.unsent.retain(|index| !spare_nodes.contains(cluster.drawn_requests()[*index].node));
+        }
 
         self.clock = Time::ZERO + self.walks.scenario.warmup;
         loop {
@@ -159,8 +220,13 @@ impl Course<'_> {
         }
 
         self.last_turn = self.next_instant(cluster);
-        for fault in draw_background(self.walks, stream) {
-            self.begin_fault(self.last_turn, fault, None, 0, cluster);
+        if self.style.has_background {
+            for fault in draw_background(self.walks, stream) {
+                self.begin_fault(self.last_turn, fault, None, 0, cluster);
+            }
+        }
+        if !spare_nodes.is_empty() {
+            self.begin_fault(self.last_turn, FaultKind::Crash(spare_nodes), None, 0, cluster);
         }
     }
 
@@ -173,11 +239,12 @@ impl Course<'_> {
         let stream = &mut self.key.with(2).stream();
         let mut next_request = self.clock + scale(request_gap, draw_share(stream));
         let mut forced_turn = self.clock + patience;
-        for _ in 0..step_count {
+        let mut stretch_steps = self.style.stretch_steps.clone();
+        for number in 0..step_count {
             let deadline = next_request.min(forced_turn);
             let step = self.next_step(deadline, cluster);
             if self.is_over(cluster) || self.turns.len() >= max_turns {
-                return;
+                break;
             }
 
             let cue = match step {
@@ -193,12 +260,21 @@ impl Course<'_> {
                 None => Cue::Silence,
             };
 
-            self.take_turn(cue, stream.next_word(), cluster);
-            if matches!(cue, Cue::Request) {
+            let is_request = matches!(cue, Cue::Request);
+            let is_stretched = !is_request && stretch_steps.pop_if(|first| *first <= number).is_some();
+            let length = if is_stretched { TurnLength::Stretched } else { TurnLength::Short };
+            self.take_turn(cue, stream.next_word(), length, cluster);
+
+            if is_request || next_request < self.clock {
                 next_request = self.clock + stream.exponential(request_gap);
-            } else {
+            }
+            if !is_request {
                 forced_turn = self.clock + scale(patience, 0.5 + draw_share(stream));
             }
+        }
+
+        if !stretch_steps.is_empty() && !cluster.is_broken() {
+            self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Stretched, cluster);
         }
     }
 
@@ -224,11 +300,10 @@ impl Course<'_> {
                 }
             }
 
-            if self.is_over(cluster) {
-                return;
+            // A stretch adds its own time, so it may begin at the end of the period.
+            if !self.is_over(cluster) || (turn.length == TurnLength::Stretched && !cluster.is_broken()) {
+                self.take_turn(cue, turn.key, turn.length, cluster);
             }
-
-            self.take_turn(cue, turn.key, cluster);
         }
 
         // The last fault may need some time to do its harm.
@@ -238,7 +313,11 @@ impl Course<'_> {
     }
 
     fn is_over(&self, cluster: &dyn WalkedCluster) -> bool {
-        cluster.is_broken() || self.clock >= self.walks.period.end
+        cluster.is_broken() || self.clock >= self.period_end()
+    }
+
+    fn period_end(&self) -> Time {
+        self.walks.period.end + self.stretched
     }
 
     /// Returns the next step, or `None` at the deadline or the end of the period, or for a broken cluster.
@@ -246,7 +325,7 @@ impl Course<'_> {
     /// Records the step, and takes a node that multicasts for the leader. Without a step, the clock advances
     /// to the deadline.
     fn next_step(&mut self, deadline: Time, cluster: &mut dyn WalkedCluster) -> Option<HandledStep> {
-        let deadline = deadline.min(self.walks.period.end);
+        let deadline = deadline.min(self.period_end());
         let step = cluster.next_step(deadline);
         if let Some(step) = step {
             self.steps.push(step);
@@ -290,9 +369,9 @@ impl Course<'_> {
 
     /// Ends some active faults, makes one move, and may send requests. All choices are drawn from `key`.
     /// With `Cue::Request`, the turn only sends one request. Every turn is recorded for later repeats.
-    fn take_turn(&mut self, cue: Cue, key: u64, cluster: &mut dyn WalkedCluster) {
+    fn take_turn(&mut self, cue: Cue, key: u64, length: TurnLength, cluster: &mut dyn WalkedCluster) {
         let at = self.next_instant(cluster);
-        self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key });
+        self.turns.push(Turn { cue, wait: at.since(self.last_turn + INSTANT), key, length });
         self.last_turn = at;
         self.steps.clear();
 
@@ -318,14 +397,7 @@ impl Course<'_> {
             Some(Ending::AtOnce) | None => false,
         });
 
-        if let Some(fault) = chosen.draw_fault(self.walks, targets, stream) {
-            self.begin_fault(at, fault, Some(chosen), key, cluster);
-        }
-
-        if chosen.ending() == Ending::AtOnce {
-            let end = self.next_instant(cluster);
-            self.end_faults(end, cluster, &|fault| fault.cause == Some(chosen));
-        }
+        self.make_move(at, chosen, targets, key, cluster, stream);
 
         let mut request_count =
             if chosen == Move::Burst { 1 + stream.below(self.style.burst_size) } else { 0 };
@@ -336,6 +408,30 @@ impl Course<'_> {
         let node = self.preferred_node().unwrap_or(targets.node);
         for _ in 0..request_count {
             self.send_request(Some(node), cluster, stream);
+        }
+
+        if length == TurnLength::Stretched {
+            self.stretch(cue, key, cluster);
+        }
+    }
+
+    /// Begins the fault of a move, and ends it unless it lasts beyond its turn, which has this key.
+    fn make_move(
+        &mut self,
+        at: Time,
+        chosen: Move,
+        targets: Targets,
+        key: u64,
+        cluster: &mut dyn WalkedCluster,
+        stream: &mut Stream,
+    ) {
+        if let Some(fault) = chosen.draw_fault(self.walks, targets, stream) {
+            self.begin_fault(at, fault, Some(chosen), key, cluster);
+        }
+
+        if chosen.ending() == Ending::AtOnce {
+            let end = self.next_instant(cluster);
+            self.end_faults(end, cluster, &|fault| fault.cause == Some(chosen));
         }
     }
 
@@ -388,7 +484,8 @@ impl Course<'_> {
         let drawn = cluster.drawn_requests();
         let mut walk = lock(&self.walk);
         // The walk may send its nth request only once the scenario's nth request is due.
-        if drawn.get(walk.requests.len()).is_none_or(|(due, _)| *due > at) {
+        let sent_count = walk.requests.len();
+        if drawn.get(sent_count).is_none_or(|next| next.due > at) || sent_count >= self.style.max_requests {
             return;
         }
 
@@ -409,8 +506,7 @@ impl Course<'_> {
         let mut upcoming = (0..self.unsent.len()).rev().take(REQUEST_LOOKAHEAD);
         for position in upcoming.clone() {
             let index = self.unsent[position];
-            let (_, receiver) = drawn[index];
-            if Some(receiver) == node && cluster.may_send(index) {
+            if Some(drawn[index].node) == node && cluster.may_send(index) {
                 return Some(position);
             }
         }

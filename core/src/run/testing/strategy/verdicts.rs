@@ -36,6 +36,13 @@ pub(super) enum KnownOutcome {
     ShrunkFromUnknown(Arc<Scenario>),
 }
 
+/// How a storm counts in a test.
+enum StormVerdict {
+    Passes,
+    Fails,
+    Unknown(UnknownCause),
+}
+
 impl KnownOutcome {
     /// Returns what the smaller versions of a storm must remember of it.
     pub(super) fn before_shrinking(storm: &Storm) -> Option<KnownOutcome> {
@@ -80,27 +87,16 @@ impl Storms {
     /// If the rule is clearly broken, returns a storm without a verdict instead.
     pub(super) fn draw_with_verdict(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let _quiet = QuietThread::begin();
-        let nemesis = self.template.scenario.nemesis.as_ref();
-        let draws_wipes = nemesis.is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
-
         let mut passing = None;
         loop {
             let tree = self.draw(runner)?;
-            let Storm { protocol, scenario, .. } = &tree.original;
-            let summary = protocol.run_for(scenario, &[]);
-            let is_unfair = draws_wipes && is_lost_to_wipes(*protocol, scenario, &summary);
-            match summary.verdict {
-                Verdict::Fail if !is_unfair => return Ok(tree),
-                Verdict::Pass => {
+            match self.judge(&tree.original) {
+                StormVerdict::Fails => return Ok(tree),
+                StormVerdict::Passes => {
                     lock(&self.count).runs += 1;
                     passing.get_or_insert(tree.with_outcome(KnownOutcome::Passes));
                 }
-                Verdict::Fail | Verdict::Unknown => {
-                    let cause = if is_unfair {
-                        UnknownCause::Faults
-                    } else {
-                        UnknownCause::find(*protocol, scenario, &summary)
-                    };
+                StormVerdict::Unknown(cause) => {
                     let count = self.count_unknown(cause);
                     if count.has_too_many(cause) && is_conclusive(count, cause) {
                         // A test that accepts this storm goes on, and must get storms with verdicts again.
@@ -113,6 +109,26 @@ impl Storms {
             if let Some(tree) = passing.take_if(|_| lock(&self.count).find_excess().is_none()) {
                 return Ok(tree);
             }
+        }
+    }
+
+    /// Runs a storm, unless it is known to pass.
+    fn judge(&self, storm: &Storm) -> StormVerdict {
+        let Storm { protocol, scenario, outcome, .. } = storm;
+        if matches!(outcome, Some(KnownOutcome::Passes)) {
+            return StormVerdict::Passes;
+        }
+
+        let summary = protocol.run_for(scenario, &[]);
+        let nemesis = self.template.scenario.nemesis.as_ref();
+        let draws_wipes = nemesis.is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
+        match summary.verdict {
+            Verdict::Pass => StormVerdict::Passes,
+            _ if draws_wipes && is_lost_to_wipes(*protocol, scenario, &summary) => {
+                StormVerdict::Unknown(UnknownCause::Faults)
+            }
+            Verdict::Fail => StormVerdict::Fails,
+            Verdict::Unknown => StormVerdict::Unknown(UnknownCause::find(*protocol, scenario, &summary)),
         }
     }
 

@@ -1,0 +1,117 @@
+//! The sizes of walks, and what a scenario allows of them. All walks of a batch have one size.
+
+use crate::base::time::Span;
+use crate::run::search::shrink::times::edit_settings;
+use crate::scenario::Scenario;
+use crate::scenario::document::Document;
+
+/// The events of each of the first batches. Slow nodes may get no further, and their cost mostly grows with
+/// their data.
+const SMALL_BATCH_EVENTS: [u64; 3] = [1_000, 3_000, 9_000];
+
+/// The number of batches of small walks with which a search begins.
+pub const SMALL_BATCH_COUNT: u64 = SMALL_BATCH_EVENTS.len() as u64;
+
+/// The events of any other batch. They cost a few times as much as the whole run that follows it.
+const BATCH_EVENTS: u64 = 30_000;
+
+/// The sizes that the later batches take in turn.
+const CYCLE: [WalkSize; 7] = {
+    use WalkSize::{Loaded, Usual, Waiting};
+    [Usual, Waiting, Usual, Loaded, Usual, Waiting, Usual]
+};
+
+/// The most requests in a unit of time if the rate is open: in loaded walks, and in others.
+const LOADED_REQUESTS_PER_UNIT: f64 = 400.0;
+const REQUESTS_PER_UNIT: f64 = 40.0;
+
+/// The requests from which loaded walks choose, for each node and in all.
+/// About half of them write, and a flood needs more than 256 writes at one node.
+const LOADED_REQUESTS_PER_NODE: f64 = 800.0;
+const MAX_LOADED_REQUESTS: f64 = 5_000.0;
+
+/// The longest load from which loaded walks choose, in seconds.
+const MAX_LOADED_SECONDS: f64 = 3_600.0;
+
+/// The settings of a scenario that the user has left to the search.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct OpenSettings {
+    /// The requests per second.
+    pub rate: bool,
+    /// The length of the load.
+    pub time_limit: bool,
+    /// The interval of the nemesis.
+    pub interval: bool,
+}
+
+/// How long the walks of a batch are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum WalkSize {
+    /// A few requests, often on a part of the nodes.
+    Small {
+        batch_events: u64,
+    },
+    Usual,
+    /// Minutes pass, so that leases, sessions and tombstones expire.
+    Waiting,
+    /// Something happens hundreds of times, so that buffers fill and counters of 8 bits wrap.
+    Loaded,
+}
+
+impl WalkSize {
+    /// Returns the size of the batch with this number, from 0, if the scenario allows all sizes.
+    pub(super) fn of_batch(number: u64) -> WalkSize {
+        match number.checked_sub(SMALL_BATCH_COUNT) {
+            None => WalkSize::Small { batch_events: SMALL_BATCH_EVENTS[number as usize] },
+            Some(later) => CYCLE[later as usize % CYCLE.len()],
+        }
+    }
+
+    pub(super) fn batch_events(self) -> u64 {
+        match self {
+            WalkSize::Small { batch_events } => batch_events,
+            WalkSize::Usual | WalkSize::Waiting | WalkSize::Loaded => BATCH_EVENTS,
+        }
+    }
+
+    /// Changes the open settings of a load, so that it has enough requests for walks of this size.
+    pub(super) fn fit_load(self, scenario: &mut Scenario, open: OpenSettings, length: Span, unit: Span) {
+        let Some(mut rate) = find_rate(scenario) else { return };
+        let is_loaded = self == WalkSize::Loaded;
+        if open.rate {
+            let per_unit = if is_loaded { LOADED_REQUESTS_PER_UNIT } else { REQUESTS_PER_UNIT };
+            rate = (per_unit / unit.as_secs_f64()).min(MAX_LOADED_REQUESTS / length.as_secs_f64()).ceil();
+            set_rate(scenario, rate);
+        }
+
+        let wanted_count = MAX_LOADED_REQUESTS.min(LOADED_REQUESTS_PER_NODE * f64::from(scenario.nodes));
+        let seconds = (wanted_count / rate).min(MAX_LOADED_SECONDS).ceil();
+        if is_loaded && seconds > length.as_secs_f64() {
+            set_key(scenario, &format!("time_limit={seconds}s"));
+        }
+    }
+}
+
+/// Returns the requests per second of a scenario, or `None` if it draws none at a fixed rate.
+fn find_rate(scenario: &Scenario) -> Option<f64> {
+    let is_varied = scenario.load_ranges.is_some_and(|ranges| ranges.rate.is_some());
+    if is_varied || scenario.operations.is_some() {
+        return None;
+    }
+
+    let settings = Document::parse("the workload", &scenario.workload.config.0).ok()?;
+    settings.get("rate")?.ok().filter(|rate: &f64| *rate > 0.0)
+}
+
+/// Changes the requests per second of a scenario, if it draws any at a fixed rate.
+pub(crate) fn set_rate(scenario: &mut Scenario, rate: f64) {
+    if find_rate(scenario).is_some() {
+        set_key(scenario, &format!("rate={rate}"));
+    }
+}
+
+fn set_key(scenario: &mut Scenario, assignment: &str) {
+    scenario.workload = edit_settings(&scenario.workload, |settings| {
+        settings.set(assignment).expect("settings are an object");
+    });
+}

@@ -1,0 +1,292 @@
+//! Late messages: keeps single messages back until a similar one arrives, or repeats an earlier one then.
+//!
+//! A message from an earlier round does harm when its receiver expects another of its type, and no delay that
+//! is drawn in advance meets that moment. Each late message is recorded as a [`Deviation`], so the scenario
+//! that lists those has the same run. This module knows the types of messages, but not their contents.
+
+use std::ops::Range;
+
+use crate::base::hash::{IndexMap, hash_of};
+use crate::base::id::NodeId;
+use crate::base::rng::{Key, Stream};
+use crate::base::time::{Span, Time};
+use crate::node::wire::type_of;
+use crate::node::{EventOf, Node};
+use crate::sim::deviations::{Deviation, Late};
+use crate::sim::network::Delivery;
+use crate::sim::{Envelope, Sim};
+use crate::workload::EventCollector;
+
+/// The number of tickets, of which each message draws one.
+pub(crate) const TICKET_COUNT: u64 = 1 << 20;
+
+/// The most messages of a run that are late. Each one slows its scenario down.
+const MAX_LATE_MESSAGES: usize = 300;
+
+/// The number of messages of one type on one link after which their chance to be late has halved.
+const HALVING_COUNT: u64 = 20;
+
+/// The most copies that are stored of each type on each link.
+const MAX_COPIES: u64 = 16;
+
+/// The greatest distance between a late message and the one that releases it, in nanoseconds.
+/// The distance is drawn, so that no other event shares the instant.
+const MAX_DISTANCE_NANOS: u64 = 50_000;
+
+/// Which messages of a run are late, and for how long.
+#[derive(Clone, Debug)]
+pub(crate) struct LatePlan {
+    pub(crate) key: Key,
+    /// A message is kept, or is met by a copy, if its ticket is in this range.
+    /// So a part of the range selects a part of the late messages.
+    pub(crate) tickets: Range<u64>,
+    pub(crate) lateness: Lateness,
+    pub(crate) similarity: Similarity,
+    /// The longest time for which an original is kept before it waits for a similar one.
+    pub(crate) max_age: Span,
+}
+
+/// What arrives late.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lateness {
+    Original,
+    Copy,
+}
+
+/// What a later message to the same receiver must share with a kept one to release it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Similarity {
+    TypeAndSender,
+    /// The message of a former leader then meets that of the current one.
+    Type,
+}
+
+/// A message that is stored among those in flight, but is not scheduled.
+#[derive(Clone, Copy, Debug)]
+struct StoredMessage {
+    slot: u32,
+    /// Its `until` is the time at which it was due.
+    late: Late,
+    /// The time from which a similar message may release it.
+    ripe_at: Time,
+}
+
+/// The similar messages to one receiver.
+#[derive(Clone, Debug, Default)]
+struct Series {
+    count: u64,
+    stored: Vec<StoredMessage>,
+}
+
+/// The late messages of a run.
+#[derive(Clone, Debug)]
+pub(in crate::sim) struct LateMessages {
+    plan: LatePlan,
+    /// Messages that are sent before this time are not stored.
+    start: Time,
+    /// By a hash of what their messages share.
+    series: IndexMap<u64, Series>,
+    /// For each link, the last instant with messages, and their number.
+    instants: IndexMap<(NodeId, NodeId), (Time, u32)>,
+    late_count: usize,
+    /// The deviations that have changed since the caller last took them.
+    changes: Vec<Deviation>,
+}
+
+/// A message that is sent now, with its draws.
+struct Sending {
+    late: Late,
+    series: u64,
+    has_ticket: bool,
+    stream: Stream,
+}
+
+impl LateMessages {
+    /// Returns the number of a message among those of its link and instant, counted from 1.
+    fn count_in_instant(&mut self, envelope: Envelope) -> u32 {
+        let (instant, count) = self.instants.entry((envelope.src, envelope.dst)).or_default();
+        *count = if *instant == envelope.sent { *count + 1 } else { 1 };
+        *instant = envelope.sent;
+        *count
+    }
+
+    /// Counts a message in its series, and draws its ticket. Returns `None` if the plan does not apply to it.
+    ///
+    /// The draws do not depend on the time, so they mostly stay the same if faults are removed from the run.
+    fn begin_sending(
+        &mut self,
+        envelope: Envelope,
+        planned: Delivery,
+        name: Option<&str>,
+    ) -> Option<Sending> {
+        let Envelope { src, dst, sent } = envelope;
+        if sent < self.start {
+            return None;
+        }
+
+        let nth = self.count_in_instant(envelope);
+        // A deviation would replace a copy that the network has drawn.
+        let Delivery::Once(due) = planned else { return None };
+        let series = match self.plan.similarity {
+            Similarity::TypeAndSender => hash_of(&(name, dst, src)),
+            Similarity::Type => hash_of(&(name, dst)),
+        };
+        let count = &mut self.series.entry(series).or_default().count;
+        *count += 1;
+
+        // Tickets grow with the count, so that heartbeats do not crowd out the rare types.
+        let mut stream = self.plan.key.with(series).with(*count).stream();
+        let ticket = stream.below(TICKET_COUNT + TICKET_COUNT * *count / HALVING_COUNT);
+        let has_ticket = self.late_count < MAX_LATE_MESSAGES && self.plan.tickets.contains(&ticket);
+        self.late_count += usize::from(has_ticket);
+        Some(Sending {
+            late: Late { from: src, to: dst, at: sent, nth, until: due },
+            series,
+            has_ticket,
+            stream,
+        })
+    }
+
+    /// Releases a ripe message that is similar to the one that is sent. Returns its slot and its time of arrival.
+    fn release_similar(&mut self, sending: &mut Sending) -> Option<(u32, Time)> {
+        let Late { at: now, until: due, .. } = sending.late;
+        let stored = &mut self.series[&sending.series].stored;
+        let index = match self.plan.lateness {
+            Lateness::Original => stored.iter().position(|message| message.ripe_at <= now)?,
+            Lateness::Copy if !sending.has_ticket || stored.is_empty() => return None,
+            Lateness::Copy => sending.stream.below(stored.len() as u64) as usize,
+        };
+        if stored[index].ripe_at > now {
+            return None;
+        }
+
+        // Some arrive just afterwards instead, so that the newer message does not repair their damage.
+        let distance = draw_distance(&mut sending.stream);
+        let is_ahead = sending.stream.below(4) > 0 && now + distance < due;
+        let until =
+            if is_ahead { Time::from_nanos(due.as_nanos() - distance.as_nanos()) } else { due + distance };
+
+        let StoredMessage { slot, late, .. } = stored.remove(index);
+        self.record(Late { until, ..late });
+        Some((slot, until))
+    }
+
+    /// Draws whether a message is stored. Copies are an even sample of their series.
+    fn wants_to_store(&self, sending: &mut Sending) -> bool {
+        match self.plan.lateness {
+            Lateness::Original => sending.has_ticket,
+            Lateness::Copy => sending.stream.below(self.series[&sending.series].count) < MAX_COPIES,
+        }
+    }
+
+    /// Stores the message in this slot. Returns the slot of a copy that it replaces.
+    fn store(&mut self, slot: u32, mut sending: Sending) -> Option<u32> {
+        let late = sending.late;
+        let stored = &mut self.series[&sending.series].stored;
+        if self.plan.lateness == Lateness::Original {
+            let ripe_at = late.until + sending.stream.span(Span::from_nanos(1), self.plan.max_age);
+            stored.push(StoredMessage { slot, late, ripe_at });
+            self.record(Late { until: Time::MAX, ..late });
+            return None;
+        }
+
+        stored.push(StoredMessage { slot, late, ripe_at: late.until });
+        if stored.len() as u64 <= MAX_COPIES {
+            return None;
+        }
+        Some(stored.swap_remove(sending.stream.below(MAX_COPIES) as usize).slot)
+    }
+
+    /// Releases all originals and some copies just after `at`, and stores no further messages.
+    /// Returns the slot and the time of arrival of each.
+    fn release_rest(&mut self, at: Time) -> Vec<(u32, Time)> {
+        self.start = Time::MAX;
+        let mut released = Vec::new();
+        for (series, Series { mut stored, .. }) in std::mem::take(&mut self.series) {
+            let stream = &mut self.plan.key.with(series).stream();
+            if self.plan.lateness == Lateness::Copy {
+                let has_ticket = self.plan.tickets.contains(&stream.below(TICKET_COUNT));
+                stream.shuffle(&mut stored);
+                stored.truncate(usize::from(has_ticket && released.len() < MAX_LATE_MESSAGES));
+            }
+
+            for StoredMessage { slot, late, .. } in stored {
+                let until = at.max(late.until) + draw_distance(stream);
+                self.record(Late { until, ..late });
+                released.push((slot, until));
+            }
+        }
+        released
+    }
+
+    fn record(&mut self, late: Late) {
+        self.changes.push(match self.plan.lateness {
+            Lateness::Original => Deviation::Delay(late),
+            Lateness::Copy => Deviation::Duplicate(late),
+        });
+    }
+}
+
+fn draw_distance(stream: &mut Stream) -> Span {
+    Span::from_nanos(1 + stream.below(MAX_DISTANCE_NANOS))
+}
+
+impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
+    /// Makes some of the messages late that are sent from `start` on. Call it before the nodes start.
+    ///
+    /// The run must have the ideal profile, links without an order or a bandwidth, and no deviations.
+    pub(crate) fn begin_late_messages(&mut self, plan: LatePlan, start: Time) {
+        self.adjusts_deliveries = true;
+        self.late_messages = Some(Box::new(LateMessages {
+            plan,
+            start,
+            series: IndexMap::default(),
+            instants: IndexMap::default(),
+            late_count: 0,
+            changes: Vec::new(),
+        }));
+    }
+
+    /// Delivers all kept messages just after `at`, and keeps no further ones.
+    pub(crate) fn end_late_messages(&mut self, at: Time) {
+        let Some(messages) = &mut self.late_messages else { return };
+        for (slot, until) in messages.release_rest(at) {
+            self.schedule_slot(slot, Delivery::Once(until));
+        }
+    }
+
+    /// Returns the deviations of the messages that were kept or released since the last call.
+    /// An original has one that lasts until [`Time::MAX`] when it is kept, and its final one when it is released.
+    pub(crate) fn take_late_messages(&mut self) -> Vec<Deviation> {
+        self.late_messages.as_mut().map_or_else(Vec::new, |messages| std::mem::take(&mut messages.changes))
+    }
+
+    /// Lets a message that is sent now release a similar one, and perhaps keeps it or a copy.
+    /// Returns whether the original is kept, and so must not be delivered as planned.
+    pub(in crate::sim) fn keep_back(
+        &mut self,
+        envelope: Envelope,
+        planned: Delivery,
+        message: &N::Message,
+    ) -> bool {
+        let Some(messages) = &mut self.late_messages else { return false };
+        let Some(mut sending) = messages.begin_sending(envelope, planned, type_of(message)) else {
+            return false;
+        };
+        let is_kept = sending.has_ticket && messages.plan.lateness == Lateness::Original;
+
+        let is_cut = self.network.cutting_fault(envelope.src, envelope.dst).is_some();
+        let released = if is_cut { None } else { messages.release_similar(&mut sending) };
+        if messages.wants_to_store(&mut sending) {
+            let slot = self.in_flight.insert((envelope, message.clone()));
+            if let Some(replaced) = messages.store(slot, sending) {
+                self.in_flight.remove(replaced);
+            }
+        }
+
+        if let Some((slot, until)) = released {
+            self.schedule_slot(slot, Delivery::Once(until));
+        }
+        is_kept
+    }
+}
