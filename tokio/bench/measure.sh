@@ -12,7 +12,7 @@ cd "$folder"
 measure() {
   local cell=$1 expected=$2 code=0 TIMEFORMAT='%U %S'
   shift 2
-  { time (ulimit -t 20 && exec "$@" > output 2>&1); } 2> time.txt || code=$?
+  { time prlimit --cpu=20 "$@" > output 2>&1; } 2> time.txt || code=$?
   case $code in
     "$expected") awk '{ print $1 + $2 }' time.txt ;;
     137) echo inf ;;

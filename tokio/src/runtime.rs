@@ -508,7 +508,7 @@ mod simulated {
         )
     }
 
-    /// Replaces tokio's advice to enable I/O, which a user cannot follow. Only its text identifies that panic.
+    /// Replaces tokio's advice to enable I/O, which a user cannot follow. That panic has only its text.
     fn explain_panic(text: String) -> String {
         let needs_io = text.contains("IO is disabled") || text.contains("no signal driver");
         if needs_io { SOCKETS.to_owned() } else { text }

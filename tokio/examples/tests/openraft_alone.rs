@@ -1,8 +1,8 @@
 //! Repeats a fatal error of openraft 0.9.26 with nothing but tokio and a store in memory.
 //!
 //! A follower is cut off, and raises its term. The leader decides to purge its log, and then to send that
-//! follower a snapshot. If the partition heals during the purge, the replication task sees the higher term and
-//! ends. The leader then finds the task's channel closed, takes that for an error of its storage, and stops.
+//! follower a snapshot. If the partition heals during the purge, the replication task sees the higher term
+//! and ends. The leader then finds the task's channel closed, reports an error of its storage, and stops.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;

@@ -60,10 +60,13 @@ impl AsyncEnvelope<'_> {
         let variant: Fields<'_> = serde_json::from_str(content).unwrap_or_default();
         let fields = variant.get(self.tag).map(|fields| fields.get());
 
-        if (fields.is_some() || self.tag.starts_with("stream:"))
-            && let Some(flat) = flatten_variant(content)
+        let flat = flatten_variant(content);
+        if let Some(segment) = flat.as_deref().and_then(read_frame) {
+            segment
+        } else if let Some(flat) = flat
+            && fields.is_some()
         {
-            read_frame(&flat).unwrap_or(flat)
+            flat
         } else if content == tag {
             format!(r#"{{"type": {tag}}}"#)
         } else {
