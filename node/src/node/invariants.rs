@@ -148,7 +148,10 @@ impl<'a, N: Node> View<'a, N> {
     }
 
     fn find_disk<R: Node>(self, node: NodeId) -> Option<&'a R::Durable> {
-        if let Some(Starting::<R>(disk)) = self.node_in_any_role(node).and_then(|node| node.downcast_ref()) {
+        if self.members().contains(node)
+            && let Some(Starting::<R>(disk)) =
+                self.node_in_any_role(node).and_then(|node| node.downcast_ref())
+        {
             return Some(disk);
         }
         self.hosts?.find_disk(node, TypeId::of::<R>())?.downcast_ref()
