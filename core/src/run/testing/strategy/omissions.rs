@@ -60,3 +60,32 @@ pub(super) fn print_omissions(scenario: &Scenario, omissions: &str) {
     let note = format!("note: the property test of `{}` does not try {omissions}\n", scenario.name);
     _ = std::io::stderr().write_all(note.as_bytes());
 }
+
+#[cfg(test)]
+mod tests {
+    use super::super::cases::find_open_settings;
+    use super::*;
+    use crate::protocol::gossip::Gossip;
+    use crate::run::{of, read};
+
+    fn describe(text: &str) -> Option<String> {
+        let scenario = read(of::<Gossip>(), "x", text).unwrap();
+        describe_omissions(&scenario, find_open_settings(text, &scenario), &FaultClass::ALL)
+    }
+
+    #[test]
+    fn the_scenario_of_a_new_crate_omits_nothing() {
+        assert_eq!(describe(include_str!("../../../../../template/storm.json")), None);
+    }
+
+    #[test]
+    fn each_omission_has_its_remedy() {
+        let text = r#"{ "name": "x", "nodes": 3, "protocol": { "gossip": {} },
+            "workload": { "broadcast": { "time_limit": "10s" } }, "nemesis": { "kinds": ["partition", "kill"] } }"#;
+        assert_eq!(
+            describe(text).unwrap(),
+            "pause, long-outage (add to nemesis.kinds) · late copies (add the kind flaky) · \
+             floods of requests (leave out time_limit and any listed faults)"
+        );
+    }
+}
