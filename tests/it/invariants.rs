@@ -11,7 +11,9 @@ use rumormill::shrink::{Reason, Shrinker, shrink};
 use rumormill::time::Time;
 use rumormill::workload::Verdict;
 use rumormill::workload::counter::{PnCounter, Request, Response};
-use rumormill_core::internal::{DiagramStyle, Focus, Timeline, Walks, draw_diagram, run_with_timeline};
+use rumormill_core::internal::{
+    DiagramStyle, Focus, OpenSettings, SMALL_BATCH_COUNT, Timeline, Walks, draw_diagram, run_with_timeline,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
@@ -173,7 +175,10 @@ fn such_a_failure_shrinks() {
 fn a_walk_sees_every_handler() {
     let mut keys = with_fault(&json!({ "pause": ["n1"] }));
     keys["nemesis"] = json!({ "kinds": ["slow"] });
-    let chosen = Walks::new(&to_scenario("n1", &[-2, 2], &keys)).unwrap().search(of::<Account>()).unwrap();
+    let chosen = Walks::new(&to_scenario("n1", &[-2, 2], &keys), OpenSettings::default(), SMALL_BATCH_COUNT)
+        .unwrap()
+        .search(of::<Account>())
+        .unwrap();
     assert!(chosen.failing.is_some());
     assert_eq!(run(&chosen.scenario).problems[0].kind, "invariant: never negative");
 }

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 use rumormill_core::cluster::Cluster;
-use rumormill_core::internal::Walks;
+use rumormill_core::internal::{OpenSettings, SMALL_BATCH_COUNT, Walks};
 use rumormill_core::node::{Call, Context, Node};
 use rumormill_core::rng::Reseed;
 use rumormill_core::run::{Judgement, Protocol, QuietPanics, of, read};
@@ -237,7 +237,9 @@ fn a_batch_of_walks_fails_if_and_only_if_its_scenario_does() {
     let _quiet = QuietPanics::begin();
     let nemesis = [json!({ "nemesis": { "interval": "500ms", "kinds": ["partition", "crash"] } })];
     for flaw in [Flaw::None, Flaw::Panics, Flaw::WrongAnswer, Flaw::Silent] {
-        let chosen = Walks::new(&to_scenario(flaw, 1, &nemesis)).unwrap().search(protocol());
+        let chosen = Walks::new(&to_scenario(flaw, 1, &nemesis), OpenSettings::default(), SMALL_BATCH_COUNT)
+            .unwrap()
+            .search(protocol());
         let chosen = chosen.unwrap_or_else(|| panic!("no walk has a verdict with {flaw:?}"));
         let has_failed = protocol().run(&chosen.scenario, None, None).verdict == Verdict::Fail;
         assert_eq!(
