@@ -79,8 +79,10 @@ fn a_first_run_that_alone_differs_passes_every_check_of_determinism() {
 
 #[test]
 fn a_cluster_reports_a_replay_that_alone_differs() {
-    // The starts are those of the warm-up, of the test's run, and of its first replay.
-    let message = find_panic(|| run_cluster(&scenario(r#""on": "start", "odd_use": 2"#))).unwrap();
+    // One of the first starts is that of the first replay. Those before it are discarded, or are the test's.
+    let try_use =
+        |number| find_panic(|| run_cluster(&scenario(&format!(r#""on": "start", "odd_use": {number}"#))));
+    let message = (0..8).find_map(try_use).unwrap();
     assert!(message.contains("the run cannot be repeated"), "{message}");
 }
 

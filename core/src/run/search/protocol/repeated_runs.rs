@@ -95,6 +95,24 @@ impl Judgement {
 /// disks of the cluster, or of a role that it relies on, must have been lost before the failure. In each
 /// case the loss must be able to explain every problem that a wait has not removed.
 pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
+    find_disk_loss(protocol, scenario, values) == DiskLoss::ExplainsAll
+}
+
+/// Reruns the scenario, and returns whether disk wipes destroyed such data, even if it has other problems.
+/// The shrinker must not add that to a failure, because correct nodes would then fail, too.
+pub(crate) fn has_destroyed_data(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> bool {
+    find_disk_loss(protocol, scenario, values) != DiskLoss::Harmless
+}
+
+/// Which problems of a run its wipes explain.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DiskLoss {
+    Harmless,
+    ExplainsSome,
+    ExplainsAll,
+}
+
+fn find_disk_loss(protocol: &dyn Protocol, scenario: &Scenario, values: &[Value]) -> DiskLoss {
     let mut copies = DurableCopies::new(values);
     let mut stores: Vec<_> = list_stores(protocol, scenario).into_iter().map(IntactDisks::new).collect();
     let mut observers = MultiObserver(vec![&mut copies]);
@@ -105,14 +123,15 @@ pub fn no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, values: &[Valu
 
     // Without `values`, `copies` has tracked the increments of a counter.
     if copies.has_lost_all_copies() {
-        return problems
-            .iter()
-            .all(|problem| is_missing_write(problem, &summary) || may_be_lost_data(problem));
+        let explains_all =
+            problems.iter().all(|problem| is_missing_write(problem, &summary) || may_be_lost_data(problem));
+        return if explains_all { DiskLoss::ExplainsAll } else { DiskLoss::ExplainsSome };
     }
 
     let certain_at = summary.evidence().map_or(summary.ended, |evidence| evidence.certain_at);
     let has_lost_store = stores.iter().any(|store| store.has_lost_all_by(certain_at));
-    values.is_empty() && has_lost_store && problems.iter().all(may_be_lost_data)
+    let explains_all = values.is_empty() && has_lost_store && problems.iter().all(may_be_lost_data);
+    if explains_all { DiskLoss::ExplainsAll } else { DiskLoss::Harmless }
 }
 
 /// Returns the sets of nodes that may have the only copies of some data.

@@ -16,7 +16,8 @@ use crate::base::hash::IndexMap;
 use crate::base::thread_pool::lock;
 use crate::base::value::Value;
 use crate::run::judging::Summary;
-use crate::run::search::protocol::{Protocol, no_disk_left};
+use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::repeated_runs::has_destroyed_data;
 use crate::scenario::Scenario;
 
 /// A property that a candidate must share with the original scenario.
@@ -188,7 +189,7 @@ impl<'a> Controls<'a> {
             }
             Control::Solvable => self.reference.as_ref().is_some_and(|reference| reference.passes(scenario)),
             Control::SameDiskLoss => {
-                no_disk_left(self.protocol, scenario, lost_after_wipes.unwrap_or_default())
+                has_destroyed_data(self.protocol, scenario, lost_after_wipes.unwrap_or_default())
             }
             Control::EnoughLoad => {
                 !self.fails_check(&self.run(&with_only_requests(scenario, &record.list_successes())))

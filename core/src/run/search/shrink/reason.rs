@@ -9,7 +9,8 @@ use super::solvable::{is_connected, is_tolerated};
 use super::{request_count, without_faults};
 use crate::base::value::Value;
 use crate::run::judging::Summary;
-use crate::run::search::protocol::{Protocol, no_disk_left};
+use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::repeated_runs::has_destroyed_data;
 use crate::scenario::Scenario;
 use crate::scenario::gone_nodes::dead_links;
 use crate::sim::script::AnchoredFault;
@@ -188,7 +189,7 @@ impl Reason {
 
 /// Returns whether wipes destroyed every durable copy of the values that the run lost.
 fn has_no_disk_left(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> bool {
-    lost_after_wipes(summary).is_some_and(|values| no_disk_left(protocol, scenario, &values))
+    lost_after_wipes(summary).is_some_and(|values| has_destroyed_data(protocol, scenario, &values))
 }
 
 /// Returns the values that the problems of a run name, or `None` if the run wiped no disk.
