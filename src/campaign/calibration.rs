@@ -61,7 +61,8 @@ const OUTAGES_WITH_PEERS: [OutageSeconds; 2] = [
     OutageSeconds { before: CALM_SECONDS, during: 72, after: 6 },
 ];
 
-/// The outage that nodes in Rust get before those. It shows most failovers, and keeps the data of slow nodes small.
+/// The outage that nodes in Rust get before those.
+/// It shows most failovers, and keeps the data of slow nodes small.
 const SHORT_OUTAGE: OutageSeconds = OutageSeconds { before: 1, during: 3, after: 1 };
 
 /// The outages of a node without peers. The second one is tried if no request succeeds after the first.

@@ -201,7 +201,7 @@ impl Settings {
         self.replaced_keys.iter().any(|key| key.trim().split('.').zip(path.split('.')).all(|(a, b)| a == b))
     }
 
-    /// Takes the settings that `--set` replaces from a scenario that has them, so that they count like options.
+    /// Takes the settings that `--set` replaces from a scenario that has them. They then count like options.
     pub(crate) fn merge_replaced(&mut self, scenario: &Scenario) {
         // A scenario file was changed when it was read, apart from its nemesis.
         if self.scenario_file.is_none() {

@@ -228,7 +228,7 @@ fn a_property_test_takes_nodes_away_and_shrinks_to_a_cluster_that_can_spare_them
 
 /// Hunts a log that only n0 can lead.
 fn hunt_fixed_leader(workspace: &Workspace, options: &str) -> CommandOutput {
-    let line = format!("hunt -p fixed-leader --nemesis pause --node-count 3 --seeds 0..3 --jobs 1 {options}");
+    let line = format!("hunt -p fixed-leader --nemesis pause --node-count 3 --seeds 3..6 --jobs 1 {options}");
     let mut command = fixed_command(example("odd_nodes"));
     command.current_dir(workspace.path(".")).args(line.split_whitespace());
     CommandOutput::new(command.output().unwrap())

@@ -39,6 +39,14 @@ const HUNT_WITH_WARNING: &str = r#"
     "$RUMORMILL" merge warned --out merged --json >> merge-hunts.json
     rm -r warned merged"#;
 
+/// The counts of faults have a key for each kind that was drawn, and the first seeds draw few. These hunts
+/// have the kinds that the scripts of releases have seen, and add them to their files.
+const HUNTS_WITH_KINDS: &str = r#"
+    options="-w echo --node-count 2 --nemesis kill,pause --time-limit 5 --seeds 0..5 --json"
+    "$RUMORMILL" hunt $options --out drawn | tee -a hunt-of-scenario.json >> hunt.json
+    "$RUMORMILL" merge drawn --out merged --json >> merge-hunts.json
+    rm -r drawn merged"#;
+
 /// Runs the scripts of these releases with today's program, and lists the exit codes and the output.
 pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
@@ -56,6 +64,7 @@ pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
         workspace.shell("PATH=${RUMORMILL%/*}:$PATH sh script.sh");
         if workspace.path("merge-hunts.json").exists() {
             workspace.shell(HUNT_WITH_WARNING);
+            workspace.shell(HUNTS_WITH_KINDS);
         }
 
         for name in &names {

@@ -310,7 +310,7 @@ fn a_strategy_that_the_scope_or_an_option_rules_out_is_left_out_with_its_reason(
         result["not_tried"]
             .as_array()
             .unwrap()
-            .contains(&json!({"what": "stress", "why": "the rate is given"}))
+            .contains(&json!({"what": "stress", "why": "the rate is given; leave it out"}))
     );
 }
 

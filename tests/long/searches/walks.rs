@@ -26,7 +26,7 @@ fn a_hunt_with_a_file_has_walks_and_does_not_depend_on_its_jobs() {
 fn a_file_fixes_only_the_keys_that_it_writes() {
     let open = hunt(&to_scenario("caspaxos", &json!({ "lin-kv": {} })), "--seeds 0..50 --json").json();
     assert_eq!(open["not_tried"], json!([]));
-    assert!(open["strategies"]["long outages"].as_u64().is_some(), "{open}");
+    assert!(open["reached"]["faults"]["long_outage"].as_u64().is_some(), "{open}");
 
     let mut fixed = to_scenario("caspaxos", &json!({ "lin-kv": { "time_limit": "5s" } }));
     fixed["nemesis"] = json!({ "kinds": ["pause"] });

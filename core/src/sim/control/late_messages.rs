@@ -147,7 +147,8 @@ impl LateMessages {
         })
     }
 
-    /// Releases a ripe message that is similar to the one that is sent. Returns its slot and its time of arrival.
+    /// Releases a ripe message that is similar to the one that is sent.
+    /// Returns its slot and its time of arrival.
     fn release_similar(&mut self, sending: &mut Sending) -> Option<(u32, Time)> {
         let Late { at: now, until: due, .. } = sending.late;
         let stored = &mut self.series[&sending.series].stored;
@@ -256,7 +257,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Returns the deviations of the messages that were kept or released since the last call.
-    /// An original has one that lasts until [`Time::MAX`] when it is kept, and its final one when it is released.
+    /// An original has one that lasts until [`Time::MAX`] when it is kept, and later its final one.
     pub(crate) fn take_late_messages(&mut self) -> Vec<Deviation> {
         self.late_messages.as_mut().map_or_else(Vec::new, |messages| std::mem::take(&mut messages.changes))
     }

@@ -1,4 +1,4 @@
-//! Draws failovers in a row: one replica is taken away after the other, each just when the one before returns.
+//! Draws failovers in a row: one replica goes after the other, each just when the one before returns.
 //!
 //! Many bugs of replication need two faults. The first leaves a node with old or uncommitted data, and the
 //! second gives that node a say before it has caught up. Faults at random times rarely follow each other so

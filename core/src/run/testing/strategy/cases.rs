@@ -158,7 +158,7 @@ fn choose_walk(
 }
 
 /// Returns the scenario with its nemesis replaced by the faults of scripts.
-/// Returns `None` without a nemesis, with one that limits its faults, and if scripts can use none of its kinds.
+/// Returns `None` without a nemesis, with one that limits its faults, and if none of its kinds fits.
 fn play_scripts(protocol: &dyn Protocol, scenario: &Scenario, kind: ScriptKind) -> Option<Case> {
     let nemesis = scenario.nemesis.as_ref().filter(|nemesis| nemesis.max_faults.is_none())?;
     let absences: Vec<_> = nemesis.kinds_to_mix().into_iter().flat_map(Absence::list_of).copied().collect();

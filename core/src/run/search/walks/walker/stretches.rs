@@ -20,7 +20,7 @@ pub(super) const MAX_STRETCHED: Span = Span::from_secs(900);
 /// The events of a walk after which its stretches end early, which bounds the cost of busy nodes.
 const MAX_EVENTS: u64 = 300_000;
 
-/// A stretch also ends at this fraction of the scenario's `max_events`, so that it never fails a run by itself.
+/// A stretch also ends at this fraction of the scenario's `max_events`, so that it fails no run by itself.
 const MAX_EVENTS_DIVISOR: u64 = 8;
 
 /// The usual capacities of buffers and counters, each as often as it should be drawn.
