@@ -116,7 +116,7 @@ pub use crate::sim::script::driver::{Driver, FiredFault, SharedDriver, lock_driv
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::packets::{Arrival, DrawRows, NewPacketReader, PacketReader, PacketText, Passage};
 use crate::watch::recording::Recorder;
-pub use crate::watch::selection::analysis::MIN_HANG;
+pub use crate::watch::selection::events::MIN_HANG;
 pub use crate::watch::selection::{
     Arrow, Focus, Label, LaneState, LinkedStep, Mark, Row, Selection, Shape, Timeline,
 };

@@ -4,8 +4,8 @@
 //! access log would only be noise.
 
 use rumormill_core::internal::selection::{
-    Analysis, CLIENT_LANE, Candidate, Content, FEW, Life, Note, Proposals, Role, Subject, find_values,
-    is_about_access, is_noise, is_of_client,
+    CLIENT_LANE, Candidate, Content, Events, FEW, Life, Note, Proposals, RequestId, Role, Subject,
+    find_values, is_about_access, is_noise, is_of_client,
 };
 
 use super::flows::steps::Steps;
@@ -18,14 +18,10 @@ const MAX_NOTES: usize = 6;
 /// In a run with at most this many faults, each of them probably matters.
 const FEW_FAULTS: usize = 5;
 
-pub(super) fn adapt<'a>(
-    analysis: &Analysis<'_>,
-    proposals: &Proposals<'a>,
-    steps: &Steps<'_>,
-) -> Proposals<'a> {
+pub(super) fn adapt<'a>(events: &Events<'_>, proposals: &Proposals<'a>, steps: &Steps<'_>) -> Proposals<'a> {
     let is_required = |candidate: &&Candidate| match candidate.subject {
         Subject::Request(index) => {
-            steps.requests.contains(&index) || analysis.requests[index].role >= Role::Cited
+            steps.requests.contains(&index) || events.requests[index].role >= Role::Cited
         }
         _ => false,
     };
@@ -36,19 +32,19 @@ pub(super) fn adapt<'a>(
 
     let nearest = proposals.rest.iter().copied();
     let cited = nearest.clone().filter(is_required).collect();
-    let splits = nearest.clone().filter(|candidate| is_split_of_step(analysis, candidate, steps)).take(FEW);
+    let splits = nearest.clone().filter(|candidate| is_split_of_step(events, candidate, steps)).take(FEW);
     if !steps.flows.is_service {
         let mut proposals = Proposals { cited, ..proposals.clone() };
         // What a server stores for a retry follows no event of the request, so no rule ties it to that.
         let stored = nearest.filter(|candidate| {
-            matches!(candidate.subject, Subject::Note(node, Note::File { .. }, _) if steps.is_serving(node, analysis.entries[candidate.position].at))
+            matches!(candidate.subject, Subject::Note(node, Note::File { .. }, _) if steps.is_serving(node, events.entries[candidate.position].at))
         });
         proposals.stages[0].splice(..0, splits.chain(stored.take(FEW)));
 
         for stage in &mut proposals.stages {
             stage.retain(|candidate| {
                 !matches!(candidate.subject, Subject::Note(_, Note::Log, _))
-                    || !is_about_access(&analysis.entries[candidate.position].body)
+                    || !is_about_access(&events.entries[candidate.position].body)
             });
         }
 
@@ -57,28 +53,24 @@ pub(super) fn adapt<'a>(
 
     let proposed = proposals.stages.iter().flatten().copied();
 
-    let fatal_line = nearest.clone().filter(|candidate| analysis.fatal_line == Some(candidate.position));
+    let fatal_line = nearest.clone().filter(|candidate| events.fatal_line == Some(candidate.position));
     let with_id = nearest.filter(|candidate| {
-        list_named(analysis, candidate).iter().any(|request| steps.requests.contains(request))
+        list_named(events, candidate).iter().any(|request| steps.requests.contains(request))
     });
 
     let mut templates = IndexSet::default();
     let notes = with_id.chain(proposed).filter(|candidate| {
-        adds_to_calls(analysis, candidate, steps)
-            && templates.insert((candidate.nodes[0], analysis.texts.at(candidate.position).template))
+        adds_to_calls(events, candidate, steps)
+            && templates.insert((candidate.nodes[0], events.texts.at(candidate.position).template))
     });
     let notes = fatal_line.chain(splits).chain(notes);
     let stages = [Vec::new(), Vec::new(), notes.take(MAX_NOTES).collect()];
-    Proposals { cited, faults: list_faults(analysis, proposals, steps), stages, rest: Vec::new() }
+    Proposals { cited, faults: list_faults(events, proposals, steps), stages, rest: Vec::new() }
 }
 
 /// Returns the faults that have hit the shown calls, or all if there are few, and what the rules show
 /// together with faults.
-fn list_faults<'a>(
-    analysis: &Analysis<'_>,
-    proposals: &Proposals<'a>,
-    steps: &Steps<'_>,
-) -> Vec<&'a Candidate> {
+fn list_faults<'a>(events: &Events<'_>, proposals: &Proposals<'a>, steps: &Steps<'_>) -> Vec<&'a Candidate> {
     let is_fault = |candidate: &&Candidate| match candidate.subject {
         Subject::Life(_, life) => {
             !matches!(life, Life::Starts | Life::Restarts | Life::Resumes | Life::LosesWrites)
@@ -93,7 +85,7 @@ fn list_faults<'a>(
         faults.extend(all.take(FEW_FAULTS));
     }
 
-    let place = |candidate: &'a Candidate| (&candidate.nodes, analysis.entries[candidate.position].at);
+    let place = |candidate: &'a Candidate| (&candidate.nodes, events.entries[candidate.position].at);
     let places: IndexSet<_> = faults.iter().copied().map(place).collect();
     let losses = proposals
         .rest
@@ -112,21 +104,21 @@ fn list_faults<'a>(
 }
 
 /// Returns whether a candidate is the place at which a shown message was cut.
-fn is_split_of_step(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'_>) -> bool {
+fn is_split_of_step(events: &Events<'_>, candidate: &Candidate, steps: &Steps<'_>) -> bool {
     let Subject::Note(node, Note::Split, _) = candidate.subject else { return false };
-    let entry = &analysis.entries[candidate.position];
+    let entry = &events.entries[candidate.position];
     steps.has_arrival(if is_of_client(&entry.body) { CLIENT_LANE } else { node }, entry.at)
 }
 
 /// Returns the requests whose ids a log line has.
-fn list_named(analysis: &Analysis<'_>, candidate: &Candidate) -> Vec<usize> {
+fn list_named(events: &Events<'_>, candidate: &Candidate) -> Vec<RequestId> {
     let Subject::Note(_, Note::Log, _) = candidate.subject else { return Vec::new() };
-    let values = find_values(&analysis.texts.at(candidate.position).label.head);
-    values.filter_map(|value| analysis.request_ids.get(value).copied()).collect()
+    let values = find_values(&events.texts.at(candidate.position).label.head);
+    values.filter_map(|value| events.request_ids.get(value).copied()).collect()
 }
 
-fn adds_to_calls(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'_>) -> bool {
-    let entry = &analysis.entries[candidate.position];
+fn adds_to_calls(events: &Events<'_>, candidate: &Candidate, steps: &Steps<'_>) -> bool {
+    let entry = &events.entries[candidate.position];
     match candidate.subject {
         Subject::Note(_, Note::Log, series)
             if series.count > 1 && candidate.position < steps.list[0].place =>
@@ -134,7 +126,7 @@ fn adds_to_calls(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'
             false
         }
         Subject::Note(node, Note::Log, _) => {
-            let named = list_named(analysis, candidate);
+            let named = list_named(events, candidate);
             let is_foreign =
                 !named.is_empty() && !named.iter().any(|request| steps.requests.contains(request));
             let repeats_call = is_about_access(&entry.body)
@@ -143,13 +135,13 @@ fn adds_to_calls(analysis: &Analysis<'_>, candidate: &Candidate, steps: &Steps<'
             !is_foreign && !repeats_call && !is_noise(&entry.body)
         }
         Subject::Note(node, Note::File { fails, reads, .. }, _) => {
-            fails || reads || analysis.is_lost_later(node, candidate.position)
+            fails || reads || events.lives.is_lost_later(node, candidate.position)
         }
         Subject::Note(_, note, _) => matches!(note, Note::Stalls(_) | Note::Waits),
         Subject::Messages(_) => {
             (!is_tcp_segment(&entry.body) || steps.flows.serials.contains(&entry.serial))
-                && analysis.has_mention(candidate.position)
-                && analysis.texts.at(candidate.position).content != Content::Opaque
+                && events.has_mention(candidate.position)
+                && events.texts.at(candidate.position).content != Content::Opaque
         }
         _ => false,
     }

@@ -1,7 +1,7 @@
 //! Divides the rows of a diagram between the calls of a service and its other events.
 
 use rumormill_core::internal::selection::{
-    Analysis, Layout, Role, choose, count_rows, find_candidates, propose,
+    Events, Layout, Ranking, Role, choose, count_rows, find_candidates, propose,
 };
 use rumormill_core::internal::{DrawRows, Focus, Timeline};
 
@@ -24,33 +24,34 @@ pub(super) fn select_with_calls(
     height: usize,
     draw: DrawRows<'_>,
 ) {
-    let mut analysis = Analysis::new(timeline, focus);
-    let flows = Flows::new(transfers, &analysis);
+    let mut events = Events::new(timeline, focus);
+    let ranking = Ranking::new(&events);
+    let flows = Flows::new(transfers, &events);
     if flows.is_service {
         for index in flows.main_requests() {
-            analysis.requests[index].role = analysis.requests[index].role.max(Role::Cited);
+            events.requests[index].role = events.requests[index].role.max(Role::Cited);
         }
     }
 
-    let candidates = find_candidates(&analysis);
-    let proposals = propose(&analysis, &candidates);
+    let candidates = find_candidates(&events, &ranking);
+    let proposals = propose(&events, &ranking, &candidates);
 
     let select = |max_rows: usize| {
-        let max_rows = analysis.count_free_rows(max_rows);
-        let reserved = (analysis.faults.len().min(beside_flows::MAX_FAULTS) + 2).min(max_rows / 3);
+        let max_rows = events.count_free_rows(max_rows);
+        let reserved = (events.faults.len().min(beside_flows::MAX_FAULTS) + 2).min(max_rows / 3);
         let call_rows = if flows.is_service { max_rows - reserved } else { MAX_CLIENT_ROWS };
-        let mut steps = Steps::choose(&flows, &analysis, call_rows);
+        let mut steps = Steps::choose(&flows, &events, call_rows);
         let places = steps.to_places();
 
-        let proposals = beside_flows::adapt(&analysis, &proposals, &steps);
+        let proposals = beside_flows::adapt(&events, &proposals, &steps);
         let mut other_rows = max_rows.saturating_sub(steps.count_rows());
         if flows.is_service {
-            other_rows += count_rows(&analysis, &places, &proposals.cited);
+            other_rows += count_rows(&events, &places, &proposals.cited);
         }
 
-        let chosen = choose(&analysis, &places, &proposals, other_rows);
+        let chosen = choose(&events, &places, &proposals, other_rows);
 
-        let layout = Layout::new(&analysis, &places, &chosen);
+        let layout = Layout::new(&events, &places, &chosen);
         steps.join_responses(&layout.list_positions());
         let format = layout.choose_format(&steps.list.iter().map(|step| step.at).collect::<Vec<_>>());
         layout.to_selection(&steps.to_rows(format), max_rows)
@@ -59,6 +60,6 @@ pub(super) fn select_with_calls(
     if flows.is_service {
         draw(&select, height.max(SERVICE_ROWS));
     } else {
-        draw(&select, height.saturating_add(Steps::choose(&flows, &analysis, MAX_CLIENT_ROWS).list.len()));
+        draw(&select, height.saturating_add(Steps::choose(&flows, &events, MAX_CLIENT_ROWS).list.len()));
     }
 }

@@ -5,7 +5,7 @@
 //! `suspects` the flows that explain the failure. `steps` takes the calls that fit into a diagram, `faults`
 //! finds what has hit them, and `wording` puts them into words.
 
-use rumormill_core::internal::selection::{Analysis, CHECK_LANE, CLIENT_LANE};
+use rumormill_core::internal::selection::{CHECK_LANE, CLIENT_LANE, Events, RequestId};
 use rumormill_core::internal::{PacketReader as _, label_of};
 
 use super::transfers::Transfers;
@@ -40,10 +40,9 @@ pub(super) struct Flows<'a> {
 }
 
 impl<'a> Flows<'a> {
-    pub(super) fn new(kept: &'a Transfers, analysis: &Analysis<'_>) -> Flows<'a> {
+    pub(super) fn new(kept: &'a Transfers, events: &Events<'_>) -> Flows<'a> {
         let count = kept.list.partition_point(|(passage, _)| {
-            passage.serial < analysis.end_serial
-                && analysis.focus.until.is_none_or(|until| passage.at <= until)
+            passage.serial < events.end_serial && events.focus.until.is_none_or(|until| passage.at <= until)
         });
         let transfers = &kept.list[..count];
 
@@ -56,18 +55,18 @@ impl<'a> Flows<'a> {
             }
         }
 
-        let (flows, owners) = owners::find_flows(&calls, analysis);
+        let (flows, owners) = owners::find_flows(&calls, events);
         let mut flows = Flows { calls, owners, flows, serials, ..Flows::default() };
-        flows.suspects = suspects::find_suspects(&flows, analysis);
-        flows.is_service = flows.has_tiers(analysis);
+        flows.suspects = suspects::find_suspects(&flows, events);
+        flows.is_service = flows.has_tiers(events);
         flows
     }
 
     /// Returns whether a followed request leads to SQL, or to a readable call of a node that is no peer of
     /// its caller. Peers call each other, get requests of the workload, or have the same role.
-    fn has_tiers(&self, analysis: &Analysis<'_>) -> bool {
+    fn has_tiers(&self, events: &Events<'_>) -> bool {
         let links: IndexSet<_> = self.calls.iter().map(|call| (call.caller, call.callee)).collect();
-        let asked: IndexSet<NodeId> = analysis.requests.iter().map(|request| request.node).collect();
+        let asked: IndexSet<NodeId> = events.requests.iter().map(|request| request.node).collect();
         let role_of =
             |host| Some(label_of(to_lane(host))?.trim_end_matches(|c: char| c.is_ascii_digit()).to_owned());
         let are_peers = |caller, callee| {
@@ -97,8 +96,8 @@ impl<'a> Flows<'a> {
         self.flows[flow].calls.iter().map(|index| &self.calls[*index])
     }
 
-    /// Returns the requests that explain the failure best, by their indices in [`Analysis::requests`].
-    pub(super) fn main_requests(&self) -> impl Iterator<Item = usize> {
+    /// Returns the requests that explain the failure best.
+    pub(super) fn main_requests(&self) -> impl Iterator<Item = RequestId> {
         self.suspects.main.iter().filter_map(|flow| self.flows[*flow].request())
     }
 

@@ -17,37 +17,42 @@ use crate::workload::evidence::{CitedOperation, Proof};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem};
 
-pub(crate) mod analysis;
 mod arrivals;
 pub(crate) mod call_rows;
 pub(crate) mod candidates;
-mod causes;
+mod cause_graph;
 mod changes;
 pub(crate) mod choice;
 pub(crate) mod contrast;
 pub(crate) mod event_kind;
+pub(crate) mod events;
 mod fatal_line;
 mod fault_words;
 mod folding;
 mod graph;
+pub(crate) mod grouping;
 mod handlers;
 pub(crate) mod identifiers;
+pub(crate) mod indices;
 pub(crate) mod labels;
+mod lives;
 pub(crate) mod log_lines;
 mod mentions;
 mod origins;
+pub(crate) mod ranking;
 mod repeats;
+pub(crate) mod requests;
 pub(crate) mod rows;
 pub(crate) mod rules;
-mod steps;
 mod syncs;
 mod texts;
 pub(crate) mod timeline;
 
-use analysis::Analysis;
 use call_rows::{CallPlaces, CallRows};
+use events::Events;
 pub use graph::LinkedStep;
 pub use labels::Label;
+use ranking::Ranking;
 use rows::Layout;
 pub use timeline::Timeline;
 use timeline::{Event, Note};
@@ -288,13 +293,14 @@ impl Timeline {
             return drawn.expect("a reader of packets draws once");
         }
 
-        let analysis = Analysis::new(self, focus);
-        let candidates = candidates::find_candidates(&analysis);
-        let proposals = rules::propose(&analysis, &candidates);
+        let events = Events::new(self, focus);
+        let ranking = Ranking::new(&events);
+        let candidates = candidates::find_candidates(&events, &ranking);
+        let proposals = rules::propose(&events, &ranking, &candidates);
         let select = |max_rows: usize| {
-            let event_rows = analysis.count_free_rows(max_rows);
-            let chosen = choice::choose(&analysis, &CallPlaces::default(), &proposals, event_rows);
-            let layout = Layout::new(&analysis, &CallPlaces::default(), &chosen);
+            let event_rows = events.count_free_rows(max_rows);
+            let chosen = choice::choose(&events, &CallPlaces::default(), &proposals, event_rows);
+            let layout = Layout::new(&events, &CallPlaces::default(), &chosen);
             layout.to_selection(&CallRows::default(), event_rows)
         };
         draw(&select, height)

@@ -1,7 +1,7 @@
 //! Finds the faults that have hit the shown calls. A failure that is not fully shrunk has many others, which
 //! may be nearer in time.
 
-use rumormill_core::internal::selection::{Analysis, Candidate, Life, Subject};
+use rumormill_core::internal::selection::{Candidate, Events, Life, Subject};
 
 use super::calls::{Call, Leg};
 use super::steps::Steps;
@@ -30,14 +30,18 @@ enum Harm {
 }
 
 impl<'c> Hit<'c> {
-    fn new(analysis: &Analysis<'_>, candidate: &'c Candidate) -> Option<Hit<'c>> {
+    fn new(events: &Events<'_>, candidate: &'c Candidate) -> Option<Hit<'c>> {
         let (end, nodes, harm) = match candidate.subject {
             Subject::Life(node, life @ (Life::Crashes | Life::LosesDisk | Life::Pauses)) => {
                 let harm = if life == Life::Pauses { Harm::Lasts } else { Harm::EndsProcess };
-                (analysis.recovery_after(node, candidate.position), Some(NodeSet::from_nodes([node])), harm)
+                (
+                    events.lives.recovery_after(node, candidate.position),
+                    Some(NodeSet::from_nodes([node])),
+                    harm,
+                )
             }
             Subject::FaultBegins(index) => {
-                let period = &analysis.faults[&index];
+                let period = &events.faults[&index];
                 match &period.fault.fault {
                     FaultKind::Stop(stop) => (period.end, Some(stop.nodes.clone()), Harm::EndsProcess),
                     FaultKind::Reset(_) | FaultKind::KillChild(_) => (period.end, None, Harm::EndsConnection),
@@ -47,8 +51,8 @@ impl<'c> Hit<'c> {
             _ => return None,
         };
 
-        let until = end.map_or(Time::MAX, |end| analysis.entries[end].at);
-        Some(Hit { candidate, from: analysis.entries[candidate.position].at, until, nodes, harm })
+        let until = end.map_or(Time::MAX, |end| events.entries[end].at);
+        Some(Hit { candidate, from: events.entries[candidate.position].at, until, nodes, harm })
     }
 
     fn concerns(&self, node: NodeId) -> bool {
@@ -61,7 +65,7 @@ impl Steps<'_> {
     /// each server after a call.
     pub(in crate::packets) fn find_faults<'c>(&self, candidates: &[&'c Candidate]) -> Vec<&'c Candidate> {
         let mut hits: Vec<Hit<'c>> =
-            candidates.iter().filter_map(|candidate| Hit::new(self.analysis, candidate)).collect();
+            candidates.iter().filter_map(|candidate| Hit::new(self.events, candidate)).collect();
         hits.sort_by_key(|hit| hit.candidate.position);
         let calls = self.calls.iter().map(|index| &self.flows.calls[*index]);
 
@@ -74,7 +78,7 @@ impl Steps<'_> {
         }
 
         let disturbed =
-            calls.clone().flat_map(Call::legs).filter(|leg| leg.is_disturbed(self.analysis.usual_latency));
+            calls.clone().flat_map(Call::legs).filter(|leg| leg.is_disturbed(self.events.usual_latency));
         for Leg { passage, .. } in disturbed {
             let is_in_force = |hit: &Hit<'_>| {
                 hit.harm != Harm::EndsConnection && hit.from <= passage.at && hit.until >= passage.sent
@@ -111,7 +115,7 @@ impl Steps<'_> {
         // A call may also be slow because its server is paused while it works on it.
         for call in calls {
             let end = call.end().unwrap_or(Time::MAX);
-            if end.since(call.first.sent) > self.analysis.usual_latency {
+            if end.since(call.first.sent) > self.events.usual_latency {
                 found.extend(hits.iter().position(|hit| {
                     hit.harm == Harm::Lasts
                         && hit.from < end

@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 
 use rumormill_core::internal::Passage;
-use rumormill_core::internal::selection::{Analysis, EventKind, find_values};
+use rumormill_core::internal::selection::{EventKind, Events, RequestId, find_values};
 
 use super::calls::Call;
 use crate::base::hash::{IndexMap, IndexSet};
@@ -29,8 +29,7 @@ const MAX_LEAD: Span = Span::from_millis(100);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Source {
-    /// The request with this index in [`Analysis::requests`].
-    Request(usize),
+    Request(RequestId),
     Background,
     Checks,
 }
@@ -43,7 +42,7 @@ pub(super) struct Flow {
 }
 
 impl Flow {
-    pub(super) fn request(&self) -> Option<usize> {
+    pub(super) fn request(&self) -> Option<RequestId> {
         match self.source {
             Source::Request(index) => Some(index),
             Source::Background | Source::Checks => None,
@@ -98,21 +97,21 @@ struct Fit {
 
 struct Finder<'r, 'a> {
     calls: &'r [Call<'a>],
-    analysis: &'r Analysis<'r>,
+    events: &'r Events<'r>,
     flows: Vec<Flow>,
     owners: Vec<Owner>,
     flows_by_source: IndexMap<Source, usize>,
     /// The requests of each client, in order.
-    requests: IndexMap<ClientId, Vec<usize>>,
+    requests: IndexMap<ClientId, Vec<RequestId>>,
     tasks: IndexMap<NodeId, Vec<Task<'a>>>,
     background_kinds: IndexSet<(PacketHost, EventKind)>,
 }
 
 /// Returns all flows, and the owner of each call.
-pub(super) fn find_flows(calls: &[Call<'_>], analysis: &Analysis<'_>) -> (Vec<Flow>, Vec<Owner>) {
+pub(super) fn find_flows(calls: &[Call<'_>], events: &Events<'_>) -> (Vec<Flow>, Vec<Owner>) {
     let mut finder = Finder {
         calls,
-        analysis,
+        events,
         flows: Vec::new(),
         owners: Vec::new(),
         flows_by_source: IndexMap::default(),
@@ -121,7 +120,7 @@ pub(super) fn find_flows(calls: &[Call<'_>], analysis: &Analysis<'_>) -> (Vec<Fl
         background_kinds: find_background_kinds(calls),
     };
 
-    for (index, request) in analysis.requests.iter().enumerate() {
+    for (index, request) in RequestId::enumerate(&events.requests) {
         finder.requests.entry(request.client).or_default().push(index);
     }
 
@@ -194,7 +193,7 @@ impl<'a> Finder<'_, 'a> {
     }
 
     fn find_request(&self, client: ClientId, sent: Time) -> Source {
-        let Analysis { requests, entries, .. } = self.analysis;
+        let Events { requests, entries, .. } = self.events;
         let own = self.requests.get(&client).map_or(&[][..], Vec::as_slice);
         let begun = &own[..own.partition_point(|index| entries[requests[*index].invoke].at <= sent)];
         let latest =
@@ -219,9 +218,10 @@ impl<'a> Finder<'_, 'a> {
 
     fn new_task(&self, owner: Owner, node: NodeId, now: Time) -> Task<'a> {
         let dies_at = self
-            .analysis
+            .events
+            .lives
             .next_outage(node, now)
-            .map_or(Time::MAX, |position| self.analysis.entries[position].at);
+            .map_or(Time::MAX, |position| self.events.entries[position].at);
         Task { owner, calls: Vec::new(), values: IndexSet::default(), answers_at: Time::ZERO, dies_at }
     }
 
@@ -340,7 +340,7 @@ impl<'a> Finder<'_, 'a> {
         let has_begun = |first: usize| self.owners.get(first) == Some(&task.owner);
         Some(Fit {
             is_woken,
-            has_id: shared.clone().any(|value| self.analysis.request_ids.contains_key(*value)),
+            has_id: shared.clone().any(|value| self.events.request_ids.contains_key(*value)),
             is_in_own_transaction: (goes_on || is_woken)
                 && !is_waiting
                 && call.transaction.is_some_and(has_begun),

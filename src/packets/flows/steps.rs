@@ -2,7 +2,9 @@
 //! among the other events.
 
 use rumormill_core::internal::LaneState;
-use rumormill_core::internal::selection::{Analysis, CallPlaces, CallRows, LaneRank, MIN_HANG, Role};
+use rumormill_core::internal::selection::{
+    CallPlaces, CallRows, Events, LaneRank, MIN_HANG, Position, RequestId, Role,
+};
 
 use super::calls::{Call, Leg};
 use super::{Flows, to_lane};
@@ -23,23 +25,23 @@ const CALLS_OF_WITNESS: usize = 3;
 /// The rows that follow requests.
 pub(in crate::packets) struct Steps<'a> {
     pub(in crate::packets) flows: &'a Flows<'a>,
-    pub(super) analysis: &'a Analysis<'a>,
+    pub(super) events: &'a Events<'a>,
     /// The indices of the chosen calls.
     pub(super) calls: IndexSet<usize>,
     /// The calls that are not chosen only because there is no room.
     pub(super) left_out: IndexSet<usize>,
     /// The messages of the chosen calls, in the order of the run.
     pub(in crate::packets) list: Vec<Step<'a>>,
-    /// The requests of the chosen calls, by their indices in [`Analysis::requests`].
-    pub(in crate::packets) requests: IndexSet<usize>,
+    /// The requests of the chosen calls.
+    pub(in crate::packets) requests: IndexSet<RequestId>,
     /// The positions of the beginnings and outcomes of requests that would only repeat a step.
-    pub(in crate::packets) replaced: IndexSet<usize>,
+    pub(in crate::packets) replaced: IndexSet<Position>,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(in crate::packets) struct Step<'a> {
     /// The position of the first entry after it.
-    pub(in crate::packets) place: usize,
+    pub(in crate::packets) place: Position,
     /// When the message arrives or is dropped. If its sender goes down before that, when it is sent.
     pub(in crate::packets) at: Time,
     pub(super) call: usize,
@@ -73,12 +75,12 @@ impl<'a> Steps<'a> {
     /// Chooses calls for about `max_rows` rows.
     pub(in crate::packets) fn choose(
         flows: &'a Flows<'a>,
-        analysis: &'a Analysis<'a>,
+        events: &'a Events<'a>,
         max_rows: usize,
     ) -> Steps<'a> {
         let mut steps = Steps {
             flows,
-            analysis,
+            events,
             calls: IndexSet::default(),
             left_out: IndexSet::default(),
             list: Vec::new(),
@@ -157,7 +159,7 @@ impl<'a> Steps<'a> {
             self.calls.iter().flat_map(|call| self.list_ancestors(*call)).collect();
         let count = |index: &usize| {
             let call = &self.flows.calls[*index];
-            if parents.contains(index) || call.is_disturbed(self.analysis.usual_latency) {
+            if parents.contains(index) || call.is_disturbed(self.events.usual_latency) {
                 call.legs().count()
             } else {
                 1
@@ -175,7 +177,7 @@ impl<'a> Steps<'a> {
     /// Returns the calls of a flow that are worth a row, in order.
     fn list_calls(&self, flow: usize) -> Vec<(Need, usize)> {
         let Flows { calls, owners, flows, is_service, .. } = self.flows;
-        let is_disturbed = |call: &Call<'_>| call.is_disturbed(self.analysis.usual_latency);
+        let is_disturbed = |call: &Call<'_>| call.is_disturbed(self.events.usual_latency);
         let mut repeats: IndexMap<_, Vec<usize>> = IndexMap::default();
         for index in &flows[flow].calls {
             let call = &calls[*index];
@@ -237,35 +239,35 @@ impl<'a> Steps<'a> {
     }
 
     fn to_steps(&self, index: usize) -> Vec<Step<'a>> {
-        let Analysis { entries, .. } = self.analysis;
+        let Events { entries, .. } = self.events;
         let call = &self.flows.calls[index];
         let mut steps = Vec::new();
         for (part, leg) in
             [(Part::Request, call.request), (Part::Response, call.response), (Part::BreakOff, call.break_off)]
         {
             let Some(leg) = leg else { continue };
-            let place = entries.partition_point(|entry| entry.serial < leg.passage.serial);
+            let place = Position(entries.partition_point(|entry| entry.serial < leg.passage.serial));
             let mut step = Step { place, at: leg.passage.at, call: index, part, leg };
             let sender = to_lane(leg.passage.src);
 
             if part == Part::BreakOff {
                 // The row of the fault says why a caller is gone.
-                let is_down = self.analysis.state_at(sender, place.saturating_sub(1)) == LaneState::Down;
+                let is_down = self.events.lives.state_at(sender, place.previous()) == LaneState::Down;
                 if is_down && leg.passage.src == call.caller {
                     continue;
                 }
             } else if let Some(outage) =
-                self.analysis.next_outage(sender, leg.passage.sent).filter(|outage| *outage < place)
+                self.events.lives.next_outage(sender, leg.passage.sent).filter(|outage| *outage < place)
             {
                 step.at = leg.passage.sent;
-                step.place = entries.partition_point(|entry| entry.at <= step.at).min(outage);
+                step.place = Position(entries.partition_point(|entry| entry.at <= step.at)).min(outage);
             } else if part == Part::Request
                 && leg.has_arrived()
-                && leg.is_disturbed(MIN_HANG.max(self.analysis.usual_latency))
+                && leg.is_disturbed(MIN_HANG.max(self.events.usual_latency))
             {
                 let at = leg.passage.sent;
                 steps.push(Step {
-                    place: entries.partition_point(|entry| entry.at <= at),
+                    place: Position(entries.partition_point(|entry| entry.at <= at)),
                     at,
                     part: Part::Departure,
                     ..step
@@ -292,10 +294,10 @@ impl<'a> Steps<'a> {
         let Some(last) = own.clone().rfind(|call| self.calls.contains(*call)) else { return };
         self.requests.insert(index);
 
-        let request = &self.analysis.requests[index];
+        let request = &self.events.requests[index];
         let method = calls[*last].request_text().split(' ').next().unwrap_or_default();
         let is_plain_http =
-            *is_service || self.analysis.texts.at(request.invoke).label.head.starts_with(method);
+            *is_service || self.events.texts.at(request.invoke).label.head.starts_with(method);
         if calls[*last].protocol != Protocol::Http || !is_plain_http {
             return;
         }
@@ -304,7 +306,7 @@ impl<'a> Steps<'a> {
         let is_answered = calls[*last].response.is_some() && calls[*last].break_off.is_none();
 
         // The outcome of a built-in workload says what is wrong with it.
-        let has_verdict = request.role == Role::Offending && !self.analysis.focus.is_check;
+        let has_verdict = request.role == Role::Offending && !self.events.focus.is_check;
         if is_answered && !has_verdict && own.next_back() == Some(last) {
             self.replaced.extend(request.end);
         }
@@ -315,14 +317,14 @@ impl<'a> Steps<'a> {
     ///
     /// Such a row is about the server, which gets the request and answers. Only messages that arrive after
     /// its answer may lie between.
-    pub(in crate::packets) fn join_responses(&mut self, others: &[usize]) {
+    pub(in crate::packets) fn join_responses(&mut self, others: &[Position]) {
         for last in (0..self.list.len()).rev() {
             let response = self.list[last];
             let first = self.list[..last].iter().rposition(|step| step.call == response.call);
             let Some(first) = first.filter(|first| self.list[*first].part == Part::Request) else { continue };
             let request = self.list[first];
             if response.part != Part::Response
-                || response.leg.is_disturbed(self.analysis.usual_latency)
+                || response.leg.is_disturbed(self.events.usual_latency)
                 || others.iter().any(|position| (request.place..response.place).contains(position))
             {
                 continue;
@@ -343,7 +345,7 @@ impl<'a> Steps<'a> {
             if self.list[first + 1..last].iter().all(is_later) {
                 self.list[first].part = Part::Both;
                 self.list.remove(last);
-            } else if response.leg.text == OK && answered.since(request.at) <= self.analysis.usual_latency {
+            } else if response.leg.text == OK && answered.since(request.at) <= self.events.usual_latency {
                 self.list.remove(last);
             }
         }
@@ -387,7 +389,7 @@ impl<'a> Steps<'a> {
     pub(in crate::packets) fn to_rows(&self, format: TimeFormat) -> CallRows {
         let hosts = self.list.iter().flat_map(|step| [step.leg.passage.src, step.leg.passage.dst]);
         let lanes: IndexSet<NodeId> = hosts.map(to_lane).collect();
-        let is_replaced = |index: &&usize| self.replaced.contains(&self.analysis.requests[**index].invoke);
+        let is_replaced = |index: &&RequestId| self.replaced.contains(&self.events.requests[**index].invoke);
         CallRows {
             rows: self.list.iter().map(|step| (step.place, self.to_row(step, format))).collect(),
             lanes: lanes.into_iter().map(|lane| (lane, self.rank_lane(lane))).collect(),

@@ -7,7 +7,7 @@
 
 use std::cmp::Reverse;
 
-use rumormill_core::internal::selection::{Analysis, EventKind, FEW, find_values};
+use rumormill_core::internal::selection::{EventKind, Events, FEW, find_values};
 
 use super::calls::Call;
 use super::owners::Source;
@@ -91,7 +91,7 @@ enum Sign {
 
 struct Chooser<'r, 'a> {
     flows: &'r Flows<'a>,
-    analysis: &'r Analysis<'r>,
+    events: &'r Events<'r>,
     /// Without the flows that ended during the boot, or have nothing to show.
     profiles: IndexMap<usize, Profile<'a>>,
     /// The signs that concern two flows.
@@ -102,18 +102,18 @@ struct Chooser<'r, 'a> {
     settled: Time,
 }
 
-pub(super) fn find_suspects(flows: &Flows<'_>, analysis: &Analysis<'_>) -> Suspects {
-    let chooser = Chooser::new(flows, analysis);
-    let focus = analysis.focus;
-    let named: Vec<usize> = find_values(&focus.sentence)
-        .filter_map(|value| analysis.request_ids.get(value).copied())
+pub(super) fn find_suspects(flows: &Flows<'_>, events: &Events<'_>) -> Suspects {
+    let chooser = Chooser::new(flows, events);
+    let focus = events.focus;
+    let named: Vec<_> = find_values(&focus.sentence)
+        .filter_map(|value| events.request_ids.get(value).copied())
         .take(FEW)
         .collect();
 
     let mut suspects = Suspects::default();
     for (flow, profile) in &chooser.profiles {
         let Source::Request(index) = profile.source else { continue };
-        match analysis.requests[index].cited.map(|cited| &focus.cited[cited]) {
+        match events.requests[index].cited.map(|cited| &focus.cited[cited]) {
             Some(cited) if cited.is_final && !profile.is_disturbed => suspects.witnesses.push(*flow),
             Some(_) => suspects.main.push(*flow),
             None if named.contains(&index) => suspects.main.push(*flow),
@@ -141,8 +141,8 @@ pub(super) fn find_suspects(flows: &Flows<'_>, analysis: &Analysis<'_>) -> Suspe
 
 /// Returns when the final requests begin, which the events do not say. They follow a pause, and then each
 /// other until the run ends.
-fn find_settled(analysis: &Analysis<'_>) -> Time {
-    let Analysis { requests, entries, focus, .. } = analysis;
+fn find_settled(events: &Events<'_>) -> Time {
+    let Events { requests, entries, focus, .. } = events;
     let mut next = focus.until.unwrap_or(Time::MAX);
     for request in requests.iter().rev() {
         if next.since(entries[request.end.unwrap_or(request.invoke)].at) >= MIN_SETTLE {
@@ -243,16 +243,16 @@ impl<'a> Profile<'a> {
 }
 
 impl<'r, 'a> Chooser<'r, 'a> {
-    fn new(flows: &'r Flows<'a>, analysis: &'r Analysis<'r>) -> Chooser<'r, 'a> {
-        let profile = |flow| Some((flow, Profile::new(flows, flow, analysis.usual_latency)?));
+    fn new(flows: &'r Flows<'a>, events: &'r Events<'r>) -> Chooser<'r, 'a> {
+        let profile = |flow| Some((flow, Profile::new(flows, flow, events.usual_latency)?));
         let profiles = (0..flows.flows.len()).filter_map(profile).collect();
         let mut chooser = Chooser {
             flows,
-            analysis,
+            events,
             profiles,
             pairs: Vec::new(),
             courses: IndexMap::default(),
-            settled: find_settled(analysis),
+            settled: find_settled(events),
         };
 
         for profile in chooser.profiles.values() {
@@ -320,7 +320,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
     /// Returns the flow of the last input of the offending node.
     /// Of several in one instant, it is one with a value of the fatal log line.
     fn find_last_input(&self) -> Option<usize> {
-        let Analysis { focus, texts, fatal_line, .. } = self.analysis;
+        let Events { focus, texts, fatal_line, .. } = self.events;
         let line = fatal_line.map(|position| &*texts.at(position).label.head);
         let values: IndexSet<&str> = line.into_iter().flat_map(find_values).collect();
 
@@ -338,14 +338,14 @@ impl<'r, 'a> Chooser<'r, 'a> {
         let ((at, ..), flow) = inputs.into_iter().max()?;
         // A node that fails after a restart may fail at what it has stored for an older input.
         let has_restarted =
-            focus.nodes.first().is_some_and(|node| self.analysis.next_outage(*node, at).is_some());
+            focus.nodes.first().is_some_and(|node| self.events.lives.next_outage(*node, at).is_some());
         (has_restarted || focus.until?.since(at) <= MAX_AGE).then_some(flow)
     }
 
     /// Returns the flows with the clearest sign of trouble. Among equals, they have the values of the failed
     /// check, and come last.
     fn guess_main(&self, witnesses: &[usize]) -> Vec<usize> {
-        let mut values: IndexSet<&str> = find_values(&self.analysis.focus.sentence).collect();
+        let mut values: IndexSet<&str> = find_values(&self.events.focus.sentence).collect();
         values.extend(witnesses.iter().flat_map(|flow| &self.profiles[flow].sent));
 
         let mut groups: Vec<(Vec<usize>, Sign)> =
@@ -355,8 +355,9 @@ impl<'r, 'a> Chooser<'r, 'a> {
             groups.push((vec![flow], profile.own_sign()));
             for call in self.flows.calls_of(flow).filter(|call| call.effect == Effect::Writes) {
                 for node in [call.caller, call.callee].map(to_lane) {
-                    last_writers
-                        .extend(self.analysis.next_outage(node, call.first.at).map(|outage| (outage, flow)));
+                    last_writers.extend(
+                        self.events.lives.next_outage(node, call.first.at).map(|outage| (outage, flow)),
+                    );
                 }
             }
         }
@@ -463,7 +464,7 @@ impl<'r, 'a> Chooser<'r, 'a> {
             signs.extend(earlier.next_back().map(|(flow, _)| (flow, Sign::Writes)));
 
             // A fault that has hit the cited request or its job explains enough.
-            let Analysis { focus, requests, .. } = self.analysis;
+            let Events { focus, requests, .. } = self.events;
             let is_last_input = focus.cited.is_empty() && !focus.is_check;
             let is_cited = is_last_input
                 || matches!(main.source, Source::Request(index) if requests[index].cited.is_some());
@@ -497,12 +498,12 @@ impl<'r, 'a> Chooser<'r, 'a> {
     /// list.
     fn list_ids(&self, profile: &Profile<'a>) -> Vec<&'a str> {
         let find = |values: &IndexSet<&'a str>| -> Vec<&'a str> {
-            values.iter().copied().filter(|value| self.analysis.request_ids.contains_key(*value)).collect()
+            values.iter().copied().filter(|value| self.events.request_ids.contains_key(*value)).collect()
         };
         let lists = [find(&profile.sent), find(&profile.received)].into_iter().filter(|ids| ids.len() <= FEW);
         let own = find(&profile.sent)
             .into_iter()
-            .filter(|id| profile.source == Source::Request(self.analysis.request_ids[*id]));
+            .filter(|id| profile.source == Source::Request(self.events.request_ids[*id]));
         lists.flatten().chain(own).collect()
     }
 
@@ -513,13 +514,13 @@ impl<'r, 'a> Chooser<'r, 'a> {
 
     /// Returns what a check that cites no final request has probably looked at.
     fn find_witness(&self, suspects: &Suspects) -> Option<usize> {
-        let mut values: IndexSet<&str> = find_values(&self.analysis.focus.sentence).collect();
+        let mut values: IndexSet<&str> = find_values(&self.events.focus.sentence).collect();
         values.extend(suspects.main.iter().flat_map(|flow| &self.profiles[flow].sent));
         let reads = self.profiles.iter().filter(|(flow, profile)| {
             let is_on_topic =
                 suspects.main.iter().any(|main| !self.profiles[main].subjects.is_disjoint(&profile.subjects))
                     || profile.count_shared(&values) > 0
-                    || (self.analysis.focus.nodes.is_empty() && !profile.is_writer());
+                    || (self.events.focus.nodes.is_empty() && !profile.is_writer());
             (profile.source == Source::Checks || (self.is_final(profile) && is_on_topic))
                 && suspects.iter().all(|other| other != **flow)
         });

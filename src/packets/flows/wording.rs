@@ -46,7 +46,7 @@ impl Steps<'_> {
         let tag = self.name_owner(step.call).map(|name| format!("{name}: ")).unwrap_or_default();
 
         let flow = &flows[owners[step.call].flow];
-        let request = flow.request().map(|index| &self.analysis.requests[index]);
+        let request = flow.request().map(|index| &self.events.requests[index]);
         let is_outcome = matches!(step.part, Part::Response | Part::Both)
             && flow.calls.iter().rfind(|index| !calls[**index].is_from_node()) == Some(&step.call)
             && request.and_then(|request| request.end).is_some_and(|end| self.replaced.contains(&end));
@@ -170,7 +170,7 @@ impl Steps<'_> {
                 .into_owned();
         }
 
-        let request_of = |value: &str| self.analysis.request_ids.get(value).copied();
+        let request_of = |value: &str| self.events.request_ids.get(value).copied();
         let is_list = find_values(text).filter_map(request_of).collect::<IndexSet<_>>().len() > 1;
         if text.chars().count() <= MAX_RESPONSE_CHARS || !is_list {
             return truncate_chars(text, MAX_RESPONSE_CHARS).into_owned();
@@ -211,7 +211,7 @@ impl Steps<'_> {
             remarks.push(fate);
         } else if step.at < passage.at {
             remarks.push(format!("arrives at {}", format.format(passage.at)));
-        } else if step.leg.is_disturbed(self.analysis.usual_latency) {
+        } else if step.leg.is_disturbed(self.events.usual_latency) {
             remarks.push(format!("sent at {}", format.format(passage.sent)));
         }
 
@@ -227,7 +227,7 @@ impl Steps<'_> {
                 remarks.push("too late".to_owned());
             }
             (Part::Both, Some(response), _)
-                if response.passage.sent.since(passage.at) > self.analysis.usual_latency =>
+                if response.passage.sent.since(passage.at) > self.events.usual_latency =>
             {
                 remarks.push(format!("after {}", format_span(response.passage.sent.since(passage.at))));
             }

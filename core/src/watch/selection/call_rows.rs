@@ -3,6 +3,7 @@
 //! These are plain data, and the defaults stand for a run without such clients.
 
 use super::Row;
+use super::indices::{Position, RequestId};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::sim::PacketHost;
@@ -15,20 +16,20 @@ pub const CHECK_LANE: NodeId = NodeId(u32::MAX);
 #[derive(Debug, Default)]
 pub struct CallPlaces {
     /// For each row, the position of the first entry after it.
-    pub places: Vec<usize>,
+    pub places: Vec<Position>,
     /// The positions of the beginnings and outcomes of requests that would only repeat a call.
-    pub replaced: IndexSet<usize>,
+    pub replaced: IndexSet<Position>,
 }
 
 /// The rows of calls, and what the other rows must know about them.
 #[derive(Debug, Default)]
 pub struct CallRows {
     /// The rows in the order of the run, each with the position of the first entry after it.
-    pub rows: Vec<(usize, Row)>,
+    pub rows: Vec<(Position, Row)>,
     /// The lanes that they need.
     pub lanes: IndexMap<NodeId, LaneRank>,
-    /// The requests that have caused the calls, by their indices in the analysis.
-    pub requests: IndexSet<usize>,
+    /// The requests that have caused the calls.
+    pub requests: IndexSet<RequestId>,
     /// The number of those requests that have no row besides their calls.
     pub request_count: usize,
     /// The number of messages between nodes that the rows show.

@@ -2,8 +2,10 @@
 //! A request with its outcome is one candidate, and so are the copies of a message and the repeats of a line.
 
 use super::LaneState;
-use super::analysis::{Analysis, FaultPeriod};
+use super::events::{Events, FaultPeriod};
 use super::fault_words::{describe_beginning, describe_deviation};
+use super::indices::{Position, RequestId};
+use super::ranking::Ranking;
 use super::repeats::Series;
 use super::timeline::{Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -14,7 +16,7 @@ use crate::sim::fault::FaultKind;
 
 #[derive(Clone, Debug)]
 pub struct Candidate {
-    pub position: usize,
+    pub position: Position,
     pub subject: Subject,
     /// The nodes that need a lane for it.
     pub nodes: Vec<NodeId>,
@@ -22,8 +24,8 @@ pub struct Candidate {
 
 #[derive(Clone, Debug)]
 pub enum Subject {
-    /// A request with its outcome, by its index in [`Analysis::requests`].
-    Request(usize),
+    /// A request with its outcome.
+    Request(RequestId),
     /// The beginning of a fault, by its index in the schedule.
     FaultBegins(usize),
     FaultEnds(usize),
@@ -36,30 +38,30 @@ pub enum Subject {
 
 /// Returns the candidates in the order of the run.
 /// Faults without an effect, the starts at time 0 and pauses of nodes that are down give none.
-pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
-    let mut candidates = find_traffic(analysis);
-    for (index, request) in analysis.requests.iter().enumerate() {
+pub fn find_candidates(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
+    let mut candidates = find_traffic(events, ranking);
+    for (index, request) in RequestId::enumerate(&events.requests) {
         // Another node may answer than the one that was asked.
         let mut nodes: Vec<NodeId> =
-            request.positions().filter_map(|position| analysis.entries[position].event.actor()).collect();
+            request.positions().filter_map(|position| events.entries[position].event.actor()).collect();
         nodes.dedup();
         candidates.push(Candidate { position: request.invoke, subject: Subject::Request(index), nodes });
     }
 
-    for (index, period) in analysis.faults.iter().filter(|(_, period)| has_effect(analysis, period)) {
+    for (index, period) in events.faults.iter().filter(|(_, period)| has_effect(events, period)) {
         candidates.push(Candidate::without_lanes(period.begin, Subject::FaultBegins(*index)));
         if let Some(end) = period.end {
             candidates.push(Candidate::without_lanes(end, Subject::FaultEnds(*index)));
         }
     }
 
-    for (position, entry) in analysis.entries.iter().enumerate() {
+    for (position, entry) in Position::enumerate(events.entries) {
         match entry.event {
             Event::Deviates(ref deviation) if describe_deviation(deviation).is_some() => {
                 candidates.push(Candidate::without_lanes(position, Subject::Deviation));
             }
             Event::Life(_, Life::Starts) if entry.at == Time::ZERO => {}
-            Event::Life(node, Life::Pauses) if analysis.state_at(node, position) == LaneState::Down => {}
+            Event::Life(node, Life::Pauses) if events.lives.state_at(node, position) == LaneState::Down => {}
             Event::Life(node, life) => {
                 candidates.push(Candidate { position, subject: Subject::Life(node, life), nodes: vec![node] })
             }
@@ -74,26 +76,26 @@ pub fn find_candidates(analysis: &Analysis<'_>) -> Vec<Candidate> {
 /// Returns whether a fault may have had an effect that is worth a row for the fault itself.
 /// A partition or a cut must have dropped a message, unless the timeline has discarded some. Crashes and
 /// pauses give false, because the events of their nodes show them.
-fn has_effect(analysis: &Analysis<'_>, period: &FaultPeriod<'_>) -> bool {
+fn has_effect(events: &Events<'_>, period: &FaultPeriod<'_>) -> bool {
     match period.fault.fault {
-        FaultKind::Partition(_) | FaultKind::Cut { .. } => period.dropped > 0 || !analysis.is_whole,
-        FaultKind::Link(_) => analysis.total.messages > 0,
+        FaultKind::Partition(_) | FaultKind::Cut { .. } => period.dropped > 0 || !events.is_whole,
+        FaultKind::Link(_) => events.total.messages > 0,
         _ => describe_beginning(period.fault, &[]).is_some(),
     }
 }
 
 /// Returns a candidate for each series of notes, and one for all copies of each message.
-fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
-    let Analysis { entries, texts, origins, focus, .. } = analysis;
+fn find_traffic(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
+    let Events { entries, texts, origins, focus, .. } = events;
     let mut candidates: Vec<Candidate> = Vec::new();
 
     // For each send: the index of its candidate, and its receivers.
     let mut sends: IndexMap<_, (usize, IndexSet<NodeId>)> = IndexMap::default();
-    for &series in &analysis.repeats.series {
+    for &series in &ranking.series {
         let position = series.position;
         match entries[position].event {
             Event::Note(node, note) => {
-                if !is_redundant_note(analysis, position, node, note) {
+                if !is_redundant_note(events, position, node, note) {
                     let subject = Subject::Note(node, note, series);
                     candidates.push(Candidate { position, subject, nodes: vec![node] });
                 }
@@ -105,7 +107,7 @@ fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
                 let send = (src, origins[position].input, instant, texts.at(position).hash);
                 // A copy joins the candidate of its send, unless it is late or its receiver already has a
                 // copy. Joining records the receiver.
-                if !analysis.is_late(position)
+                if !events.is_late(position)
                     && let Some((index, receivers)) = sends.get_mut(&send)
                     && receivers.insert(dst)
                 {
@@ -125,21 +127,23 @@ fn find_traffic(analysis: &Analysis<'_>) -> Vec<Candidate> {
 /// Returns whether a note would add nothing to a diagram.
 /// That is a line that any start logs (unless it is the fatal line), a line that the report quotes, or a
 /// plain write of log lines to a file that no later crash damages.
-fn is_redundant_note(analysis: &Analysis<'_>, position: usize, node: NodeId, note: Note) -> bool {
+fn is_redundant_note(events: &Events<'_>, position: Position, node: NodeId, note: Note) -> bool {
     match note {
         Note::Log => {
             let is_banner =
-                analysis.contrast.banners.contains(&position) && analysis.fatal_line != Some(position);
-            let text = analysis.entries[position].body.trim();
-            is_banner || analysis.focus.quoted_lines.iter().any(|line| line == text)
+                events.contrast.banners.contains(&position) && events.fatal_line != Some(position);
+            let text = events.entries[position].body.trim();
+            is_banner || events.focus.quoted_lines.iter().any(|line| line == text)
         }
-        Note::File { logs: true, syncs: false, fails: false, .. } => !analysis.is_lost_later(node, position),
+        Note::File { logs: true, syncs: false, fails: false, .. } => {
+            !events.lives.is_lost_later(node, position)
+        }
         _ => false,
     }
 }
 
 impl Candidate {
-    fn without_lanes(position: usize, subject: Subject) -> Candidate {
+    fn without_lanes(position: Position, subject: Subject) -> Candidate {
         Candidate { position, subject, nodes: Vec::new() }
     }
 

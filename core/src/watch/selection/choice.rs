@@ -3,11 +3,12 @@
 //! The rules of a stage take turns.
 //! The first two stages each leave a third of the free rows at first, so that neither crowds out the other.
 
-use super::analysis::Analysis;
 use super::call_rows::CallPlaces;
 use super::candidates::{Candidate, Subject};
 use super::event_kind::EventKind;
-use super::rows::count_rows;
+use super::events::Events;
+use super::grouping::count_rows;
+use super::indices::Position;
 use super::rules::Proposals;
 use super::timeline::Note;
 use crate::base::hash::{IndexMap, IndexSet};
@@ -25,16 +26,16 @@ const MAX_EQUAL_FILE_ROWS: usize = 3;
 pub(super) const SMALL_CLUSTER: usize = 5;
 
 struct RowChoice<'a, 's> {
-    analysis: &'a Analysis<'a>,
+    events: &'a Events<'a>,
     calls: &'s CallPlaces,
-    chosen: IndexMap<usize, &'a Candidate>,
+    chosen: IndexMap<Position, &'a Candidate>,
     lanes: IndexSet<NodeId>,
     max_lanes: usize,
 }
 
 /// Returns the cited operations, and as many other candidates as fit into `max_rows`.
 pub fn choose<'a>(
-    analysis: &'a Analysis<'a>,
+    events: &'a Events<'a>,
     calls: &CallPlaces,
     proposals: &Proposals<'a>,
     max_rows: usize,
@@ -43,10 +44,10 @@ pub fn choose<'a>(
     let shows_all = max_rows >= ROWS_FOR_ALL;
     let cited_nodes = cited.iter().flat_map(|candidate| &candidate.nodes);
     let mut choice = RowChoice {
-        analysis,
+        events,
         calls,
         chosen: cited.iter().map(|candidate| (candidate.position, *candidate)).collect(),
-        lanes: cited_nodes.chain(analysis.focus.nodes.first()).copied().collect(),
+        lanes: cited_nodes.chain(events.focus.nodes.first()).copied().collect(),
         max_lanes: if shows_all { 2 * SMALL_CLUSTER } else { SMALL_CLUSTER + 1 },
     };
 
@@ -73,7 +74,7 @@ pub fn choose<'a>(
 
 impl<'a> RowChoice<'a, '_> {
     fn count_rows(&self) -> usize {
-        count_rows(self.analysis, self.calls, &self.chosen.values().copied().collect::<Vec<_>>())
+        count_rows(self.events, self.calls, &self.chosen.values().copied().collect::<Vec<_>>())
     }
 
     /// Returns whether the candidate is a file operation or a split, and enough of its kind are chosen.
@@ -86,7 +87,7 @@ impl<'a> RowChoice<'a, '_> {
     /// Returns the node and the kind of a file operation or a split.
     fn limited_kind(&self, candidate: &Candidate) -> Option<(NodeId, EventKind)> {
         let Subject::Note(node, Note::File { .. } | Note::Split, _) = candidate.subject else { return None };
-        Some((node, self.analysis.texts.at(candidate.position).kind))
+        Some((node, self.events.texts.at(candidate.position).kind))
     }
 
     /// Chooses those of the candidates that fit into the lanes and into `max_rows`, in order.

@@ -1,6 +1,7 @@
 //! Compares a failing run with what is known to be harmless: its passing neighbour, and its own events before
 //! anything disturbs it.
 
+use super::indices::Position;
 use super::labels::Labeller;
 use super::texts::Texts;
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome, Timeline};
@@ -28,7 +29,7 @@ pub(super) enum Novelty {
 pub(super) struct Contrast {
     pub(super) novelties: Vec<Option<Novelty>>,
     /// The positions of the lines that any start prints.
-    pub(super) banners: IndexSet<usize>,
+    pub(super) banners: IndexSet<Position>,
 }
 
 /// The events of a run that passes, with their texts.
@@ -51,7 +52,7 @@ impl Contrast {
         timeline: &Timeline,
         entries: &[Entry],
         texts: &Texts,
-        first_disturbance: usize,
+        first_disturbance: Position,
         usual_latency: Span,
     ) -> Contrast {
         let passing = HarmlessRun::new(&timeline.passing_run);
@@ -61,7 +62,7 @@ impl Contrast {
             known.insert(feature);
         });
 
-        let mut novelties = vec![None; entries.len()];
+        let mut novelties: Vec<Option<Novelty>> = vec![None; entries.len()];
         for_each_feature(entries, texts, usual_latency, |position, feature| {
             if position < first_disturbance {
                 known.insert(feature);
@@ -84,11 +85,11 @@ fn for_each_feature(
     entries: &[Entry],
     texts: &Texts,
     usual_latency: Span,
-    mut report: impl FnMut(usize, (Novelty, u64)),
+    mut report: impl FnMut(Position, (Novelty, u64)),
 ) {
     let mut counts = IndexMap::default();
     let mut delivered = IndexSet::default();
-    for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
+    for (position, Entry { at, event, .. }) in Position::enumerate(entries) {
         let text = texts.at(position);
         let kind = hash_of(&text.kind);
         match *event {
@@ -124,7 +125,7 @@ fn for_each_feature(
 pub(super) struct Start {
     pub(super) node: NodeId,
     pub(super) is_restart: bool,
-    pub(super) lines: Vec<usize>,
+    pub(super) lines: Vec<Position>,
 }
 
 /// Returns each start and restart of a node, with the lines that the node logs while it starts.
@@ -134,7 +135,7 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
     let mut starts = Vec::new();
     // For each node that is starting: the index of its start, and the time at which that ends.
     let mut starting = IndexMap::default();
-    for (position, Entry { at, event, .. }) in entries.iter().enumerate() {
+    for (position, Entry { at, event, .. }) in Position::enumerate(entries) {
         match *event {
             Event::Life(node, life @ (Life::Starts | Life::Restarts)) => {
                 let is_restart = life == Life::Restarts;
@@ -165,7 +166,7 @@ pub(super) fn find_starts(entries: &[Entry]) -> Vec<Start> {
 /// Returns the positions of the lines that a node logs at any start, and that therefore explain nothing.
 /// These are the lines of a start whose kind also occurs in a first start, or in a start of a harmless run. A
 /// line with a count is exempt in a restart that logs few lines, because it says what was recovered.
-fn find_banners(entries: &[Entry], texts: &Texts, harmless_runs: &[HarmlessRun<'_>]) -> IndexSet<usize> {
+fn find_banners(entries: &[Entry], texts: &Texts, harmless_runs: &[HarmlessRun<'_>]) -> IndexSet<Position> {
     let mut banner_kinds = IndexSet::default();
     for HarmlessRun { entries, texts } in harmless_runs {
         let lines = find_starts(entries).into_iter().flat_map(|start| start.lines);

@@ -1,6 +1,7 @@
 //! Finds the log line with which a program fails, by its exit or by a forbidden line.
 
-use super::analysis::Analysis;
+use super::events::Events;
+use super::indices::Position;
 use super::log_lines::{is_loud, is_noise, is_of_client};
 use super::timeline::{Event, Note};
 use crate::workload::problem_kind::ProblemKind;
@@ -8,8 +9,8 @@ use crate::workload::problem_kind::ProblemKind;
 /// Returns the position of the log line with which a program fails, if the problem is of that kind.
 /// Of the lines that the offending node logs just before the violation, this is the one that the problem
 /// quotes, or else the last warning or error, or else the last line.
-pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
-    let Analysis { focus, entries, usual_latency, .. } = analysis;
+pub(super) fn find_fatal_line(events: &Events<'_>) -> Option<Position> {
+    let Events { focus, entries, usual_latency, .. } = events;
     // Only an ended process, or a kind that the core does not define, can have such a line. The other kinds
     // are those of judges and of nodes in Rust.
     if !matches!(ProblemKind::from_kind(focus.problem.as_ref()?), None | Some(ProblemKind::ProcessEnded)) {
@@ -20,7 +21,7 @@ pub(super) fn find_fatal_line(analysis: &Analysis<'_>) -> Option<usize> {
     let offender = *focus.nodes.first()?;
 
     let mut ranked = Vec::new();
-    for (position, entry) in entries.iter().enumerate().rev() {
+    for (position, entry) in Position::enumerate(entries).rev() {
         if until.since(entry.at) > *usual_latency {
             break;
         }

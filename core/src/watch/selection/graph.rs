@@ -3,11 +3,12 @@
 //! The links are those that a diagram follows, but no failure is needed.
 
 use super::Focus;
-use super::analysis::Analysis;
-use super::causes::list_causes;
+use super::cause_graph::links::list_causes;
+use super::cause_graph::{CauseGraph, HandlerStep};
 use super::changes::summarize_changes;
+use super::events::Events;
+use super::indices::{Position, StepId};
 use super::rows::describe_fate;
-use super::steps::HandlerStep;
 use super::timeline::{Event, Life, Note, Timeline};
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
@@ -50,51 +51,52 @@ impl Timeline {
         part.entries = self.entries[start..].iter().take(MAX_EVENTS).cloned().collect();
 
         let focus = Focus::default();
-        let analysis = Analysis::new(&part, &focus);
-        (0..analysis.steps.list.len()).map(|index| link_step(&analysis, index)).collect()
+        let events = Events::new(&part, &focus);
+        let graph = CauseGraph::new(&events);
+        (0..graph.steps.len()).map(|index| link_step(&events, &graph, StepId(index))).collect()
     }
 }
 
 /// Returns the step with this index, with its nearest causes.
-fn link_step(analysis: &Analysis<'_>, index: usize) -> LinkedStep {
-    let step = &analysis.steps.list[index];
-    let mut causes = list_causes(&analysis.steps, index);
+fn link_step(events: &Events<'_>, graph: &CauseGraph, index: StepId) -> LinkedStep {
+    let step = &graph.steps[index];
+    let mut causes = list_causes(graph, index);
     causes.sort_by_key(|(_, length)| *length);
-    causes.truncate(MAX_CAUSES);
+    let causes = causes.into_iter().take(MAX_CAUSES).map(|(cause, length)| (cause.0, length)).collect();
 
-    let sender = step.input.and_then(|input| match analysis.entries[input].event {
+    let sender = step.input.and_then(|input| match events.entries[input].event {
         Event::Message(envelope, _) => Some(envelope.src),
         _ => None,
     });
 
     let mut answers = Vec::new();
     for &effect in &step.effects {
-        if let Event::Ends { operation, .. } = analysis.entries[effect].event {
+        if let Event::Ends { operation, .. } = events.entries[effect].event {
             answers.push(operation);
         }
     }
 
-    LinkedStep { at: step.at, node: step.node, sender, text: describe(analysis, step), answers, causes }
+    LinkedStep { at: step.at, node: step.node, sender, text: describe(events, step), answers, causes }
 }
 
-fn short_label(analysis: &Analysis<'_>, position: usize) -> String {
-    truncate_chars(&analysis.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
+fn short_label(events: &Events<'_>, position: Position) -> String {
+    truncate_chars(&events.texts.at(position).label.to_string(), MAX_TEXT_CHARS).into_owned()
 }
 
 /// Describes the input of a step and what it has changed. The text is empty for a timer without changes.
-fn describe(analysis: &Analysis<'_>, step: &HandlerStep) -> String {
+fn describe(events: &Events<'_>, step: &HandlerStep) -> String {
     let Some(input) = step.input else { return String::new() };
-    let entry = &analysis.entries[input];
-    let label = short_label(analysis, input);
+    let entry = &events.entries[input];
+    let label = short_label(events, input);
 
     let text = match entry.event {
         Event::Message(envelope, fate) => match describe_fate(fate, envelope.dst) {
             Some(remark) => format!("{label} ({remark})"),
-            None if analysis.overtaken.contains(&input) => format!("{label} (overtaken)"),
+            None if events.overtaken.contains(&input) => format!("{label} (overtaken)"),
             None => label,
         },
-        Event::Arrives { .. } => match analysis.origins[input].input {
-            Some(invoke) => format!("request {}", short_label(analysis, invoke)),
+        Event::Arrives { .. } => match events.origins[input].input {
+            Some(invoke) => format!("request {}", short_label(events, invoke)),
             None => "a request".to_owned(),
         },
         Event::Life(_, Life::Starts) => "starts".to_owned(),
@@ -107,6 +109,6 @@ fn describe(analysis: &Analysis<'_>, step: &HandlerStep) -> String {
     if entry.changes.is_empty() {
         text
     } else {
-        format!("{text} ⇒ {}", summarize_changes(&entry.changes, &analysis.change_counts))
+        format!("{text} ⇒ {}", summarize_changes(&entry.changes, &events.change_counts))
     }
 }

@@ -3,9 +3,10 @@
 //! An identifier ties an event to its request more surely than time does: a retry or an expiry follows a
 //! timer, and the messages of two requests can arrive in the same instant.
 
-use super::analysis::Request;
 use super::event_kind::has_digit;
+use super::indices::{Position, RequestId};
 use super::origins::Origin;
+use super::requests::Request;
 use super::texts::Texts;
 use super::timeline::{Entry, Event};
 use crate::base::hash::{IndexMap, hash_of};
@@ -34,10 +35,13 @@ fn find_parts(word: &str) -> impl Iterator<Item = &str> {
 
 /// Returns the values that identify a request, such as "order-38", each with the index of that request.
 /// A value does so if it occurs in the body of no other request and is no small number.
-pub(super) fn find_request_ids<'a>(entries: &'a [Entry], requests: &[Request]) -> IndexMap<&'a str, usize> {
+pub(super) fn find_request_ids<'a>(
+    entries: &'a [Entry],
+    requests: &[Request],
+) -> IndexMap<&'a str, RequestId> {
     // A value that several requests have maps to `None`.
-    let mut owners: IndexMap<&str, Option<usize>> = IndexMap::default();
-    for (index, request) in requests.iter().enumerate() {
+    let mut owners: IndexMap<&str, Option<RequestId>> = IndexMap::default();
+    for (index, request) in RequestId::enumerate(requests) {
         for value in find_values(&entries[request.invoke].body) {
             let is_small_number = value.len() < MIN_ID_DIGITS && !value.contains(char::is_alphabetic);
             if is_small_number {
@@ -76,10 +80,10 @@ fn is_identifier(token: &str) -> bool {
 /// Maps the hashes of the identifiers that programs give to requests to the positions of those requests.
 /// An identifier belongs to a request if it first appears in an event that the request has caused, and is
 /// used at most `MAX_USES` times.
-pub(super) fn find_owners(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexMap<u64, usize> {
+pub(super) fn find_owners(entries: &[Entry], texts: &Texts, origins: &[Origin]) -> IndexMap<u64, Position> {
     // For each identifier: the origin of its first use, and the number of uses.
     let mut uses: IndexMap<u64, (Origin, usize)> = IndexMap::default();
-    for (position, origin) in origins.iter().enumerate() {
+    for (position, origin) in Position::enumerate(origins) {
         for identifier in &texts.at(position).identifiers {
             let (_, count) = uses.entry(*identifier).or_insert((*origin, 0));
             *count += 1;

@@ -4,6 +4,7 @@
 //! counts only after it was written, and only under a name that requests use, or under which nothing but
 //! written numbers has ever appeared.
 
+use super::indices::Position;
 use super::labels::{Content, ENVELOPE_KEYS};
 use super::texts::{Number, Text, Texts};
 use super::timeline::{Entry, Event};
@@ -16,7 +17,7 @@ use crate::workload::ReadOrWrite;
 #[derive(Clone, Debug)]
 pub(super) struct Written {
     /// The position of the request.
-    pub(super) since: usize,
+    pub(super) since: Position,
     /// The hashes of the numbers.
     pub(super) values: Vec<u64>,
     /// The value as it appears in labels, if it has no numbers.
@@ -62,7 +63,7 @@ fn extract_data(body: &str) -> String {
 pub(super) fn find_mentions(entries: &[Entry], texts: &Texts, followed: &[Written]) -> Vec<Vec<usize>> {
     let names = NumberNames::new(entries, texts, followed);
     let mut mentions = Vec::with_capacity(entries.len());
-    for position in 0..entries.len() {
+    for position in (0..entries.len()).map(Position) {
         let mut carried = Vec::new();
         for (index, written) in followed.iter().enumerate() {
             if position >= written.since && carries(texts.at(position), written, &names) {
@@ -111,7 +112,7 @@ impl NumberNames {
     fn new(entries: &[Entry], texts: &Texts, followed: &[Written]) -> NumberNames {
         let mut names = NumberNames::default();
         let mut requested = IndexSet::default();
-        for (position, entry) in entries.iter().enumerate() {
+        for (position, entry) in Position::enumerate(entries) {
             for number in &texts.at(position).numbers {
                 if let Event::Invoke { access, .. } = entry.event {
                     requested.insert(number.value);

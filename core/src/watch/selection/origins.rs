@@ -4,6 +4,7 @@
 //! For the messages and responses of a node in Rust, the timeline knows that input. Any other effect is
 //! attributed to the latest input of its node, if that input is recent, and otherwise to a timer.
 
+use super::indices::Position;
 use super::timeline::{Entry, Event, Life, Note, Outcome};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
@@ -17,16 +18,16 @@ const REACTION_TIME: Span = Span::from_millis(5);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Origin {
     /// The input that caused the event. `None` for the effects of timers, and for what comes from outside.
-    pub(super) input: Option<usize>,
+    pub(super) input: Option<Position>,
     /// The first event of the chain: a request, a start, or an effect of a timer.
-    pub(super) chain: usize,
+    pub(super) chain: Position,
     /// The number of causes between the first event and this one.
     pub(super) depth: u32,
 }
 
 impl Origin {
     /// Returns the origin of an event that begins a chain.
-    fn root(position: usize) -> Origin {
+    fn root(position: Position) -> Origin {
         Origin { input: None, chain: position, depth: 0 }
     }
 }
@@ -35,7 +36,7 @@ impl Origin {
 pub(super) fn find_origins(entries: &[Entry]) -> Vec<Origin> {
     let mut finder =
         OriginFinder { entries, origins: Vec::with_capacity(entries.len()), ..OriginFinder::default() };
-    for (position, entry) in entries.iter().enumerate() {
+    for (position, entry) in Position::enumerate(entries) {
         let origin = finder.find(position);
         finder.origins.push(origin);
         if let Some(node) = find_handling_node(&entry.event) {
@@ -59,16 +60,16 @@ struct OriginFinder<'a> {
     entries: &'a [Entry],
     origins: Vec<Origin>,
     /// The time and the position of each input of each node.
-    inputs: IndexMap<NodeId, Vec<(Time, usize)>>,
+    inputs: IndexMap<NodeId, Vec<(Time, Position)>>,
     /// The position of the first effect of each presumed timer.
-    timers: IndexMap<(NodeId, Time), usize>,
+    timers: IndexMap<(NodeId, Time), Position>,
     /// The position of the latest request of each operation.
-    invokes: IndexMap<usize, usize>,
+    invokes: IndexMap<usize, Position>,
 }
 
 impl OriginFinder<'_> {
     /// Returns the origin of the entry at `position`. It must be called for each entry, in order.
-    fn find(&mut self, position: usize) -> Origin {
+    fn find(&mut self, position: Position) -> Origin {
         let Entry { at, ref event, .. } = self.entries[position];
         let root = Origin::root(position);
         match *event {
@@ -102,11 +103,11 @@ impl OriginFinder<'_> {
 
     /// Returns the origin of an effect that `node` has at `time`: its known cause, or else a recent input, or
     /// else a timer.
-    fn find_for_effect(&mut self, position: usize, node: NodeId, time: Time) -> Origin {
+    fn find_for_effect(&mut self, position: Position, node: NodeId, time: Time) -> Origin {
         if let Some(cause) = self.entries[position].cause
             && let Ok(input) = self.entries.binary_search_by_key(&cause, |entry| entry.serial)
         {
-            return self.after(input);
+            return self.after(Position(input));
         }
         if let Some((at, input)) = self.latest_input(node, time)
             && time.since(at) <= REACTION_TIME
@@ -120,13 +121,13 @@ impl OriginFinder<'_> {
     }
 
     /// Returns the origin of an event that this input has caused.
-    fn after(&self, input: usize) -> Origin {
+    fn after(&self, input: Position) -> Origin {
         let Origin { chain, depth, .. } = self.origins[input];
         Origin { input: Some(input), chain, depth: depth + 1 }
     }
 
     /// Returns the time and the position of the last input of a node up to `time`.
-    fn latest_input(&self, node: NodeId, time: Time) -> Option<(Time, usize)> {
+    fn latest_input(&self, node: NodeId, time: Time) -> Option<(Time, Position)> {
         let inputs = self.inputs.get(&node)?;
         inputs[..inputs.partition_point(|(at, _)| *at <= time)].last().copied()
     }

@@ -5,9 +5,10 @@
 //! every time, such as a sequence number. Events with the ids of different requests are never in one stream,
 //! and those that carry different writes never in one series.
 
-use super::analysis::Analysis;
 use super::contrast::Novelty;
+use super::events::Events;
 use super::identifiers::find_values;
+use super::indices::Position;
 use super::labels::Content;
 use super::texts::{Text, Texts};
 use super::timeline::{Entry, Event, Fate, Life, Note};
@@ -25,7 +26,7 @@ const MAX_RETRY_PAUSE: Span = Span::from_secs(2);
 /// An event that is not a repeat, with the repeats that follow it.
 #[derive(Clone, Copy, Debug)]
 pub struct Series {
-    pub position: usize,
+    pub position: Position,
     /// The number of events, with the first.
     pub count: usize,
     /// Whether a periodic timer caused it, as far as its time shows.
@@ -38,23 +39,23 @@ pub(super) struct Repeats {
     /// The series, in order of position.
     pub(super) series: Vec<Series>,
     /// For each event that is repeated, the position of its next repeat.
-    next: IndexMap<usize, usize>,
+    next: IndexMap<Position, Position>,
 }
 
 impl Repeats {
     /// Returns whether a series of a periodic timer begins at this position.
-    pub(super) fn is_on_schedule(&self, position: usize) -> bool {
+    pub(super) fn is_on_schedule(&self, position: Position) -> bool {
         let index = self.series.binary_search_by_key(&position, |series| series.position);
         index.is_ok_and(|index| self.series[index].is_on_schedule)
     }
 
     /// Returns the position of the next repeat of an event.
-    pub(super) fn find_next(&self, position: usize) -> Option<usize> {
+    pub(super) fn find_next(&self, position: Position) -> Option<Position> {
         self.next.get(&position).copied()
     }
 
-    /// Splits the series so that a new one begins at each of the positions `firsts`.
-    pub(super) fn split_at(&mut self, firsts: &IndexSet<usize>) {
+    /// Returns the series, split so that a new one begins at each of the positions `firsts`.
+    pub(super) fn split_at(&self, firsts: &IndexSet<Position>) -> Vec<Series> {
         let mut parts: Vec<Series> = Vec::new();
         for series in &self.series {
             for position in self.list_members(series) {
@@ -68,13 +69,12 @@ impl Repeats {
         }
 
         parts.sort_by_key(|series| series.position);
-        self.series = parts;
-        self.next.retain(|_, next| !firsts.contains(next));
+        parts
     }
 
     /// Iterates over the positions of the events of a series.
-    pub(super) fn list_members(&self, series: &Series) -> impl Iterator<Item = usize> + use<'_> {
-        std::iter::successors(Some(series.position), |position| self.find_next(*position))
+    pub(super) fn list_members(&self, series: &Series) -> impl Iterator<Item = Position> + use<'_> {
+        std::iter::successors(Some(series.position), |position| self.find_next(*position)).take(series.count)
     }
 }
 
@@ -91,12 +91,12 @@ struct Stream {
 /// Divides the messages and notes of a run into series of repeats.
 /// The event at each position in `landmarks` begins a series. Packets that only manage a TCP connection are
 /// left out, except a dropped attempt to open one.
-pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>) -> Repeats {
-    let Analysis { entries, texts, .. } = analysis;
-    let mut streams: IndexMap<Stream, Vec<usize>> = IndexMap::default();
+pub(super) fn find_repeats(events: &Events<'_>, landmarks: &IndexSet<Position>) -> Repeats {
+    let Events { entries, texts, .. } = events;
+    let mut streams: IndexMap<Stream, Vec<Position>> = IndexMap::default();
     let mut repeats = Repeats::default();
-    let mut restarts: IndexMap<NodeId, Vec<usize>> = IndexMap::default();
-    for (position, entry) in entries.iter().enumerate() {
+    let mut restarts: IndexMap<NodeId, Vec<Position>> = IndexMap::default();
+    for (position, entry) in Position::enumerate(entries) {
         let Text { frame, content, .. } = *texts.at(position);
         let (node, receiver, note) = match entry.event {
             Event::Message(..) if content == Content::TcpControl => continue,
@@ -115,13 +115,13 @@ pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>)
             _ => continue,
         };
 
-        let ids = hash_request_ids(analysis, position);
+        let ids = hash_request_ids(events, position);
         streams.entry(Stream { node, receiver, note, frame, ids }).or_default().push(position);
     }
 
     for (stream, positions) in &streams {
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
-        split_stream(analysis, positions, restarts, landmarks, &mut repeats);
+        split_stream(events, positions, restarts, landmarks, &mut repeats);
     }
 
     repeats.series.sort_by_key(|series| series.position);
@@ -129,10 +129,10 @@ pub(super) fn find_repeats(analysis: &Analysis<'_>, landmarks: &IndexSet<usize>)
 }
 
 /// Returns the hash of the ids of requests in the label of an event.
-fn hash_request_ids(analysis: &Analysis<'_>, position: usize) -> u64 {
-    let label = &analysis.texts.at(position).label;
+fn hash_request_ids(events: &Events<'_>, position: Position) -> u64 {
+    let label = &events.texts.at(position).label;
     let values = label.fields.iter().chain([&label.head]).flat_map(|text| find_values(text));
-    let ids = values.filter(|value| analysis.request_ids.contains_key(*value));
+    let ids = values.filter(|value| events.request_ids.contains_key(*value));
     ids.fold(0, |hash, id| hash_of(&(hash, id)))
 }
 
@@ -140,13 +140,13 @@ fn hash_request_ids(analysis: &Analysis<'_>, position: usize) -> u64 {
 /// A new series begins when an event has news, follows a restart or a pause, or stands out otherwise.
 /// `restarts` are the positions at which the node of the stream restarts.
 fn split_stream(
-    analysis: &Analysis<'_>,
-    positions: &[usize],
-    restarts: &[usize],
-    landmarks: &IndexSet<usize>,
+    events: &Events<'_>,
+    positions: &[Position],
+    restarts: &[Position],
+    landmarks: &IndexSet<Position>,
     repeats: &mut Repeats,
 ) {
-    let Analysis { entries, texts, mentions, .. } = analysis;
+    let Events { entries, texts, mentions, .. } = events;
     let is_counter = find_counters(texts, positions);
     let departures: Vec<Time> = positions.iter().map(|position| departure(&entries[*position])).collect();
     let pace = Pace::new(&departures);
@@ -159,14 +159,14 @@ fn split_stream(
 
         // A counter, such as a sequence number, changes nearly every time, so its change is no news.
         let has_news = changed_numbers(texts, previous, position).any(|number| !is_counter[number])
-            || mentions[previous] != mentions[position];
+            || mentions[previous.0] != mentions[position.0];
         // A restart lies between the two events if they have different numbers of restarts before them.
         let follows_restart = restarts.partition_point(|restart| *restart < previous)
             != restarts.partition_point(|restart| *restart < position);
         if has_news
             || follows_restart
             || pace.follows_pause(index)
-            || stands_out(analysis, landmarks, series, previous, single)
+            || stands_out(events, landmarks, series, previous, single)
         {
             repeats.series.push(series);
             series = single;
@@ -180,7 +180,7 @@ fn split_stream(
 }
 
 /// Iterates over the indices of the numbers that differ between the texts of two events.
-fn changed_numbers(texts: &Texts, earlier: usize, later: usize) -> impl Iterator<Item = usize> {
+fn changed_numbers(texts: &Texts, earlier: Position, later: Position) -> impl Iterator<Item = usize> {
     let old = &texts.at(earlier).numbers;
     let new = &texts.at(later).numbers;
     (0..old.len().max(new.len())).filter(|index| old.get(*index) != new.get(*index))
@@ -189,7 +189,7 @@ fn changed_numbers(texts: &Texts, earlier: usize, later: usize) -> impl Iterator
 /// Returns for each number in the texts of a stream whether it is a counter, such as a sequence number.
 /// A counter changes at least two times out of three, in a stream of at least `MIN_PERIODIC` events. The list
 /// ends with the last number that ever changes.
-fn find_counters(texts: &Texts, positions: &[usize]) -> Vec<bool> {
+fn find_counters(texts: &Texts, positions: &[Position]) -> Vec<bool> {
     let mut change_counts: Vec<usize> = Vec::new();
     for pair in positions.windows(2) {
         for index in changed_numbers(texts, pair[0], pair[1]) {
@@ -205,14 +205,14 @@ fn find_counters(texts: &Texts, positions: &[usize]) -> Vec<bool> {
 /// Returns whether the event `next` must begin a new series although its text is no news.
 /// `series` is the series that it would join, and `previous` is the position of the last event of that.
 fn stands_out(
-    analysis: &Analysis<'_>,
-    landmarks: &IndexSet<usize>,
+    events: &Events<'_>,
+    landmarks: &IndexSet<Position>,
     series: Series,
-    previous: usize,
+    previous: Position,
     next: Series,
 ) -> bool {
-    let old_novelty = analysis.contrast.novelties[previous];
-    let novelty = analysis.contrast.novelties[next.position];
+    let old_novelty = events.contrast.novelties[previous];
+    let novelty = events.contrast.novelties[next.position];
     let was_late = old_novelty == Some(Novelty::Late);
     let is_late = novelty == Some(Novelty::Late);
     if landmarks.contains(&next.position) || is_late != was_late {
@@ -221,12 +221,12 @@ fn stands_out(
 
     // An event that changes the state or was overtaken shares a series with neither of its neighbours.
     for position in [previous, next.position] {
-        if !analysis.entries[position].changes.is_empty() || analysis.overtaken.contains(&position) {
+        if !events.entries[position].changes.is_empty() || events.overtaken.contains(&position) {
             return true;
         }
     }
 
-    let is_equal = analysis.texts.at(previous).hash == analysis.texts.at(next.position).hash;
+    let is_equal = events.texts.at(previous).hash == events.texts.at(next.position).hash;
     // A landmark shares its series only with exact copies, so that its row keeps its numbers.
     if landmarks.contains(&series.position) && !is_equal {
         return true;
@@ -242,8 +242,8 @@ fn stands_out(
 
     // If either event serves a request, the texts must be equal. If `next` serves one, the previous event
     // must also serve the same.
-    let old_request = analysis.request_behind(previous);
-    match analysis.request_behind(next.position) {
+    let old_request = events.request_behind(previous);
+    match events.request_behind(next.position) {
         None => old_request.is_some() && !is_equal,
         request => request != old_request || !is_equal,
     }

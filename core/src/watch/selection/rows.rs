@@ -1,20 +1,19 @@
 //! Puts the chosen events into rows and words, in the order of the run.
-//!
-//! Events share a row only if no shown event lies between them: a request and its outcome, a fault and its
-//! end, equal lines of several nodes, equal messages to one node. The copies of a message share one unless an
-//! event of their receiver lies between. A row says only what holds for all its events.
+//! A row says only what holds for all its events.
 
-use super::analysis::{Analysis, Request, Role};
 use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
 use super::candidates::{Candidate, Subject};
 use super::changes::summarize_changes;
-use super::choice::SMALL_CLUSTER;
 use super::contrast::Novelty;
+use super::events::Events;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
 use super::folding::fold_labels;
+use super::grouping::{Item, envelope_at, fate_at, group, list_receivers, message};
+use super::indices::Position;
 use super::labels::{Label, Labeller, is_http_flow, is_http_request};
 use super::log_lines::is_of_client;
 use super::repeats::Series;
+use super::requests::{Request, Role};
 use super::timeline::{Event, Fate, Life, Note, Outcome};
 use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -37,248 +36,45 @@ const MAX_REPEATED_CHARS: usize = 32;
 /// Maximum length of a request that is not cited, in characters.
 const MAX_REQUEST_CHARS: usize = 200;
 
-/// A chosen event. A request gives two if it has an outcome, and a message one for each drawn copy.
-#[derive(Clone, Copy)]
-struct Item<'a> {
-    position: usize,
-    candidate: &'a Candidate,
-}
-
-impl Item<'_> {
-    fn is_message(self) -> bool {
-        matches!(self.candidate.subject, Subject::Messages(_))
-    }
-
-    /// Returns the series that begins with the item, if it is a message or a note.
-    fn series(self) -> Option<Series> {
-        self.candidate.series().iter().copied().find(|series| series.position == self.position)
-    }
-
-    /// Returns whether the item may have an effect at a node, or may result from one there.
-    fn concerns(self, analysis: &Analysis<'_>, node: NodeId) -> bool {
-        match analysis.entries[self.position].event {
-            Event::Message(envelope, _) => envelope.src == node || envelope.dst == node,
-            _ => self.candidate.nodes.is_empty() || self.candidate.nodes.contains(&node),
-        }
-    }
-}
-
 /// The events that one row stands for: equally many of each of its series.
 struct Fold {
     /// The number of events of each series.
     count: usize,
     /// The positions of all events, in order.
-    positions: Vec<usize>,
+    positions: Vec<Position>,
 }
 
 impl Fold {
     /// Takes the first events of each series, as many as the shortest series has.
-    fn new(analysis: &Analysis<'_>, series: &[Series]) -> Fold {
+    fn new(events: &Events<'_>, series: &[Series]) -> Fold {
         let count = series.iter().map(|series| series.count).min().unwrap_or(1);
-        let mut positions: Vec<usize> =
-            series.iter().flat_map(|series| analysis.repeats.list_members(series).take(count)).collect();
+        let mut positions: Vec<Position> =
+            series.iter().flat_map(|series| events.repeats.list_members(series).take(count)).collect();
         positions.sort_unstable();
         Fold { count, positions }
     }
 
-    fn to_label(&self, analysis: &Analysis<'_>) -> Label {
+    fn to_label(&self, events: &Events<'_>) -> Label {
         let labels: Vec<&Label> =
-            self.positions.iter().map(|position| &analysis.texts.at(*position).label).collect();
+            self.positions.iter().map(|position| &events.texts.at(*position).label).collect();
         fold_labels(&labels)
     }
 }
 
-/// Returns the nodes to which copies of the chosen messages are drawn.
-/// These are the nodes that the candidates need lanes for, and in a small cluster also all other receivers.
-fn list_receivers(analysis: &Analysis<'_>, chosen: &[&Candidate]) -> IndexSet<NodeId> {
-    let mut nodes: IndexSet<NodeId> = chosen.iter().flat_map(|candidate| &candidate.nodes).copied().collect();
-    for candidate in chosen {
-        if let Subject::Messages(copies) = &candidate.subject
-            && analysis.cluster.len() <= SMALL_CLUSTER
-        {
-            nodes.extend(copies.iter().map(|copy| envelope_at(analysis, copy.position).dst));
-        }
-    }
-    nodes
-}
-
-/// Returns the number of rows that the candidates need.
-pub fn count_rows(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&Candidate]) -> usize {
-    group(analysis, calls, chosen).len()
-}
-
-/// Divides the events of the chosen candidates into rows, and returns the items of each row.
-/// An item joins the row with the other copies of its message, or else the last row, or else begins a new
-/// one. It never joins a row across the row of a call.
-fn group<'a>(analysis: &Analysis<'_>, calls: &CallPlaces, chosen: &[&'a Candidate]) -> Vec<Vec<Item<'a>>> {
-    let mut items = list_items(analysis, chosen);
-    items.retain(|item| !calls.replaced.contains(&item.position));
-    items.sort_by_key(|item| item.position);
-    move_immediate_answers_up(analysis, &mut items);
-
-    let mut rows: Vec<Vec<Item<'_>>> = Vec::new();
-    for item in items {
-        if let Some(index) = find_row_of_copies(analysis, &rows, item)
-            && !has_call_between(calls, rows[index][0], item)
-        {
-            rows[index].push(item);
-        } else if let Some(row) = rows.last_mut()
-            && joins(analysis, row, item)
-            && !has_call_between(calls, row[0], item)
-        {
-            row.push(item);
-        } else {
-            rows.push(vec![item]);
-        }
-    }
-    rows
-}
-
-/// Returns the events that the chosen candidates show, in no particular order.
-/// A message gives an item for each drawn copy, and a request a second item for its outcome.
-fn list_items<'a>(analysis: &Analysis<'_>, chosen: &[&'a Candidate]) -> Vec<Item<'a>> {
-    let receivers = list_receivers(analysis, chosen);
-    let mut items = Vec::new();
-    for candidate in chosen {
-        if let Subject::Messages(copies) = &candidate.subject {
-            let drawn =
-                copies.iter().filter(|copy| receivers.contains(&envelope_at(analysis, copy.position).dst));
-            items.extend(drawn.map(|copy| Item { position: copy.position, candidate }));
-            continue;
-        }
-
-        items.push(Item { position: candidate.position, candidate });
-        if let Subject::Request(index) = candidate.subject
-            && let Some(end) = analysis.requests[index].end
-        {
-            items.push(Item { position: end, candidate });
-        }
-    }
-    items
-}
-
-/// Moves each immediate answer above the messages directly before it. The handler has answered before the
-/// messages that it sent have arrived.
-fn move_immediate_answers_up(analysis: &Analysis<'_>, items: &mut [Item<'_>]) {
-    for index in 1..items.len() {
-        if is_immediate_answer(analysis, items[index]) {
-            let message_count = items[..index].iter().rev().take_while(|item| item.is_message()).count();
-            items[index - message_count..=index].rotate_right(1);
-        }
-    }
-}
-
-fn has_call_between(calls: &CallPlaces, earlier: Item<'_>, later: Item<'_>) -> bool {
-    calls.places.iter().any(|&place| earlier.position < place && place <= later.position)
-}
-
-/// Returns the index of the last row that begins with another copy of the item's message.
-/// Returns `None` if the item is no message, if there is no such row, or if a later row concerns the item's
-/// receiver: joining the copies would then show the events of that node in the wrong order.
-fn find_row_of_copies(analysis: &Analysis<'_>, rows: &[Vec<Item<'_>>], item: Item<'_>) -> Option<usize> {
-    let Event::Message(envelope, _) = analysis.entries[item.position].event else { return None };
-    let index = rows.iter().rposition(|row| row[0].candidate.position == item.candidate.position)?;
-    let is_separated = rows[index + 1..].iter().flatten().any(|other| other.concerns(analysis, envelope.dst));
-    if is_separated { None } else { Some(index) }
-}
-
-/// Returns whether an item is an answer that its node gave at once.
-/// The wrong answer does not count, because it ends the diagram.
-fn is_immediate_answer(analysis: &Analysis<'_>, item: Item<'_>) -> bool {
-    let Subject::Request(index) = item.candidate.subject else { return false };
-    let Request { invoke, end, role, .. } = analysis.requests[index];
-    let origin = analysis.origins[item.position];
-    // The chain is the request, its arrival and the answer.
-    let is_from_first_handler = origin.chain == invoke && origin.depth == 2;
-    end == Some(item.position)
-        && role != Role::Offending
-        && is_from_first_handler
-        && analysis.entries[invoke].at == analysis.entries[item.position].at
-}
-
-/// Returns whether an item can share `row`, the row directly above it.
-/// A row holds either one thing with its sequel, such as a request and its outcome, or the same event at
-/// several nodes.
-fn joins(analysis: &Analysis<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
-    let first = row[0];
-    let last = row[row.len() - 1];
-    let earlier = &analysis.entries[first.position];
-    let later = &analysis.entries[item.position];
-    let is_same_text = analysis.texts.at(first.position).hash == analysis.texts.at(item.position).hash;
-    let is_soon = later.at.since(earlier.at) <= analysis.usual_latency;
-    let is_new_node = row.iter().all(|other| other.candidate.nodes.first() != item.candidate.nodes.first());
-
-    match (&last.candidate.subject, &item.candidate.subject) {
-        // A request and its outcome, at the same node.
-        (Subject::Request(a), Subject::Request(b)) => a == b && earlier.event.actor() == later.event.actor(),
-        (Subject::FaultBegins(a), Subject::FaultEnds(b)) => a == b,
-        // The stages of one outage of one node.
-        (Subject::Life(a, Life::Crashes), Subject::Life(b, Life::LosesWrites | Life::LosesDisk))
-        | (
-            Subject::Life(a, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
-            Subject::Life(b, Life::Restarts),
-        )
-        | (Subject::Life(a, Life::Pauses), Subject::Life(b, Life::Resumes)) => {
-            a == b && row.iter().all(|other| other.candidate.nodes == [*a])
-        }
-        // The same happens to several nodes at once.
-        (Subject::Life(_, a), Subject::Life(_, b)) => {
-            let is_uniform = matches!(first.candidate.subject, Subject::Life(_, life) if life == *a);
-            // A body lists lost writes, which differ from node to node.
-            let has_details = !earlier.body.is_empty() || !later.body.is_empty();
-            a == b && is_uniform && !has_details && earlier.at == later.at && is_new_node
-        }
-        // A question to a service and its answer.
-        (Subject::Note(a, Note::Asks(_), asked), Subject::Note(b, Note::Told(_), told)) => {
-            let is_answer = analysis.origins[asked.position].input == analysis.origins[told.position].input;
-            a == b && row.len() == 1 && is_answer
-        }
-        (Subject::Note(_, Note::Timer, _), _) => false,
-        (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,
-        // Equal messages from several nodes to one node.
-        (Subject::Messages(a), Subject::Messages(b)) => {
-            let has_same_receiver = first.candidate.nodes[1] == item.candidate.nodes[1];
-            let has_same_fate = fate_at(analysis, first.position) == fate_at(analysis, item.position);
-            let is_alike = a.len() == 1 && b.len() == 1 && has_same_receiver && has_same_fate;
-            // A late message needs its own row, which says when it was sent.
-            let is_late = analysis.is_late(first.position) || analysis.is_late(item.position);
-            is_alike && is_same_text && is_soon && is_new_node && !is_late
-        }
-        _ => false,
-    }
-}
-
-fn message(analysis: &Analysis<'_>, position: usize) -> (Envelope, Fate) {
-    match analysis.entries[position].event {
-        Event::Message(envelope, fate) => (envelope, fate),
-        _ => unreachable!("the copies of a message are messages"),
-    }
-}
-
-fn envelope_at(analysis: &Analysis<'_>, position: usize) -> Envelope {
-    let (envelope, _) = message(analysis, position);
-    envelope
-}
-
-fn fate_at(analysis: &Analysis<'_>, position: usize) -> Fate {
-    let (_, fate) = message(analysis, position);
-    fate
-}
-
 /// The chosen candidates, grouped into rows that have no words yet.
 pub struct Layout<'a> {
-    analysis: &'a Analysis<'a>,
+    events: &'a Events<'a>,
     chosen: &'a [&'a Candidate],
     groups: Vec<Vec<Item<'a>>>,
 }
 
 impl<'a> Layout<'a> {
-    pub fn new(analysis: &'a Analysis<'a>, calls: &CallPlaces, chosen: &'a [&'a Candidate]) -> Layout<'a> {
-        Layout { analysis, chosen, groups: group(analysis, calls, chosen) }
+    pub fn new(events: &'a Events<'a>, calls: &CallPlaces, chosen: &'a [&'a Candidate]) -> Layout<'a> {
+        Layout { events, chosen, groups: group(events, calls, chosen) }
     }
 
     /// Returns the position of the first event of each row.
-    pub fn list_positions(&self) -> Vec<usize> {
+    pub fn list_positions(&self) -> Vec<Position> {
         self.groups.iter().map(|items| items[0].position).collect()
     }
 
@@ -290,7 +86,7 @@ impl<'a> Layout<'a> {
 
     fn list_times(&self, call_times: &[Time]) -> Vec<Time> {
         let mut times = call_times.to_vec();
-        times.extend(self.groups.iter().map(|items| self.analysis.entries[items[0].position].at));
+        times.extend(self.groups.iter().map(|items| self.events.entries[items[0].position].at));
         times.sort_unstable();
         times
     }
@@ -300,7 +96,7 @@ impl<'a> Layout<'a> {
     pub fn to_selection(&self, calls: &CallRows, max_rows: usize) -> Selection {
         let call_times: Vec<_> = calls.rows.iter().map(|(_, row)| row.at).collect();
         let times = self.list_times(&call_times);
-        let mut writer = RowWriter::new(self.analysis, calls, self.chosen, self.choose_format(&call_times));
+        let mut writer = RowWriter::new(self.events, calls, self.chosen, self.choose_format(&call_times));
 
         let placed = writer.merge(&self.groups);
         let whole = times.last().map_or(Span::ZERO, |last| last.since(times[0]));
@@ -316,7 +112,7 @@ impl<'a> Layout<'a> {
             omitted: writer.describe_omitted(),
             names: writer.lanes.iter().copied().map(name_lane).collect(),
             has_clients: calls.has_clients,
-            fatal_line: self.analysis.fatal_line.map(|line| self.analysis.entries[line].body.to_string()),
+            fatal_line: self.events.fatal_line.map(|line| self.events.entries[line].body.to_string()),
             lanes: writer.lanes,
             rows,
         }
@@ -332,20 +128,20 @@ fn round_to_millis(time: Time) -> Time {
 /// A row with the positions of its first and its last event, and the time of the last one.
 struct PlacedRow {
     row: Row,
-    first: usize,
-    last: usize,
+    first: Position,
+    last: Position,
     until: Time,
 }
 
 struct RowWriter<'a> {
-    analysis: &'a Analysis<'a>,
+    events: &'a Events<'a>,
     calls: &'a CallRows,
     lanes: Vec<NodeId>,
     /// The nodes whose copies of messages are drawn.
     receivers: IndexSet<NodeId>,
     format: TimeFormat,
     /// The positions of the chosen candidates.
-    positions: IndexSet<usize>,
+    positions: IndexSet<Position>,
     /// Whether rows name the client of a request.
     names_clients: bool,
     /// How the cited requests are put into words.
@@ -356,27 +152,27 @@ struct RowWriter<'a> {
 impl<'a> RowWriter<'a> {
     /// Creates a writer for the chosen candidates and the calls, and decides which lanes the diagram has.
     fn new(
-        analysis: &'a Analysis<'a>,
+        events: &'a Events<'a>,
         calls: &'a CallRows,
         chosen: &[&Candidate],
         format: TimeFormat,
     ) -> RowWriter<'a> {
-        let receivers = list_receivers(analysis, chosen);
+        let receivers = list_receivers(events, chosen);
         let mut clients = IndexSet::default();
         for candidate in chosen {
             if let Subject::Request(index) = candidate.subject {
-                clients.insert(analysis.requests[index].client);
+                clients.insert(events.requests[index].client);
             }
         }
 
         let mut lanes = receivers.clone();
         // A very small cluster is shown whole.
-        if analysis.cluster.len() <= 3 {
-            lanes.extend(&analysis.cluster);
+        if events.cluster.len() <= 3 {
+            lanes.extend(&events.cluster);
         }
         // The row of the problem may mark the offending node.
-        if analysis.focus.problem.is_some()
-            && let Some(&offender) = analysis.focus.nodes.first()
+        if events.focus.problem.is_some()
+            && let Some(&offender) = events.focus.nodes.first()
         {
             lanes.insert(offender);
         }
@@ -388,14 +184,14 @@ impl<'a> RowWriter<'a> {
         lanes.sort_by_cached_key(|lane| calls.rank_lane(*lane));
 
         RowWriter {
-            analysis,
+            events,
             calls,
             lanes,
             receivers,
             format,
             positions: chosen.iter().map(|candidate| candidate.position).collect(),
-            names_clients: clients.len() > 1 && analysis.values.is_empty(),
-            wording: find_wording(&analysis.focus.cited),
+            names_clients: clients.len() > 1 && events.values.is_empty(),
+            wording: find_wording(&events.focus.cited),
             shown: Tally { requests: calls.request_count, messages: calls.message_count, ..Tally::default() },
         }
     }
@@ -418,8 +214,8 @@ impl<'a> RowWriter<'a> {
     }
 
     /// Returns the row of a call. `place` is the position of the first entry after it.
-    fn place_call(&self, place: usize, row: &Row) -> PlacedRow {
-        let last = place.saturating_sub(1);
+    fn place_call(&self, place: Position, row: &Row) -> PlacedRow {
+        let last = place.previous();
         let row = Row { states: self.states_at(last), ..row.clone() };
         PlacedRow { until: row.at, row, first: place, last }
     }
@@ -430,7 +226,7 @@ impl<'a> RowWriter<'a> {
         // Later copies of a message may arrive after the next row.
         let last = if items[0].is_message() { first } else { items[items.len() - 1].position };
         let row = Row { change: self.describe_changes(items), ..self.row(items) };
-        PlacedRow { row, first, last, until: self.analysis.entries[last].at }
+        PlacedRow { row, first, last, until: self.events.entries[last].at }
     }
 
     /// Returns the placed rows, with a row for each long gap of time between them, up to `spare_rows` of
@@ -439,7 +235,7 @@ impl<'a> RowWriter<'a> {
     fn insert_gaps(&self, placed: Vec<PlacedRow>, whole: Span, mut spare_rows: usize) -> Vec<Row> {
         let min_gap = MIN_GAP.max(Span::from_nanos(whole.as_nanos() / 3));
         let mut rows = Vec::new();
-        let mut previous: Option<(usize, Time)> = None;
+        let mut previous: Option<(Position, Time)> = None;
         for PlacedRow { row, first, last, until } in placed {
             if let Some((position, at)) = previous {
                 let gap = row.at.since(at);
@@ -467,17 +263,17 @@ impl<'a> RowWriter<'a> {
         }
     }
 
-    fn states_at(&self, position: usize) -> Vec<LaneState> {
-        self.lanes.iter().map(|node| self.analysis.state_at(*node, position)).collect()
+    fn states_at(&self, position: Position) -> Vec<LaneState> {
+        self.lanes.iter().map(|node| self.events.lives.state_at(*node, position)).collect()
     }
 
-    fn time(&self, position: usize) -> String {
-        self.format.format(self.analysis.entries[position].at)
+    fn time(&self, position: Position) -> String {
+        self.format.format(self.events.entries[position].at)
     }
 
-    fn new_row(&self, position: usize, shape: Shape, label: Label, remarks: &[String]) -> Row {
+    fn new_row(&self, position: Position, shape: Shape, label: Label, remarks: &[String]) -> Row {
         Row {
-            at: self.analysis.entries[position].at,
+            at: self.events.entries[position].at,
             time: String::new(),
             shape,
             label,
@@ -492,12 +288,12 @@ impl<'a> RowWriter<'a> {
 
     /// Returns the row for a gap of time between the events at the positions `after` and `before`.
     /// The row says "without a message" only if the run has messages, all were kept, and none is in the gap.
-    fn gap(&self, after: usize, before: usize, gap: Span) -> Row {
+    fn gap(&self, after: Position, before: Position, gap: Span) -> Row {
         // Rows are not strictly in the order of positions, so `after` may be the greater one.
-        let between = &self.analysis.entries[after.min(before)..before];
+        let between = &self.events.entries[after.min(before).0..before.0];
         // Messages at the instant at which the gap begins do not count.
         let has_message = between.iter().any(|entry| entry.event.is_message() && entry.at > between[0].at);
-        let is_silent = self.analysis.total.messages > 0 && self.analysis.is_whole && !has_message;
+        let is_silent = self.events.total.messages > 0 && self.events.is_whole && !has_message;
         let text = format!("{} {}", format_span(gap), if is_silent { "without a message" } else { "later" });
         self.new_row(after, Shape::Gap, Label::plain(text), &[])
     }
@@ -505,10 +301,10 @@ impl<'a> RowWriter<'a> {
     /// Returns the row that states the problem, such as a panic or a failed check, and ends the diagram.
     /// Returns `None` if the focus has no such problem, as when the row of a wrong outcome shows it.
     fn problem(&self) -> Option<Row> {
-        let Analysis { focus, entries, .. } = self.analysis;
+        let Events { focus, entries, .. } = self.events;
         let kind = focus.problem.as_ref()?;
         let at = focus.until?;
-        let last = entries.len().checked_sub(1)?;
+        let last = Position(entries.len().checked_sub(1)?);
         let (mark, text) = match (ProblemKind::from_kind(kind), &focus.nodes[..]) {
             (Some(ProblemKind::Panic), [node]) => (Mark::Becomes(LaneState::Down), format!("{node} panics")),
             _ => (Mark::Note, printable(problem_title(kind))),
@@ -528,22 +324,22 @@ impl<'a> RowWriter<'a> {
     /// Says what the inputs of a row have changed in the states of their nodes, or returns "".
     /// If the row has inputs of several nodes, each text names its nodes, as in "n1: term 5 → 7".
     fn describe_changes(&self, items: &[Item<'_>]) -> String {
-        let analysis = self.analysis;
+        let events = self.events;
         let mut nodes_by_text: IndexMap<String, Vec<NodeId>> = IndexMap::default();
         let mut receivers = IndexSet::default();
         for item in items {
             // The changes of a request are stored with its arrival at the node.
             let input = match item.candidate.subject {
-                Subject::Request(index) if analysis.requests[index].invoke == item.position => {
-                    analysis.requests[index].arrival
+                Subject::Request(index) if events.requests[index].invoke == item.position => {
+                    events.requests[index].arrival
                 }
                 _ => Some(item.position),
             };
 
-            let Some(entry) = input.map(|input| &analysis.entries[input]) else { continue };
+            let Some(entry) = input.map(|input| &events.entries[input]) else { continue };
             receivers.extend(entry.event.receiver());
             if !entry.changes.is_empty() {
-                let text = summarize_changes(&entry.changes, &analysis.change_counts);
+                let text = summarize_changes(&entry.changes, &events.change_counts);
                 nodes_by_text.entry(text).or_default().extend(entry.event.receiver());
             }
         }
@@ -562,17 +358,17 @@ impl<'a> RowWriter<'a> {
 
     /// Returns the row for a group of items, and counts its events as shown. The first item decides its form.
     fn row(&mut self, items: &[Item<'_>]) -> Row {
-        let analysis = self.analysis;
+        let events = self.events;
         let Item { position, candidate, .. } = items[0];
         match candidate.subject {
-            Subject::Request(index) => self.request(&analysis.requests[index], items),
+            Subject::Request(index) => self.request(&events.requests[index], items),
             Subject::FaultBegins(index) => self.fault(index, items),
             Subject::FaultEnds(index) => {
-                let text = describe_end(analysis.faults[&index].fault);
+                let text = describe_end(events.faults[&index].fault);
                 self.new_row(position, Shape::Fault, Label::plain(text), &[])
             }
             Subject::Deviation => {
-                let text = match &analysis.entries[position].event {
+                let text = match &events.entries[position].event {
                     Event::Deviates(deviation) => describe_deviation(deviation),
                     _ => None,
                 };
@@ -586,7 +382,7 @@ impl<'a> RowWriter<'a> {
 
     /// Returns the row of a request, of its outcome, or of both.
     fn request(&mut self, request: &Request, items: &[Item<'_>]) -> Row {
-        let Analysis { entries, focus, usual_latency, .. } = self.analysis;
+        let Events { entries, focus, usual_latency, .. } = self.events;
         let position = items[0].position;
         let has_request = position == request.invoke;
         // The position of the outcome, if this row shows it.
@@ -595,7 +391,7 @@ impl<'a> RowWriter<'a> {
 
         let mut text = self.describe_request(request);
         if !has_request && text.chars().count() > MAX_REPEATED_CHARS {
-            text.clone_from(&self.analysis.texts.at(request.invoke).label.head);
+            text.clone_from(&self.events.texts.at(request.invoke).label.head);
         }
         text.insert_str(0, &self.request_prefix(request));
 
@@ -636,7 +432,7 @@ impl<'a> RowWriter<'a> {
 
     /// Describes a request in the words of the evidence if possible, and otherwise by its label.
     fn describe_request(&self, request: &Request) -> String {
-        let Analysis { entries, texts, focus, .. } = self.analysis;
+        let Events { entries, texts, focus, .. } = self.events;
         let body = &entries[request.invoke].body;
         let label = &texts.at(request.invoke).label;
 
@@ -655,7 +451,7 @@ impl<'a> RowWriter<'a> {
 
     /// Returns what precedes a request: its transaction as in "T1: ", its client, or nothing.
     fn request_prefix(&self, request: &Request) -> String {
-        let transactions = &self.analysis.focus.transactions;
+        let transactions = &self.events.focus.transactions;
         match transactions.iter().position(|operation| *operation == request.operation) {
             Some(index) => format!("T{}: ", index + 1),
             None if self.names_clients => format!("{}: ", request.client),
@@ -667,8 +463,8 @@ impl<'a> RowWriter<'a> {
     /// Without client programs, it is a mark at the node. With them, it is an arrow from or to the client's
     /// lane, unless rows of calls show the packets or the outcome is no success: then it is a mark in that
     /// lane.
-    fn shape_request(&self, request: &Request, position: usize) -> Shape {
-        let Analysis { entries, requests, .. } = self.analysis;
+    fn shape_request(&self, request: &Request, position: Position) -> Shape {
+        let Events { entries, requests, .. } = self.events;
         let event = &entries[position].event;
         let node = event.actor().unwrap_or(request.node);
         if !self.calls.has_clients {
@@ -685,8 +481,8 @@ impl<'a> RowWriter<'a> {
 
     /// Describes the outcome of a request, which is at the position `end`.
     /// `cited` is the text that the evidence has for the outcome, if it cites the request.
-    fn describe_outcome(&self, request: &Request, end: usize, cited: Option<&str>) -> String {
-        let Analysis { entries, texts, .. } = self.analysis;
+    fn describe_outcome(&self, request: &Request, end: Position, cited: Option<&str>) -> String {
+        let Events { entries, texts, .. } = self.events;
         let Event::Ends { outcome, .. } = entries[end].event else {
             unreachable!("a request ends with an outcome")
         };
@@ -709,15 +505,15 @@ impl<'a> RowWriter<'a> {
 
     /// Describes the successful response at `end` to a request that is not cited.
     /// If values are followed, a read is described only by whether it has them, as in "lacks 7".
-    fn describe_response(&self, request: &Request, end: usize) -> String {
-        let Analysis { entries, texts, values, .. } = self.analysis;
+    fn describe_response(&self, request: &Request, end: Position) -> String {
+        let Events { entries, texts, values, .. } = self.events;
         let body = &entries[end].body;
         if body.is_empty() {
             return "ok".to_owned();
         }
 
         if !request.is_write() && !values.is_empty() {
-            let lacked = self.analysis.lacked_values(end);
+            let lacked = self.events.lacked_values(end);
             return if lacked.is_empty() {
                 format!("has {}", values.join(", "))
             } else {
@@ -738,15 +534,15 @@ impl<'a> RowWriter<'a> {
 
     /// Returns the row for the beginning of the fault with this index in the schedule.
     fn fault(&mut self, index: usize, items: &[Item<'_>]) -> Row {
-        let period = self.analysis.faults[&index];
-        let mut text = describe_beginning(period.fault, &self.analysis.cluster).unwrap_or_default();
+        let period = self.events.faults[&index];
+        let mut text = describe_beginning(period.fault, &self.events.cluster).unwrap_or_default();
         // The row says when the fault ends, unless the end has a row of its own. A second item is the end.
         if let Some(end) = period.end.filter(|end| items.len() > 1 || !self.positions.contains(end)) {
             text += &format!(" until {}", self.time(end));
         }
 
         let mut remarks = Vec::new();
-        if period.dropped > 1 && self.analysis.is_whole {
+        if period.dropped > 1 && self.events.is_whole {
             remarks.push(format!("{} messages dropped", format_thousands(period.dropped as u64)));
         }
 
@@ -789,7 +585,7 @@ impl<'a> RowWriter<'a> {
             }
         }
 
-        let state = self.analysis.state_at(node, position);
+        let state = self.events.lives.state_at(node, position);
         if state != LaneState::Up
             && life != Life::LosesWrites
             && let Some(recovery) = self.describe_recovery(&nodes, items)
@@ -804,8 +600,8 @@ impl<'a> RowWriter<'a> {
     }
 
     /// Says which writes a node loses at this position.
-    fn describe_loss(&self, node: NodeId, position: usize) -> String {
-        let losses = self.analysis.list_losses(position);
+    fn describe_loss(&self, node: NodeId, position: Position) -> String {
+        let losses = self.events.lives.list_losses(position);
         // The losses need no list if the row of the restart shows them as a change of state.
         if losses.is_empty() || self.has_change_at_restart(node, position) {
             return life_verb(Life::LosesWrites, 1).to_owned();
@@ -817,7 +613,7 @@ impl<'a> RowWriter<'a> {
     /// Returns `None` if a later row shows that, or if the nodes do not all recover at the same time.
     fn describe_recovery(&self, nodes: &[NodeId], items: &[Item<'_>]) -> Option<String> {
         let position = items[0].position;
-        let end = self.analysis.recovery_after(nodes[0], position)?;
+        let end = self.events.lives.recovery_after(nodes[0], position)?;
         let is_shown_below = self.positions.contains(&end) && items.iter().all(|item| item.position != end);
         if is_shown_below {
             return None;
@@ -825,26 +621,25 @@ impl<'a> RowWriter<'a> {
 
         let time = self.time(end);
         for &node in nodes {
-            if self.time(self.analysis.recovery_after(node, position)?) != time {
+            if self.time(self.events.lives.recovery_after(node, position)?) != time {
                 return None;
             }
         }
 
-        let Event::Life(_, recovery) = self.analysis.entries[end].event else { return None };
+        let Event::Life(_, recovery) = self.events.entries[end].event else { return None };
         Some(format!("{} at {time}", life_verb(recovery, nodes.len())))
     }
 
     /// Returns whether the node's next restart after this position is chosen, and shows a change of state.
-    fn has_change_at_restart(&self, node: NodeId, position: usize) -> bool {
-        let restart = self.analysis.recovery_after(node, position);
-        restart
-            .is_some_and(|at| self.positions.contains(&at) && !self.analysis.entries[at].changes.is_empty())
+    fn has_change_at_restart(&self, node: NodeId, position: Position) -> bool {
+        let restart = self.events.lives.recovery_after(node, position);
+        restart.is_some_and(|at| self.positions.contains(&at) && !self.events.entries[at].changes.is_empty())
     }
 
     /// Returns whether a `kill` or a change of address takes the node down at this position.
     /// Unlike a crash, a kill keeps unsynced writes.
-    fn is_killed(&self, node: NodeId, position: usize) -> bool {
-        let Analysis { entries, faults, .. } = self.analysis;
+    fn is_killed(&self, node: NodeId, position: Position) -> bool {
+        let Events { entries, faults, .. } = self.events;
         faults.values().any(|period| {
             entries[period.begin].at == entries[position].at
                 && matches!(period.fault.fault, FaultKind::Kill(_) | FaultKind::NewAddress(_))
@@ -854,8 +649,8 @@ impl<'a> RowWriter<'a> {
 
     /// Returns the activity that an aimed fault has waited for, if it takes the node down at this position.
     /// Such a fault ends when it strikes, so it is recognized by the time of its end.
-    fn interrupted_activity(&self, node: NodeId, position: usize) -> Option<Activity> {
-        let Analysis { entries, faults, .. } = self.analysis;
+    fn interrupted_activity(&self, node: NodeId, position: Position) -> Option<Activity> {
+        let Events { entries, faults, .. } = self.events;
         for period in faults.values() {
             if let FaultKind::Aimed(aimed) = &period.fault.fault
                 && aimed.nodes.contains(node)
@@ -870,8 +665,8 @@ impl<'a> RowWriter<'a> {
     /// Returns the row for equal notes of one or more nodes, or for a question to a service and its answer.
     /// `note` is that of the first item. The row also stands for the repeats of the notes.
     fn note(&mut self, note: Note, items: &[Item<'_>]) -> Row {
-        let analysis = self.analysis;
-        let entries = analysis.entries;
+        let events = self.events;
+        let entries = events.entries;
         let position = items[0].position;
         let mut series: Vec<Series> = items.iter().filter_map(|item| item.series()).collect();
 
@@ -883,17 +678,17 @@ impl<'a> RowWriter<'a> {
             series.count = count;
         }
 
-        let fold = Fold::new(analysis, &series);
+        let fold = Fold::new(events, &series);
         // Two notes of the same node share a row only as a question and its answer.
         let has_answer = matches!(items, [asks, told] if asks.candidate.nodes == told.candidate.nodes);
         let label = match note {
             Note::Asks(service) if has_answer => {
-                let question = Fold::new(analysis, &series[..1]).to_label(analysis);
-                let answer = Fold::new(analysis, &series[1..2]).to_label(analysis);
+                let question = Fold::new(events, &series[..1]).to_label(events);
+                let answer = Fold::new(events, &series[1..2]).to_label(events);
                 Label::plain(format!("asks {}: {question} → {answer}", service.name()))
             }
-            _ if has_answer => name_service(note, Fold::new(analysis, &series[..1]).to_label(analysis)),
-            _ => name_service(note, fold.to_label(analysis)),
+            _ if has_answer => name_service(note, Fold::new(events, &series[..1]).to_label(events)),
+            _ => name_service(note, fold.to_label(events)),
         };
 
         let mut nodes = IndexSet::default();
@@ -916,7 +711,7 @@ impl<'a> RowWriter<'a> {
         };
 
         Row {
-            is_fatal_line: items.iter().any(|item| analysis.fatal_line == Some(item.position)),
+            is_fatal_line: items.iter().any(|item| events.fatal_line == Some(item.position)),
             ..self.new_row(position, shape, label, remark.as_slice())
         }
     }
@@ -924,10 +719,10 @@ impl<'a> RowWriter<'a> {
     /// Returns a remark on the sync that begins at this position, from the next events of its node.
     /// The remark says that the sync never finishes if the node crashes first, or until when it lasts if it
     /// is slow. Returns `None` if it is quick or fails, or if the run ends first.
-    fn describe_sync(&self, position: usize) -> Option<String> {
-        let Analysis { entries, usual_latency, .. } = self.analysis;
+    fn describe_sync(&self, position: Position) -> Option<String> {
+        let Events { entries, usual_latency, .. } = self.events;
         let begin = &entries[position];
-        for (later, entry) in entries.iter().enumerate().skip(position) {
+        for (later, entry) in Position::enumerate(entries).skip(position.0) {
             if entry.event.actor() != begin.event.actor() {
                 continue;
             }
@@ -958,68 +753,68 @@ impl<'a> RowWriter<'a> {
     /// Only the first drawn copy gets them, so that a message with several rows mentions them once.
     fn list_undrawn(&self, item: Item<'_>) -> Vec<Series> {
         let (drawn, undrawn): (Vec<Series>, Vec<Series>) = (item.candidate.series().iter())
-            .partition(|copy| self.receivers.contains(&envelope_at(self.analysis, copy.position).dst));
+            .partition(|copy| self.receivers.contains(&envelope_at(self.events, copy.position).dst));
         if drawn[0].position == item.position { undrawn } else { Vec::new() }
     }
 
     /// Returns the row of arrows for these messages. It also stands for their repeats and their undrawn
     /// copies.
     fn messages(&mut self, items: &[Item<'_>]) -> Row {
-        let analysis = self.analysis;
+        let events = self.events;
         let position = items[0].position;
         let undrawn = self.list_undrawn(items[0]);
         let series: Vec<_> =
             items.iter().filter_map(|item| item.series()).chain(undrawn.iter().copied()).collect();
-        let fold = Fold::new(analysis, &series);
+        let fold = Fold::new(events, &series);
         self.shown.messages += fold.positions.len();
 
         let mut arrows = Vec::new();
         for item in items {
-            let (Envelope { src, dst, .. }, fate) = message(analysis, item.position);
+            let (Envelope { src, dst, .. }, fate) = message(events, item.position);
             arrows.push(Arrow { src, dst, is_dropped: fate != Fate::Delivered });
         }
 
         let remarks = self.remark_on_messages(items, &undrawn, &fold);
-        self.new_row(position, Shape::Arrows(arrows), fold.to_label(analysis), &remarks)
+        self.new_row(position, Shape::Arrows(arrows), fold.to_label(events), &remarks)
     }
 
     /// Returns what the label of a row of messages does not say: a missing value, drops, undrawn copies,
     /// delays and repeats.
     fn remark_on_messages(&self, items: &[Item<'_>], undrawn: &[Series], fold: &Fold) -> Vec<String> {
-        let analysis = self.analysis;
+        let events = self.events;
         let position = items[0].position;
         let mut remarks = Vec::new();
-        if analysis.withholds_value(position)
-            && fold.positions.iter().all(|member| analysis.lacks_values(*member))
+        if events.withholds_value(position)
+            && fold.positions.iter().all(|member| events.lacks_values(*member))
         {
-            remarks.push(format!("without {}", analysis.values.join(", ")));
+            remarks.push(format!("without {}", events.values.join(", ")));
         }
-        if let Some(drops) = describe_drops(analysis, items) {
+        if let Some(drops) = describe_drops(events, items) {
             remarks.push(drops);
         }
 
         if !undrawn.is_empty() {
-            let has_arrived = undrawn.iter().any(|copy| fate_at(analysis, copy.position) == Fate::Delivered);
+            let has_arrived = undrawn.iter().any(|copy| fate_at(events, copy.position) == Fate::Delivered);
             let verb = if has_arrived { "sent" } else { "dropped" };
             remarks.push(format!("also {verb} to {}", format_count(undrawn.len() as u64, "other node")));
         }
 
         // An equal text is called a duplicate only if a followed value or an identifier marks it.
-        let is_marked = analysis.has_mention(position) || !analysis.texts.at(position).identifiers.is_empty();
+        let is_marked = events.has_mention(position) || !events.texts.at(position).identifiers.is_empty();
         let is_duplicate =
-            items.iter().all(|item| analysis.contrast.novelties[item.position] == Some(Novelty::Duplicate));
+            items.iter().all(|item| events.contrast.novelties[item.position] == Some(Novelty::Duplicate));
         if is_marked && is_duplicate {
             remarks.push("again".to_owned());
         }
 
-        let is_overtaken = items.iter().all(|item| analysis.overtaken.contains(&item.position));
+        let is_overtaken = items.iter().all(|item| events.overtaken.contains(&item.position));
         if is_overtaken {
             remarks.push("overtaken".to_owned());
         }
 
-        if is_overtaken || analysis.is_late(position) {
+        if is_overtaken || events.is_late(position) {
             let verb = if fold.count > 1 { "first sent" } else { "sent" };
-            remarks.push(format!("{verb} at {}", self.format.format(envelope_at(analysis, position).sent)));
+            remarks.push(format!("{verb} at {}", self.format.format(envelope_at(events, position).sent)));
         }
 
         if let Some(repeats) = self.describe_repeats(fold) {
@@ -1031,15 +826,14 @@ impl<'a> RowWriter<'a> {
     /// Returns the line below the diagram, such as "not shown: 12 messages", with any advice about calls.
     /// It must be called after the rows are written, because they count what is shown.
     fn describe_omitted(&self) -> String {
-        let analysis = self.analysis;
+        let events = self.events;
         // Crashes and pauses have no description as faults, so they are counted by the events of their nodes.
-        let faults =
-            analysis.faults.values().filter(|period| describe_beginning(period.fault, &[]).is_some());
-        let stops = analysis.lives.values().flatten().filter(|(_, life)| is_fault(*life));
-        let total = Tally { faults: faults.count() + stops.count(), ..analysis.total };
+        let faults = events.faults.values().filter(|period| describe_beginning(period.fault, &[]).is_some());
+        let stops = events.lives.by_node.values().flatten().filter(|(_, life)| is_fault(*life));
+        let total = Tally { faults: faults.count() + stops.count(), ..events.total };
 
         let mut text = total.describe_beyond(self.shown);
-        if let Some(at) = analysis.full_at {
+        if let Some(at) = events.full_at {
             text += &format!("; the run is too long to keep its messages after {}", self.format.format(at));
         }
 
@@ -1093,11 +887,11 @@ fn name_service(note: Note, label: Label) -> Label {
 
 /// Says why the messages of a row were dropped if all have the same reason, and otherwise to whom. `None` if
 /// all have arrived.
-fn describe_drops(analysis: &Analysis<'_>, items: &[Item<'_>]) -> Option<String> {
+fn describe_drops(events: &Events<'_>, items: &[Item<'_>]) -> Option<String> {
     let mut receivers = Vec::new();
     let mut reasons = Vec::new();
     for item in items {
-        let (Envelope { dst, .. }, fate) = message(analysis, item.position);
+        let (Envelope { dst, .. }, fate) = message(events, item.position);
         if let Some(reason) = describe_fate(fate, dst) {
             receivers.push(dst);
             reasons.push(reason);

@@ -6,12 +6,15 @@
 
 use std::hash::Hash;
 
-use super::analysis::{Analysis, Request, Role};
 use super::candidates::{Candidate, Subject};
 use super::contrast::{FEW, Novelty};
 use super::event_kind::words;
+use super::events::Events;
+use super::indices::Position;
 use super::labels::Content;
 use super::log_lines::{is_loud, is_noise};
+use super::ranking::Ranking;
+use super::requests::{Request, Role};
 use super::texts::Number;
 use super::timeline::{Entry, Event, Fate, Life, Note, Outcome};
 use crate::base::hash::IndexMap;
@@ -43,26 +46,26 @@ pub struct Proposals<'a> {
 
 /// Applies all rules, and returns their candidates in the order in which they get room in a diagram.
 /// Within a stage, the rules take turns, so that each gets its most telling candidates shown.
-pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> Proposals<'a> {
-    let rules = Rules::new(analysis, candidates);
+pub fn propose<'a>(events: &'a Events<'a>, ranking: &Ranking, candidates: &'a [Candidate]) -> Proposals<'a> {
+    let rules = Rules::new(events, candidates);
     let mut fault_groups = rules.faults();
     // Only the first groups of faults come before everything else. The others wait for the second stage.
     let other_faults = fault_groups.split_off(FIRST_FAULTS.min(fault_groups.len())).concat();
     let first_faults = [fault_groups.concat(), rules.hang()].concat();
-    let arrivals = rules.at_positions(&analysis.arrivals);
+    let arrivals = rules.at_positions(&events.arrivals);
     let (lines, more_lines) = rules.new_kinds(is_line);
     let (notes, _) = rules.new_kinds(is_use_of_resource);
 
     let stages = [
         in_turns([
             in_turns(first_faults.iter().map(|fault| list_disk_steps(&rules, fault))),
-            rules.at_positions(&analysis.fatal_line),
+            rules.at_positions(&events.fatal_line),
             lines,
             notes,
-            rules.causes(),
+            rules.causes(&ranking.causes),
             rules.stalls(),
             rules.carriers(),
-            if analysis.focus.is_check { arrivals.clone() } else { Vec::new() },
+            if events.focus.is_check { arrivals.clone() } else { Vec::new() },
         ]),
         in_turns([rules.suspects(), more_lines, rules.rare_lines(), other_faults, rules.related_requests()]),
         rules.ends_of(&first_faults),
@@ -70,7 +73,7 @@ pub fn propose<'a>(analysis: &'a Analysis<'a>, candidates: &'a [Candidate]) -> P
 
     // If a judge has found the problem, the arrivals come directly after the faults. A check may be about
     // anything, so its arrivals only take turns with the other rules of the first stage.
-    let faults = if analysis.focus.is_check { first_faults } else { [first_faults, arrivals].concat() };
+    let faults = if events.focus.is_check { first_faults } else { [first_faults, arrivals].concat() };
     let cited = rules.requests(|request| request.role >= Role::Cited);
     Proposals { cited, faults, stages, rest: rules.nearest }
 }
@@ -92,21 +95,21 @@ fn is_loss(candidate: &Candidate) -> bool {
 /// Returns the positions near which events are preferred.
 /// These are the beginnings and outcomes of the cited requests, except final ones, and of the first request
 /// that hung. If there are none, the only anchor is the end of the run.
-fn list_anchors(analysis: &Analysis<'_>) -> Vec<usize> {
+fn list_anchors(events: &Events<'_>) -> Vec<Position> {
     let mut anchors = Vec::new();
-    for request in &analysis.requests {
+    for request in &events.requests {
         // A write is usually lost soon after it was made, however long it takes a final read to show that.
-        let is_final = request.cited.is_some_and(|cited| analysis.focus.cited[cited].is_final);
+        let is_final = request.cited.is_some_and(|cited| events.focus.cited[cited].is_final);
         if request.role >= Role::Cited && !is_final {
             anchors.extend(request.positions());
         }
     }
-    if let Some(request) = analysis.first_unanswered() {
+    if let Some(request) = events.first_unanswered() {
         anchors.extend(request.positions());
     }
 
     if anchors.is_empty() {
-        anchors.push(analysis.entries.len());
+        anchors.push(Position(events.entries.len()));
     }
     anchors
 }
@@ -143,30 +146,30 @@ enum Burst {
     /// The file operations and splits of a node.
     Files(NodeId),
     /// The candidate at this position.
-    Single(usize),
+    Single(Position),
 }
 
 struct Rules<'a> {
-    analysis: &'a Analysis<'a>,
+    events: &'a Events<'a>,
     /// The candidates in the order of the run.
     all: &'a [Candidate],
     /// The candidates by their distance from the cited requests, or else from the end of the run.
     nearest: List<'a>,
     /// The candidate of each position at which a request or a series begins.
-    by_position: IndexMap<usize, &'a Candidate>,
+    by_position: IndexMap<Position, &'a Candidate>,
     /// Whether no message has any text, so that sizes and bytes are all that there is to show.
     is_binary: bool,
 }
 
 impl<'a> Rules<'a> {
     /// Prepares the rules for the candidates `all`, which are in the order of the run.
-    fn new(analysis: &'a Analysis<'a>, all: &'a [Candidate]) -> Rules<'a> {
-        let anchors = list_anchors(analysis);
+    fn new(events: &'a Events<'a>, all: &'a [Candidate]) -> Rules<'a> {
+        let anchors = list_anchors(events);
         let mut nearest: List<'a> = all.iter().collect();
         // What happens before the first disturbance is harmless, so it comes last.
         nearest.sort_by_cached_key(|candidate| {
-            let distance = anchors.iter().map(|anchor| anchor.abs_diff(candidate.position)).min();
-            (candidate.position < analysis.first_disturbance, distance)
+            let distance = anchors.iter().map(|anchor| anchor.0.abs_diff(candidate.position.0)).min();
+            (candidate.position < events.first_disturbance, distance)
         });
 
         let mut by_position = IndexMap::default();
@@ -177,9 +180,9 @@ impl<'a> Rules<'a> {
 
         let is_binary = !all.iter().any(|candidate| {
             matches!(candidate.subject, Subject::Messages(_))
-                && analysis.texts.at(candidate.position).content == Content::Readable
+                && events.texts.at(candidate.position).content == Content::Readable
         });
-        Rules { analysis, all, nearest, by_position, is_binary }
+        Rules { events, all, nearest, by_position, is_binary }
     }
 
     /// Returns the wanted candidates, the nearest to the cited requests first.
@@ -189,40 +192,40 @@ impl<'a> Rules<'a> {
 
     fn requests(&self, is_wanted: impl Fn(&Request) -> bool) -> List<'a> {
         self.filter(|candidate| match candidate.subject {
-            Subject::Request(index) => is_wanted(&self.analysis.requests[index]),
+            Subject::Request(index) => is_wanted(&self.events.requests[index]),
             _ => false,
         })
     }
 
     /// Returns the candidates that have the events at these positions.
-    fn at_positions<'p>(&self, positions: impl IntoIterator<Item = &'p usize>) -> List<'a> {
+    fn at_positions<'p>(&self, positions: impl IntoIterator<Item = &'p Position>) -> List<'a> {
         positions.into_iter().filter_map(|position| self.by_position.get(position).copied()).collect()
     }
 
     fn entry(&self, candidate: &Candidate) -> &'a Entry {
-        &self.analysis.entries[candidate.position]
+        &self.events.entries[candidate.position]
     }
 
     /// Returns the candidates after a position, in the order of the run.
-    fn after(&self, position: usize) -> &'a [Candidate] {
+    fn after(&self, position: Position) -> &'a [Candidate] {
         &self.all[self.all.partition_point(|candidate| candidate.position <= position)..]
     }
 
     /// Lets the kinds of a list take turns, so that one kind does not fill the diagram.
     fn vary(&self, list: List<'a>) -> List<'a> {
-        in_turns(group_by(list, |candidate| self.analysis.texts.at(candidate.position).kind))
+        in_turns(group_by(list, |candidate| self.events.texts.at(candidate.position).kind))
     }
 
     /// Returns the most telling way in which a candidate differs from harmless events, if there is one.
     fn novelty(&self, candidate: &Candidate) -> Option<Novelty> {
-        let novelties = &self.analysis.contrast.novelties;
+        let novelties = &self.events.contrast.novelties;
         candidate.series().iter().filter_map(|series| novelties[series.position]).min()
     }
 
     /// Returns the candidates for the events that have led to the failure, the nearest first.
     /// Messages and notes that say nothing by themselves are left out.
-    fn causes(&self) -> List<'a> {
-        let Analysis { entries, origins, causes, .. } = self.analysis;
+    fn causes(&self, causes: &[Position]) -> List<'a> {
+        let Events { entries, origins, .. } = self.events;
         let mut positions = Vec::new();
         for &position in causes {
             match entries[position].event {
@@ -231,7 +234,7 @@ impl<'a> Rules<'a> {
                 // A restart or a resumption is shown by its outage, whose row says when it ends.
                 // It needs its own row only for a change of state.
                 Event::Life(node, _) => {
-                    positions.extend(self.analysis.list_outage_before(node, position));
+                    positions.extend(self.events.lives.list_outage_before(node, position));
                     if !entries[position].changes.is_empty() {
                         positions.push(position);
                     }
@@ -249,20 +252,20 @@ impl<'a> Rules<'a> {
     /// A heartbeat serves none, even if it is sent in the same instant.
     fn role(&self, candidate: &Candidate) -> Role {
         let series = candidate.series().first().filter(|series| !series.is_on_schedule);
-        let request = series.and_then(|series| self.analysis.request_behind(series.position));
-        request.map_or(Role::Other, |index| self.analysis.requests[index].role)
+        let request = series.and_then(|series| self.events.request_behind(series.position));
+        request.map_or(Role::Other, |index| self.events.requests[index].role)
     }
 
     /// Returns whether a message or a note has a value or an id of a request with a role in the failure.
     /// If the evidence cites no request, an event that a node emits counts if it names a node of the
     /// evidence.
     fn is_carrier(&self, candidate: &Candidate) -> bool {
-        let analysis = self.analysis;
+        let events = self.events;
         let position = candidate.position;
         match candidate.subject {
-            Subject::Note(_, Note::Emits, _) if analysis.focus.cited.is_empty() => {
-                let text = analysis.texts.at(position).label.to_string();
-                words(&text).any(|word| word.parse().is_ok_and(|node| analysis.focus.nodes.contains(&node)))
+            Subject::Note(_, Note::Emits, _) if events.focus.cited.is_empty() => {
+                let text = events.texts.at(position).label.to_string();
+                words(&text).any(|word| word.parse().is_ok_and(|node| events.focus.nodes.contains(&node)))
             }
             Subject::Note(
                 _,
@@ -270,10 +273,10 @@ impl<'a> Rules<'a> {
                 _,
             ) => false,
             Subject::Note(..) | Subject::Messages(_) => {
-                analysis.has_mention(position)
-                    || analysis
+                events.has_mention(position)
+                    || events
                         .named_request(position)
-                        .is_some_and(|index| analysis.requests[index].role > Role::Other)
+                        .is_some_and(|index| events.requests[index].role > Role::Other)
             }
             _ => false,
         }
@@ -288,7 +291,7 @@ impl<'a> Rules<'a> {
                 !matches!(note, Note::BeginsSync | Note::HasSynced | Note::Stalls(_) | Note::Waits)
             }
             Subject::Messages(_) => {
-                self.is_binary || self.analysis.texts.at(candidate.position).content != Content::Opaque
+                self.is_binary || self.events.texts.at(candidate.position).content != Content::Opaque
             }
             _ => false,
         }
@@ -299,7 +302,7 @@ impl<'a> Rules<'a> {
     /// the faults during cited requests. Among equals, losses of data come first.
     fn faults(&self) -> Vec<List<'a>> {
         let cited: Vec<&Request> =
-            self.analysis.requests.iter().filter(|request| request.role >= Role::Cited).collect();
+            self.events.requests.iter().filter(|request| request.role >= Role::Cited).collect();
         let mut first_losses: Vec<Time> = Vec::new();
         for write in cited.iter().filter(|request| request.is_write()) {
             if let Some(loss) = self.after(write.invoke).iter().find(|candidate| is_loss(candidate)) {
@@ -324,12 +327,12 @@ impl<'a> Rules<'a> {
     /// Returns whether a fault is active during one of these requests.
     fn overlaps_any(&self, fault: &Candidate, requests: &[&Request]) -> bool {
         let end = match fault.subject {
-            Subject::FaultBegins(index) => self.analysis.faults[&index].end,
-            Subject::Life(node, _) => self.analysis.recovery_after(node, fault.position),
+            Subject::FaultBegins(index) => self.events.faults[&index].end,
+            Subject::Life(node, _) => self.events.lives.recovery_after(node, fault.position),
             _ => Some(fault.position),
         };
 
-        let end_of_run = self.analysis.entries.len();
+        let end_of_run = Position(self.events.entries.len());
         let end = end.unwrap_or(end_of_run);
         requests
             .iter()
@@ -338,7 +341,7 @@ impl<'a> Rules<'a> {
 
     /// Returns the first request that hung, and a few notes about threads that wait until the end of the run.
     fn hang(&self) -> List<'a> {
-        let request = self.analysis.first_unanswered().map(|request| self.by_position[&request.invoke]);
+        let request = self.events.first_unanswered().map(|request| self.by_position[&request.invoke]);
         let waits = self.filter(|candidate| matches!(candidate.subject, Subject::Note(_, Note::Waits, _)));
         request.into_iter().chain(waits.into_iter().take(FEW)).collect()
     }
@@ -346,7 +349,7 @@ impl<'a> Rules<'a> {
     /// Returns the wanted candidates that are new compared with a passing run, in two lists.
     /// The first list has one example for each template and novelty. The second has all further ones.
     fn new_kinds(&self, is_wanted: impl Fn(&Candidate) -> bool) -> (List<'a>, List<'a>) {
-        let Analysis { texts, entries, .. } = self.analysis;
+        let Events { texts, entries, .. } = self.events;
         let mut list = self.filter(|candidate| {
             is_wanted(candidate) && self.novelty(candidate).is_some() && self.is_telling(candidate)
         });
@@ -354,7 +357,7 @@ impl<'a> Rules<'a> {
         list.sort_by_cached_key(|candidate| {
             let is_tied = self.is_tied(candidate);
             // What names only unrelated requests comes last, even if it is a warning or an error.
-            let is_foreign = !is_tied && self.analysis.named_request(candidate.position).is_some();
+            let is_foreign = !is_tied && self.events.named_request(candidate.position).is_some();
             let is_loud = is_line(candidate) && is_loud(&self.entry(candidate).body);
             (is_foreign, !is_loud, !is_tied, self.novelty(candidate))
         });
@@ -392,13 +395,13 @@ impl<'a> Rules<'a> {
     /// That is a crash, or the arrival of a cited request. If the stalled thread serves a request with a role
     /// in the failure, the arrival of any request or message counts.
     fn is_disruptive_stall(&self, candidate: &Candidate) -> bool {
-        let Analysis { entries, focus, .. } = self.analysis;
+        let Events { entries, focus, .. } = self.events;
         let Subject::Note(node, Note::Stalls(lasts), _) = candidate.subject else { return false };
         let end = self.entry(candidate).at + lasts;
         let serves_request = self.role(candidate) > Role::Other;
 
         let mut during =
-            entries[candidate.position..].iter().take(MAX_SEARCHED).take_while(|entry| entry.at <= end);
+            entries[candidate.position.0..].iter().take(MAX_SEARCHED).take_while(|entry| entry.at <= end);
         during.any(|entry| match entry.event {
             Event::Life(other, Life::Crashes) => other == node,
             Event::Arrives { operation, node: other } => {
@@ -413,7 +416,7 @@ impl<'a> Rules<'a> {
     /// If values are followed but no request is cited, a few reads take turns with the writes: the latest
     /// ones, with preference for those that lack a followed value.
     fn suspects(&self) -> List<'a> {
-        let Analysis { focus, requests, .. } = self.analysis;
+        let Events { focus, requests, .. } = self.events;
         let writes = self.requests(|request| request.role == Role::Suspect);
         if !focus.cited.is_empty() || focus.values.is_empty() {
             return writes;
@@ -421,9 +424,7 @@ impl<'a> Rules<'a> {
 
         let mut reads: Vec<&Request> =
             requests.iter().rev().filter(|request| !request.is_write()).take(MAX_SEARCHED).collect();
-        reads.sort_by_cached_key(|read| {
-            read.end.is_none_or(|end| self.analysis.lacked_values(end).is_empty())
-        });
+        reads.sort_by_cached_key(|read| read.end.is_none_or(|end| self.events.lacked_values(end).is_empty()));
         let reads = reads.iter().take(FEW).map(|read| self.by_position[&read.invoke]).collect();
         in_turns([writes, reads])
     }
@@ -442,7 +443,7 @@ impl<'a> Rules<'a> {
         });
 
         let withholders = self.filter(|candidate| {
-            self.is_to_offender(candidate) && self.analysis.withholds_value(candidate.position)
+            self.is_to_offender(candidate) && self.events.withholds_value(candidate.position)
         });
         let mut withholders = self.vary(withholders);
         withholders.truncate(FEW);
@@ -451,12 +452,12 @@ impl<'a> Rules<'a> {
 
     fn is_to_offender(&self, candidate: &Candidate) -> bool {
         // The second node of a message is its receiver.
-        candidate.nodes.get(1) == self.analysis.focus.nodes.first()
+        candidate.nodes.get(1) == self.events.focus.nodes.first()
     }
 
     fn has_dropped_copy(&self, candidate: &Candidate) -> bool {
-        let mut events = candidate.series().iter().map(|copy| &self.analysis.entries[copy.position].event);
-        events.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
+        let mut copies = candidate.series().iter().map(|copy| &self.events.entries[copy.position].event);
+        copies.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
     }
 
     /// Returns the log lines since the first disturbance whose kind is rare, the rarest kind first.
@@ -464,11 +465,11 @@ impl<'a> Rules<'a> {
     fn rare_lines(&self) -> List<'a> {
         let lines = self.filter(|candidate| {
             matches!(candidate.subject, Subject::Note(_, Note::Log, series) if series.count <= FEW)
-                && candidate.position >= self.analysis.first_disturbance
+                && candidate.position >= self.events.first_disturbance
                 && self.is_telling(candidate)
         });
-        let mut kinds = group_by(lines, |candidate| self.analysis.texts.at(candidate.position).kind);
-        kinds.retain(|kind| kind.len() <= FEW * self.analysis.cluster.len());
+        let mut kinds = group_by(lines, |candidate| self.events.texts.at(candidate.position).kind);
+        kinds.retain(|kind| kind.len() <= FEW * self.events.cluster.len());
         kinds.sort_by_key(Vec::len);
         in_turns(kinds)
     }
@@ -478,7 +479,7 @@ impl<'a> Rules<'a> {
     /// writes with the key of a cited request come next, or all other requests if the run is small or nothing
     /// is cited. Those that were refused or dropped are left out of this second part.
     fn related_requests(&self) -> List<'a> {
-        let Analysis { requests, contrast, focus, .. } = self.analysis;
+        let Events { requests, contrast, focus, .. } = self.events;
         let mut list =
             self.requests(|request| request.end.is_some_and(|end| contrast.novelties[end].is_some()));
         list.truncate(1);
@@ -493,7 +494,7 @@ impl<'a> Rules<'a> {
             let is_related =
                 request.is_write() && self.key_of(request).is_some_and(|key| cited_keys.contains(&key));
             let has_no_effect =
-                matches!(self.analysis.outcome_of(request), Some(Outcome::Error(_) | Outcome::Dropped));
+                matches!(self.events.outcome_of(request), Some(Outcome::Error(_) | Outcome::Dropped));
             request.role < Role::Cited && (wants_all || is_related) && !has_no_effect
         }));
         list
@@ -501,22 +502,22 @@ impl<'a> Rules<'a> {
 
     /// Returns the first number of a request, which is usually its key.
     fn key_of(&self, request: &Request) -> Option<&'a Number> {
-        self.analysis.texts.at(request.invoke).numbers.first()
+        self.events.texts.at(request.invoke).numbers.first()
     }
 
     /// Returns the candidates for the ends of these faults.
     /// The row of a beginning already says when the fault ends, so an end gets a row only if one is spare.
     fn ends_of(&self, faults: &[&'a Candidate]) -> List<'a> {
-        let ends: Vec<usize> = faults.iter().filter_map(|fault| self.end_of(fault)).collect();
+        let ends: Vec<Position> = faults.iter().filter_map(|fault| self.end_of(fault)).collect();
         self.at_positions(&ends)
     }
 
     /// Returns the position at which a fault or an outage ends.
-    fn end_of(&self, fault: &Candidate) -> Option<usize> {
+    fn end_of(&self, fault: &Candidate) -> Option<Position> {
         match fault.subject {
-            Subject::FaultBegins(index) => self.analysis.faults[&index].end,
+            Subject::FaultBegins(index) => self.events.faults[&index].end,
             Subject::Life(node, Life::Crashes | Life::LosesDisk | Life::Pauses) => {
-                self.analysis.recovery_after(node, fault.position)
+                self.events.lives.recovery_after(node, fault.position)
             }
             _ => None,
         }

@@ -6,6 +6,7 @@
 use super::event_kind::{EventKind, has_digit, words};
 use super::folding::hash_frame;
 use super::identifiers::find_identifiers;
+use super::indices::Position;
 use super::labels::{Content, Label, Labeller};
 use super::log_lines::without_prefix;
 use super::timeline::{Entry, Event, Note, Outcome};
@@ -82,8 +83,8 @@ impl Texts {
         Texts { distinct, indices }
     }
 
-    pub fn at(&self, position: usize) -> &Text {
-        &self.distinct[self.indices[position] as usize]
+    pub fn at(&self, position: Position) -> &Text {
+        &self.distinct[self.indices[position.0] as usize]
     }
 }
 

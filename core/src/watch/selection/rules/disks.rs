@@ -5,6 +5,7 @@ use super::{List, Rules, group_by, is_file};
 use crate::base::id::NodeId;
 use crate::watch::selection::candidates::{Candidate, Subject};
 use crate::watch::selection::contrast::FEW;
+use crate::watch::selection::indices::Position;
 use crate::watch::selection::timeline::{Life, Note};
 
 /// Returns the file operations that explain a crash, or nothing if the candidate is no crash.
@@ -12,13 +13,13 @@ use crate::watch::selection::timeline::{Life, Note};
 /// crash, and then a few more such reads.
 pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<'a> {
     let Subject::Life(node, Life::Crashes) = crash.subject else { return Vec::new() };
-    let analysis = rules.analysis;
-    let entries = analysis.entries;
-    let loss = analysis.lives[&node].iter().find(|(position, life)| {
+    let events = rules.events;
+    let entries = events.entries;
+    let loss = events.lives.by_node[&node].iter().find(|(position, life)| {
         *life == Life::LosesWrites && entries[*position].at == entries[crash.position].at
     });
     // The latest read comes first.
-    let reads = loss.map(|(position, _)| analysis.list_reads_after(*position)).unwrap_or_default();
+    let reads = loss.map(|(position, _)| events.lives.list_reads_after(*position)).unwrap_or_default();
     let losses = loss.map_or("", |(position, _)| &entries[*position].body);
 
     let mut last_operations = list_last_operations(rules, node, crash.position);
@@ -33,7 +34,7 @@ pub(super) fn list_disk_steps<'a>(rules: &Rules<'a>, crash: &Candidate) -> List<
 }
 
 /// Returns the last file operation of each kind between a node's restart and its crash, the latest first.
-fn list_last_operations<'a>(rules: &Rules<'a>, node: NodeId, crash: usize) -> List<'a> {
+fn list_last_operations<'a>(rules: &Rules<'a>, node: NodeId, crash: Position) -> List<'a> {
     let own =
         rules.all.iter().rev().filter(|candidate| candidate.position < crash && candidate.nodes == [node]);
     let since_restart =
@@ -42,7 +43,7 @@ fn list_last_operations<'a>(rules: &Rules<'a>, node: NodeId, crash: usize) -> Li
 
     let kinds = group_by(operations, |operation| {
         let syncs = matches!(operation.subject, Subject::Note(_, Note::File { syncs: true, .. }, _));
-        (rules.analysis.texts.at(operation.position).kind, syncs)
+        (rules.events.texts.at(operation.position).kind, syncs)
     });
     kinds.into_iter().map(|kind| kind[0]).collect()
 }

@@ -1,76 +1,47 @@
-//! What is known about the events of a run up to its violation, before any of them is chosen.
+//! The events of a run up to its violation, with the indices that answer questions about them.
+//! This module knows what each event is and which request it serves, but not how much it matters.
 
 use super::arrivals::find_arrivals;
-use super::causes::rank_causes;
 use super::contrast::Contrast;
 use super::event_kind::{has_digit, words};
 use super::fatal_line::find_fatal_line;
 use super::identifiers::{find_owners, find_request_ids};
+use super::indices::{Position, RequestId};
 use super::labels::{Content, Labeller};
+use super::lives::Lives;
 use super::mentions::{Written, find_mentions, may_contain};
 use super::origins::{Origin, find_origins};
 use super::repeats::{Repeats, find_repeats};
-use super::steps::Steps;
+use super::requests::{FEW_WRITES, Request, Role, find_chains, find_requests, mark_cited, mark_suspects};
 use super::texts::{Texts, find_numbers};
-use super::timeline::{Entry, Event, Fate, Life, Note, Outcome, Timeline};
-use super::{Focus, LaneState, Tally};
+use super::timeline::{Entry, Event, Fate, Outcome, Timeline};
+use super::{Focus, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
-use crate::base::id::{ClientId, NodeId};
+use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
-use crate::workload::ReadOrWrite;
 
-/// In a run with at most this many writes, each of them probably matters: shrinking has removed the others.
-const FEW_WRITES: usize = 6;
 /// Maximum length of the causal chain from a request to an event that is attributed to it.
 const MAX_DEPTH: u32 = 12;
 /// Time after which an error is taken for the timeout of a client program, and not for an answer of its
 /// server.
 pub const MIN_HANG: Span = Span::from_millis(450);
 
-/// The starts, stops and pauses of a node, each with its position.
-type Lives = [(usize, Life)];
-
-/// A request with its outcome. Events are given by their positions in the timeline.
-#[derive(Clone, Copy, Debug)]
-pub struct Request {
-    pub operation: usize,
-    pub client: ClientId,
-    pub node: NodeId,
-    pub(super) access: ReadOrWrite,
-    pub invoke: usize,
-    /// Where it arrives at its node.
-    pub(super) arrival: Option<usize>,
-    pub end: Option<usize>,
-    pub role: Role,
-    /// Its position among the cited operations.
-    pub cited: Option<usize>,
-}
-
-/// What a request has to do with the failure, the least first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
-    Other,
-    /// It is one of the few writes of the run, or it writes a followed value.
-    Suspect,
-    Cited,
-    Offending,
-}
-
 /// A fault with the positions at which it begins and ends.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultPeriod<'a> {
     pub fault: &'a Fault,
-    pub(super) begin: usize,
-    pub end: Option<usize>,
+    pub(super) begin: Position,
+    pub end: Option<Position>,
     /// The number of messages that it has dropped.
     pub(super) dropped: usize,
 }
 
-pub struct Analysis<'a> {
+/// The indexed events of a run.
+pub struct Events<'a> {
     pub focus: &'a Focus,
     /// The events up to the violation.
     pub entries: &'a [Entry],
@@ -86,28 +57,24 @@ pub struct Analysis<'a> {
     pub values: Vec<String>,
     pub requests: Vec<Request>,
     /// The values such as "order-38" that only one request has, each with its index in `requests`.
-    pub request_ids: IndexMap<&'a str, usize>,
+    pub request_ids: IndexMap<&'a str, RequestId>,
     /// The faults, by their index in the schedule.
     pub faults: IndexMap<usize, FaultPeriod<'a>>,
-    /// The positions at which each node starts, stops or pauses.
-    pub(super) lives: IndexMap<NodeId, Vec<(usize, Life)>>,
+    pub lives: Lives<'a>,
     pub texts: Texts,
     pub(super) origins: Vec<Origin>,
     /// The position of the first fault, or of the first cited request of the load.
     /// What happens before it is harmless.
-    pub(super) first_disturbance: usize,
+    pub(super) first_disturbance: Position,
     pub(super) contrast: Contrast,
     /// For each event, the indices of the followed writes that it carries.
     pub(super) mentions: Vec<Vec<usize>>,
     /// The positions of the messages with which the followed writes first reach the compared replicas.
-    pub(super) arrivals: Vec<usize>,
+    pub(super) arrivals: Vec<Position>,
     /// The position of the log line with which a program fails.
-    pub fatal_line: Option<usize>,
-    pub(super) steps: Steps,
-    /// The positions of the events that have led to the failure, the nearest first.
-    pub(super) causes: Vec<usize>,
+    pub fatal_line: Option<Position>,
     /// The positions of the messages that arrive after a later one between the same nodes.
-    pub(super) overtaken: IndexSet<usize>,
+    pub(super) overtaken: IndexSet<Position>,
     /// How often the run has each kind of change.
     pub(super) change_counts: IndexMap<u64, usize>,
     pub(super) repeats: Repeats,
@@ -117,14 +84,14 @@ pub struct Analysis<'a> {
     delayed: IndexSet<(Time, Time)>,
     pub(super) total: Tally,
     /// For the chains of events that begin or answer a request that matters: its index in `requests`.
-    chains: IndexMap<usize, usize>,
+    chains: IndexMap<Position, RequestId>,
     /// For each identifier of a request: the position of that request.
-    owners: IndexMap<u64, usize>,
+    owners: IndexMap<u64, Position>,
     /// For each node, the position of the first request or message that gave it a followed value.
-    holders: IndexMap<NodeId, usize>,
+    holders: IndexMap<NodeId, Position>,
 }
 
-impl<'a> Analysis<'a> {
+impl<'a> Events<'a> {
     /// Returns how many rows of a diagram with this height are left for events.
     /// The height counts only up to `MAX_ROWS`, and one row is reserved if the problem needs its own.
     pub fn count_free_rows(&self, height: usize) -> usize {
@@ -132,8 +99,8 @@ impl<'a> Analysis<'a> {
         height.min(super::MAX_ROWS).saturating_sub(problem_rows)
     }
 
-    /// Analyses the events of a timeline up to the violation that `focus` describes.
-    pub fn new(timeline: &'a Timeline, focus: &'a Focus) -> Analysis<'a> {
+    /// Indexes the events of a timeline up to the violation that `focus` describes.
+    pub fn new(timeline: &'a Timeline, focus: &'a Focus) -> Events<'a> {
         let entries = until_violation(&timeline.entries, focus);
         let values: Vec<String> =
             focus.values.iter().map(|value| Labeller::default().field(&value.text(), 1)).collect();
@@ -146,12 +113,13 @@ impl<'a> Analysis<'a> {
 
         let origins = find_origins(entries);
         let chains = find_chains(&requests, &origins);
-        let first_disturbance = entries.iter().position(|entry| is_disturbance(entry, focus)).unwrap_or(0);
+        let first_disturbance =
+            Position(entries.iter().position(|entry| is_disturbance(entry, focus)).unwrap_or(0));
         let usual_latency = usual_latency(entries);
         let full_at = timeline.full_at.or_else(|| timeline.packets.as_ref()?.full_at());
 
         // The fields that are empty here are derived from the others below.
-        let mut analysis = Analysis {
+        let mut events = Events {
             focus,
             entries,
             end_serial: timeline.entries.get(entries.len()).map_or(u64::MAX, |entry| entry.serial),
@@ -159,15 +127,13 @@ impl<'a> Analysis<'a> {
             is_whole: timeline.discarded.messages == 0,
             cluster: find_cluster(&timeline.entries),
             faults: find_faults(entries),
-            lives: find_lives(entries),
+            lives: Lives::new(entries),
             contrast: Contrast::new(timeline, entries, &texts, first_disturbance, usual_latency),
             first_disturbance,
             mentions: find_mentions(entries, &texts, &followed),
             overtaken: find_overtaken(entries),
             arrivals: Vec::new(),
             fatal_line: None,
-            steps: Steps::default(),
-            causes: Vec::new(),
             change_counts: count_changes(entries),
             repeats: Repeats::default(),
             usual_latency,
@@ -183,22 +149,19 @@ impl<'a> Analysis<'a> {
             chains,
         };
 
-        analysis.arrivals = find_arrivals(&analysis, &followed);
-        analysis.fatal_line = find_fatal_line(&analysis);
-        let landmarks = analysis.arrivals.iter().chain(&analysis.fatal_line).copied().collect();
-        analysis.repeats = find_repeats(&analysis, &landmarks);
+        events.arrivals = find_arrivals(&events, &followed);
+        events.fatal_line = find_fatal_line(&events);
+        let landmarks = events.arrivals.iter().chain(&events.fatal_line).copied().collect();
+        events.repeats = find_repeats(&events, &landmarks);
 
-        analysis.holders = analysis.find_holders();
-        analysis.steps = Steps::new(&analysis);
-        analysis.causes = rank_causes(&analysis, &analysis.steps);
-        analysis.separate_causes();
-        analysis
+        events.holders = events.find_holders();
+        events
     }
 
     /// Returns for each node the position of the first request or message that gave it a followed value.
-    fn find_holders(&self) -> IndexMap<NodeId, usize> {
+    fn find_holders(&self) -> IndexMap<NodeId, Position> {
         let mut holders = IndexMap::default();
-        for (position, entry) in self.entries.iter().enumerate() {
+        for (position, entry) in Position::enumerate(self.entries) {
             let receiver = match entry.event {
                 Event::Invoke { node, .. } => node,
                 Event::Message(envelope, Fate::Delivered) => envelope.dst,
@@ -211,37 +174,15 @@ impl<'a> Analysis<'a> {
         holders
     }
 
-    /// Splits the series of repeats so that each message that is a cause begins a series, and so a row.
-    /// If such a message serves a request and its next repeat has other numbers, the repeat begins a series,
-    /// too. A shared row would fold the numbers of the cause into a range.
-    fn separate_causes(&mut self) {
-        let mut firsts = IndexSet::default();
-        for &cause in &self.causes {
-            if !self.entries[cause].event.is_message() {
-                continue;
-            }
-
-            firsts.insert(cause);
-            if let Some(next) = self.repeats.find_next(cause)
-                && self.request_behind(cause).is_some()
-                && self.texts.at(next).hash != self.texts.at(cause).hash
-            {
-                firsts.insert(next);
-            }
-        }
-
-        self.repeats.split_at(&firsts);
-    }
-
     /// Returns whether an event carries a followed value, or what a cited request wrote.
-    pub fn has_mention(&self, position: usize) -> bool {
-        !self.mentions[position].is_empty()
+    pub fn has_mention(&self, position: Position) -> bool {
+        !self.mentions[position.0].is_empty()
     }
 
     /// Returns the index of the request that an event serves, if that request has a role in the failure.
     /// An identifier in the event decides which request that is. Only an event without one is attributed by
     /// its chain of causes.
-    pub(super) fn request_behind(&self, position: usize) -> Option<usize> {
+    pub(super) fn request_behind(&self, position: Position) -> Option<RequestId> {
         match self.named_request(position) {
             Some(index) if self.requests[index].role > Role::Other => Some(index),
             Some(_) => None,
@@ -251,21 +192,21 @@ impl<'a> Analysis<'a> {
 
     /// Returns the index of the request whose identifier an event has.
     /// Of several, it is the one that matters most.
-    pub(super) fn named_request(&self, position: usize) -> Option<usize> {
+    pub(super) fn named_request(&self, position: Position) -> Option<RequestId> {
         let invokes = self.texts.at(position).identifiers.iter().filter_map(|id| self.owners.get(id));
         let indices = invokes.filter_map(|invoke| self.find_request(*invoke));
         indices.max_by_key(|index| self.requests[*index].role)
     }
 
     /// Returns the index of the request that is sent at this position.
-    pub(super) fn find_request(&self, invoke: usize) -> Option<usize> {
-        self.requests.binary_search_by_key(&invoke, |request| request.invoke).ok()
+    pub(super) fn find_request(&self, invoke: Position) -> Option<RequestId> {
+        self.requests.binary_search_by_key(&invoke, |request| request.invoke).ok().map(RequestId)
     }
 
     /// Returns the index of the request whose beginning or outcome is in the same chain of causes as an
     /// event.
     /// Only requests with a role in the failure count, and only events from the request on.
-    pub(super) fn request_of_chain(&self, position: usize) -> Option<usize> {
+    pub(super) fn request_of_chain(&self, position: Position) -> Option<RequestId> {
         let Origin { chain, depth, .. } = self.origins[position];
         let index = *self.chains.get(&chain)?;
         let Request { invoke, end, .. } = self.requests[index];
@@ -317,7 +258,7 @@ impl<'a> Analysis<'a> {
 
     /// Returns whether a message lacks the followed values, although its sender has one and its receiver has
     /// none.
-    pub(super) fn withholds_value(&self, position: usize) -> bool {
+    pub(super) fn withholds_value(&self, position: Position) -> bool {
         let Event::Message(envelope, Fate::Delivered) = self.entries[position].event else { return false };
         let Some(&sender_since) = self.holders.get(&envelope.src) else { return false };
 
@@ -328,7 +269,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns whether there are followed values, and a message certainly has none of them.
-    pub(super) fn lacks_values(&self, position: usize) -> bool {
+    pub(super) fn lacks_values(&self, position: Position) -> bool {
         !self.values.is_empty()
             && self.texts.at(position).content == Content::Readable
             && !self.focus.values.iter().any(|value| may_contain(&self.entries[position].body, value))
@@ -336,7 +277,7 @@ impl<'a> Analysis<'a> {
 
     /// Returns the followed values that the successful response at `position` lacks.
     /// The list is empty for any other event, and for a response whose body was not kept.
-    pub(super) fn lacked_values(&self, position: usize) -> Vec<&str> {
+    pub(super) fn lacked_values(&self, position: Position) -> Vec<&str> {
         let Entry { event, body, .. } = &self.entries[position];
         if self.values.is_empty()
             || body.is_empty()
@@ -352,126 +293,11 @@ impl<'a> Analysis<'a> {
     }
 
     /// Returns whether a message took much longer than most.
-    pub(super) fn is_late(&self, position: usize) -> bool {
+    pub(super) fn is_late(&self, position: Position) -> bool {
         let entry = &self.entries[position];
         let Event::Message(envelope, Fate::Delivered) = entry.event else { return false };
         entry.at.since(envelope.sent) > self.usual_latency
             || self.delayed.contains(&(envelope.sent, entry.at))
-    }
-
-    /// Returns the state of a node just after the event at `position`.
-    pub fn state_at(&self, node: NodeId, position: usize) -> LaneState {
-        let (earlier, later) = self.split_lives(node, position);
-        // A pause does not bring up a node that is down, so the last other event decides.
-        let is_down = match earlier.iter().rfind(|(_, life)| *life != Life::Pauses) {
-            Some((_, life)) => matches!(life, Life::Crashes | Life::LosesDisk | Life::LosesWrites),
-            // A node that joins late is down until then.
-            None => {
-                matches!(later.first(), Some(&(start, Life::Starts)) if self.entries[start].at > Time::ZERO)
-            }
-        };
-
-        if is_down {
-            LaneState::Down
-        } else if matches!(earlier.last(), Some((_, Life::Pauses))) {
-            LaneState::Paused
-        } else {
-            LaneState::Up
-        }
-    }
-
-    fn lives_of(&self, node: NodeId) -> &Lives {
-        self.lives.get(&node).map(Vec::as_slice).unwrap_or_default()
-    }
-
-    /// Returns the starts, stops and pauses of a node up to `position`, and those after it.
-    fn split_lives(&self, node: NodeId, position: usize) -> (&Lives, &Lives) {
-        let lives = self.lives_of(node);
-        lives.split_at(lives.partition_point(|(at, _)| *at <= position))
-    }
-
-    /// Iterates backwards over the events of the outage that a node ends at `position`.
-    /// These are its crash, losses and pauses since it last started or resumed. The items are their
-    /// positions.
-    pub(super) fn list_outage_before(&self, node: NodeId, position: usize) -> impl Iterator<Item = usize> {
-        let lives = &self.lives[&node];
-        let earlier =
-            lives[..lives.partition_point(|(life_position, _)| *life_position < position)].iter().rev();
-        earlier
-            .take_while(|(_, life)| !matches!(life, Life::Starts | Life::Restarts | Life::Resumes))
-            .map(|(life_position, _)| *life_position)
-    }
-
-    /// Returns the position at which a node first goes down after `time`.
-    pub fn next_outage(&self, node: NodeId, time: Time) -> Option<usize> {
-        let lives = self.lives.get(&node)?;
-        let later = &lives[lives.partition_point(|(position, _)| self.entries[*position].at <= time)..];
-        later
-            .iter()
-            .find(|(_, life)| matches!(life, Life::Crashes | Life::LosesDisk))
-            .map(|(position, _)| *position)
-    }
-
-    /// Returns whether a later crash loses data of the file on which a node operates at `position`.
-    /// Files in /var/log do not count.
-    pub fn is_lost_later(&self, node: NodeId, position: usize) -> bool {
-        let operation = &self.entries[position];
-        if operation.paths.iter().any(|path| path.starts_with("/var/log/")) {
-            return false;
-        }
-
-        let (_, later) = self.split_lives(node, position);
-        later.iter().any(|&(loss, life)| {
-            life == Life::LosesWrites && operation.is_on_file_of(&self.entries[loss].body)
-        })
-    }
-
-    /// Returns the positions at which a node reads the files that it has lost changes of, the latest first.
-    /// `loss` is the position of the entry that lists the lost writes. Only later reads count.
-    pub(super) fn list_reads_after(&self, loss: usize) -> Vec<usize> {
-        let Entry { event, body, .. } = &self.entries[loss];
-        let mut reads = Vec::new();
-        for (position, entry) in self.entries.iter().enumerate().skip(loss).rev() {
-            if let Event::Note(node, Note::File { reads: true, .. }) = entry.event
-                && event.actor() == Some(node)
-                && entry.is_on_file_of(body)
-            {
-                reads.push(position);
-            }
-        }
-        reads
-    }
-
-    /// Returns the lines of the entry of lost writes at `position`, one for each loss.
-    /// The losses in files that the node later reads come first, ordered by the last read, latest first.
-    pub(super) fn list_losses(&self, position: usize) -> Vec<&'a str> {
-        let reads = self.list_reads_after(position);
-        let mut losses: Vec<&str> = self.entries[position].body.lines().collect();
-        losses.sort_by_cached_key(|loss| {
-            reads.iter().position(|read| self.entries[*read].is_on_file_of(loss)).unwrap_or(usize::MAX)
-        });
-        losses
-    }
-
-    /// Returns the position at which a node that stops or pauses at `position` runs again.
-    pub fn recovery_after(&self, node: NodeId, position: usize) -> Option<usize> {
-        let (_, later) = self.split_lives(node, position);
-        // A pause may end while its node is down.
-        let is_down = self.state_at(node, position) == LaneState::Down;
-        let (at, _) =
-            later.iter().find(|(_, life)| *life == Life::Restarts || (*life == Life::Resumes && !is_down))?;
-        Some(*at)
-    }
-}
-
-impl Request {
-    pub(super) fn is_write(&self) -> bool {
-        self.access == ReadOrWrite::Changes
-    }
-
-    /// Iterates over the positions of the request and, if it has one, of its outcome.
-    pub(super) fn positions(&self) -> impl Iterator<Item = usize> + use<> {
-        [self.invoke].into_iter().chain(self.end)
     }
 }
 
@@ -516,103 +342,6 @@ fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
         focus.cited.iter().flat_map(|cited| words(&cited.request_text)).filter(|word| has_digit(word));
     let distinct: IndexSet<&str> = numbers.collect();
     distinct.into_iter().take(super::MAX_FOLLOWED_VALUES).map(str::to_owned).collect()
-}
-
-/// Returns all requests, in the order in which they were sent. They have no role yet.
-fn find_requests(entries: &[Entry]) -> Vec<Request> {
-    let mut requests: Vec<Request> = Vec::new();
-    // For each operation, the index of its latest request.
-    let mut latest: IndexMap<usize, usize> = IndexMap::default();
-    for (position, entry) in entries.iter().enumerate() {
-        match entry.event {
-            Event::Invoke { operation, client, node, access } => {
-                latest.insert(operation, requests.len());
-                requests.push(Request {
-                    operation,
-                    client,
-                    node,
-                    access,
-                    invoke: position,
-                    arrival: None,
-                    end: None,
-                    role: Role::Other,
-                    cited: None,
-                });
-            }
-            Event::Arrives { operation, .. } => {
-                if let Some(index) = latest.get(&operation) {
-                    requests[*index].arrival.get_or_insert(position);
-                }
-            }
-            Event::Ends { operation, .. } => {
-                if let Some(index) = latest.get(&operation) {
-                    requests[*index].end.get_or_insert(position);
-                }
-            }
-            _ => {}
-        }
-    }
-    requests
-}
-
-/// Gives the requests that the evidence cites their roles.
-fn mark_cited(requests: &mut [Request], entries: &[Entry], texts: &Texts, focus: &Focus) {
-    let mut by_operation: IndexMap<usize, Vec<usize>> = IndexMap::default();
-    for (index, request) in requests.iter().enumerate() {
-        by_operation.entry(request.operation).or_default().push(index);
-    }
-
-    for (cited_index, cited) in focus.cited.iter().enumerate() {
-        let Some(indices) = by_operation.get(&cited.index) else { continue };
-
-        // An operation can have several requests, such as a poll and then its commit.
-        // Their types and times tell which one is cited.
-        let kind = cited.request.as_ref().map(|body| Labeller::default().label(&body.text()).0.head);
-        // `false` sorts first: prefer a request that is still free, then the same type, then the same time.
-        let best_match = indices.iter().copied().min_by_key(|&index| {
-            let request = &requests[index];
-            let is_taken = request.cited.is_some();
-            let is_other_kind =
-                kind.as_ref().is_some_and(|kind| *kind != texts.at(request.invoke).label.head);
-            let is_other_time = entries[request.invoke].at != cited.invoked;
-            (is_taken, is_other_kind, is_other_time)
-        });
-
-        if let Some(index) = best_match {
-            requests[index].role =
-                if focus.offending == Some(cited_index) { Role::Offending } else { Role::Cited };
-            requests[index].cited = Some(cited_index);
-        }
-    }
-}
-
-/// Makes the followed writes suspects, or all writes if there are few.
-fn mark_suspects(requests: &mut [Request], followed: &[Written]) {
-    let has_few_writes = requests.iter().filter(|request| request.is_write()).count() <= FEW_WRITES;
-    for request in requests.iter_mut().filter(|request| request.is_write()) {
-        if has_few_writes || followed.iter().any(|written| written.since == request.invoke) {
-            request.role = request.role.max(Role::Suspect);
-        }
-    }
-}
-
-/// Maps each chain of causes to the index of the request whose beginning or outcome is in it.
-/// Requests without a role in the failure are left out. If several share a chain, the first of those with the
-/// highest role gets it.
-fn find_chains(requests: &[Request], origins: &[Origin]) -> IndexMap<usize, usize> {
-    let mut chains: IndexMap<usize, usize> = IndexMap::default();
-    for (index, request) in requests.iter().enumerate() {
-        if request.role == Role::Other {
-            continue;
-        }
-        for position in request.positions() {
-            let owner = chains.entry(origins[position].chain).or_insert(index);
-            if requests[*owner].role < request.role {
-                *owner = index;
-            }
-        }
-    }
-    chains
 }
 
 /// Returns the writes that messages are searched for, each with what identifies it.
@@ -691,16 +420,6 @@ fn find_differing_numbers(first: &[u64], second: &[u64]) -> IndexSet<u64> {
     differing
 }
 
-fn find_lives(entries: &[Entry]) -> IndexMap<NodeId, Vec<(usize, Life)>> {
-    let mut lives: IndexMap<NodeId, Vec<_>> = IndexMap::default();
-    for (position, entry) in entries.iter().enumerate() {
-        if let Event::Life(node, life) = entry.event {
-            lives.entry(node).or_default().push((position, life));
-        }
-    }
-    lives
-}
-
 /// Counts these events together with the discarded ones.
 fn count_events(entries: &[Entry], discarded: Tally) -> Tally {
     let mut total = discarded;
@@ -719,10 +438,10 @@ fn count_changes(entries: &[Entry]) -> IndexMap<u64, usize> {
 }
 
 /// Returns the positions of the messages that arrive after a message which was sent later on the same link.
-fn find_overtaken(entries: &[Entry]) -> IndexSet<usize> {
+fn find_overtaken(entries: &[Entry]) -> IndexSet<Position> {
     let mut latest_sends: IndexMap<(NodeId, NodeId), Time> = IndexMap::default();
     let mut overtaken = IndexSet::default();
-    for (position, entry) in entries.iter().enumerate() {
+    for (position, entry) in Position::enumerate(entries) {
         let Event::Message(envelope, Fate::Delivered) = entry.event else { continue };
         let latest = latest_sends.entry((envelope.src, envelope.dst)).or_insert(envelope.sent);
         if envelope.sent < *latest {
@@ -754,7 +473,7 @@ fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
 /// Returns the period of each fault and the number of messages it has dropped, by its index in the schedule.
 fn find_faults(entries: &[Entry]) -> IndexMap<usize, FaultPeriod<'_>> {
     let mut faults: IndexMap<usize, FaultPeriod<'_>> = IndexMap::default();
-    for (position, entry) in entries.iter().enumerate() {
+    for (position, entry) in Position::enumerate(entries) {
         match &entry.event {
             Event::FaultBegins(index, fault) => {
                 faults.insert(*index, FaultPeriod { fault, begin: position, end: None, dropped: 0 });

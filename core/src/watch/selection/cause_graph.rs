@@ -4,8 +4,9 @@
 //! effects, and change the same places. So a vote that makes a leader is another kind than one that comes
 //! too late. This module knows no protocol, and not what the failure is.
 
-use super::analysis::Analysis;
 use super::contrast::FEW;
+use super::events::Events;
+use super::indices::{Position, StepId};
 use super::labels::Content;
 use super::repeats::Series;
 use super::timeline::{Event, Fate, Life, Note, Outcome};
@@ -15,20 +16,22 @@ use crate::base::time::Time;
 use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc};
 use crate::workload::ReadOrWrite;
 
+pub(super) mod links;
+
 /// One run of a handler. A dropped message counts as a step of its receiver, because it may be missed there.
 #[derive(Clone, Debug)]
 pub(super) struct HandlerStep {
     pub(super) at: Time,
     pub(super) node: NodeId,
     /// The position of its input. `None` for a timer of a program, which is known only by its effects.
-    pub(super) input: Option<usize>,
+    pub(super) input: Option<Position>,
     pub(super) is_drop: bool,
     /// The positions of its messages, responses and notes.
-    pub(super) effects: Vec<usize>,
-    /// The index of the step that has sent its input.
-    pub(super) sender: Option<usize>,
-    /// If its input is the reply of an async node: the index of the step that has received the call.
-    pub(super) callee: Option<usize>,
+    pub(super) effects: Vec<Position>,
+    /// The step that has sent its input.
+    pub(super) sender: Option<StepId>,
+    /// If its input is the reply of an async node: the step that has received the call.
+    pub(super) callee: Option<StepId>,
     pub(super) influence: Influence,
     /// How many steps of the run are like it.
     pub(super) frequency: usize,
@@ -46,28 +49,28 @@ pub(super) enum Influence {
     Unseen,
 }
 
-/// The steps of a run, in its order.
+/// The steps of a run, in its order, each with the steps that have caused it.
 #[derive(Debug, Default)]
-pub(super) struct Steps {
-    pub(super) list: Vec<HandlerStep>,
-    /// By position: the index of the step whose input is there, and of the one whose effect is there.
-    by_input: IndexMap<usize, usize>,
-    by_effect: IndexMap<usize, usize>,
+pub(super) struct CauseGraph {
+    pub(super) steps: Vec<HandlerStep>,
+    /// By position: the step whose input is there, and of the one whose effect is there.
+    by_input: IndexMap<Position, StepId>,
+    by_effect: IndexMap<Position, StepId>,
     histories: IndexMap<NodeId, History>,
 }
 
 /// The indices of the steps of one node that are no routine.
 #[derive(Debug, Default)]
 struct History {
-    all: Vec<usize>,
+    all: Vec<StepId>,
     /// By their kind and the sender of their input.
-    by_kind: IndexMap<(u64, Option<NodeId>), Vec<usize>>,
+    by_kind: IndexMap<(u64, Option<NodeId>), Vec<StepId>>,
 }
 
 impl History {
     /// Iterates over the latest step of each kind and sender before the step at `index`.
     /// Each item is the index of such a step, and the number of steps of this history between the two.
-    fn list_latest(&self, index: usize) -> impl Iterator<Item = (usize, usize)> {
+    fn list_latest(&self, index: StepId) -> impl Iterator<Item = (StepId, usize)> {
         let earlier_count = count_before(&self.all, index);
         self.by_kind.values().filter_map(move |steps| {
             let latest = *steps[..count_before(steps, index)].last()?;
@@ -78,46 +81,47 @@ impl History {
 }
 
 /// Returns how many of the ascending indices are below `index`.
-fn count_before(steps: &[usize], index: usize) -> usize {
+fn count_before(steps: &[StepId], index: StepId) -> usize {
     steps.partition_point(|step| *step < index)
 }
 
 /// What a step is known by, with its position.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Beginning {
-    Input(usize),
-    FirstEffect(usize),
+    Input(Position),
+    FirstEffect(Position),
 }
 
-impl Steps {
+impl CauseGraph {
     /// Divides a run into steps, links each step to the one that has sent its input, and classifies them.
-    pub(super) fn new(analysis: &Analysis<'_>) -> Steps {
-        let mut steps = Steps { list: list_steps(analysis), ..Steps::default() };
-        for (index, step) in steps.list.iter().enumerate() {
+    pub(super) fn new(events: &Events<'_>) -> CauseGraph {
+        let mut graph = CauseGraph { steps: list_steps(events), ..CauseGraph::default() };
+        for (index, step) in StepId::enumerate(&graph.steps) {
             if let Some(input) = step.input {
-                steps.by_input.insert(input, index);
+                graph.by_input.insert(input, index);
             }
             for &effect in &step.effects {
-                steps.by_effect.insert(effect, index);
+                graph.by_effect.insert(effect, index);
             }
         }
 
-        for index in 0..steps.list.len() {
-            steps.list[index].sender = steps.list[index].input.and_then(|input| steps.find_by_effect(input));
-            steps.list[index].influence = steps.find_influence(analysis, &steps.list[index]);
+        for index in (0..graph.steps.len()).map(StepId) {
+            graph.steps[index].sender =
+                graph.steps[index].input.and_then(|input| graph.find_by_effect(input));
+            graph.steps[index].influence = graph.find_influence(events, &graph.steps[index]);
         }
 
-        steps.link_replies(analysis);
-        steps.classify(analysis);
-        steps
+        graph.link_replies(events);
+        graph.classify(events);
+        graph
     }
 
     /// Sets `callee` of each step. A task may wait for other inputs before it replies, so that can be an
     /// earlier step than `sender`.
-    fn link_replies(&mut self, analysis: &Analysis<'_>) {
+    fn link_replies(&mut self, events: &Events<'_>) {
         let mut calls = IndexMap::default();
-        for (index, step) in self.list.iter_mut().enumerate() {
-            let Some(entry) = step.input.map(|input| &analysis.entries[input]) else { continue };
+        for (index, step) in (0..).map(StepId).zip(&mut self.steps) {
+            let Some(entry) = step.input.map(|input| &events.entries[input]) else { continue };
             let Event::Message(envelope, _) = entry.event else { continue };
             match AsyncEnvelope::parse(&entry.body).map(|body| body.rpc) {
                 Some(Rpc::Call(id)) if !step.is_drop => {
@@ -129,13 +133,13 @@ impl Steps {
         }
     }
 
-    /// Returns the index of the step that gets the event at this position.
-    pub(super) fn find_by_input(&self, position: usize) -> Option<usize> {
+    /// Returns the step that gets the event at this position.
+    pub(super) fn find_by_input(&self, position: Position) -> Option<StepId> {
         self.by_input.get(&position).copied()
     }
 
-    /// Returns the index of the step that has the event at this position as an effect.
-    pub(super) fn find_by_effect(&self, position: usize) -> Option<usize> {
+    /// Returns the step that has the event at this position as an effect.
+    pub(super) fn find_by_effect(&self, position: Position) -> Option<StepId> {
         self.by_effect.get(&position).copied()
     }
 
@@ -145,16 +149,16 @@ impl Steps {
     pub(super) fn list_latest(
         &self,
         node: NodeId,
-        index: usize,
-    ) -> impl Iterator<Item = (usize, usize)> + '_ {
+        index: StepId,
+    ) -> impl Iterator<Item = (StepId, usize)> + '_ {
         self.histories.get(&node).into_iter().flat_map(move |history| history.list_latest(index))
     }
 
     /// Returns what shows that a step matters for the later steps of its node.
     /// A message from a step that has changed its own node counts as news of that change.
-    fn find_influence(&self, analysis: &Analysis<'_>, step: &HandlerStep) -> Influence {
-        let is_told_of_change = step.sender.is_some_and(|sender| has_changes(analysis, &self.list[sender]));
-        if has_changes(analysis, step) || (is_told_of_change && !step.is_drop) {
+    fn find_influence(&self, events: &Events<'_>, step: &HandlerStep) -> Influence {
+        let is_told_of_change = step.sender.is_some_and(|sender| has_changes(events, &self.steps[sender]));
+        if has_changes(events, step) || (is_told_of_change && !step.is_drop) {
             Influence::Changes
         } else if is_told_of_change || !step.effects.is_empty() {
             Influence::Acts
@@ -165,50 +169,50 @@ impl Steps {
 
     /// Sets `is_routine` and `frequency` of each step, and adds the steps that are not routine to
     /// `histories`.
-    fn classify(&mut self, analysis: &Analysis<'_>) {
-        let series: IndexMap<usize, Series> =
-            analysis.repeats.series.iter().map(|series| (series.position, *series)).collect();
+    fn classify(&mut self, events: &Events<'_>) {
+        let series: IndexMap<Position, Series> =
+            events.repeats.series.iter().map(|series| (series.position, *series)).collect();
         // `counts` has two sorts of keys: the kinds of steps, and the outlines of messages. `count_keys` has,
         // for each step, the key that gives its frequency.
-        let mut count_keys = Vec::with_capacity(self.list.len());
+        let mut count_keys = Vec::with_capacity(self.steps.len());
         let mut counts: IndexMap<u64, usize> = IndexMap::default();
         let mut previous_kinds = IndexMap::default();
         let mut copy_counts: IndexMap<_, usize> = IndexMap::default();
-        for (index, step) in self.list.iter_mut().enumerate() {
-            let input_kind = step.input.map_or(0, |input| find_input_kind(analysis, input));
-            let sender = step.input.and_then(|input| analysis.entries[input].event.actor());
-            let outcome_kind = find_outcome_kind(analysis, step);
+        for (index, step) in (0..).map(StepId).zip(&mut self.steps) {
+            let input_kind = step.input.map_or(0, |input| find_input_kind(events, input));
+            let sender = step.input.and_then(|input| events.entries[input].event.actor());
+            let outcome_kind = find_outcome_kind(events, step);
             let kind = hash_of(&(input_kind, step.influence, outcome_kind));
             // Whether the node has reacted in the same way to the last such input from this sender.
             let previous_kind = previous_kinds.insert((step.node, sender, input_kind), kind);
             let is_as_before = previous_kind == Some(kind);
 
-            let message = step.input.filter(|input| analysis.entries[*input].event.is_message());
+            let message = step.input.filter(|input| events.entries[*input].event.is_message());
             let has_news = match message {
-                Some(message) if is_of_transport(analysis, message) => false,
+                Some(message) if is_of_transport(events, message) => false,
                 Some(message) => {
                     // A late or overtaken message is no news if equal ones have often had the same outcome,
                     // unless it carries a followed value.
-                    let copy = (step.node, sender, analysis.texts.at(message).hash, outcome_kind);
+                    let copy = (step.node, sender, events.texts.at(message).hash, outcome_kind);
                     let count = copy_counts.entry(copy).or_default();
                     *count += 1;
                     let is_stale =
-                        *count > FEW && is_out_of_turn(analysis, message) && !analysis.has_mention(message);
+                        *count > FEW && is_out_of_turn(events, message) && !events.has_mention(message);
                     let begins_series = series.contains_key(&message);
                     !is_stale && (begins_series || !is_as_before)
                 }
-                None => has_local_news(analysis, step, &series),
+                None => has_local_news(events, step, &series),
             };
-            step.is_routine = !has_news && !has_changes(analysis, step);
+            step.is_routine = !has_news && !has_changes(events, step);
 
             // Messages are also counted by their outline. A drop takes its frequency from that count, so
             // a lost heartbeat is as frequent as any heartbeat.
             if let Some(message) = message {
-                *counts.entry(outline(analysis, message)).or_default() += 1;
+                *counts.entry(outline(events, message)).or_default() += 1;
             }
 
             count_keys.push(match message {
-                Some(message) if step.is_drop => outline(analysis, message),
+                Some(message) if step.is_drop => outline(events, message),
                 Some(_) | None => kind,
             });
 
@@ -223,7 +227,7 @@ impl Steps {
             }
         }
 
-        for (step, key) in self.list.iter_mut().zip(count_keys) {
+        for (step, key) in self.steps.iter_mut().zip(count_keys) {
             step.frequency = counts.get(&key).copied().unwrap_or(1);
         }
     }
@@ -249,10 +253,10 @@ impl HandlerStep {
 /// Returns the steps with their inputs and effects, in order of time.
 /// An event can be both: a message is an effect of a step of its sender, and the input of one of its
 /// receiver.
-fn list_steps(analysis: &Analysis<'_>) -> Vec<HandlerStep> {
-    let Analysis { entries, origins, .. } = analysis;
+fn list_steps(events: &Events<'_>) -> Vec<HandlerStep> {
+    let Events { entries, origins, .. } = events;
     let mut steps: IndexMap<Beginning, HandlerStep> = IndexMap::default();
-    for (position, entry) in entries.iter().enumerate() {
+    for (position, entry) in Position::enumerate(entries) {
         // If the event is an effect: the time at which its node has produced it.
         let caused_at = match entry.event {
             Event::Message(envelope, _) => Some(envelope.sent),
@@ -294,9 +298,9 @@ fn list_steps(analysis: &Analysis<'_>) -> Vec<HandlerStep> {
 /// Returns whether a step whose input is no message does anything new.
 /// A request is new unless it is only refused or only read, a timer is new if one of its effects begins a
 /// series, and any other input always is. `series` has each series by the position of its first event.
-fn has_local_news(analysis: &Analysis<'_>, step: &HandlerStep, series: &IndexMap<usize, Series>) -> bool {
-    match step.input.map(|input| &analysis.entries[input].event) {
-        Some(Event::Arrives { .. }) => !only_answers(analysis, step),
+fn has_local_news(events: &Events<'_>, step: &HandlerStep, series: &IndexMap<Position, Series>) -> bool {
+    match step.input.map(|input| &events.entries[input].event) {
+        Some(Event::Arrives { .. }) => !only_answers(events, step),
         None | Some(Event::Note(_, Note::Timer)) => {
             step.effects.iter().any(|effect| series.contains_key(effect))
         }
@@ -304,17 +308,17 @@ fn has_local_news(analysis: &Analysis<'_>, step: &HandlerStep, series: &IndexMap
     }
 }
 
-fn is_out_of_turn(analysis: &Analysis<'_>, message: usize) -> bool {
-    analysis.is_late(message) || analysis.overtaken.contains(&message)
+fn is_out_of_turn(events: &Events<'_>, message: Position) -> bool {
+    events.is_late(message) || events.overtaken.contains(&message)
 }
 
-fn has_changes(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
-    step.input.is_some_and(|input| !analysis.entries[input].changes.is_empty())
+fn has_changes(events: &Events<'_>, step: &HandlerStep) -> bool {
+    step.input.is_some_and(|input| !events.entries[input].changes.is_empty())
 }
 
 /// Returns whether the only effect of a step is a response that refuses its request or answers a read.
-fn only_answers(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
-    let Analysis { entries, origins, .. } = analysis;
+fn only_answers(events: &Events<'_>, step: &HandlerStep) -> bool {
+    let Events { entries, origins, .. } = events;
     let [response] = step.effects[..] else { return false };
     let Some(invoke) = step.input.and_then(|input| origins[input].input) else { return false };
     match (&entries[invoke].event, &entries[response].event) {
@@ -327,42 +331,40 @@ fn only_answers(analysis: &Analysis<'_>, step: &HandlerStep) -> bool {
 
 /// Returns whether a packet only opens, acknowledges or closes a TCP connection.
 /// A dropped packet that would have opened one does not count, because that drop matters.
-fn is_of_transport(analysis: &Analysis<'_>, position: usize) -> bool {
-    match analysis.texts.at(position).content {
+fn is_of_transport(events: &Events<'_>, position: Position) -> bool {
+    match events.texts.at(position).content {
         Content::TcpControl => true,
-        Content::TcpOpen => analysis.entries[position].event.receiver().is_some(),
+        Content::TcpOpen => events.entries[position].event.receiver().is_some(),
         Content::Readable | Content::Words | Content::Opaque => false,
     }
 }
 
 /// Returns a hash of what an input is, and of how it has arrived.
-fn find_input_kind(analysis: &Analysis<'_>, position: usize) -> u64 {
-    match analysis.entries[position].event {
+fn find_input_kind(events: &Events<'_>, position: Position) -> u64 {
+    match events.entries[position].event {
         Event::Message(_, fate) => {
             let way =
-                (fate == Fate::Delivered, is_out_of_turn(analysis, position), analysis.has_mention(position));
-            hash_of(&(outline(analysis, position), way))
+                (fate == Fate::Delivered, is_out_of_turn(events, position), events.has_mention(position));
+            hash_of(&(outline(events, position), way))
         }
-        Event::Arrives { .. } => {
-            analysis.origins[position].input.map_or(0, |invoke| outline(analysis, invoke))
-        }
+        Event::Arrives { .. } => events.origins[position].input.map_or(0, |invoke| outline(events, invoke)),
         Event::Life(_, life) => life as u64,
-        _ => outline(analysis, position),
+        _ => outline(events, position),
     }
 }
 
 /// Returns a hash of the kinds of a step's effects and changes, however many there are of each.
-fn find_outcome_kind(analysis: &Analysis<'_>, step: &HandlerStep) -> u64 {
-    let effects = step.effects.iter().map(|effect| match analysis.entries[*effect].event {
+fn find_outcome_kind(events: &Events<'_>, step: &HandlerStep) -> u64 {
+    let effects = step.effects.iter().map(|effect| match events.entries[*effect].event {
         Event::Ends { outcome, .. } => hash_of(&outcome),
-        _ => outline(analysis, *effect),
+        _ => outline(events, *effect),
     });
-    let changes = step.input.iter().flat_map(|input| &analysis.entries[*input].changes);
+    let changes = step.input.iter().flat_map(|input| &events.entries[*input].changes);
     let kinds: IndexSet<u64> = effects.chain(changes.map(|change| change.kind)).collect();
     // A sum does not depend on the order.
     kinds.into_iter().fold(0, u64::wrapping_add)
 }
 
-fn outline(analysis: &Analysis<'_>, position: usize) -> u64 {
-    analysis.texts.at(position).outline
+fn outline(events: &Events<'_>, position: Position) -> u64 {
+    events.texts.at(position).outline
 }
