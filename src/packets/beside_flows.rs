@@ -65,7 +65,13 @@ pub(super) fn adapt<'a>(events: &Events<'_>, proposals: &Proposals<'a>, steps: &
     });
     let notes = fatal_line.chain(splits).chain(notes);
     let stages = [Vec::new(), Vec::new(), notes.take(MAX_NOTES).collect()];
-    Proposals { cited, faults: list_faults(events, proposals, steps), stages, rest: Vec::new() }
+    Proposals {
+        cited,
+        faults: list_faults(events, proposals, steps),
+        absence: Vec::new(),
+        stages,
+        rest: Vec::new(),
+    }
 }
 
 /// Returns the faults that have hit the shown calls, or all if there are few, and what the rules show

@@ -7,6 +7,7 @@ use rumormill::run::{of, read};
 use rumormill::watch::sequence_diagram::SequenceDiagram;
 use support::{BASIC_TRACING, Workspace, root, skip_without};
 
+mod absences;
 mod causes;
 mod connections;
 mod laws;

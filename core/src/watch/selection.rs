@@ -1,11 +1,11 @@
 //! The events that explain a failure, as the rows of a sequence diagram.
 //! The terminal and the page both draw this one selection.
 //!
-//! A [`Timeline`] keeps the events of a run. `steps` divides them among handlers, and `causes` goes back from
-//! the failure through those; `contrast` finds the log lines that a passing run lacks. `rules` proposes rows,
-//! `choice` takes those that fit, and `rows` puts them into words. Rows keep the order of the run, so a cause
-//! always stands above its effects. If clients are programs, a reader of packets adds the calls that the
-//! cited requests cause, as `call_rows`. No module here knows a protocol.
+//! A [`Timeline`] keeps the events of a run, and `events` indexes them. `cause_graph` divides them among
+//! handlers, and `ranking` goes back through those from the failure, or from where something should have
+//! happened. `rules` proposes rows, `choice` takes those that fit, and `rows` puts them into words. Rows keep
+//! the order of the run, so a cause always stands above its effects. If clients are programs, a reader of
+//! packets adds the calls that the cited requests cause, as `call_rows`. No module here knows a protocol.
 
 use std::fmt;
 
@@ -17,18 +17,20 @@ use crate::workload::evidence::{CitedOperation, Proof};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem};
 
-mod arrivals;
+mod absence;
 pub(crate) mod call_rows;
 pub(crate) mod candidates;
 mod cause_graph;
 mod changes;
 pub(crate) mod choice;
 pub(crate) mod contrast;
+mod differing;
 pub(crate) mod event_kind;
 pub(crate) mod events;
 mod fatal_line;
 mod fault_words;
 mod folding;
+mod followed;
 mod graph;
 pub(crate) mod grouping;
 mod handlers;
@@ -38,12 +40,14 @@ pub(crate) mod labels;
 mod lives;
 pub(crate) mod log_lines;
 mod mentions;
+mod news;
 mod origins;
 pub(crate) mod ranking;
 mod repeats;
 pub(crate) mod requests;
 pub(crate) mod rows;
 pub(crate) mod rules;
+mod steady_state;
 mod syncs;
 mod texts;
 pub(crate) mod timeline;
@@ -61,6 +65,17 @@ use timeline::{Event, Note};
 const MAX_FOLLOWED_VALUES: usize = 8;
 /// Maximum number of rows besides those of cited operations, whatever the caller allows.
 const MAX_ROWS: usize = 300;
+
+/// What a run lacks in the end, if that is its problem.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Absence {
+    /// A node lacks what a client has written, or replicas differ.
+    Data,
+    /// The first node of the evidence has missed that the second one has joined or left.
+    Member,
+    Progress,
+}
+
 /// What a diagram is about. The default is about the end of the run.
 #[derive(Clone, Debug, Default)]
 pub struct Focus {
@@ -81,8 +96,7 @@ pub struct Focus {
     problem: Option<String>,
     /// Whether the problem is a failed check of a system file.
     pub is_check: bool,
-    /// Whether the problem may be that replicas differ in the end.
-    compares_replicas: bool,
+    absence: Option<Absence>,
     /// The text of the problem. A check that cites nothing may name an id or a key in it.
     pub sentence: String,
 }
@@ -110,7 +124,7 @@ impl Focus {
     /// A panic, an exit or a failed check is no event of the run, so only this gives it a row.
     pub fn with_kind(mut self, kind: &str) -> Focus {
         self.is_check = ProblemKind::from_kind(kind) == Some(ProblemKind::Check);
-        self.compares_replicas = self.is_check || ProblemKind::from_kind(kind) == Some(ProblemKind::Disagree);
+        self.absence = self.find_absence(kind);
         // A check is late if no cited request completes at or after its failure. Then no outcome shows it.
         let is_late_check = self.is_check && self.cited.iter().all(|cited| cited.completed < self.until);
         // The problem gets a row of its own unless the row of an offending outcome already shows it.
@@ -143,6 +157,43 @@ impl Focus {
     /// Leaves out these log lines, because the report quotes them.
     pub fn without_lines(self, lines: &[String]) -> Focus {
         Focus { quoted_lines: lines.iter().map(|line| line.trim().to_owned()).collect(), ..self }
+    }
+
+    fn find_absence(&self, kind: &str) -> Option<Absence> {
+        use ProblemKind as Kind;
+
+        let has_wrong_final_read = self.offending.is_some_and(|offending| self.cited[offending].is_final);
+        match ProblemKind::from_kind(kind) {
+            Some(
+                Kind::NeverShown | Kind::NeverArrived | Kind::Vanished | Kind::Disagree | Kind::Unacceptable,
+            )
+            | Some(Kind::Behind | Kind::MissingCommit | Kind::Undelivered) => Some(Absence::Data),
+            Some(Kind::LiveNodeMissing | Kind::GhostListed) => Some(Absence::Member),
+            Some(Kind::Silent | Kind::NoFinalAnswer | Kind::NoFinalWrite | Kind::NoMemberList)
+            | Some(Kind::Livelock | Kind::MaxEvents | Kind::TimerStorm) => Some(Absence::Progress),
+            // An invariant that no handler has broken should have come to hold.
+            Some(Kind::Invariant) if self.nodes.is_empty() => Some(Absence::Progress),
+            None if has_wrong_final_read || !self.values.is_empty() => Some(Absence::Data),
+            Some(_) | None => None,
+        }
+    }
+
+    fn is_livelock(&self) -> bool {
+        self.problem.as_deref().and_then(ProblemKind::from_kind) == Some(ProblemKind::Livelock)
+    }
+
+    /// Returns whether the problem is about the last state of this node.
+    fn compares(&self, node: NodeId) -> bool {
+        let is_read = self.cited.iter().any(|cited| cited.is_final && cited.node == node);
+        self.is_check || is_read || self.nodes.first() == Some(&node)
+    }
+
+    /// Returns the offending node and the one that it is compared with, as far as they are known.
+    fn list_main_nodes(&self) -> Vec<NodeId> {
+        let mut nodes = self.nodes.clone();
+        nodes.sort_by_key(|node| !self.compares(*node));
+        nodes.truncate(2);
+        nodes
     }
 
     fn cited(&self, operation: usize) -> Option<&CitedOperation> {

@@ -180,6 +180,10 @@ impl Report<'_> {
                 _ if self.is_about_programs() => room_within(MAX_REPORT_LINES),
                 true if self.scenario.program.is_some() => room_within(MAX_REPORT_LINES),
                 true => DiagramStyle::default().lines,
+                // A saved failure may need many requests, and its diagram sums those up.
+                false if self.scenario.operations.is_some() && timeline.has_rust_nodes() => {
+                    DiagramStyle::default().lines
+                }
                 false => room_within(LARGE_RUN_LINES),
             };
 

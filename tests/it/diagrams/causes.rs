@@ -159,6 +159,7 @@ fn the_mark_of_an_invariant_stands_at_the_node_whose_handler_has_run() {
                    n0     n1
           0.050 s  │      ◦  timer
                    │      ◦  invariant broken  ✗
+                   not shown: 2 messages
     "#]]
     .assert_eq(&text);
 }

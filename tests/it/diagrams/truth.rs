@@ -23,6 +23,8 @@ enum Claim {
     Fires(NodeId),
     Becomes(NodeId, LaneState),
     Request(usize),
+    /// A request is sent to this node.
+    Load(NodeId),
 }
 
 struct Fact {
@@ -34,10 +36,14 @@ struct Fact {
 }
 
 #[derive(Default)]
-struct Facts(Vec<Fact>);
+pub(super) struct Facts(Vec<Fact>);
 
 impl Observer for Facts {
     fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
+        if let TraceEvent::Invoke(_, _, node, request, _) = *event {
+            self.0.push(Fact { at, claim: Claim::Load(node), text: request.body(), sent: None });
+        }
+
         let (claim, text) = match *event {
             TraceEvent::Deliver(envelope, body) => {
                 (Claim::Delivered(envelope.src, envelope.dst), body.body())
@@ -61,7 +67,7 @@ impl Observer for Facts {
         };
 
         let sent = match event {
-            TraceEvent::Deliver(envelope, _) => Some(envelope.sent),
+            TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => Some(envelope.sent),
             _ => None,
         };
         self.0.push(Fact { at, claim, text, sent });
@@ -77,8 +83,12 @@ fn is_labelled_as(text: &str, label: &str) -> bool {
     words.iter().enumerate().all(|(index, word)| {
         let (first, last) = word.split_once("..").unwrap_or((word, word));
         match (first.parse::<u64>(), last.parse::<u64>()) {
-            // A label counts the records that it leaves out.
-            _ if words.get(index + 1) == Some(&"more") => true,
+            // A label counts the records that it leaves out, and shows bytes by their number and a hash.
+            _ if matches!(words.get(index + 1), Some(&"more" | &"bytes"))
+                || words[..index].ends_with(&["bytes", ""]) =>
+            {
+                true
+            }
             (Ok(first), Ok(last)) => numbers.any(|number| (first..=last).contains(&number)),
             _ => *word == "more" || word.contains('.') || text.contains(word),
         }
@@ -111,14 +121,17 @@ fn list_claims(row: &Row) -> Vec<Claim> {
         Shape::Marks(Mark::Becomes(state), nodes) => {
             nodes.iter().map(|node| Claim::Becomes(*node, *state)).collect()
         }
-        Shape::Marks(Mark::Request, _) => vec![Claim::Request(row.operation.unwrap())],
+        Shape::Marks(Mark::Request, nodes) => {
+            vec![row.operation.map_or(Claim::Load(nodes[0]), Claim::Request)]
+        }
         Shape::Marks(Mark::Note, _) | Shape::Fault | Shape::Gap => Vec::new(),
     }
 }
 
 fn is_overtaken(fact: &Fact, facts: &Facts) -> bool {
+    let (Claim::Delivered(src, dst) | Claim::Dropped(src, dst)) = fact.claim else { return false };
     let earlier = facts.0.iter().take_while(|other| !std::ptr::eq(*other, fact));
-    earlier.into_iter().any(|other| other.claim == fact.claim && other.sent > fact.sent)
+    earlier.into_iter().any(|other| other.claim == Claim::Delivered(src, dst) && other.sent > fact.sent)
 }
 
 /// Checks what a row of `List` says about changes. Its state is the list of the items that have reached a
@@ -149,11 +162,12 @@ fn check_change(row: &Row, facts: &Facts) -> Result<(), String> {
 }
 
 /// Checks a row, and returns how often it says that it happens.
-fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
+pub(super) fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
     let find_remark = |prefix: &str| row.remark.split(", ").find_map(|remark| remark.strip_prefix(prefix));
     let count = find_remark("x").map_or(1, |count| count.replace(',', "").parse().unwrap());
     let until = find_remark("until ").map(|time| time.trim_end_matches(" s"));
     let label = row.label.to_string();
+    let label = label.split(" → ").next().unwrap();
     let claims = list_claims(row);
 
     let mut first_times = Vec::new();
@@ -162,7 +176,7 @@ fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
         let fits = |fact: &&Fact| {
             fact.claim == *claim
                 && fact.at >= row.at
-                && (fact.text.is_empty() || is_labelled_as(&fact.text, &label))
+                && (fact.text.is_empty() || is_labelled_as(&fact.text, label))
         };
         let times: Vec<Time> = facts.0.iter().filter(fits).map(|fact| fact.at).collect();
         let Some(last) = times.get(count - 1) else {
@@ -180,6 +194,20 @@ fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
             && !facts.0.iter().filter(fits).any(|fact| is_overtaken(fact, facts))
         {
             return Err(format!("{claim:?} is not overtaken"));
+        }
+
+        if let Some((_, value)) = row.remark.split_once("without ") {
+            let value =
+                if value.starts_with('[') { value.split(']').next() } else { value.split(',').next() };
+            if facts.0.iter().filter(fits).all(|fact| is_labelled_as(&fact.text, value.unwrap())) {
+                return Err(format!("{claim:?} has the value"));
+            }
+        }
+
+        let alike =
+            facts.0.iter().filter(|fact| fact.claim == *claim && is_labelled_as(&fact.text, &row.label.head));
+        if find_remark("keeps repeating").is_some() && alike.count() < 3 {
+            return Err(format!("{claim:?} does not repeat"));
         }
 
         first_times.push(times[0]);

@@ -28,7 +28,7 @@ pub(crate) struct RunEnd<'a> {
     pub(crate) invariant: Option<&'static str>,
     pub(crate) now: Time,
     pub(crate) max_events: u64,
-    /// If the events are used up, the messages that have not arrived, in the order of sending.
+    /// If the run would not end, the messages that have not arrived, in the order of sending.
     pub(crate) messages: Vec<(Envelope, &'a dyn Payload)>,
 }
 
@@ -38,10 +38,14 @@ impl RunEnd<'_> {
         match self.outcome {
             Ok(RunOutcome::Done) => None,
             Ok(RunOutcome::Livelock(time)) => {
+                let earlier_count = self.messages.partition_point(|(envelope, _)| envelope.sent < time);
                 let time = format_time(time);
                 let cause = "events cause each other without end, so the virtual time does not advance";
                 let last = self.handler.latest_call();
-                let last = format!("In the end {} was handling {}", last.node, last.input.describe());
+                let mut last = format!("In the end {} was handling {}", last.node, last.input.describe());
+                if let Some(name) = find_usual_type(&self.messages[earlier_count..]) {
+                    last += &format!(", and the nodes were mostly sending `{name}`");
+                }
                 let advice = "Look for messages or timers without delay that are repeated forever";
                 Some(Problem::new(
                     ProblemKind::Livelock,
@@ -91,16 +95,20 @@ pub(super) fn describe_panic(
     Problem::new(kind, format!("{event}: {}", lines.join(", ")))
 }
 
-/// Returns sentences that name the most frequent type among the latest messages. Empty without messages.
+/// Returns the most frequent type among the latest messages.
 /// Older messages do not count, because they may only have been held back.
-fn describe_latest_messages(messages: &[(Envelope, &dyn Payload)]) -> String {
+fn find_usual_type(messages: &[(Envelope, &dyn Payload)]) -> Option<String> {
     const LATEST_COUNT: usize = 100;
     let mut counts: IndexMap<String, usize> = IndexMap::default();
     for (_, message) in &messages[messages.len().saturating_sub(LATEST_COUNT)..] {
         *counts.entry(payload_type(*message)).or_default() += 1;
     }
+    counts.into_iter().max_by_key(|(_, count)| *count).map(|(name, _)| name)
+}
 
-    let Some((name, _)) = counts.iter().max_by_key(|(_, count)| **count) else { return String::new() };
+/// Returns sentences that name what the nodes were sending. Empty without messages.
+fn describe_latest_messages(messages: &[(Envelope, &dyn Payload)]) -> String {
+    let Some(name) = find_usual_type(messages) else { return String::new() };
     format!(
         "The nodes were mostly sending `{name}`. Look for a message that they repeat or pass around without \
          end; a latency makes that cheaper. "

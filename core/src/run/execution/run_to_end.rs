@@ -4,9 +4,13 @@
 use super::panics::{RunEnd, catch_node_panic, describe_panic};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node, Violation};
+use crate::sim::in_flight::count_in_flight;
 use crate::sim::{Counters, Observer, RunOutcome, Sim};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{EventCollector, Evidence, Problem};
+
+/// Maximum number of messages in flight that observers get from a stopped run. A backlog would hide the cause.
+const MAX_REPORTED_IN_FLIGHT: usize = 1_000;
 
 /// How a run has ended.
 #[derive(Default)]
@@ -72,8 +76,15 @@ pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
         Some(violation) => Some(to_problem(violation)),
         None => aborted.or_else(|| find_abnormal_end(sim, outcome, max_events)),
     };
-    if problem.is_none() {
-        sim.report_in_flight();
+    match problem.as_ref().map(ProblemKind::of) {
+        None => sim.report_in_flight(),
+        // A message that has not arrived may explain these. Its text may come from the code that has panicked.
+        Some(Some(ProblemKind::Panic | ProblemKind::Invariant))
+            if count_in_flight(sim) <= MAX_REPORTED_IN_FLIGHT =>
+        {
+            _ = catch_node_panic(|| sim.report_in_flight());
+        }
+        Some(_) => {}
     }
     Ending { problem, unmet }
 }
@@ -146,8 +157,8 @@ fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
         return Some(Problem::new(ProblemKind::TimerStorm, storm.to_string()));
     }
 
-    let is_used_up = matches!(outcome, Ok(RunOutcome::MaxEvents(_)));
-    let messages = if is_used_up { sim.list_undelivered() } else { Vec::new() };
+    let is_endless = matches!(outcome, Ok(RunOutcome::MaxEvents(_) | RunOutcome::Livelock(_)));
+    let messages = if is_endless { sim.list_undelivered() } else { Vec::new() };
     let invariant = sim.find_panicked_invariant();
     RunEnd { outcome, handler: sim.handler_status(), invariant, now: sim.now(), max_events, messages }
         .into_problem()

@@ -25,18 +25,25 @@ pub fn run_with_timeline(protocol: &dyn Protocol, scenario: &Scenario, timeline:
     struct EventCounter {
         until: Time,
         count: u64,
+        /// The number of events before the instant `until`.
+        earlier_count: u64,
     }
 
     impl Observer for EventCounter {
         fn see(&mut self, now: Time, _: &TraceEvent<'_>) {
             self.count += u64::from(now <= self.until);
+            self.earlier_count += u64::from(now < self.until);
         }
     }
 
     if scenario.program.is_none() {
-        let mut counter = EventCounter { until: timeline.end(), count: 0 };
+        let mut counter = EventCounter { until: timeline.end(), count: 0, earlier_count: 0 };
         protocol.run(scenario, None, Some(&mut counter));
-        timeline.expect_events(counter.count);
+        timeline.expect_events(if timeline.ends_in_livelock() {
+            counter.earlier_count
+        } else {
+            counter.count
+        });
     }
 
     protocol.run(scenario, None, Some(timeline))

@@ -10,11 +10,14 @@ use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
 use super::Fields;
+use crate::base::hash::{IndexSet, hash_of};
 use crate::base::text::printable;
 
 /// A longer list is shown by its ends.
 const MAX_LIST_ITEMS: usize = 6;
 const MAX_DEPTH: usize = 8;
+/// A shorter list of numbers is never taken for bytes.
+const MIN_BYTES: usize = 32;
 
 /// A payload in the words of its sender. It is safe to print.
 pub(crate) struct CarriedText {
@@ -194,9 +197,26 @@ fn parse_debug(text: &str, key: &str, depth: usize) -> Json {
     }
 }
 
+/// Describes a list that looks like encoded data by its size and a short hash, as in "57 bytes #0x04a2".
+/// An item is `None` if it is no byte. Sets have no equal items, and the counters of a vector lie close
+/// together, so neither is taken for data.
+pub(crate) fn describe_bytes(items: impl Iterator<Item = Option<u8>>) -> Option<String> {
+    let bytes: Vec<u8> = items.collect::<Option<_>>()?;
+    let distinct: IndexSet<&u8> = bytes.iter().collect();
+    let spread = bytes.iter().max()? - bytes.iter().min()?;
+    if bytes.len() < MIN_BYTES || distinct.len() == bytes.len() || bytes.is_sorted() || spread < u8::MAX / 4 {
+        return None;
+    }
+    Some(format!("{} bytes #{:#06x}", bytes.len(), hash_of(&bytes) as u16))
+}
+
 /// Returns the items as a JSON list, or as an object with the keys `#0`, `#1` and so on if they look like a
-/// tuple: a few items that include both a number and a list, as in `(term, log)`.
+/// tuple: a few items that include both a number and a list, as in `(term, log)`. Bytes become one string.
 fn to_list_or_tuple(items: Vec<Json>) -> Json {
+    if let Some(bytes) = describe_bytes(items.iter().map(|item| item.as_u64()?.try_into().ok())) {
+        return Json::from(bytes);
+    }
+
     let is_tuple = items.len() <= MAX_LIST_ITEMS
         && items.iter().any(Json::is_number)
         && items.iter().any(Json::is_array);
@@ -292,6 +312,10 @@ impl<'a> DebugGroup<'a> {
     /// Returns a short text for each item, except for fields whose value is `None`.
     /// A long list is reduced to its first item, a count such as "5 more", and its last two items.
     fn to_texts(&self, depth: usize) -> Vec<String> {
+        if let Some(bytes) = describe_bytes(self.items.iter().map(|item| item.parse().ok())) {
+            return vec![bytes];
+        }
+
         let is_long_list = self.brackets[0] == '[' && self.items.len() > MAX_LIST_ITEMS;
         if is_long_list && let [first, middle @ .., before_last, last] = self.items.as_slice() {
             let others = format!("{} more", middle.len());

@@ -2,11 +2,13 @@
 //! A request with its outcome is one candidate, and so are the copies of a message and the repeats of a line.
 
 use super::LaneState;
+use super::contrast::FEW;
 use super::events::{Events, FaultPeriod};
 use super::fault_words::{describe_beginning, describe_deviation};
 use super::indices::{Position, RequestId};
 use super::ranking::Ranking;
 use super::repeats::Series;
+use super::requests::{Request, Role};
 use super::timeline::{Event, Fate, Life, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -26,6 +28,8 @@ pub struct Candidate {
 pub enum Subject {
     /// A request with its outcome.
     Request(RequestId),
+    /// Similar requests to one node that only make load, with the same outcome.
+    Load(Vec<RequestId>),
     /// The beginning of a fault, by its index in the schedule.
     FaultBegins(usize),
     FaultEnds(usize),
@@ -40,13 +44,7 @@ pub enum Subject {
 /// Faults without an effect, the starts at time 0 and pauses of nodes that are down give none.
 pub fn find_candidates(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     let mut candidates = find_traffic(events, ranking);
-    for (index, request) in RequestId::enumerate(&events.requests) {
-        // Another node may answer than the one that was asked.
-        let mut nodes: Vec<NodeId> =
-            request.positions().filter_map(|position| events.entries[position].event.actor()).collect();
-        nodes.dedup();
-        candidates.push(Candidate { position: request.invoke, subject: Subject::Request(index), nodes });
-    }
+    candidates.extend(find_requests(events, ranking));
 
     for (index, period) in events.faults.iter().filter(|(_, period)| has_effect(events, period)) {
         candidates.push(Candidate::without_lanes(period.begin, Subject::FaultBegins(*index)));
@@ -71,6 +69,61 @@ pub fn find_candidates(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate>
 
     candidates.sort_by_key(|candidate| candidate.position);
     candidates
+}
+
+/// Returns a candidate for each request, or one for several that only make load between two faults.
+fn find_requests(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
+    let Events { entries, requests, texts, .. } = events;
+    let faults = Position::enumerate(entries).filter(|(_, entry)| entry.event.is_of_fault());
+    let faults: Vec<Position> = faults.map(|(position, _)| position).collect();
+    let causes = ranking.absence.iter().chain(&ranking.causes).copied().collect();
+
+    let mut singles = Vec::new();
+    let mut loads: IndexMap<_, Vec<RequestId>> = IndexMap::default();
+    for (index, request) in RequestId::enumerate(requests) {
+        if is_load(events, &causes, request) {
+            let phase = faults.partition_point(|fault| *fault < request.invoke);
+            let likeness = (request.node, texts.at(request.invoke).frame, events.outcome_of(request), phase);
+            loads.entry(likeness).or_default().push(index);
+        } else {
+            singles.push(index);
+        }
+    }
+
+    let mut candidates = Vec::new();
+    for load in loads.into_values() {
+        if load.len() < FEW {
+            singles.extend(load);
+        } else {
+            let Request { invoke, node, .. } = requests[load[0]];
+            candidates.push(Candidate { position: invoke, subject: Subject::Load(load), nodes: vec![node] });
+        }
+    }
+
+    for index in singles {
+        // Another node may answer than the one that was asked.
+        let request = &requests[index];
+        let mut nodes: Vec<NodeId> =
+            request.positions().filter_map(|position| entries[position].event.actor()).collect();
+        nodes.dedup();
+        candidates.push(Candidate { position: request.invoke, subject: Subject::Request(index), nodes });
+    }
+    candidates
+}
+
+/// Returns whether nothing ties a request to the failure. If an answer or a value is wrong, the data of any
+/// request may matter, and the requests of client programs are shown with their calls.
+/// Of the `causes`, only the nearest count, and those whose handlers visibly do more than answer.
+fn is_load(events: &Events<'_>, causes: &IndexSet<Position>, request: &Request) -> bool {
+    let may_matter =
+        events.focus.offending.is_some() || !events.focus.values.is_empty() || events.has_clients;
+    if may_matter || request.role > Role::Other {
+        return false;
+    }
+
+    let Some(arrival) = request.arrival else { return true };
+    let Some(rank) = causes.get_index_of(&arrival) else { return true };
+    rank >= FEW && events.entries[arrival].changes.is_empty() && events.is_answered_at_once(request)
 }
 
 /// Returns whether a fault may have had an effect that is worth a row for the fault itself.

@@ -33,6 +33,8 @@ pub(super) struct HandlerStep {
     /// If its input is the reply of an async node: the step that has received the call.
     pub(super) callee: Option<StepId>,
     pub(super) influence: Influence,
+    /// A hash of the kinds of its input, effects and changes. Unlike its kind, it ignores delays and values.
+    pub(super) action: u64,
     /// How many steps of the run are like it.
     pub(super) frequency: usize,
     /// Whether it only repeats an earlier step or answers a question, and changes nothing.
@@ -183,13 +185,20 @@ impl CauseGraph {
             let sender = step.input.and_then(|input| events.entries[input].event.actor());
             let outcome_kind = find_outcome_kind(events, step);
             let kind = hash_of(&(input_kind, step.influence, outcome_kind));
+            step.action =
+                hash_of(&(step.input.map(|input| outline(events, input)), step.is_drop, outcome_kind));
+
             // Whether the node has reacted in the same way to the last such input from this sender.
             let previous_kind = previous_kinds.insert((step.node, sender, input_kind), kind);
             let is_as_before = previous_kind == Some(kind);
 
             let message = step.input.filter(|input| events.entries[*input].event.is_message());
             let has_news = match message {
-                Some(message) if is_of_transport(events, message) => false,
+                Some(message)
+                    if is_of_transport(events, message) || events.entries[message].event.is_in_flight() =>
+                {
+                    false
+                }
                 Some(message) => {
                     // A late or overtaken message is no news if equal ones have often had the same outcome,
                     // unless it carries a followed value.
@@ -244,6 +253,7 @@ impl HandlerStep {
             sender: None,
             callee: None,
             influence: Influence::Unseen,
+            action: 0,
             frequency: 1,
             is_routine: false,
         }
@@ -257,6 +267,10 @@ fn list_steps(events: &Events<'_>) -> Vec<HandlerStep> {
     let Events { entries, origins, .. } = events;
     let mut steps: IndexMap<Beginning, HandlerStep> = IndexMap::default();
     for (position, entry) in Position::enumerate(entries) {
+        if events.is_not_yet_due(position) {
+            continue;
+        }
+
         // If the event is an effect: the time at which its node has produced it.
         let caused_at = match entry.event {
             Event::Message(envelope, _) => Some(envelope.sent),

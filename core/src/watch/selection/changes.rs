@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use super::event_kind::EventKind;
 use super::labels::Labeller;
-use crate::base::hash::{IndexMap, hash_of};
+use crate::base::hash::hash_of;
 use crate::base::json_difference::{Difference, DifferenceKind, find_differences};
 use crate::base::text::{format_count, truncate_chars};
 
@@ -25,6 +25,9 @@ const MAX_SUMMARY_CHARS: usize = 64;
 pub(super) struct Change {
     /// A hash of the place without its numbers, and of the direction, such as up, down or away.
     pub(super) kind: u64,
+    pub(super) path: String,
+    /// The number that the place now has, such as a version.
+    pub(super) number: Option<serde_json::Number>,
     pub(super) text: String,
     /// Whether something is taken back: a number falls, or an item is lost. States mostly grow.
     pub(super) is_setback: bool,
@@ -35,6 +38,12 @@ impl Change {
     /// For example, "disk.term 5 → 7" is the same as "term 5 → 7", but not the reverse.
     pub(super) fn is_same_as(&self, other: &Change) -> bool {
         self.text.strip_suffix(&other.text).is_some_and(|start| start.is_empty() || start.ends_with('.'))
+    }
+
+    /// Returns how many leading parts the places of two changes share: two for `a.b.c` and `a.b[3]`.
+    pub(super) fn count_shared_parts(&self, other: &Change) -> usize {
+        let parts = self.path.split(['.', '[']).zip(other.path.split(['.', '[']));
+        parts.take_while(|(own, other)| own == other).count()
     }
 
     /// Creates the change of the place at `path`. `predicate` says what happens there, such as "5 → 7".
@@ -49,6 +58,8 @@ impl Change {
         let is_setback = matches!(direction, Direction::Down | Direction::Disappears | Direction::Replaced);
         Change {
             is_setback,
+            path: path.to_owned(),
+            number: None,
             kind: hash_of(&(EventKind::of_line(path), direction)),
             text: format!("{place} {predicate}"),
         }
@@ -114,16 +125,15 @@ fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
 }
 
 /// Returns the changes of one handler in one text, such as "term 5 → 7, 2 more".
-/// If they do not all fit, the text names the rarest, in their original order. `counts` says how often the
-/// run has each kind of change.
-pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize>) -> String {
-    let mut rarest: Vec<usize> = (0..changes.len()).collect();
-    rarest.sort_by_key(|index| counts.get(&changes[*index].kind).copied());
+/// If they do not all fit, the text names those with the lowest `rank`, in their original order.
+pub(super) fn summarize_changes<K: Ord>(changes: &[Change], rank: impl Fn(&Change) -> K) -> String {
+    let mut ranked: Vec<usize> = (0..changes.len()).collect();
+    ranked.sort_by_key(|index| rank(&changes[*index]));
 
-    // The rarest change is named, however long it is.
+    // The first change is named, however long it is.
     let mut named = Vec::new();
     let mut length = 0;
-    for index in rarest {
+    for index in ranked {
         length += changes[index].text.chars().count();
         if length > MAX_SUMMARY_CHARS && !named.is_empty() {
             break;
@@ -144,11 +154,17 @@ pub(super) fn summarize_changes(changes: &[Change], counts: &IndexMap<u64, usize
 
 fn to_change(difference: &Difference<'_>) -> Change {
     let (direction, predicate) = match &difference.kind {
-        DifferenceKind::Values(None, Some(new)) if is_long(new) => {
-            (Direction::Appears, "is added".to_owned())
-        }
+        DifferenceKind::Values(None, Some(new)) if is_long(new) => match find_first_number(new) {
+            Some((key, number)) => {
+                (Direction::Appears, format!("is added ({} {number})", show(Some(&Json::from(key)))))
+            }
+            None => (Direction::Appears, "is added".to_owned()),
+        },
         DifferenceKind::Values(Some(old), None) if is_long(old) => {
             (Direction::Disappears, "is removed".to_owned())
+        }
+        DifferenceKind::Values(old @ Some(Json::String(before)), new @ Some(Json::String(after))) => {
+            (find_direction(*old, *new), format!("{} → {}", show_end(before, after), show_end(after, before)))
         }
         DifferenceKind::Values(old, new) => {
             (find_direction(*old, *new), format!("{} → {}", show(*old), show(*new)))
@@ -163,7 +179,20 @@ fn to_change(difference: &Difference<'_>) -> Change {
         },
         DifferenceKind::Order(..) => (Direction::Other, "is reordered".to_owned()),
     };
-    Change::new(&difference.path, direction, &predicate)
+
+    let new = match difference.kind {
+        DifferenceKind::Values(_, Some(new)) => find_first_number(new).map_or(new, |(_, number)| number),
+        DifferenceKind::Values(_, None) | DifferenceKind::Elements(..) | DifferenceKind::Order(..) => {
+            &Json::Null
+        }
+    };
+    Change { number: new.as_number().cloned(), ..Change::new(&difference.path, direction, &predicate) }
+}
+
+/// Returns the first field of an object that is a number, such as its version.
+fn find_first_number(value: &Json) -> Option<(&str, &Json)> {
+    let (key, number) = value.as_object()?.iter().find(|(_, field)| field.is_number())?;
+    Some((key, number))
 }
 
 /// Returns how a value has changed. `None` stands for a place that does not exist.
@@ -192,6 +221,14 @@ fn show(value: Option<&Json>) -> String {
         None | Some(Json::Null) => "none".to_owned(),
         Some(value) => truncate_chars(&to_text(value), MAX_CHARS).into_owned(),
     }
+}
+
+/// Shows a text from the word before its first difference from another one.
+fn show_end(text: &str, other: &str) -> String {
+    let shared_count = text.split(' ').zip(other.split(' ')).take_while(|(a, b)| a == b).count();
+    let end: Vec<&str> = text.split(' ').skip(shared_count.saturating_sub(1)).collect();
+    let dots = if shared_count > 1 { ".." } else { "" };
+    show(Some(&Json::from(format!("{dots}{}", end.join(" ")))))
 }
 
 /// Names the items if that is short, and otherwise counts them.

@@ -40,7 +40,7 @@ pub fn choose<'a>(
     proposals: &Proposals<'a>,
     max_rows: usize,
 ) -> Vec<&'a Candidate> {
-    let Proposals { cited, faults, stages, rest } = proposals;
+    let Proposals { cited, faults, absence, stages, rest } = proposals;
     let shows_all = max_rows >= ROWS_FOR_ALL;
     let cited_nodes = cited.iter().flat_map(|candidate| &candidate.nodes);
     let mut choice = RowChoice {
@@ -54,6 +54,9 @@ pub fn choose<'a>(
     // The cited requests are shown even if they alone exceed the limit.
     let max_rows = max_rows.max(choice.count_rows());
     choice.take(faults, max_rows);
+    // What has not happened leaves a third of the free rows, so that the logs of programs have room.
+    choice.take(absence, max_rows - max_rows.saturating_sub(choice.count_rows()) / 3);
+
     // The first two stages are the causes and the context. At first, each leaves a third of the free rows, so
     // that neither crowds out the other.
     for stage in &stages[..2] {

@@ -1,19 +1,20 @@
 //! The events of a run up to its violation, with the indices that answer questions about them.
 //! This module knows what each event is and which request it serves, but not how much it matters.
 
-use super::arrivals::find_arrivals;
+use std::cmp::Reverse;
+
+use super::changes::summarize_changes;
 use super::contrast::Contrast;
-use super::event_kind::{has_digit, words};
 use super::fatal_line::find_fatal_line;
+use super::followed::{Followed, Sought};
 use super::identifiers::{find_owners, find_request_ids};
 use super::indices::{Position, RequestId};
-use super::labels::{Content, Labeller};
+use super::labels::Labeller;
 use super::lives::Lives;
-use super::mentions::{Written, find_mentions, may_contain};
 use super::origins::{Origin, find_origins};
 use super::repeats::{Repeats, find_repeats};
-use super::requests::{FEW_WRITES, Request, Role, find_chains, find_requests, mark_cited, mark_suspects};
-use super::texts::{Texts, find_numbers};
+use super::requests::{Request, Role, find_chains, find_requests, mark_cited, mark_suspects};
+use super::texts::Texts;
 use super::timeline::{Entry, Event, Fate, Outcome, Timeline};
 use super::{Focus, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
@@ -53,8 +54,6 @@ pub struct Events<'a> {
     pub(super) is_whole: bool,
     /// All nodes, in order.
     pub(super) cluster: Vec<NodeId>,
-    /// The followed values, as they appear in labels.
-    pub values: Vec<String>,
     pub requests: Vec<Request>,
     /// The values such as "order-38" that only one request has, each with its index in `requests`.
     pub request_ids: IndexMap<&'a str, RequestId>,
@@ -67,10 +66,7 @@ pub struct Events<'a> {
     /// What happens before it is harmless.
     pub(super) first_disturbance: Position,
     pub(super) contrast: Contrast,
-    /// For each event, the indices of the followed writes that it carries.
-    pub(super) mentions: Vec<Vec<usize>>,
-    /// The positions of the messages with which the followed writes first reach the compared replicas.
-    pub(super) arrivals: Vec<Position>,
+    pub(super) followed: Followed,
     /// The position of the log line with which a program fails.
     pub fatal_line: Option<Position>,
     /// The positions of the messages that arrive after a later one between the same nodes.
@@ -80,15 +76,15 @@ pub struct Events<'a> {
     pub(super) repeats: Repeats,
     /// A message that takes longer than this is late.
     pub usual_latency: Span,
-    /// When the messages that deviations have made late were sent, and when they arrive.
-    delayed: IndexSet<(Time, Time)>,
+    /// The messages that deviations have lost, delayed or repeated.
+    pub(super) deviated: IndexSet<Position>,
+    /// Whether the clients are programs that send packets.
+    pub(super) has_clients: bool,
     pub(super) total: Tally,
     /// For the chains of events that begin or answer a request that matters: its index in `requests`.
     chains: IndexMap<Position, RequestId>,
     /// For each identifier of a request: the position of that request.
     owners: IndexMap<u64, Position>,
-    /// For each node, the position of the first request or message that gave it a followed value.
-    holders: IndexMap<NodeId, Position>,
 }
 
 impl<'a> Events<'a> {
@@ -102,14 +98,13 @@ impl<'a> Events<'a> {
     /// Indexes the events of a timeline up to the violation that `focus` describes.
     pub fn new(timeline: &'a Timeline, focus: &'a Focus) -> Events<'a> {
         let entries = until_violation(&timeline.entries, focus);
-        let values: Vec<String> =
-            focus.values.iter().map(|value| Labeller::default().field(&value.text(), 1)).collect();
-        let texts = Texts::new(entries, Labeller { followed: &followed_words(focus, &values) });
-
         let mut requests = find_requests(entries);
+        let sought = Sought::new(entries, &requests, focus);
+        let texts = Texts::new(entries, Labeller { followed: &sought.words });
+
         mark_cited(&mut requests, entries, &texts, focus);
-        let followed = find_followed(&requests, &texts, focus, &values);
-        mark_suspects(&mut requests, &followed);
+        let followed = Followed::new(sought, entries, &requests, &texts, focus);
+        mark_suspects(&mut requests, &followed.writes);
 
         let origins = find_origins(entries);
         let chains = find_chains(&requests, &origins);
@@ -130,53 +125,31 @@ impl<'a> Events<'a> {
             lives: Lives::new(entries),
             contrast: Contrast::new(timeline, entries, &texts, first_disturbance, usual_latency),
             first_disturbance,
-            mentions: find_mentions(entries, &texts, &followed),
+            followed,
             overtaken: find_overtaken(entries),
-            arrivals: Vec::new(),
             fatal_line: None,
             change_counts: count_changes(entries),
             repeats: Repeats::default(),
             usual_latency,
-            delayed: list_delayed(entries),
+            deviated: find_deviated(entries),
+            has_clients: timeline.has_clients(),
             total: count_events(entries, timeline.discarded),
-            holders: IndexMap::default(),
             owners: find_owners(entries, &texts, &origins),
             request_ids: find_request_ids(entries, &requests),
-            values,
             requests,
             texts,
             origins,
             chains,
         };
 
-        events.arrivals = find_arrivals(&events, &followed);
         events.fatal_line = find_fatal_line(&events);
-        let landmarks = events.arrivals.iter().chain(&events.fatal_line).copied().collect();
-        events.repeats = find_repeats(&events, &landmarks);
-
-        events.holders = events.find_holders();
+        events.repeats = find_repeats(&events);
         events
-    }
-
-    /// Returns for each node the position of the first request or message that gave it a followed value.
-    fn find_holders(&self) -> IndexMap<NodeId, Position> {
-        let mut holders = IndexMap::default();
-        for (position, entry) in Position::enumerate(self.entries) {
-            let receiver = match entry.event {
-                Event::Invoke { node, .. } => node,
-                Event::Message(envelope, Fate::Delivered) => envelope.dst,
-                _ => continue,
-            };
-            if self.has_mention(position) {
-                holders.entry(receiver).or_insert(position);
-            }
-        }
-        holders
     }
 
     /// Returns whether an event carries a followed value, or what a cited request wrote.
     pub fn has_mention(&self, position: Position) -> bool {
-        !self.mentions[position.0].is_empty()
+        !self.followed.mentions[position.0].is_empty()
     }
 
     /// Returns the index of the request that an event serves, if that request has a role in the failure.
@@ -217,6 +190,12 @@ impl<'a> Events<'a> {
         if position >= invoke && is_near { Some(index) } else { None }
     }
 
+    /// Returns whether an event is in the first part of a chain of causes that a request begins.
+    pub(super) fn is_caused_by_request(&self, position: Position) -> bool {
+        let Origin { chain, depth, .. } = self.origins[position];
+        depth <= MAX_DEPTH && self.find_request(chain).is_some()
+    }
+
     /// Returns the request with which the node of the offending request began to hang, if it did.
     /// The search goes back from the offending request through the requests to that node, and stops at a
     /// success with the same access (read or write). The result is the earliest one on the way that has hung.
@@ -244,6 +223,14 @@ impl<'a> Events<'a> {
         }
     }
 
+    /// Returns whether the handler that got a request has answered it, in the instant in which it was sent.
+    pub(super) fn is_answered_at_once(&self, request: &Request) -> bool {
+        let Some(end) = request.end else { return false };
+        // The chain is the request, its arrival and the answer.
+        let Origin { chain, depth, .. } = self.origins[end];
+        chain == request.invoke && depth == 2 && self.entries[request.invoke].at == self.entries[end].at
+    }
+
     /// Returns whether a request got no answer, or an error so late that it is probably a timeout.
     fn has_hung(&self, request: &Request) -> bool {
         let Some(end) = request.end else { return true };
@@ -260,26 +247,25 @@ impl<'a> Events<'a> {
     /// none.
     pub(super) fn withholds_value(&self, position: Position) -> bool {
         let Event::Message(envelope, Fate::Delivered) = self.entries[position].event else { return false };
-        let Some(&sender_since) = self.holders.get(&envelope.src) else { return false };
+        let Some(&sender_since) = self.followed.holders.get(&envelope.src) else { return false };
 
         // The sender must have had the value when it sent the message, not just when the message arrived.
         let sender_has_value = sender_since <= position && self.entries[sender_since].at <= envelope.sent;
-        let receiver_has_value = self.holders.get(&envelope.dst).is_some_and(|since| *since <= position);
+        let receiver_has_value =
+            self.followed.holders.get(&envelope.dst).is_some_and(|since| *since <= position);
         sender_has_value && !receiver_has_value && self.lacks_values(position)
     }
 
     /// Returns whether there are followed values, and a message certainly has none of them.
     pub(super) fn lacks_values(&self, position: Position) -> bool {
-        !self.values.is_empty()
-            && self.texts.at(position).content == Content::Readable
-            && !self.focus.values.iter().any(|value| may_contain(&self.entries[position].body, value))
+        self.followed.is_lacked_by(&self.entries[position], self.texts.at(position))
     }
 
     /// Returns the followed values that the successful response at `position` lacks.
     /// The list is empty for any other event, and for a response whose body was not kept.
     pub(super) fn lacked_values(&self, position: Position) -> Vec<&str> {
         let Entry { event, body, .. } = &self.entries[position];
-        if self.values.is_empty()
+        if self.focus.values.is_empty()
             || body.is_empty()
             || !matches!(event, Event::Ends { outcome: Outcome::Ok, .. })
         {
@@ -287,17 +273,49 @@ impl<'a> Events<'a> {
         }
 
         let response = JsonBody::new(body.to_string());
-        let lacked =
-            self.values.iter().zip(&self.focus.values).filter(|(_, value)| !response.mentions(value));
+        let lacked = self
+            .followed
+            .values
+            .iter()
+            .zip(&self.focus.values)
+            .filter(|(_, value)| !response.mentions(value));
         lacked.map(|(text, _)| text.as_str()).collect()
     }
 
     /// Returns whether a message took much longer than most.
     pub(super) fn is_late(&self, position: Position) -> bool {
         let entry = &self.entries[position];
-        let Event::Message(envelope, Fate::Delivered) = entry.event else { return false };
-        entry.at.since(envelope.sent) > self.usual_latency
-            || self.delayed.contains(&(envelope.sent, entry.at))
+        let Event::Message(envelope, Fate::Delivered | Fate::Dropped(Cause::UnderWay)) = entry.event else {
+            return false;
+        };
+        entry.at.since(envelope.sent) > self.usual_latency || self.deviated.contains(&position)
+    }
+
+    /// Returns whether a message was in flight when the run ended, and had no reason to have arrived by then.
+    pub(super) fn is_not_yet_due(&self, position: Position) -> bool {
+        self.entries[position].event.is_in_flight()
+            && !self.is_late(position)
+            && !self.overtaken.contains(&position)
+    }
+
+    /// Returns the first message that the one at `position` has overtaken.
+    pub(super) fn find_overtaken_by(&self, position: Position) -> Option<Position> {
+        let Event::Message(own, _) = self.entries[position].event else { return None };
+        self.overtaken.iter().copied().find(|other| {
+            let Event::Message(envelope, _) = self.entries[*other].event else { return false };
+            *other > position
+                && envelope.src == own.src
+                && envelope.dst == own.dst
+                && envelope.sent < own.sent
+        })
+    }
+
+    /// Returns the changes of the handler at `position` in one text. Those that come closest to the followed
+    /// writes are named first, and then the rarest.
+    pub(super) fn describe_changes(&self, position: Position) -> String {
+        summarize_changes(&self.entries[position].changes, |change| {
+            (Reverse(self.followed.measure_closeness(change)), self.change_counts[&change.kind])
+        })
     }
 }
 
@@ -332,94 +350,6 @@ fn is_disturbance(entry: &Entry, focus: &Focus) -> bool {
     }
 }
 
-/// Returns the words that decide which items of a long list a label shows.
-/// These are the words of the followed values, or else the first few numbers in the cited requests.
-fn followed_words(focus: &Focus, values: &[String]) -> Vec<String> {
-    if !values.is_empty() {
-        return values.iter().flat_map(|value| words(value)).map(str::to_owned).collect();
-    }
-    let numbers =
-        focus.cited.iter().flat_map(|cited| words(&cited.request_text)).filter(|word| has_digit(word));
-    let distinct: IndexSet<&str> = numbers.collect();
-    distinct.into_iter().take(super::MAX_FOLLOWED_VALUES).map(str::to_owned).collect()
-}
-
-/// Returns the writes that messages are searched for, each with what identifies it.
-/// If the problem names values, these are the writes of those values. Otherwise they are the cited writes,
-/// or, if there are none and replicas are compared, the writes in which the replicas may differ.
-fn find_followed(requests: &[Request], texts: &Texts, focus: &Focus, values: &[String]) -> Vec<Written> {
-    let writes: Vec<&Request> = requests.iter().filter(|request| request.is_write()).collect();
-    if !values.is_empty() {
-        return values.iter().filter_map(|value| find_write_of(value, &writes, texts)).collect();
-    }
-
-    let mut chosen: Vec<&Request> =
-        writes.iter().copied().filter(|write| write.role >= Role::Cited).collect();
-    if chosen.is_empty() && focus.compares_replicas {
-        chosen = find_differing_writes(writes, texts, focus);
-    }
-    chosen.into_iter().map(|write| to_written(write, texts, focus)).collect()
-}
-
-/// Returns the distinct numbers of a write, or those of its cited response if the request has none.
-fn to_written(write: &Request, texts: &Texts, focus: &Focus) -> Written {
-    let values: IndexSet<u64> = match (&texts.at(write.invoke).numbers[..], write.cited) {
-        ([], Some(cited)) => hash_numbers(&focus.cited[cited].outcome_text).into_iter().collect(),
-        (numbers, _) => numbers.iter().map(|number| number.value).collect(),
-    };
-    Written { since: write.invoke, values: values.into_iter().collect(), text: None }
-}
-
-/// Finds the first write whose label has all words of a followed value.
-/// The result identifies the value by its numbers, or by its text if it has none.
-fn find_write_of(value: &str, writes: &[&Request], texts: &Texts) -> Option<Written> {
-    let write = writes.iter().find(|write| {
-        let label = texts.at(write.invoke).label.to_string();
-        words(value).all(|word| words(&label).any(|other| other == word))
-    })?;
-
-    let numbers = hash_numbers(value);
-    let text = if numbers.is_empty() { Some(value.to_owned()) } else { None };
-    Some(Written { since: write.invoke, values: numbers, text })
-}
-
-/// Returns the hashes of the numbers in a text.
-fn hash_numbers(text: &str) -> Vec<u64> {
-    find_numbers(text).iter().map(|number| number.value).collect()
-}
-
-/// Returns the writes that may explain why two replicas differ.
-/// If there are few writes, it returns all. Otherwise it needs exactly two cited reads, and returns the
-/// latest few writes of a number in which their outcomes differ.
-fn find_differing_writes<'a>(writes: Vec<&'a Request>, texts: &Texts, focus: &Focus) -> Vec<&'a Request> {
-    if writes.len() <= FEW_WRITES {
-        return writes;
-    }
-    let [first, second] = &focus.cited[..] else { return Vec::new() };
-    let differing =
-        find_differing_numbers(&hash_numbers(&first.outcome_text), &hash_numbers(&second.outcome_text));
-
-    // The last number of a request is usually its value.
-    let differing_writes = writes.into_iter().rev().filter(|write| {
-        texts.at(write.invoke).numbers.last().is_some_and(|number| differing.contains(&number.value))
-    });
-    differing_writes.take(FEW_WRITES).collect()
-}
-
-/// Returns the numbers that only one of two lists has, or else those that they have in different places.
-fn find_differing_numbers(first: &[u64], second: &[u64]) -> IndexSet<u64> {
-    let mut differing: IndexSet<u64> = first.iter().chain(second).copied().collect();
-    differing.retain(|value| first.contains(value) != second.contains(value));
-    if differing.is_empty() {
-        for (&a, &b) in first.iter().zip(second) {
-            if a != b {
-                differing.extend([a, b]);
-            }
-        }
-    }
-    differing
-}
-
 /// Counts these events together with the discarded ones.
 fn count_events(entries: &[Entry], discarded: Tally) -> Tally {
     let mut total = discarded;
@@ -442,7 +372,9 @@ fn find_overtaken(entries: &[Entry]) -> IndexSet<Position> {
     let mut latest_sends: IndexMap<(NodeId, NodeId), Time> = IndexMap::default();
     let mut overtaken = IndexSet::default();
     for (position, entry) in Position::enumerate(entries) {
-        let Event::Message(envelope, Fate::Delivered) = entry.event else { continue };
+        let Event::Message(envelope, Fate::Delivered | Fate::Dropped(Cause::UnderWay)) = entry.event else {
+            continue;
+        };
         let latest = latest_sends.entry((envelope.src, envelope.dst)).or_insert(envelope.sent);
         if envelope.sent < *latest {
             overtaken.insert(position);
@@ -508,15 +440,29 @@ fn usual_latency(entries: &[Entry]) -> Span {
     Span::from_nanos(median.saturating_mul(MEDIAN_FACTOR).saturating_add(MARGIN.as_nanos()))
 }
 
-/// Returns the times of sending and of arrival of each message that a deviation delays or repeats.
-fn list_delayed(entries: &[Entry]) -> IndexSet<(Time, Time)> {
-    let mut delayed = IndexSet::default();
+/// Returns the messages that deviations have lost, delayed or repeated, each known by its link and its times.
+fn find_deviated(entries: &[Entry]) -> IndexSet<Position> {
+    let mut arrivals: IndexMap<_, Vec<Option<Time>>> = IndexMap::default();
     for entry in entries {
-        if let Event::Deviates(deviation) = &entry.event
-            && let Deviation::Delay(late) | Deviation::Duplicate(late) = **deviation
+        let Event::Deviates(deviation) = &entry.event else { continue };
+        let (send, arrival) = match **deviation {
+            Deviation::Lose(sent) => ((sent.from, sent.to, sent.at), None),
+            Deviation::Delay(late) | Deviation::Duplicate(late) => {
+                ((late.from, late.to, late.at), Some(late.until))
+            }
+            Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => continue,
+        };
+        arrivals.entry(send).or_default().push(arrival);
+    }
+
+    let mut deviated = IndexSet::default();
+    for (position, entry) in Position::enumerate(entries) {
+        if let Event::Message(envelope, fate) = entry.event
+            && let Some(arrivals) = arrivals.get(&(envelope.src, envelope.dst, envelope.sent))
+            && (fate != Fate::Delivered || arrivals.contains(&Some(entry.at)))
         {
-            delayed.insert((late.at, late.until));
+            deviated.insert(position);
         }
     }
-    delayed
+    deviated
 }

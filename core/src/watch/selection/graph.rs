@@ -5,7 +5,6 @@
 use super::Focus;
 use super::cause_graph::links::list_causes;
 use super::cause_graph::{CauseGraph, HandlerStep};
-use super::changes::summarize_changes;
 use super::events::Events;
 use super::indices::{Position, StepId};
 use super::rows::describe_fate;
@@ -106,9 +105,5 @@ fn describe(events: &Events<'_>, step: &HandlerStep) -> String {
         _ => label,
     };
 
-    if entry.changes.is_empty() {
-        text
-    } else {
-        format!("{text} ⇒ {}", summarize_changes(&entry.changes, &events.change_counts))
-    }
+    if entry.changes.is_empty() { text } else { format!("{text} ⇒ {}", events.describe_changes(input)) }
 }

@@ -10,7 +10,7 @@ use super::choice::SMALL_CLUSTER;
 use super::events::Events;
 use super::indices::Position;
 use super::repeats::Series;
-use super::requests::{Request, Role};
+use super::requests::Role;
 use super::timeline::{Event, Fate, Life, Note};
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
@@ -115,14 +115,23 @@ fn list_items<'a>(events: &Events<'_>, chosen: &[&'a Candidate]) -> Vec<Item<'a>
     items
 }
 
-/// Moves each immediate answer above the messages directly before it. The handler has answered before the
-/// messages that it sent have arrived.
+/// Moves each immediate answer up to its request. The handler has answered before the messages that it sent
+/// have arrived. It stays below the notes of the handler, and below requests whose overlap a proof may need.
 fn move_immediate_answers_up(events: &Events<'_>, items: &mut [Item<'_>]) {
     for index in 1..items.len() {
-        if is_immediate_answer(events, items[index]) {
-            let message_count = items[..index].iter().rev().take_while(|item| item.is_message()).count();
-            items[index - message_count..=index].rotate_right(1);
+        let answer = items[index];
+        if !is_immediate_answer(events, answer) {
+            continue;
         }
+
+        let passed = items[..index].iter().rev().take_while(|item| match item.candidate.subject {
+            Subject::Request(other) => {
+                item.position != answer.candidate.position && events.requests[other].role < Role::Cited
+            }
+            _ => matches!(item.candidate.subject, Subject::Messages(_) | Subject::Load(_)),
+        });
+        let passed_count = passed.count();
+        items[index - passed_count..=index].rotate_right(1);
     }
 }
 
@@ -144,14 +153,10 @@ fn find_row_of_copies(events: &Events<'_>, rows: &[Vec<Item<'_>>], item: Item<'_
 /// The wrong answer does not count, because it ends the diagram.
 fn is_immediate_answer(events: &Events<'_>, item: Item<'_>) -> bool {
     let Subject::Request(index) = item.candidate.subject else { return false };
-    let Request { invoke, end, role, .. } = events.requests[index];
-    let origin = events.origins[item.position];
-    // The chain is the request, its arrival and the answer.
-    let is_from_first_handler = origin.chain == invoke && origin.depth == 2;
-    end == Some(item.position)
-        && role != Role::Offending
-        && is_from_first_handler
-        && events.entries[invoke].at == events.entries[item.position].at
+    let request = &events.requests[index];
+    request.end == Some(item.position)
+        && request.role != Role::Offending
+        && events.is_answered_at_once(request)
 }
 
 /// Returns whether an item can share `row`, the row directly above it.

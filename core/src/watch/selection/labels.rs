@@ -14,7 +14,9 @@ use super::event_kind::{TYPE_KEYS, words};
 use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::watch::descriptions::Fields;
-use crate::watch::descriptions::carried::{AsyncEnvelope, CarriedText, read_text, strip_frame};
+use crate::watch::descriptions::carried::{
+    AsyncEnvelope, CarriedText, describe_bytes, read_text, strip_frame,
+};
 
 /// Keys that match a reply with its request.
 pub(super) const ENVELOPE_KEYS: [&str; 2] = ["msg_id", "in_reply_to"];
@@ -177,18 +179,25 @@ impl Labeller<'_> {
         format!("[{}]", parts.join(", "))
     }
 
-    /// Returns the index of the last item that has two of the followed words, or the word if there is only
-    /// one.
+    /// Returns the index of the last item with the most followed words. It needs two, unless there is only one.
     fn find_followed(self, items: &[&RawValue]) -> Option<usize> {
-        items.iter().rposition(|item| {
-            let found = self.followed.iter().filter(|value| words(item.get()).any(|word| word == *value));
-            found.count() >= self.followed.len().clamp(1, 2)
-        })
+        let counts = items.iter().map(|item| {
+            let found: Vec<&str> =
+                words(item.get()).filter(|word| self.followed.iter().any(|value| value == word)).collect();
+            let distinct_count = self.followed.iter().filter(|value| found.contains(&value.as_str())).count();
+            (distinct_count, found.len())
+        });
+        let ((count, _), index) = counts.zip(0..).max()?;
+        if count >= self.followed.len().clamp(1, 2) { Some(index) } else { None }
     }
 
     /// Shows a JSON list. A long one keeps its first item, its last two, and a few with a followed value.
     /// For example, `[0, .., 40, .., 498, 499]`. A long list of objects is shown by one record instead.
     fn list(self, items: &[&RawValue], depth: usize) -> String {
+        if let Some(bytes) = describe_bytes(items.iter().map(|item| item.get().parse().ok())) {
+            return format!("[{bytes}]");
+        }
+
         let length: usize = items.iter().map(|item| item.get().len()).sum();
         if items.len() > 1 && length > MAX_RECORDS_BYTES && items[0].get().starts_with('{') {
             return self.records(items, depth);

@@ -9,7 +9,6 @@ use super::labels::{Content, ENVELOPE_KEYS};
 use super::texts::{Number, Text, Texts};
 use super::timeline::{Entry, Event};
 use crate::base::hash::IndexSet;
-use crate::base::value::Value;
 use crate::watch::descriptions::Fields;
 use crate::workload::ReadOrWrite;
 
@@ -26,16 +25,15 @@ pub(super) struct Written {
 
 /// Returns false only if a readable body certainly lacks the value.
 /// It searches the whole body, because a label shows only a part.
-pub(super) fn may_contain(body: &str, value: &Value) -> bool {
+pub(super) fn may_contain(body: &str, value: &str) -> bool {
     let data = extract_data(body);
-    let value = value.text();
     // An escape sequence can stand for any character.
     if value.contains('\\') || data.contains("\\u") {
         return true;
     }
 
     // Only the runs of digits and of letters are compared, so punctuation and layout do not matter.
-    let has_numbers = digit_runs(&value).all(|digits| digit_runs(&data).any(|other| other == digits));
+    let has_numbers = digit_runs(value).all(|digits| digit_runs(&data).any(|other| other == digits));
     has_numbers && value.split(|c: char| !c.is_ascii_alphabetic()).all(|letters| data.contains(letters))
 }
 

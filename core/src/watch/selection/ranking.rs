@@ -1,73 +1,183 @@
 //! Goes back from a failure to the steps that have led to it, the nearest first.
 //! This module decides where that search starts, and which events of a step are worth a row.
 
+use std::cmp::Reverse;
+
+use super::Absence;
+use super::absence::list_chances;
 use super::cause_graph::links::{EARLIER, Link, list_earlier, walk_back, weigh};
 use super::cause_graph::{CauseGraph, HandlerStep, Influence};
+use super::choice::SMALL_CLUSTER;
 use super::contrast::FEW;
 use super::events::Events;
 use super::indices::{Position, StepId};
 use super::repeats::Series;
 use super::requests::Role;
+use super::steady_state::SteadyState;
 use super::timeline::{Event, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 
 /// Maximum distance of a shown event. A small failure gets a small diagram, whatever room there is.
 const MAX_DISTANCE: u32 = 24;
+/// Maximum number of messages that show what a cluster keeps repeating.
+const MAX_ROUND: usize = 8;
 
 /// The events that matter for a failure.
 pub struct Ranking {
+    /// The events that show what has not happened, the most telling first.
+    pub(super) absence: Vec<Position>,
     /// The events that have led to the failure, the nearest first.
     pub(super) causes: Vec<Position>,
-    /// All series of repeats, split so that each cause can have a row.
+    /// All series of repeats, split so that each of those events can have a row.
     pub(super) series: Vec<Series>,
 }
 
 impl Ranking {
     pub fn new(events: &Events<'_>) -> Ranking {
-        let causes = rank_causes(events, &CauseGraph::new(events));
-        Ranking { series: separate_causes(events, &causes), causes }
+        let graph = CauseGraph::new(events);
+        let steady = events.focus.absence.map(|_| SteadyState::new(events, &graph));
+
+        let mut leads = list_chances(events, &graph);
+        let mut round = Vec::new();
+        if let Some(steady) = &steady {
+            leads.extend(list_last_changes(events, steady));
+            round = choose_round(events, steady);
+        }
+
+        // Without progress, the round says the most, and the diagram also shows how it began.
+        let mut absence = Vec::new();
+        if let (Some(steady), Some(Absence::Progress)) = (&steady, events.focus.absence) {
+            leads.extend(round.iter().filter_map(|message| steady.find_onset(*message)).max());
+            absence.extend(round.iter().take(2).chain(leads.first()).chain(&round));
+        }
+        absence.extend(leads.iter().chain(&round));
+
+        let mut causes = rank_causes(events, &graph, &leads, steady.as_ref());
+        causes.retain(|(distance, cause)| {
+            *distance < 2 * EARLIER || !round.iter().any(|message| is_idle_copy(events, *cause, *message))
+        });
+
+        let mut series = split_series(events, &with_copies(events, &graph, &absence), &causes);
+        // The count of a livelock's messages would only be that of the kept ones.
+        let mut repeating =
+            with_copies(events, &graph, if events.focus.is_livelock() { &absence } else { &round });
+        repeating
+            .retain(|message| steady.as_ref().is_some_and(|steady| steady.find_onset(*message).is_some()));
+        for series in &mut series {
+            series.keeps_repeating = repeating.contains(&series.position);
+        }
+        Ranking { absence, causes: causes.into_iter().map(|(_, cause)| cause).collect(), series }
     }
 }
 
-/// Splits the series of repeats so that each message that is a cause begins a series, and so a row.
-/// If such a message serves a request and its next repeat has other numbers, the repeat begins a series,
-/// too. A shared row would fold the numbers of the cause into a range.
-fn separate_causes(events: &Events<'_>, causes: &[Position]) -> Vec<Series> {
+/// Returns whether a message changes nothing, and has the text, the sender and the receiver of another one.
+fn is_idle_copy(events: &Events<'_>, message: Position, other: Position) -> bool {
+    let Events { entries, texts, .. } = events;
+    entries[message].changes.is_empty()
+        && texts.at(message).hash == texts.at(other).hash
+        && entries[message].event.actor() == entries[other].event.actor()
+        && entries[message].event.receiver() == entries[other].event.receiver()
+}
+
+/// Returns the last events that changed something at the nodes of an absence.
+/// If it is known which value is missing there are none, because they would be about other values.
+fn list_last_changes(events: &Events<'_>, steady: &SteadyState<'_>) -> Vec<Position> {
+    if !events.followed.values.is_empty() {
+        return Vec::new();
+    }
+
+    let nodes = list_nodes(events).into_iter().take(SMALL_CLUSTER);
+    let mut changes: Vec<Position> = nodes.flat_map(|node| steady.list_last_changes(node)).collect();
+    changes.sort_by_key(|position| Reverse(*position));
+    changes.truncate(2 * FEW);
+    changes
+}
+
+/// Returns the nodes whose last states may explain the failure, the main ones first.
+/// If it is known which value is missing, its copies show the part of the others.
+fn list_nodes(events: &Events<'_>) -> IndexSet<NodeId> {
+    let mut nodes: IndexSet<NodeId> = events.focus.list_main_nodes().into_iter().collect();
+    if events.focus.absence.is_none() || events.followed.values.is_empty() {
+        nodes.extend(&events.cluster);
+    }
+    nodes
+}
+
+/// Adds to each message its copies for other receivers, which can share its row.
+fn with_copies(events: &Events<'_>, graph: &CauseGraph, positions: &[Position]) -> Vec<Position> {
+    let mut all = positions.to_vec();
+    for &position in positions {
+        let effects = graph.find_by_effect(position).map_or(&[][..], |step| &graph.steps[step].effects);
+        all.extend(
+            effects.iter().filter(|effect| events.texts.at(**effect).hash == events.texts.at(position).hash),
+        );
+    }
+    all
+}
+
+/// Returns one round of what repeats in the end. Without progress that is the round of the whole cluster.
+/// Otherwise it is that between the two main nodes, or else that of the offending one.
+fn choose_round(events: &Events<'_>, steady: &SteadyState<'_>) -> Vec<Position> {
+    if events.focus.absence == Some(Absence::Progress) {
+        return steady.list_round(&[]).into_iter().take(MAX_ROUND).collect();
+    }
+
+    // A value that has reached both was not lost in their exchanges.
+    let nodes = events.focus.list_main_nodes();
+    if !events.followed.values.is_empty()
+        && nodes.iter().all(|node| events.followed.holders.contains_key(node))
+    {
+        return Vec::new();
+    }
+
+    let mut rounds = (1..=nodes.len()).rev().map(|count| steady.list_round(&nodes[..count]));
+    rounds.find(|round| !round.is_empty()).into_iter().flatten().take(MAX_ROUND / 2).collect()
+}
+
+/// Splits the series of repeats so that each of these messages begins a series, and so a row.
+/// A shared row would fold numbers into a range. So a repeat with other numbers begins a series, too, if the
+/// event shows the absence, leads directly to the failure or serves a request.
+fn split_series(events: &Events<'_>, absence: &[Position], causes: &[(u32, Position)]) -> Vec<Series> {
+    let Events { entries, repeats, texts, .. } = events;
+    let messages = causes.iter().copied().filter(|(_, cause)| entries[*cause].event.is_message());
+
     let mut firsts = IndexSet::default();
-    for &cause in causes {
-        if !events.entries[cause].event.is_message() {
-            continue;
-        }
-
-        firsts.insert(cause);
-        if let Some(next) = events.repeats.find_next(cause)
-            && events.request_behind(cause).is_some()
-            && events.texts.at(next).hash != events.texts.at(cause).hash
-        {
-            firsts.insert(next);
+    for (distance, position) in absence.iter().copied().map(|position| (0, position)).chain(messages) {
+        firsts.insert(position);
+        if distance <= EARLIER || events.request_behind(position).is_some() {
+            let mut later = std::iter::successors(Some(position), |position| repeats.find_next(*position));
+            firsts.extend(later.find(|next| texts.at(*next).hash != texts.at(position).hash));
         }
     }
-
-    events.repeats.split_at(&firsts)
+    repeats.split_at(&firsts)
 }
 
-/// Returns the positions of the inputs and notes of the steps that have led to the failure, the nearest
-/// first.
-fn rank_causes(events: &Events<'_>, graph: &CauseGraph) -> Vec<Position> {
+/// Returns the inputs and notes of the steps that have led to the failure or to the events at `leads`, each
+/// with its distance, the nearest first.
+fn rank_causes(
+    events: &Events<'_>,
+    graph: &CauseGraph,
+    leads: &[Position],
+    steady: Option<&SteadyState<'_>>,
+) -> Vec<(u32, Position)> {
     let note_counts = count_notes(events);
     let mut ranked = Vec::new();
-    for (index, distance) in walk_back(graph, list_starts(events, graph)) {
+    for (index, distance) in walk_back(graph, list_starts(events, graph, leads)) {
         let step = &graph.steps[index];
-        // A step at distance 0 shows the failure itself, so it is always kept.
-        if distance == 0 || !is_unrelated(events, step) {
+        // One round stands for all repeats, except one that has directly caused a lead.
+        let is_repeat = steady.is_some_and(|steady| steady.is_repeat(index))
+            && step.sender.is_some()
+            && !step.effects.iter().any(|effect| leads.contains(effect));
+        // A step at distance 0 shows the failure itself.
+        if !is_repeat && (distance == 0 || !is_unrelated(events, step)) {
             ranked.extend(list_events(events, step, distance, &note_counts));
         }
     }
 
     ranked.retain(|(distance, _)| *distance <= MAX_DISTANCE);
     ranked.sort_by_key(|(distance, _)| *distance);
-    ranked.into_iter().map(|(_, position)| position).collect()
+    ranked
 }
 
 /// Counts the notes of the run by their outline.
@@ -109,6 +219,9 @@ fn list_events(
     }
 
     if let Some(input) = step.input {
+        // A message that a direct cause has overtaken may be what its receiver has missed.
+        ranked.extend(events.find_overtaken_by(input).map(|other| (2 * (distance + EARLIER), other)));
+
         let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
         if !is_timer || distance == 0 {
             ranked.push((distance, input));
@@ -123,16 +236,25 @@ fn list_events(
 
 /// Returns the steps from which the search for causes starts, each with its initial distance.
 /// The steps at which the failure shows have distance 0. Those at which it may have begun are farther.
-fn list_starts(events: &Events<'_>, graph: &CauseGraph) -> Vec<Link> {
-    let cited = events.requests.iter().filter(|request| request.role >= Role::Cited);
-    let symptoms = cited.filter_map(|request| request.end).chain(events.fatal_line);
-    let failing =
-        symptoms.filter_map(|effect| graph.find_by_effect(effect)).chain(find_failing_step(events, graph));
-    let mut starts: Vec<Link> = failing.map(|step| (step, 0)).collect();
+fn list_starts(events: &Events<'_>, graph: &CauseGraph, leads: &[Position]) -> Vec<Link> {
+    let mut starts: Vec<Link> = Vec::new();
+    for request in events.requests.iter().filter(|request| request.role >= Role::Cited) {
+        // An earlier success only proves that there was progress.
+        let is_premise = events.focus.absence == Some(Absence::Progress) && request.role == Role::Cited;
+        let step = request.end.and_then(|end| graph.find_by_effect(end));
+        starts.extend(step.map(|step| (step, if is_premise { MAX_DISTANCE } else { 0 })));
+    }
 
-    let arrivals = events.arrivals.iter().filter_map(|arrival| graph.find_by_input(*arrival));
-    for step in arrivals.chain(list_replies(events, graph)) {
-        starts.push((step, EARLIER));
+    let fatal_step = events.fatal_line.and_then(|line| graph.find_by_effect(line));
+    starts.extend(fatal_step.into_iter().chain(find_failing_step(events, graph)).map(|step| (step, 0)));
+
+    for &lead in leads {
+        let step = graph.find_by_input(lead).or_else(|| graph.find_by_effect(lead));
+        starts.extend(step.map(|step| (step, EARLIER)));
+    }
+    // Shrinking keeps only the deviations that the failure needs.
+    for step in events.deviated.iter().filter_map(|message| graph.find_by_input(*message)) {
+        starts.push((step, EARLIER + weigh(events.deviated.len())));
     }
 
     starts.extend(list_setbacks(events, graph));
@@ -165,12 +287,10 @@ fn list_last_steps(events: &Events<'_>, graph: &CauseGraph) -> Vec<Link> {
         && focus.values.is_empty()
         && events.first_unanswered().is_none();
 
-    // Nodes other than the first two of the evidence are the farther the larger the cluster is.
-    let concerned = &focus.nodes[..focus.nodes.len().min(2)];
-    let nodes: IndexSet<&NodeId> = concerned.iter().chain(cluster).collect();
-
+    // Nodes other than the main ones are the farther the larger the cluster is.
+    let concerned = focus.list_main_nodes();
     let mut links = Vec::new();
-    for node in nodes {
+    for node in &list_nodes(events) {
         let mut distance = if is_about_a_moment { 2 * EARLIER } else { 0 };
         if !concerned.contains(node) {
             distance += weigh(cluster.len() - 1);
@@ -180,37 +300,6 @@ fn list_last_steps(events: &Events<'_>, graph: &CauseGraph) -> Vec<Link> {
         }
     }
     links
-}
-
-/// Returns the steps in which other nodes get replies from the offending node, if values are followed.
-/// These are its replies to the last few messages that carry a value, and to the first few that withhold one.
-/// Such a reply is usually why no node sends the value again.
-fn list_replies(events: &Events<'_>, graph: &CauseGraph) -> Vec<StepId> {
-    if events.values.is_empty() {
-        return Vec::new();
-    }
-
-    let mut replies_to_carriers = Vec::new();
-    let mut replies_to_withholders = Vec::new();
-    for step in graph.steps.iter().filter(|step| events.focus.nodes.first() == Some(&step.node)) {
-        let Some(input) = step.input else { continue };
-        let sender = events.entries[input].event.actor();
-        let receiving_steps = step.effects.iter().filter_map(|effect| graph.find_by_input(*effect));
-        let replies = receiving_steps.filter(|reply| Some(graph.steps[*reply].node) == sender);
-
-        if events.has_mention(input) {
-            replies_to_carriers.extend(replies);
-        } else if events.withholds_value(input) {
-            replies_to_withholders.extend(replies);
-        }
-    }
-
-    replies_to_carriers
-        .into_iter()
-        .rev()
-        .take(FEW)
-        .chain(replies_to_withholders.into_iter().take(FEW))
-        .collect()
 }
 
 /// Returns whether nothing ties a step to the failure.
@@ -224,7 +313,7 @@ fn is_unrelated(events: &Events<'_>, step: &HandlerStep) -> bool {
     let request = events.find_request(origins[input].chain);
     let serves_other_request = request.is_some_and(|index| requests[index].role == Role::Other);
 
-    if events.values.is_empty() {
+    if events.followed.values.is_empty() {
         let has_message = step.effects.iter().any(|effect| entries[*effect].event.is_message());
         let is_request = matches!(entries[input].event, Event::Arrives { .. });
         return serves_other_request && is_request && !has_message && step.influence != Influence::Changes;

@@ -31,6 +31,14 @@ pub struct Series {
     pub count: usize,
     /// Whether a periodic timer caused it, as far as its time shows.
     pub(super) is_on_schedule: bool,
+    /// Whether it stands for messages that repeat until the end of the run.
+    pub(super) keeps_repeating: bool,
+}
+
+impl Series {
+    fn single(position: Position) -> Series {
+        Series { position, count: 1, is_on_schedule: false, keeps_repeating: false }
+    }
 }
 
 /// All series of a run.
@@ -89,9 +97,8 @@ struct Stream {
 }
 
 /// Divides the messages and notes of a run into series of repeats.
-/// The event at each position in `landmarks` begins a series. Packets that only manage a TCP connection are
-/// left out, except a dropped attempt to open one.
-pub(super) fn find_repeats(events: &Events<'_>, landmarks: &IndexSet<Position>) -> Repeats {
+/// Packets that only manage a TCP connection are left out, except a dropped attempt to open one.
+pub(super) fn find_repeats(events: &Events<'_>) -> Repeats {
     let Events { entries, texts, .. } = events;
     let mut streams: IndexMap<Stream, Vec<Position>> = IndexMap::default();
     let mut repeats = Repeats::default();
@@ -99,12 +106,14 @@ pub(super) fn find_repeats(events: &Events<'_>, landmarks: &IndexSet<Position>) 
     for (position, entry) in Position::enumerate(entries) {
         let Text { frame, content, .. } = *texts.at(position);
         let (node, receiver, note) = match entry.event {
-            Event::Message(..) if content == Content::TcpControl => continue,
+            Event::Message(..) if content == Content::TcpControl || events.is_not_yet_due(position) => {
+                continue;
+            }
             Event::Message(_, Fate::Delivered) if content == Content::TcpOpen => continue,
             Event::Message(envelope, fate) => (envelope.src, Some((envelope.dst, fate)), None),
             // Stalls, waits and splits do not repeat each other, and the order of file operations matters.
             Event::Note(_, Note::Stalls(_) | Note::Waits | Note::Split | Note::File { .. }) => {
-                repeats.series.push(Series { position, count: 1, is_on_schedule: false });
+                repeats.series.push(Series::single(position));
                 continue;
             }
             Event::Note(node, note) => (node, None, Some(note)),
@@ -121,7 +130,7 @@ pub(super) fn find_repeats(events: &Events<'_>, landmarks: &IndexSet<Position>) 
 
     for (stream, positions) in &streams {
         let restarts = restarts.get(&stream.node).map_or(&[][..], Vec::as_slice);
-        split_stream(events, positions, restarts, landmarks, &mut repeats);
+        split_stream(events, positions, restarts, &mut repeats);
     }
 
     repeats.series.sort_by_key(|series| series.position);
@@ -139,34 +148,28 @@ fn hash_request_ids(events: &Events<'_>, position: Position) -> u64 {
 /// Divides the events of one stream, at `positions`, into series, and adds those to `repeats`.
 /// A new series begins when an event has news, follows a restart or a pause, or stands out otherwise.
 /// `restarts` are the positions at which the node of the stream restarts.
-fn split_stream(
-    events: &Events<'_>,
-    positions: &[Position],
-    restarts: &[Position],
-    landmarks: &IndexSet<Position>,
-    repeats: &mut Repeats,
-) {
-    let Events { entries, texts, mentions, .. } = events;
+fn split_stream(events: &Events<'_>, positions: &[Position], restarts: &[Position], repeats: &mut Repeats) {
+    let Events { entries, texts, followed, .. } = events;
     let is_counter = find_counters(texts, positions);
     let departures: Vec<Time> = positions.iter().map(|position| departure(&entries[*position])).collect();
     let pace = Pace::new(&departures);
 
-    let mut series = Series { position: positions[0], count: 1, is_on_schedule: pace.is_on_schedule(0) };
+    let mut series = Series { is_on_schedule: pace.is_on_schedule(0), ..Series::single(positions[0]) };
     for index in 1..positions.len() {
         let previous = positions[index - 1];
         let position = positions[index];
-        let single = Series { position, count: 1, is_on_schedule: pace.is_on_schedule(index) };
+        let single = Series { is_on_schedule: pace.is_on_schedule(index), ..Series::single(position) };
 
         // A counter, such as a sequence number, changes nearly every time, so its change is no news.
         let has_news = changed_numbers(texts, previous, position).any(|number| !is_counter[number])
-            || mentions[previous.0] != mentions[position.0];
+            || followed.mentions[previous.0] != followed.mentions[position.0];
         // A restart lies between the two events if they have different numbers of restarts before them.
         let follows_restart = restarts.partition_point(|restart| *restart < previous)
             != restarts.partition_point(|restart| *restart < position);
         if has_news
             || follows_restart
             || pace.follows_pause(index)
-            || stands_out(events, landmarks, series, previous, single)
+            || stands_out(events, series, previous, single)
         {
             repeats.series.push(series);
             series = single;
@@ -204,18 +207,12 @@ fn find_counters(texts: &Texts, positions: &[Position]) -> Vec<bool> {
 
 /// Returns whether the event `next` must begin a new series although its text is no news.
 /// `series` is the series that it would join, and `previous` is the position of the last event of that.
-fn stands_out(
-    events: &Events<'_>,
-    landmarks: &IndexSet<Position>,
-    series: Series,
-    previous: Position,
-    next: Series,
-) -> bool {
+fn stands_out(events: &Events<'_>, series: Series, previous: Position, next: Series) -> bool {
     let old_novelty = events.contrast.novelties[previous];
     let novelty = events.contrast.novelties[next.position];
     let was_late = old_novelty == Some(Novelty::Late);
     let is_late = novelty == Some(Novelty::Late);
-    if landmarks.contains(&next.position) || is_late != was_late {
+    if [previous, next.position].map(Some).contains(&events.fatal_line) || is_late != was_late {
         return true;
     }
 
@@ -227,10 +224,6 @@ fn stands_out(
     }
 
     let is_equal = events.texts.at(previous).hash == events.texts.at(next.position).hash;
-    // A landmark shares its series only with exact copies, so that its row keeps its numbers.
-    if landmarks.contains(&series.position) && !is_equal {
-        return true;
-    }
     // A heartbeat serves no request, even if it is sent in the same instant.
     if series.is_on_schedule && next.is_on_schedule {
         return false;

@@ -3,15 +3,15 @@
 
 use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
 use super::candidates::{Candidate, Subject};
-use super::changes::summarize_changes;
 use super::contrast::Novelty;
 use super::events::Events;
 use super::fault_words::{describe_beginning, describe_deviation, describe_end};
 use super::folding::fold_labels;
 use super::grouping::{Item, envelope_at, fate_at, group, list_receivers, message};
-use super::indices::Position;
+use super::indices::{Position, RequestId};
 use super::labels::{Label, Labeller, is_http_flow, is_http_request};
 use super::log_lines::is_of_client;
+use super::news::label_news;
 use super::repeats::Series;
 use super::requests::{Request, Role};
 use super::timeline::{Event, Fate, Life, Note, Outcome};
@@ -190,7 +190,7 @@ impl<'a> RowWriter<'a> {
             receivers,
             format,
             positions: chosen.iter().map(|candidate| candidate.position).collect(),
-            names_clients: clients.len() > 1 && events.values.is_empty(),
+            names_clients: clients.len() > 1 && events.followed.values.is_empty(),
             wording: find_wording(&events.focus.cited),
             shown: Tally { requests: calls.request_count, messages: calls.message_count, ..Tally::default() },
         }
@@ -336,10 +336,11 @@ impl<'a> RowWriter<'a> {
                 _ => Some(item.position),
             };
 
-            let Some(entry) = input.map(|input| &events.entries[input]) else { continue };
+            let Some(input) = input else { continue };
+            let entry = &events.entries[input];
             receivers.extend(entry.event.receiver());
             if !entry.changes.is_empty() {
-                let text = summarize_changes(&entry.changes, &events.change_counts);
+                let text = events.describe_changes(input);
                 nodes_by_text.entry(text).or_default().extend(entry.event.receiver());
             }
         }
@@ -362,6 +363,7 @@ impl<'a> RowWriter<'a> {
         let Item { position, candidate, .. } = items[0];
         match candidate.subject {
             Subject::Request(index) => self.request(&events.requests[index], items),
+            Subject::Load(ref load) => self.load(load),
             Subject::FaultBegins(index) => self.fault(index, items),
             Subject::FaultEnds(index) => {
                 let text = describe_end(events.faults[&index].fault);
@@ -428,6 +430,27 @@ impl<'a> RowWriter<'a> {
             is_offending: request.role == Role::Offending && is_last_row,
             ..self.new_row(position, self.shape_request(request, position), Label::plain(text), &remarks)
         }
+    }
+
+    /// Returns the row that sums up similar requests.
+    fn load(&mut self, load: &[RequestId]) -> Row {
+        let events = self.events;
+        let first = &events.requests[load[0]];
+        let fold = Fold {
+            count: load.len(),
+            positions: load.iter().map(|index| events.requests[*index].invoke).collect(),
+        };
+        self.shown.requests += load.len();
+
+        let outcome = match events.outcome_of(first) {
+            Some(Outcome::Ok) => "ok".to_owned(),
+            Some(Outcome::Error(code)) => format!("error {code}"),
+            Some(Outcome::TimedOut | Outcome::Dropped) => "no answer".to_owned(),
+            None => "no answer yet".to_owned(),
+        };
+        let label = Label::plain(format!("{} → {outcome}", fold.to_label(events)));
+        let shape = Shape::Marks(Mark::Request, vec![first.node]);
+        self.new_row(first.invoke, shape, label, self.describe_repeats(&fold).as_slice())
     }
 
     /// Describes a request in the words of the evidence if possible, and otherwise by its label.
@@ -506,16 +529,16 @@ impl<'a> RowWriter<'a> {
     /// Describes the successful response at `end` to a request that is not cited.
     /// If values are followed, a read is described only by whether it has them, as in "lacks 7".
     fn describe_response(&self, request: &Request, end: Position) -> String {
-        let Events { entries, texts, values, .. } = self.events;
+        let Events { entries, texts, followed, focus, .. } = self.events;
         let body = &entries[end].body;
         if body.is_empty() {
             return "ok".to_owned();
         }
 
-        if !request.is_write() && !values.is_empty() {
+        if !request.is_write() && !focus.values.is_empty() {
             let lacked = self.events.lacked_values(end);
             return if lacked.is_empty() {
-                format!("has {}", values.join(", "))
+                format!("has {}", followed.values.join(", "))
             } else {
                 format!("lacks {}", lacked.join(", "))
             };
@@ -775,7 +798,8 @@ impl<'a> RowWriter<'a> {
         }
 
         let remarks = self.remark_on_messages(items, &undrawn, &fold);
-        self.new_row(position, Shape::Arrows(arrows), fold.to_label(events), &remarks)
+        let label = label_news(events, &fold.positions).unwrap_or_else(|| fold.to_label(events));
+        self.new_row(position, Shape::Arrows(arrows), label, &remarks)
     }
 
     /// Returns what the label of a row of messages does not say: a missing value, drops, undrawn copies,
@@ -787,7 +811,7 @@ impl<'a> RowWriter<'a> {
         if events.withholds_value(position)
             && fold.positions.iter().all(|member| events.lacks_values(*member))
         {
-            remarks.push(format!("without {}", events.values.join(", ")));
+            remarks.push(format!("without {}", events.followed.values.join(", ")));
         }
         if let Some(drops) = describe_drops(events, items) {
             remarks.push(drops);
@@ -817,7 +841,9 @@ impl<'a> RowWriter<'a> {
             remarks.push(format!("{verb} at {}", self.format.format(envelope_at(events, position).sent)));
         }
 
-        if let Some(repeats) = self.describe_repeats(fold) {
+        if items.iter().filter_map(|item| item.series()).all(|series| series.keeps_repeating) {
+            remarks.push("keeps repeating".to_owned());
+        } else if let Some(repeats) = self.describe_repeats(fold) {
             remarks.push(repeats);
         }
         remarks

@@ -1,6 +1,6 @@
 //! The rules that propose the rows of a diagram. Each returns a list of candidates, the most telling first.
 //!
-//! Messages come from the causes of the failure, and from the copies of a followed value. The other rules are
+//! Messages come from the ranking of causes, and from the copies of a followed value. The other rules are
 //! for what programs do beside messages: they log, use files and stall. Where such a rule has a choice, it
 //! prefers what is close to the cited requests.
 
@@ -39,6 +39,8 @@ pub struct Proposals<'a> {
     /// The requests that prove the problem.
     pub cited: List<'a>,
     pub faults: List<'a>,
+    /// The events that show what has not happened.
+    pub absence: List<'a>,
     /// The causes and what is unusual, context, and the ends of faults.
     pub stages: [List<'a>; 3],
     pub rest: List<'a>,
@@ -52,7 +54,7 @@ pub fn propose<'a>(events: &'a Events<'a>, ranking: &Ranking, candidates: &'a [C
     // Only the first groups of faults come before everything else. The others wait for the second stage.
     let other_faults = fault_groups.split_off(FIRST_FAULTS.min(fault_groups.len())).concat();
     let first_faults = [fault_groups.concat(), rules.hang()].concat();
-    let arrivals = rules.at_positions(&events.arrivals);
+    let absence = rules.causes(&ranking.absence);
     let (lines, more_lines) = rules.new_kinds(is_line);
     let (notes, _) = rules.new_kinds(is_use_of_resource);
 
@@ -62,20 +64,18 @@ pub fn propose<'a>(events: &'a Events<'a>, ranking: &Ranking, candidates: &'a [C
             rules.at_positions(&events.fatal_line),
             lines,
             notes,
-            rules.causes(&ranking.causes),
+            [absence.clone(), rules.causes(&ranking.causes)].concat(),
             rules.stalls(),
             rules.carriers(),
-            if events.focus.is_check { arrivals.clone() } else { Vec::new() },
         ]),
         in_turns([rules.suspects(), more_lines, rules.rare_lines(), other_faults, rules.related_requests()]),
         rules.ends_of(&first_faults),
     ];
 
-    // If a judge has found the problem, the arrivals come directly after the faults. A check may be about
-    // anything, so its arrivals only take turns with the other rules of the first stage.
-    let faults = if events.focus.is_check { first_faults } else { [first_faults, arrivals].concat() };
+    // A check may be about anything, so what replicas have missed only takes turns with the other rules.
+    let absence = if events.focus.is_check { Vec::new() } else { absence };
     let cited = rules.requests(|request| request.role >= Role::Cited);
-    Proposals { cited, faults, stages, rest: rules.nearest }
+    Proposals { cited, faults: first_faults, absence, stages, rest: rules.nearest }
 }
 
 fn is_line(candidate: &Candidate) -> bool {
@@ -175,6 +175,9 @@ impl<'a> Rules<'a> {
         let mut by_position = IndexMap::default();
         for candidate in all {
             by_position.insert(candidate.position, candidate);
+            if let Subject::Load(load) = &candidate.subject {
+                by_position.extend(load.iter().map(|index| (events.requests[*index].invoke, candidate)));
+            }
             by_position.extend(candidate.series().iter().map(|series| (series.position, candidate)));
         }
 
@@ -193,6 +196,7 @@ impl<'a> Rules<'a> {
     fn requests(&self, is_wanted: impl Fn(&Request) -> bool) -> List<'a> {
         self.filter(|candidate| match candidate.subject {
             Subject::Request(index) => is_wanted(&self.events.requests[index]),
+            Subject::Load(ref load) => is_wanted(&self.events.requests[load[0]]),
             _ => false,
         })
     }
@@ -341,7 +345,7 @@ impl<'a> Rules<'a> {
 
     /// Returns the first request that hung, and a few notes about threads that wait until the end of the run.
     fn hang(&self) -> List<'a> {
-        let request = self.events.first_unanswered().map(|request| self.by_position[&request.invoke]);
+        let request = self.at_positions(self.events.first_unanswered().map(|request| &request.invoke));
         let waits = self.filter(|candidate| matches!(candidate.subject, Subject::Note(_, Note::Waits, _)));
         request.into_iter().chain(waits.into_iter().take(FEW)).collect()
     }
@@ -431,7 +435,7 @@ impl<'a> Rules<'a> {
 
     /// Returns the messages and notes that carry a value or an id of a request with a role in the failure.
     /// Messages to the offending node come first, then those with a dropped copy, then what a passing run
-    /// lacks. A few messages that withhold the value from the offending node take turns with these.
+    /// lacks.
     fn carriers(&self) -> List<'a> {
         let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
         carriers.sort_by_key(|candidate| {
@@ -441,13 +445,7 @@ impl<'a> Rules<'a> {
                 self.novelty(candidate).is_none(),
             )
         });
-
-        let withholders = self.filter(|candidate| {
-            self.is_to_offender(candidate) && self.events.withholds_value(candidate.position)
-        });
-        let mut withholders = self.vary(withholders);
-        withholders.truncate(FEW);
-        in_turns([self.vary(carriers), withholders])
+        self.vary(carriers)
     }
 
     fn is_to_offender(&self, candidate: &Candidate) -> bool {
@@ -483,7 +481,7 @@ impl<'a> Rules<'a> {
         let mut list =
             self.requests(|request| request.end.is_some_and(|end| contrast.novelties[end].is_some()));
         list.truncate(1);
-        if !focus.values.is_empty() {
+        if !self.events.followed.values.is_empty() {
             return list;
         }
 

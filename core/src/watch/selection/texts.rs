@@ -106,6 +106,11 @@ fn choose_text(entry: &Entry) -> (TextFormat, &str) {
 }
 
 impl Text {
+    /// Returns false for a packet that only manages a connection.
+    pub(super) fn has_data(&self) -> bool {
+        !matches!(self.content, Content::TcpOpen | Content::TcpControl)
+    }
+
     /// Labels a body that has this format, and derives the hashes and numbers by which texts are compared.
     fn new(format: TextFormat, body: &str, labeller: Labeller<'_>) -> Text {
         let (label, content) = match format {

@@ -11,7 +11,7 @@ use super::contrast::{FEW, find_starts};
 use super::event_kind::EventKind;
 use super::handlers::Handlers;
 use super::syncs::BackgroundSyncs;
-use super::{Focus, Tally};
+use super::{Absence, Focus, Tally};
 use crate::base::hash::{IndexSet, hash_of};
 use crate::base::id::{ClientId, NodeId, NodeSet};
 use crate::base::text::truncate_chars;
@@ -60,6 +60,8 @@ pub struct Timeline {
     operation_bytes: usize,
     /// Number of the next messages and notes that are pinned.
     pin_next: usize,
+    /// Number of messages and notes in the instant of a livelock so far.
+    looping_count: u64,
     /// The number of events so far.
     serial: u64,
     down_nodes: IndexSet<NodeId>,
@@ -261,8 +263,18 @@ impl Event {
         }
     }
 
+    /// Returns whether the event begins or ends a fault, or starts or stops a node.
+    pub(super) fn is_of_fault(&self) -> bool {
+        matches!(self, Event::FaultBegins(..) | Event::FaultEnds(_) | Event::Deviates(_) | Event::Life(..))
+    }
+
     pub(super) fn is_message(&self) -> bool {
         matches!(self, Event::Message(..))
+    }
+
+    /// Returns whether the event is a message that had not arrived when the run ended.
+    pub(super) fn is_in_flight(&self) -> bool {
+        matches!(self, Event::Message(_, Fate::Dropped(Cause::UnderWay)))
     }
 
     pub(super) fn is_traffic(&self) -> bool {
@@ -274,16 +286,23 @@ impl Timeline {
     /// Creates a timeline for a run whose failure is known.
     /// If the run is long, it keeps the events near the failure, not the first ones.
     pub fn focused(focus: &Focus) -> Timeline {
-        Timeline { focus: Some(focus.clone()), ..Timeline::default() }
+        // What stops progress is often long before the end, and no cited request is near it.
+        let pin_next = if focus.absence == Some(Absence::Progress) { WINDOW_EVENTS as usize } else { 0 };
+        Timeline { focus: Some(focus.clone()), pin_next, ..Timeline::default() }
     }
 
-    /// Tells the timeline that the failure comes after `count` events.
+    /// Tells the timeline that the failure begins after `count` events.
     /// If that is many, it keeps only the messages and notes of the last `WINDOW_EVENTS` events, and the
     /// pinned ones. A diagram of all of them would take many times as long as the run.
     pub(crate) fn expect_events(&mut self, count: u64) {
         if count > 3 * WINDOW_EVENTS {
             self.window_start = count - WINDOW_EVENTS;
         }
+    }
+
+    /// Returns whether the failure is a livelock, whose beginning says more than its end.
+    pub(crate) fn ends_in_livelock(&self) -> bool {
+        self.focus.as_ref().is_some_and(Focus::is_livelock)
     }
 
     /// Returns the time after which it keeps no events.
@@ -345,7 +364,7 @@ impl Timeline {
     fn push_operation(&mut self, at: Time, operation: usize, event: Event, body: &dyn Fn() -> String) {
         let is_cited = self.focus.as_ref().is_some_and(|focus| focus.cited(operation).is_some());
         if is_cited {
-            self.pin_next = PINNED_AFTER_CITED;
+            self.pin_next = self.pin_next.max(PINNED_AFTER_CITED);
         }
 
         // Requests are short. Responses can grow with the run, as the reads of a set do.
@@ -365,6 +384,14 @@ impl Timeline {
     /// When the room runs out, a focused timeline discards its oldest traffic, and any other timeline keeps
     /// no more. A pinned entry is never discarded later, and is kept even before the window begins.
     fn push_traffic(&mut self, at: Time, event: Event, body: Body<'_>) {
+        if at == self.end() && self.ends_in_livelock() {
+            self.looping_count += 1;
+            if self.looping_count > WINDOW_EVENTS {
+                self.discarded.add(&event, 1);
+                return;
+            }
+        }
+
         // `is_below(n)` says whether less than 1/n of the room is used.
         if !self.traffic.is_below(1) && self.focus.is_some() {
             self.discard_oldest();

@@ -12,8 +12,8 @@ pub(super) fn width_of(text: &str) -> usize {
 }
 
 /// Returns the label of `rows[index]`, shortened if it is a message and wider than `width`.
-/// Fields that are equal in all messages of its type are replaced by "as above", except in the first such
-/// message. Any field may explain the failure, so pass as `width` the room of all lines of the row.
+/// The parts that it shares with the nearest such message above are replaced by "..". Those that open or close
+/// a bracket stay, because they say where the others belong.
 pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> String {
     let Row { label, shape, .. } = &rows[index];
     let text = label.to_string();
@@ -21,20 +21,42 @@ pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> Strin
         return text;
     }
 
-    let is_same_type = |row: &Row| matches!(row.shape, Shape::Arrows(_)) && row.label.head == label.head;
-    if !rows[..index].iter().any(is_same_type) {
+    let mut messages = rows[..index].iter().filter(|row| matches!(row.shape, Shape::Arrows(_)));
+    let Some(above) = messages.rfind(|row| row.label.head == label.head) else { return text };
+    if label.fields.is_empty() || label.fields.len() != above.label.fields.len() {
         return text;
     }
-
-    let mut fields = label.fields.clone();
-    // Keep the fields in which some message of this type differs.
-    fields.retain(|field| rows.iter().any(|row| is_same_type(row) && !row.label.fields.contains(field)));
-    if fields.len() < label.fields.len() {
-        fields.push(if fields.is_empty() { "as above" } else { "the rest as above" }.to_owned());
+    if above.label == *label {
+        return format!("{} as above", label.head);
     }
+
+    let mut fields = Vec::new();
+    for (field, old) in label.fields.iter().zip(&above.label.fields) {
+        fields.push(keep_changed_parts(field, old));
+    }
+    fields.retain(|field| field != "..");
+    fields.push("the rest as above".to_owned());
 
     let shortened = Label { head: label.head.clone(), fields }.to_string();
     if width_of(&shortened) < width_of(&text) { shortened } else { text }
+}
+
+/// Turns "a {b 1, c 2, d 3, e 4}" into "a {b 1, .., d 3, e 4}" if `old` has another `d`, and into ".." if it is equal.
+fn keep_changed_parts(field: &str, old: &str) -> String {
+    if field == old {
+        return "..".to_owned();
+    }
+
+    let mut old_parts = old.split(", ");
+    let mut parts = Vec::new();
+    for part in field.split(", ") {
+        if old_parts.next() != Some(part) || part.contains(['{', '[', '(', ')', ']', '}']) {
+            parts.push(part);
+        } else if parts.last() != Some(&"..") {
+            parts.push("..");
+        }
+    }
+    parts.join(", ")
 }
 
 /// Breaks a text into at most `max_lines` lines of at most `width` columns.

@@ -64,8 +64,9 @@ fn fit_diagram(select: &dyn Fn(usize) -> Selection, style: DiagramStyle) -> Stri
             // The rows of calls are only estimated, so their number says little.
             max_rows - 1
         } else {
-            // Removing a row may save several lines, so remove only one row for every three lines of excess.
-            max_rows.min(selection.rows.len()).saturating_sub(excess.div_ceil(3))
+            // The rows that go may be twice as long as the average one.
+            let row_count = max_rows.min(selection.rows.len());
+            row_count.saturating_sub((excess * row_count).div_ceil(2 * lines.len()))
         };
     }
 }

@@ -98,7 +98,11 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
         }
 
         *problem = RunEnd {
-            messages: Vec::new(),
+            messages: if matches!(outcome, Ok(RunOutcome::Livelock(_))) {
+                sim.list_undelivered()
+            } else {
+                Vec::new()
+            },
             outcome,
             handler: sim.handler_status(),
             invariant: sim.find_panicked_invariant(),
