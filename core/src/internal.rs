@@ -51,7 +51,7 @@ pub use crate::run::judging::summary::programs::{
 pub use crate::run::judging::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
 };
-pub use crate::run::judging::summary::{find_unmasked, mask_summary};
+pub use crate::run::judging::summary::{find_unmasked, identify_failure, mask_summary};
 pub use crate::run::judging::summary::{list_nodes_without_clients, summarize_excusing};
 pub use crate::run::judging::warnings::{DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings};
 pub use crate::run::search::anchors::{AnchoredRun, find_anchors, run_anchored};

@@ -10,7 +10,7 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use rumormill_core::internal::{AnchoredFault, FoundRun, WarningKind, WarningTopic};
+use rumormill_core::internal::{AnchoredFault, FoundRun, WarningKind, WarningTopic, identify_failure};
 
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
@@ -449,7 +449,7 @@ fn weigh(trial: &Trial, found: &FoundRun, sought: Option<&str>) -> Finding {
     if let Some(identity) = sought {
         // A missed bound, or the lack of a verdict, can be shrunk, too.
         let is_excused = summary.verdict == Verdict::Fail && *finding != Finding::Fail;
-        let has_failure = summary.fingerprint(scenario).as_deref() == Some(identity) && !is_excused;
+        let has_failure = identify_failure(scenario, summary).as_deref() == Some(identity) && !is_excused;
         return if has_failure { Finding::Fail } else { Finding::Pass };
     }
     if *finding == Finding::NoEffect && found.without_effect { Finding::Pass } else { *finding }

@@ -32,12 +32,24 @@ pub struct Evidence {
     /// The argument, if the operations do not speak for themselves.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<Proof>,
+    /// The place of a panic, such as `src/lib.rs:40:9`. It is known only while
+    /// [`QuietPanics`](crate::run::QuietPanics) is in effect, as in all commands.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 impl Evidence {
     /// Returns evidence that names only a time and nodes.
     pub fn at(certain_at: Time, nodes: Vec<NodeId>) -> Evidence {
-        Evidence { certain_at, nodes, keys: Vec::new(), operations: Vec::new(), offending: None, proof: None }
+        Evidence {
+            certain_at,
+            nodes,
+            keys: Vec::new(),
+            operations: Vec::new(),
+            offending: None,
+            proof: None,
+            location: None,
+        }
     }
 
     /// Returns the operation whose outcome is wrong.

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-use rumormill_core::internal::WrongWrites;
+use rumormill_core::internal::{WrongWrites, identify_failure};
 
 use super::budget::Budget;
 use super::{Examiner, FailedRun};
@@ -194,7 +194,7 @@ impl Examiner<'_> {
 
         if summary.verdict == Verdict::Unknown {
             Repetition::IsUnclear
-        } else if summary.fingerprint(&scenario).as_ref() == Some(&run.cause.identity)
+        } else if identify_failure(&scenario, &summary).as_ref() == Some(&run.cause.identity)
             && !self.sorter.may_accept(&summary)
         {
             Repetition::Fails(Box::new(FailedRun { count: run.count, ..FailedRun::new(scenario, &summary) }))

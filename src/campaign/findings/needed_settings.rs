@@ -4,7 +4,7 @@
 //! if the [neighbours](crate::campaign::neighbours) of its run lack the failure, too, and so does the run
 //! before shrinking, which has many more chances to show it.
 
-use rumormill_core::internal::{Alternatives, AnchoredFault, FoundRun, list_alternatives};
+use rumormill_core::internal::{Alternatives, AnchoredFault, FoundRun, identify_failure, list_alternatives};
 use serde_json::Value;
 
 use super::shrink::SearchEnd;
@@ -86,7 +86,8 @@ impl SmallestRun<'_> {
         }
         // A large run of a program is too slow for neighbours.
         if scenario.program.is_some() {
-            return self.protocol.run_without_digest(&scenario).fingerprint(&scenario) == Some(identity);
+            return identify_failure(&scenario, &self.protocol.run_without_digest(&scenario))
+                == Some(identity);
         }
         Search::finds(self.protocol, Trial::run(self.protocol, scenario), &[], &FoundRun::default(), identity)
     }

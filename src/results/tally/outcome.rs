@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use rumormill_core::internal::{
-    FaultCoverage, FaultEffect, WarningKind, WrongWrites, fault_coverage, fault_effects, list_untried_paths,
-    list_wrong_writes,
+    FaultCoverage, FaultEffect, WarningKind, WrongWrites, fault_coverage, fault_effects, identify_failure,
+    list_untried_paths, list_wrong_writes,
 };
 
 use super::KnownTally;
@@ -42,7 +42,7 @@ pub(crate) struct RunOutcome {
 /// The reason for a failure, or for an unknown verdict.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cause {
-    /// Equal for runs with the same problem: see [`Summary::fingerprint`].
+    /// Equal for runs with the same problem: see [`identify_failure`].
     pub(crate) identity: String,
     /// A few words, such as "value lost".
     pub(crate) title: String,
@@ -66,7 +66,7 @@ impl Cause {
         let quote = problem.and_then(|problem| summary.programs.quotes_of(problem).first().copied());
         let words = problem.and_then(|problem| summary.programs.identity_of(&problem.kind));
         Cause {
-            identity: summary.fingerprint(scenario).unwrap_or_default(),
+            identity: identify_failure(scenario, summary).unwrap_or_default(),
             title: report.name_problem(),
             words: words.map(str::to_owned),
             kind: problem.map(|problem| problem.kind.to_string()).unwrap_or_default(),

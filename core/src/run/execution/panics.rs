@@ -77,7 +77,9 @@ pub(super) fn describe_panic(
     now: Time,
 ) -> Problem {
     let message = panic_message(panic);
-    let (at, detail) = match PANICKED_AT.take() {
+    let location = PANICKED_AT.take();
+    DESCRIBED_AT.set(location.clone());
+    let (at, detail) = match location {
         Some(location) => (format!(" at {location}"), format!("{message}, at {location}")),
         None => (String::new(), message.to_owned()),
     };
@@ -93,6 +95,11 @@ pub(super) fn describe_panic(
     };
     let lines: Vec<&str> = message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     Problem::new(kind, format!("{event}: {}", lines.join(", ")))
+}
+
+/// Returns the source location of the panic for which this thread has last made a problem.
+pub(super) fn locate_described_panic() -> Option<String> {
+    DESCRIBED_AT.with_borrow(Clone::clone)
 }
 
 /// Returns the most frequent type among the latest messages.
@@ -132,6 +139,8 @@ thread_local! {
     static RUNS_A_NODE: Cell<bool> = const { Cell::new(false) };
     /// Location of the last caught panic of this thread.
     static PANICKED_AT: RefCell<Option<String>> = const { RefCell::new(None) };
+    /// Location of the last panic that has become a problem. Unlike `PANICKED_AT`, it outlasts the judge.
+    static DESCRIBED_AT: RefCell<Option<String>> = const { RefCell::new(None) };
     /// Number of live [`QuietThread`] guards of this thread.
     static THREAD_GUARDS: Cell<usize> = const { Cell::new(0) };
 }

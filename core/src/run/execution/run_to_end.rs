@@ -1,7 +1,7 @@
 //! Runs a simulator to its end, and names what has stopped it early.
 //! This module is compiled again for each node type.
 
-use super::panics::{RunEnd, catch_node_panic, describe_panic};
+use super::panics::{RunEnd, catch_node_panic, describe_panic, locate_described_panic};
 use crate::base::time::Time;
 use crate::node::{EventOf, Node, Violation};
 use crate::sim::in_flight::count_in_flight;
@@ -175,5 +175,11 @@ pub fn stop_evidence<N: Node, W: EventCollector<EventOf<N>>>(
         Some(ProblemKind::Invariant) => !sim.is_stopped(),
         Some(_) | None => false,
     };
-    Evidence::at(sim.now(), if is_of_whole_cluster { Vec::new() } else { sim.active_nodes() })
+    let nodes = if is_of_whole_cluster { Vec::new() } else { sim.active_nodes() };
+
+    let mut evidence = Evidence::at(sim.now(), nodes);
+    if ProblemKind::of(problem) == Some(ProblemKind::Panic) {
+        evidence.location = locate_described_panic();
+    }
+    evidence
 }

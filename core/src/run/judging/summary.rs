@@ -128,6 +128,21 @@ pub struct Summary {
     pub digest: Digest,
 }
 
+/// Returns what all runs with this failure have in common, or `None` if the run passes.
+///
+/// That is the place of a panic, and otherwise the [fingerprint](Summary::fingerprint). The fingerprint of a
+/// panic has its message and no line number, so that it survives an edit of the file.
+pub fn identify_failure(scenario: &Scenario, summary: &Summary) -> Option<String> {
+    let fingerprint = summary.fingerprint(scenario)?;
+    match summary.evidence().and_then(|evidence| evidence.location.as_deref()) {
+        Some(location) if summary.verdict == Verdict::Fail => {
+            let kind = &ProblemKind::Panic.with_detail(location);
+            Some(Fingerprint::Fail { workload: &scenario.workload.name, kind }.to_string())
+        }
+        Some(_) | None => Some(fingerprint),
+    }
+}
+
 impl Summary {
     /// Lets a run without client requests pass: the judge has nothing to check, so the invariants decide.
     pub(crate) fn pass_by_invariants(&mut self) {

@@ -320,7 +320,13 @@ impl<'a> CitationResolver<'a> {
         });
 
         let operations = cited.into_iter().map(|reference| reference.operation).collect();
-        Evidence { certain_at, nodes: nodes.into_iter().collect(), keys, operations, offending, proof }
+        Evidence {
+            keys,
+            operations,
+            offending,
+            proof,
+            ..Evidence::at(certain_at, nodes.into_iter().collect())
+        }
     }
 
     /// Returns the operations of these references, in the order of their invocations.

@@ -9,6 +9,7 @@ use super::solvable::{is_connected, is_tolerated};
 use super::{request_count, without_faults};
 use crate::base::value::Value;
 use crate::run::judging::Summary;
+use crate::run::judging::summary::identify_failure;
 use crate::run::search::protocol::Protocol;
 use crate::run::search::protocol::repeated_runs::has_destroyed_data;
 use crate::scenario::Scenario;
@@ -41,7 +42,8 @@ pub struct Reason {
 /// The part of a [`Reason`] that a single run shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Symptom {
-    pub(super) fingerprint: String,
+    fingerprint: String,
+    identity: String,
     /// Whether any request was acknowledged.
     has_acknowledgements: bool,
     /// The kind of the problem, if it is that of a check which may depend on the load.
@@ -54,6 +56,7 @@ impl Symptom {
     pub(super) fn of(scenario: &Scenario, summary: &Summary) -> Option<Symptom> {
         Some(Symptom {
             fingerprint: summary.fingerprint(scenario)?,
+            identity: identify_failure(scenario, summary)?,
             has_acknowledgements: has_acknowledged(summary),
             check_of_load: may_depend_on_load(summary).then(|| summary.problems[0].kind.to_string()),
             max_events: summary
@@ -64,9 +67,9 @@ impl Symptom {
         })
     }
 
-    /// Returns whether a run fails with the same fingerprint, and acknowledges a request if the original did.
+    /// Returns whether a run fails with the same identity, and acknowledges a request if the original did.
     pub(super) fn is_shown_by(&self, candidate: &Scenario, summary: &Summary) -> bool {
-        summary.fingerprint(candidate).as_ref() == Some(&self.fingerprint)
+        identify_failure(candidate, summary).as_ref() == Some(&self.identity)
             && (!self.has_acknowledgements || has_acknowledged(summary))
     }
 
@@ -140,9 +143,10 @@ impl Reason {
 
     /// Returns whether another scenario fails for the same reason.
     ///
-    /// `candidate` must fail with the same fingerprint, and agree with the original on whether wipes
-    /// destroyed all copies of the lost values. To keep the shrinker from drifting to a scenario that no
-    /// protocol can pass, it must also keep these properties if the original has them:
+    /// `candidate` must fail with the same fingerprint, or panic at the same place if that is known. It must
+    /// agree with the original on whether wipes destroyed all copies of the lost values. To keep the shrinker
+    /// from drifting to a scenario that no protocol can pass, it must also keep these properties if the
+    /// original has them:
     /// - It passes without faults and message loss.
     /// - It acknowledges a request.
     /// - It tolerates the nodes that are gone.

@@ -170,7 +170,7 @@ impl<'a> Search<'a> {
             if let Some((summary, timeline)) = state.check_result()? {
                 let position = state.shrinker.position();
                 let scenario = state.shrinker.smallest;
-                let fingerprint = symptom.fingerprint.clone();
+                let fingerprint = summary.fingerprint(&scenario).expect("the result has been checked");
                 return Ok(Shrunk {
                     scenario,
                     summary,

@@ -9,6 +9,7 @@ use super::walker::{Cue, Guide, Recipe, Turn};
 use super::{Walker, Walks};
 use crate::base::rng::Stream;
 use crate::run::judging::Summary;
+use crate::run::judging::summary::identify_failure;
 use crate::run::search::protocol::Protocol;
 use crate::scenario::Scenario;
 use crate::sim::script::scale;
@@ -32,7 +33,7 @@ pub struct FailingWalk {
     recipe: Recipe,
     /// Late messages count as faults, here and below.
     fault_count: usize,
-    fingerprint: String,
+    identity: String,
 }
 
 impl FailingWalk {
@@ -44,8 +45,8 @@ impl FailingWalk {
         scenario: &Scenario,
         summary: &Summary,
     ) -> Option<FailingWalk> {
-        let fingerprint = summary.fingerprint(scenario)?;
-        Some(FailingWalk { walks: walks.clone(), recipe, fault_count, fingerprint })
+        let identity = identify_failure(scenario, summary)?;
+        Some(FailingWalk { walks: walks.clone(), recipe, fault_count, identity })
     }
 
     /// Returns the scenario of a walk with fewer faults that fails for the same reason, if it finds one.
@@ -92,7 +93,7 @@ impl FailingWalk {
             let scenario = walk.to_scenario(protocol, base);
             let summary = protocol.run_for(&scenario, &[]);
             event_count += summary.counters.events;
-            if summary.fingerprint(&scenario).as_ref() != Some(&self.fingerprint) {
+            if identify_failure(&scenario, &summary).as_ref() != Some(&self.identity) {
                 continue;
             }
 
