@@ -1,8 +1,8 @@
 //! What follows failing runs: they are sorted into different failures, and one of each is saved, repeated and
 //! shrunk.
 //!
-//! Two runs have the same failure if their problems have the same identity, and a [comparison] shows that
-//! they need the same faults.
+//! Two runs are the same finding if their problems have the same identity, and a [comparison] shows that
+//! they need the same faults. A report has one entry for all findings with one identity.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -67,6 +67,8 @@ pub(crate) struct FailedRun {
     pub(super) cause: Cause,
     /// The faults that took effect.
     pub(super) faults: BTreeSet<FaultGroup>,
+    /// What the network has done to messages without a fault, in words.
+    pub(super) network_effects: Vec<String>,
     pub(super) count: u64,
     /// With all requests and faults.
     pub(super) scenario: Scenario,
@@ -87,12 +89,41 @@ fn name_strict_disk(scenario: &Scenario) -> Option<String> {
     scenario.system.as_ref()?.strict_disk.then(|| "the strict disk".to_owned())
 }
 
+/// Returns words for the messages that the scenario's own network has lost or duplicated.
+/// With link faults there are none, because a report names those, and the counters include their effects.
+fn name_network_effects(faults: &BTreeSet<FaultGroup>, summary: &Summary) -> Vec<String> {
+    let mut names = Vec::new();
+    if faults.contains(&FaultGroup::BadLinks) {
+        return names;
+    }
+
+    let counters = &summary.counters;
+    let lost_count = counters.lost + counters.overflows + counters.too_long;
+    for (count, effect) in [(lost_count, "lost"), (counters.duplicated, "duplicated")] {
+        match count {
+            0 => {}
+            1 => names.push(format!("a {effect} message")),
+            _ => names.push(format!("{effect} messages")),
+        }
+    }
+    names
+}
+
+/// Returns the number of requests, faults, deviations and nodes of an explicit scenario.
+fn measure_size(scenario: &Scenario) -> usize {
+    let request_count = scenario.operations.as_ref().map_or(0, Vec::len);
+    let node_count = scenario.members().present_count() as usize;
+    request_count + scenario.faults.len() + scenario.deviations.len() + node_count
+}
+
 impl FailedRun {
     /// Returns the failure that the first problem of an explicit scenario's run is.
     pub(super) fn new(scenario: Scenario, summary: &Summary) -> FailedRun {
+        let faults = list_effective_groups(&scenario, summary);
         FailedRun {
             cause: Cause::of_failure(&scenario, summary),
-            faults: list_effective_groups(&scenario, summary),
+            network_effects: name_network_effects(&faults, summary),
+            faults,
             count: 1,
             found: to_found_run(&scenario, summary),
             scenario,
@@ -119,13 +150,16 @@ impl FailedRun {
     }
 
     fn to_finding(&self, subject: Subject, rerun: String) -> Finding {
-        let Cause { identity, title, message, .. } = self.cause.clone();
+        let Cause { identity, title, error, message, .. } = self.cause.clone();
         Finding {
+            number: 0,
             kind: title,
             identity,
+            error,
+            size: Some(measure_size(&self.scenario)),
             message,
             faults: self.faults.clone(),
-            needs: name_strict_disk(&self.scenario).into_iter().collect(),
+            needs: self.network_effects.iter().cloned().chain(name_strict_disk(&self.scenario)).collect(),
             strategy: self.strategy.map(str::to_owned),
             is_minimal: false,
             runs: self.count,
@@ -355,10 +389,16 @@ impl Examiner<'_> {
             .drawables
             .insert(path.clone(), Drawable::Recorded(Box::new((shrunk.timeline, summary.clone()))));
 
+        let mut needs = name_network_effects(&faults, summary);
+        needs.extend(shrunk.needs);
+        needs.extend(name_strict_disk(scenario));
+
         let finding = Finding {
+            error: cause.error.clone(),
+            size: Some(measure_size(scenario)),
             message: cause.message.clone(),
             faults,
-            needs: shrunk.needs.into_iter().chain(name_strict_disk(scenario)).collect(),
+            needs,
             is_minimal: shrunk.continue_command.is_none(),
             file: Some(path),
             continue_command: shrunk.continue_command,
@@ -402,18 +442,10 @@ mod tests {
         Finding {
             kind: "check".to_owned(),
             identity: identity.to_owned(),
-            message: String::new(),
             faults: faults.iter().copied().collect(),
-            needs: Vec::new(),
-            strategy: None,
             is_minimal: true,
             runs: 1,
-            untested_runs: 0,
-            accept: None,
-            seed: 0,
-            rerun: String::new(),
-            file: None,
-            continue_command: None,
+            ..Finding::default()
         }
     }
 

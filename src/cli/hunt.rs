@@ -113,8 +113,8 @@ fn describe_option(arg: clap::Arg) -> clap::Arg {
         "nemesis_delay" => arg.requires(Resettable::Reset).help("Time before the first fault (default: half of --nemesis-interval)"),
         "time_limit" => arg.help("How long clients send requests in each run (default: 5 to 20 times --nemesis-interval, short runs first)"),
         "rate" => arg.help("Requests per second. Unless the system file sets it, the hunt picks a rate that gives a typical run about 100 requests for servers, and 150 to 600 for nodes"),
-        "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each different failure"),
-        "logs" => arg.help("Write what the nodes log into this folder, with a subfolder for the first run without faults and one for each different failure"),
+        "junit" => arg.help("Write the results to FILE as JUnit XML, with a test case for each saved failure"),
+        "logs" => arg.help("Write what the nodes log into this folder, with a subfolder for the first run without faults and one for each saved failure"),
         "system" => arg.conflicts_with_all(["protocol", "node_count"]),
         "bin" => arg.conflicts_with("protocol").help("Run this program as every node. This needs --virtual. Its arguments come after --"),
         _ => arg,
@@ -348,12 +348,12 @@ fn log_failures(protocols: &Protocols, result: &HuntResult, logs: &LogSettings) 
     if logs.is_empty() {
         return;
     }
-    for (number, finding) in (1..).zip(&result.failures) {
+    for (label, finding) in result.label_failures() {
         let Some(file) = &finding.file else { continue };
-        let logs = logs.with_label(&format!("failure {number}"), &format!("failure-{number}"));
+        let logs = logs.with_label(&format!("failure {label}"), &format!("failure-{label}"));
         match load_to_run(protocols, &from_os(file.as_os_str()), &Overrides::default()) {
             Ok(loaded) => logs.log_run(loaded.protocol(), &loaded.scenario),
-            Err(failure) => print_note(&format!("warning: failure {number} is not logged: {}", failure.text)),
+            Err(failure) => print_note(&format!("warning: failure {label} is not logged: {}", failure.text)),
         }
     }
 }
@@ -408,7 +408,7 @@ impl Args {
     }
 }
 
-/// Adds a case for each different failure, or else one for the hunt, and one for each known failure.
+/// Adds a case for each way to reach a failure, or else one for the hunt, and one for each known failure.
 pub(super) fn add_cases(result: &HuntResult, suite: &mut Suite) {
     for finding in &result.failures {
         let file = finding.file.as_ref().map(|file| from_os(file.as_os_str()));

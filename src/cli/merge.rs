@@ -24,7 +24,7 @@ Example:
   rumormill merge part-1 part-2 --out whole";
 
 const JUNIT_HELP: &str =
-    "Write the results of a hunt to FILE as JUnit XML, with a test case for each different failure";
+    "Write the results of a hunt to FILE as JUnit XML, with a test case for each saved failure";
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES, mut_arg("junit", |arg| arg.help(JUNIT_HELP)))]

@@ -11,6 +11,10 @@ use super::reach::{FaultGroup, Reach};
 use super::tally::{CountedWarning, Tally};
 use crate::workload::Verdict;
 
+mod entries;
+
+pub(crate) use entries::label_findings;
+
 /// The version of the JSON.
 pub(crate) const FORMAT: u32 = 1;
 
@@ -78,6 +82,7 @@ pub(crate) struct HuntResult {
     pub(crate) inapplicable: BTreeMap<String, String>,
     #[serde(default)]
     pub(crate) not_tried: Vec<NotTried>,
+    /// In the order of the report. [`add_failures`](HuntResult::add_failures) keeps that order.
     pub(crate) failures: Vec<Finding>,
 }
 
@@ -145,16 +150,25 @@ pub(crate) struct Calibrated {
 /// Runs that fail in the same way, and have the faults that one of them needs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Finding {
+    /// The number of its [entry](entries) in the report, from 1.
+    #[serde(default)]
+    pub(crate) number: usize,
     /// A few words, such as "value lost".
     pub(crate) kind: String,
     /// Equal for runs with the same problem. It is empty in hunts that were stored without it.
     #[serde(default)]
     pub(crate) identity: String,
+    /// The error with which a program has exited, without its numbers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) error: Option<String>,
+    /// The number of requests, faults, deviations and nodes in `file`, if it is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) size: Option<usize>,
     /// The cause in `file`, in a sentence.
     pub(crate) message: String,
     /// The faults of `file`.
     pub(crate) faults: BTreeSet<FaultGroup>,
-    /// The varied settings and the rare paths that `file` needs, in words.
+    /// What else `file` needs, in words: varied settings, rare paths, and losses of the scenario's network.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) needs: Vec<String>,
     /// Whether the shrinker has finished, so that the failure needs these faults.
@@ -262,6 +276,8 @@ impl HuntResult {
         {
             tally.warnings.push(CountedWarning { kind: String::new(), runs: tally.warned, text });
         }
+
+        result.group_failures();
         Ok(result)
     }
 
@@ -305,6 +321,7 @@ impl HuntResult {
         }
 
         self.failures.extend(added);
+        self.group_failures();
     }
 
     /// Adds the result of another shard.

@@ -58,7 +58,7 @@ impl<'a> Journal<'a> {
             let file = self.save_failure(failure);
             let has_new_identity = self.announced.len() < MAX_DIFFERENT_FAILURES
                 && self.announced.insert(failure.cause.identity.clone());
-            if has_new_identity || file.is_some() {
+            if has_new_identity {
                 (self.hunt.announce)(&failure.cause, run.outcome.seed, file.as_deref());
             }
         }

@@ -13,7 +13,7 @@ use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
 use crate::results::hunt_result::{
-    Calibrated, Divergence, Finding, HuntResult, MIN_RUNS_OF_RUST_NODES, Obstacle,
+    Calibrated, Divergence, Finding, HuntResult, MIN_RUNS_OF_RUST_NODES, Obstacle, label_findings,
 };
 use crate::results::reach::{FaultGroup, Reach};
 use crate::results::step_coverage::TaskCoverage;
@@ -36,7 +36,7 @@ pub(crate) fn format_hunt(
     let runs = describe_runs(result);
     let known = &result.tally.known;
     let new = if known.runs > 0 { "new " } else { "" };
-    let outcome = match result.failures.len() {
+    let outcome = match result.list_entries().count() {
         0 => format!("no {new}failure in {runs}"),
         1 => format!("1 {new}failure in {runs}"),
         count => format!("{count} different {new}failures in {runs}"),
@@ -51,21 +51,13 @@ pub(crate) fn format_hunt(
         &sentence,
     );
 
-    for (number, finding) in (1..).zip(&result.failures) {
-        screen.blank();
-        screen.row(&format!("{number}"), &describe_finding(finding));
-        screen.row("", &finding.message);
-        screen.add_rows(finding.file.as_ref().map(|file| Row::command("", &from_os(file.as_os_str()))));
-
-        if number == 1 && !diagram.is_empty() {
-            screen.blank();
-            screen.verbatim(diagram);
-        }
+    for (index, entry) in result.list_entries().enumerate() {
+        add_failure(&mut screen, entry, if index == 0 { diagram } else { "" });
     }
 
-    for (number, finding) in (1..).zip(&result.failures) {
+    for (label, finding) in result.label_failures() {
         if let Some(entry) = &finding.accept {
-            add_entry(&mut screen, &format!("failure {number}"), entry);
+            add_entry(&mut screen, &format!("failure {label}"), entry);
             if !finding.is_minimal && finding.faults.len() > 1 {
                 screen.paragraph(
                     2,
@@ -86,9 +78,31 @@ pub(crate) fn format_hunt(
     screen.add_rows(commands);
     screen.add_rows(result.failures.first().map(|finding| Row::command("next", &finding.rerun)));
 
-    let unfinished = result.failures.iter().find_map(|finding| finding.continue_command.as_ref());
+    let unfinished = result.list_entries().find_map(|entry| entry[0].continue_command.as_ref());
     screen.add_rows(unfinished.map(|command| Row::command("continue", command)));
     screen.finish()
+}
+
+/// Adds the smallest run of an entry, and a line for each other way to reach its failure.
+fn add_failure(screen: &mut Screen, entry: &[Finding], diagram: &str) {
+    let smallest = &entry[0];
+    screen.blank();
+    screen.row(&smallest.number.to_string(), &describe_finding(smallest));
+    screen.row("", &smallest.message);
+    screen.add_rows(smallest.file.as_ref().map(|file| Row::command("", &from_os(file.as_os_str()))));
+
+    screen.blank();
+    screen.verbatim(diagram);
+    screen.blank();
+
+    for (label, other) in label_findings(entry).skip(1) {
+        let kind =
+            if other.kind == smallest.kind { String::new() } else { format!(" as \"{}\"", other.kind) };
+        let runs = format!("also{kind} in {}", format_count(other.runs, "run"));
+        let source =
+            other.file.as_ref().map_or_else(|| other.rerun.clone(), |file| from_os(file.as_os_str()));
+        screen.command(&label, &join_facts([runs, describe_needs(other), source]));
+    }
 }
 
 /// Returns words such as "thin: 12 % of steps tried", or none unless the pass is thin.
@@ -139,14 +153,18 @@ fn add_divergence(screen: &mut Screen, Divergence { seed, difference, ambient, r
 
 /// Returns words such as "value lost · in 3 runs · needs a crash and a cut".
 pub(crate) fn describe_finding(finding: &Finding) -> String {
+    let runs = format!("in {}", format_count(finding.runs, "run"));
+    join_facts([finding.kind.clone(), runs, describe_needs(finding)])
+}
+
+fn describe_needs(finding: &Finding) -> String {
     let mut names: Vec<&str> = finding.faults.iter().map(|group| group.names()[1]).collect();
     names.extend(finding.needs.iter().map(String::as_str));
-    let faults = match (names.is_empty(), finding.is_minimal) {
+    match (names.is_empty(), finding.is_minimal) {
         (true, _) => "needs no fault".to_owned(),
         (false, true) => format!("needs {}", names.join(", ")),
         (false, false) => format!("with {}; not fully shrunk", names.join(", ")),
-    };
-    join_facts([finding.kind.clone(), format!("in {}", format_count(finding.runs, "run")), faults])
+    }
 }
 
 /// Says why a hunt without a failure does not pass, if it does not.
@@ -309,9 +327,9 @@ fn describe_untried(result: &HuntResult) -> Option<String> {
 /// Says how many runs count for a failure that names its cause, although they only have its symptom.
 fn describe_untested_runs(result: &HuntResult) -> Option<String> {
     let mut facts = Vec::new();
-    for (number, finding) in (1..).zip(&result.failures) {
+    for (label, finding) in result.label_failures() {
         if finding.untested_runs > 0 && (finding.is_minimal || finding.faults.is_empty()) {
-            facts.push(format!("{} of failure {number}", format_count(finding.untested_runs, "run")));
+            facts.push(format!("{} of failure {label}", format_count(finding.untested_runs, "run")));
         }
     }
     (!facts.is_empty())
@@ -363,7 +381,7 @@ fn join_names(names: &[&str]) -> String {
 /// `None` if there are none.
 pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<String> {
     let mut facts = Vec::new();
-    for (number, finding) in (1..).zip(&result.failures) {
+    for (label, finding) in result.label_failures() {
         let names: Vec<_> = finding
             .faults
             .iter()
@@ -375,7 +393,7 @@ pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<St
             .collect();
         if !names.is_empty() {
             let verb = if finding.is_minimal { "needs" } else { "may need" };
-            facts.push(format!("failure {number} {verb} {}", join_names(&names)));
+            facts.push(format!("failure {label} {verb} {}", join_names(&names)));
         }
     }
 

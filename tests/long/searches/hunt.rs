@@ -153,7 +153,7 @@ fn a_right_protocol_passes_and_the_same_seeds_repeat_the_hunt() {
 }
 
 #[test]
-fn one_kind_of_problem_is_two_failures_if_either_of_two_faults_causes_it() {
+fn one_kind_of_problem_is_saved_twice_if_either_of_two_faults_causes_it() {
     let workspace = Workspace::new();
     let result =
         run(&workspace, &format!("{FLOOD} --nemesis partition,crash --seeds 0..30 --json --junit junit.xml"));

@@ -400,7 +400,7 @@ fn a_second_bug_never_removes_the_first_one_from_the_report() {
 }
 
 #[test]
-fn two_bugs_with_one_symptom_are_two_failures_if_they_need_different_faults() {
+fn two_bugs_with_one_symptom_are_both_saved_if_they_need_different_faults() {
     for (other, budget, faults) in [("drops", "0s", json!([])), ("buffered", "8runs", json!(["kill"]))] {
         let Some(workspace) = service(&format!("[vary]\nBUGS = ['unsynced', '{other}']")) else { return };
         let output = run(

@@ -1,0 +1,73 @@
+//! Groups the findings of a hunt into the entries of its report.
+//!
+//! An entry is one failure, and each of its findings is a way to reach it, with other kinds of faults.
+//! Grouping removes no finding: each keeps its file, its test case and its entry for `[[known]]`.
+
+use rumormill_core::internal::{Fingerprint, ProblemKind};
+
+use super::{Finding, HuntResult};
+
+/// Kinds of problems that name the same damage. Which of them a judge reports depends on what clients have
+/// happened to read, or on which of their requests were acknowledged.
+const EQUIVALENT_KINDS: [&[ProblemKind]; 3] = [
+    &[ProblemKind::NeverShown, ProblemKind::NeverArrived, ProblemKind::Vanished],
+    &[ProblemKind::Unacceptable, ProblemKind::Disagree],
+    &[ProblemKind::Silent, ProblemKind::NoFinalAnswer, ProblemKind::NoMemberList],
+];
+
+impl Finding {
+    /// Returns whether both findings belong to one entry. Those that were stored without an identity do not.
+    fn has_symptom_of(&self, other: &Finding) -> bool {
+        if self.identity == other.identity {
+            return !self.identity.is_empty() && self.error == other.error;
+        }
+
+        let Some((own, others)) = self.to_problem_kind().zip(other.to_problem_kind()) else { return false };
+        EQUIVALENT_KINDS.iter().any(|kinds| kinds.contains(&own) && kinds.contains(&others))
+    }
+
+    /// Returns the built-in kind of problem, if the identity has nothing else.
+    fn to_problem_kind(&self) -> Option<ProblemKind> {
+        match Fingerprint::parse(&self.identity)? {
+            Fingerprint::Fail { kind, .. } => ProblemKind::from_id(kind),
+            Fingerprint::Bound { .. } | Fingerprint::Unknown { .. } => None,
+        }
+    }
+}
+
+impl HuntResult {
+    /// Gives each finding the number of its entry, and sorts them by it. Within an entry, the smallest run
+    /// comes first.
+    pub(super) fn group_failures(&mut self) {
+        let mut entries: Vec<Vec<Finding>> = Vec::new();
+        for finding in std::mem::take(&mut self.failures) {
+            match entries.iter_mut().find(|entry| entry[0].has_symptom_of(&finding)) {
+                Some(entry) => entry.push(finding),
+                None => entries.push(vec![finding]),
+            }
+        }
+
+        for (number, mut entry) in (1..).zip(entries) {
+            entry.sort_by_key(|finding| (finding.size.unwrap_or(usize::MAX), !finding.is_minimal));
+            self.failures.extend(entry.into_iter().map(|finding| Finding { number, ..finding }));
+        }
+    }
+
+    /// Returns the findings of each entry. None of these lists is empty.
+    pub(crate) fn list_entries(&self) -> impl Iterator<Item = &[Finding]> {
+        self.failures.chunk_by(|a, b| a.number == b.number)
+    }
+
+    /// Returns all findings, each with its label.
+    pub(crate) fn label_failures(&self) -> impl Iterator<Item = (String, &Finding)> {
+        self.list_entries().flat_map(label_findings)
+    }
+}
+
+/// Returns the findings of an entry with what a report calls them: "3", "3.2", "3.3" and so on.
+pub(crate) fn label_findings(entry: &[Finding]) -> impl Iterator<Item = (String, &Finding)> {
+    (1..).zip(entry).map(|(rank, finding)| match rank {
+        1 => (finding.number.to_string(), finding),
+        _ => (format!("{}.{rank}", finding.number), finding),
+    })
+}
