@@ -53,7 +53,9 @@ pub use crate::run::judging::summary::{
 };
 pub use crate::run::judging::summary::{find_unmasked, identify_failure, mask_summary};
 pub use crate::run::judging::summary::{list_nodes_without_clients, summarize_excusing};
-pub use crate::run::judging::warnings::{DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings};
+pub use crate::run::judging::warnings::{
+    DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_few_results,
+};
 pub use crate::run::search::anchors::{AnchoredRun, find_anchors, run_anchored};
 pub use crate::run::search::explicit::{
     ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults,

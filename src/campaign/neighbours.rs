@@ -92,8 +92,6 @@ pub(crate) struct Search<'a> {
     jobs: usize,
     /// The first of the runs that show the most.
     pub(crate) best: Trial,
-    /// What the run of the file itself shows.
-    pub(crate) as_saved: Finding,
     /// Number of runs besides that of the file, including those that only show where a fault can go.
     pub(crate) run_count: u64,
     /// The neighbours, with their warnings about the nodes that the run of the file lacks.
@@ -128,7 +126,6 @@ impl<'a> Search<'a> {
         Search {
             protocol,
             jobs: 1,
-            as_saved: first.finding,
             found,
             sought,
             known_warnings: list_relevant(&first.summary).iter().map(|warning| warning.kind).collect(),

@@ -57,8 +57,6 @@ pub(crate) struct Retest {
 /// What the runs with other timing have shown.
 pub(crate) struct Neighbours {
     pub(crate) finding: Finding,
-    /// What the failure's own run shows.
-    pub(crate) as_saved: Finding,
     pub(crate) run_count: u64,
     /// The number of runs that were planned, if there was no time for all.
     pub(crate) unreached_count: Option<u64>,
@@ -132,7 +130,7 @@ impl Retester {
         })?;
 
         let unreached_count = search.find_unreached_count();
-        let Search { best, as_saved, run_count, has_untried_steps, tally, .. } = search;
+        let Search { best, run_count, has_untried_steps, tally, .. } = search;
 
         let Trial { scenario, summary, finding, .. } = best;
         let mut file = None;
@@ -152,7 +150,6 @@ impl Retester {
             timeline,
             neighbours: Some(Neighbours {
                 finding,
-                as_saved,
                 run_count,
                 unreached_count,
                 has_untried_steps,

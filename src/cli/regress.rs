@@ -148,7 +148,7 @@ impl FileResult {
     /// Adds what the neighbours have shown.
     /// Returns the rows that follow the command in the report of one that fails.
     fn add_neighbours(&mut self, neighbours: &Neighbours, loaded: &LoadedScenario<'_>) -> Vec<Row> {
-        let Neighbours { finding, as_saved, run_count, unreached_count, tally, file, .. } = neighbours;
+        let Neighbours { finding, run_count, unreached_count, tally, file, .. } = neighbours;
         self.neighbour_count = *run_count;
         if *finding == Finding::Pass {
             for warning in &tally.warnings {
@@ -157,11 +157,6 @@ impl FileResult {
 
             if let Some(count) = unreached_count {
                 self.warnings.push(format!("there was time for only {run_count} runs with other timing; --neighbours {count} tries all"));
-            }
-
-            if *as_saved != Finding::Pass {
-                self.warnings
-                    .push("with its own timing it proves nothing, so only its neighbours count".to_owned());
             }
         }
 

@@ -274,7 +274,7 @@ impl HuntResult {
         if let Some(text) = result.warning.take()
             && tally.warnings.is_empty()
         {
-            tally.warnings.push(CountedWarning { kind: String::new(), runs: tally.warned, text });
+            tally.warnings.push(CountedWarning { runs: tally.warned, text, ..CountedWarning::default() });
         }
 
         result.group_failures();

@@ -72,6 +72,17 @@ pub(crate) struct CountedWarning {
     pub(crate) runs: u64,
     /// The warning of the first of these runs.
     pub(crate) text: String,
+    /// Whether all these runs are known to have this very text.
+    #[serde(skip)]
+    pub(crate) is_uniform: bool,
+}
+
+impl CountedWarning {
+    /// Returns the text after words such as "in 3 of 9 runs". If the runs differ, it is marked as an example.
+    pub(crate) fn format_after(&self, count: &str) -> String {
+        let caveat = if self.is_uniform || self.runs == 1 { "" } else { ", for example" };
+        format!("{count}{caveat}: {}", self.text)
+    }
 }
 
 /// A failure, with the runs that have it.
@@ -115,7 +126,7 @@ impl Tally {
         self.warned += u64::from(!outcome.warnings.is_empty());
         for warning in &outcome.warnings {
             let kind = format!("{}-{:016x}", warning.kind.topic as u8, hash_of(&warning.kind));
-            self.add_warning(CountedWarning { kind, runs: 1, text: warning.text.clone() });
+            self.add_warning(CountedWarning { kind, runs: 1, text: warning.text.clone(), is_uniform: true });
         }
 
         for (name, took_effect) in &outcome.fault_kinds {
@@ -143,6 +154,7 @@ impl Tally {
     fn add_warning(&mut self, warning: CountedWarning) {
         if let Some(known) = self.warnings.iter_mut().find(|known| known.kind == warning.kind) {
             known.runs += warning.runs;
+            known.is_uniform &= warning.is_uniform && warning.text == known.text;
             return;
         }
         self.warnings.push(warning);

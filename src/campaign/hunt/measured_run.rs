@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     AmbientKind, DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering,
-    UnknownCause, WarningTopic, lock_driver, move_requests, warn_of_discarded_run, with_abandonment,
+    UnknownCause, WarningTopic, is_about_few_results, lock_driver, move_requests, warn_of_discarded_run,
+    with_abandonment,
 };
 
 use super::repetition::Repetition;
@@ -175,6 +176,12 @@ impl MeasuredRun {
 
         let mut outcome = RunOutcome::new(scenario, summary);
         outcome.excuse_drawn_faults(scenario, summary, drawn_count);
+        let has_own_faults = summary.faults.len() > scenario.faults.len() - drawn_count;
+        if has_own_faults && reach.fault_count() > 0 {
+            // The hunt has chosen these faults, and its report has the share of successes in all runs.
+            outcome.warnings.retain(|warning| !is_about_few_results(warning.kind));
+        }
+
         reach.walks = planned.walk_count;
         if strategy == walks::NAME {
             // A walk is meant to leave most of its few requests without a result.

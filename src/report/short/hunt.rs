@@ -187,16 +187,13 @@ pub(crate) fn describe_obstacle(result: &HuntResult) -> Option<String> {
 
 /// Returns a warning of a tally, with the number of runs that have it.
 pub(crate) fn describe_warning(warning: &CountedWarning, tally: &Tally) -> String {
-    format!("in {} of {}: {}", warning.runs, format_count(tally.runs, "run"), warning.text)
+    warning.format_after(&format!("in {} of {}", warning.runs, format_count(tally.runs, "run")))
 }
 
 fn list_warnings(result: &HuntResult) -> Vec<Row> {
     let tally = &result.tally;
-    let is_shrunk = |finding: &Finding| finding.is_minimal || finding.continue_command.is_some();
-    let prefix = if result.failures.iter().any(is_shrunk) { "before shrinking, " } else { "" };
-    let to_row = |warning| Row::warning(&format!("{prefix}{}", describe_warning(warning, tally)));
-
-    let mut rows: Vec<_> = tally.warnings.iter().map(to_row).collect();
+    let mut rows: Vec<_> =
+        tally.warnings.iter().map(|warning| Row::warning(&describe_warning(warning, tally))).collect();
     if result.missing_shards > 0 {
         rows.push(Row::warning(&format!("this lacks {}", format_count(result.missing_shards, "shard"))));
     }

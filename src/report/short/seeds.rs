@@ -141,7 +141,7 @@ impl SeedsReport<'_> {
                 .tally
                 .warnings
                 .iter()
-                .map(|warning| format!("{}: {}", self.results.in_seeds(warning.runs), warning.text)),
+                .map(|warning| warning.format_after(&self.results.in_seeds(warning.runs))),
         );
 
         let mut rows: Vec<_> = self

@@ -77,6 +77,11 @@ impl WarningKind {
     }
 }
 
+/// Returns whether this is the kind of the warning that few operations had a result.
+pub fn is_about_few_results(kind: WarningKind) -> bool {
+    kind == Warning::FewResults { invoked: 0, answered: 0, noun: "", dropped: 0 }.kind()
+}
+
 /// Adds warnings with their kinds to a summary.
 pub fn add_warnings(summary: &mut Summary, warnings: impl IntoIterator<Item = (String, WarningKind)>) {
     for (text, kind) in warnings {

@@ -63,7 +63,7 @@ fn a_fix_that_answers_after_the_saved_crash_gets_more_time() {
     assert_eq!((run("regress", "OFF").code, run("run", "EXTRA").code), (1, 2));
 
     let fixed = run("regress --neighbours 8", "EXTRA");
-    assert!(fixed.code == 0 && fixed.contains("only its neighbours count"), "{fixed:?}");
+    assert!(fixed.code == 0 && !fixed.contains("proves nothing"), "{fixed:?}");
 }
 
 #[test]
