@@ -38,6 +38,7 @@ mod needed_settings;
 pub(crate) mod save;
 pub(crate) mod shrink;
 
+use budget::COSTLY_EVENTS;
 use comparison::Repetition;
 use drawable::Drawable;
 use failing_run::{FailingRun, ObservedRun};
@@ -70,6 +71,7 @@ pub(crate) struct FailedRun {
     /// What the network has done to messages without a fault, in words.
     pub(super) network_effects: Vec<String>,
     pub(super) count: u64,
+    pub(super) event_count: u64,
     /// With all requests and faults.
     pub(super) scenario: Scenario,
     /// The anchors in the summary of the run.
@@ -125,6 +127,7 @@ impl FailedRun {
             network_effects: name_network_effects(&faults, summary),
             faults,
             count: 1,
+            event_count: summary.counters.events,
             found: to_found_run(&scenario, summary),
             scenario,
             anchors: summary.programs.anchors.clone(),
@@ -132,6 +135,10 @@ impl FailedRun {
             strategy: None,
             walk: None,
         }
+    }
+
+    fn is_costly(&self) -> bool {
+        self.event_count >= COSTLY_EVENTS
     }
 
     /// Smaller runs are easier to shrink, and say more about which faults a failure needs.
@@ -280,8 +287,9 @@ impl Examiner<'_> {
     }
 
     fn may_search(&self, run: &FailedRun, examined: &Examined) -> bool {
+        let max_turns = if run.is_costly() { 1 } else { MAX_SEARCHES_OF_A_PROBLEM };
         examined.findings.len() < MAX_SEARCHES
-            && examined.count_turns(run) < MAX_SEARCHES_OF_A_PROBLEM
+            && examined.count_turns(run) < max_turns
             && !self.limits.budget.is_zero()
             && self.limits.has_time_left()
             && !self.interrupt.is_set()

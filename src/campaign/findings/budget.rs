@@ -10,6 +10,39 @@ use crate::test_mode::extend_in_tests;
 /// The default of `--budget`.
 pub(crate) const DEFAULT_BUDGET: &str = "60s";
 
+/// The number of events from which a run is costly. Such a run is not repeated beyond the budget only to say
+/// more about its failure.
+pub(super) const COSTLY_EVENTS: u64 = 1_000_000;
+
+/// The cost of checking and drawing the result of a search, in runs without an observer.
+const CLOSING_RUNS: u32 = 10;
+
+/// Decides when a search of nodes in Rust must stop. Their runs cannot be abandoned, so it leaves time for
+/// those that follow the search. It reads no clock.
+#[derive(Debug)]
+pub(super) struct Reserve {
+    /// The time of the run that came before the search.
+    first_run: Duration,
+    slowest_run: Duration,
+    last_elapsed: Duration,
+}
+
+impl Reserve {
+    pub(super) fn new(first_run: Duration) -> Reserve {
+        Reserve { first_run, slowest_run: Duration::ZERO, last_elapsed: Duration::ZERO }
+    }
+
+    /// Notes that a run has ended after `elapsed`, and returns whether there is time for another.
+    /// The search gets at least half of `max_time`, because a smaller result is also cheaper to check.
+    pub(super) fn admit_run(&mut self, elapsed: Duration, max_time: Duration) -> bool {
+        self.slowest_run = self.slowest_run.max(elapsed.saturating_sub(self.last_elapsed));
+        self.last_elapsed = elapsed;
+
+        let reserve = self.first_run + self.slowest_run * CLOSING_RUNS;
+        elapsed < max_time - reserve.min(max_time / 2)
+    }
+}
+
 /// When a search stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Budget {
@@ -65,5 +98,22 @@ impl FromStr for Budget {
             None => text.parse::<Span>().map(Budget::Time).map_err(|error| error.to_string()),
         };
         budget.map_err(|error| format!("{error}; a budget is a time such as 5m, or a number such as 200runs"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns after how many seconds a search stops, if each run takes one.
+    fn find_end(budget_seconds: u64) -> Option<u64> {
+        let mut reserve = Reserve::new(Duration::from_secs(1));
+        let budget = Duration::from_secs(budget_seconds);
+        (0..=budget_seconds).find(|seconds| !reserve.admit_run(Duration::from_secs(*seconds), budget))
+    }
+
+    #[test]
+    fn a_search_leaves_time_for_its_report_but_keeps_half() {
+        assert_eq!([60, 10, 0].map(find_end), [Some(49), Some(5), Some(0)]);
     }
 }

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 
 use rumormill_core::internal::{WrongWrites, identify_failure};
 
-use super::budget::Budget;
+use super::budget::{Budget, COSTLY_EVENTS};
 use super::{Examiner, FailedRun};
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::needs::Control;
@@ -24,6 +24,10 @@ use crate::workload::Verdict;
 /// Number of runs that are compared with a finding even if the budget is used up, and at most.
 const MIN_COMPARISONS: u64 = 4;
 const MAX_COMPARISONS: u64 = 32;
+
+/// A repetition may have this many times the events of its run, or of a costly run if that has more.
+/// Other faults may start a flood of messages.
+const EVENTS_FACTOR: u64 = 5;
 
 enum Comparison {
     Same,
@@ -182,13 +186,16 @@ impl Examiner<'_> {
 
     /// Runs a variant of a run's scenario, and looks for its failure.
     fn repeat_as(&self, run: &FailedRun, scenario: Scenario) -> Repetition {
-        if self.interrupt.is_set() || is_past_deadline() {
+        let is_too_costly = run.is_costly() && !self.limits.has_time_left();
+        if is_too_costly || self.interrupt.is_set() || is_past_deadline() {
             return Repetition::IsUnclear;
         }
 
         let protocol = self.sorter.subject.protocol;
-        let work = move || (protocol.run_without_digest(&scenario), scenario);
-        let Ok(Some((summary, scenario))) = self.interrupt.run_interruptible(work) else {
+        let max_events = scenario.max_events.min(EVENTS_FACTOR * run.event_count.max(COSTLY_EVENTS));
+        let limited = Scenario { max_events, ..scenario.clone() };
+        let work = move || protocol.run_without_digest(&limited);
+        let Ok(Some(summary)) = self.interrupt.run_interruptible(work) else {
             return Repetition::IsUnclear;
         };
 

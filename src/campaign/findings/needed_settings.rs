@@ -7,6 +7,7 @@
 use rumormill_core::internal::{Alternatives, AnchoredFault, FoundRun, identify_failure, list_alternatives};
 use serde_json::Value;
 
+use super::budget::COSTLY_EVENTS;
 use super::shrink::SearchEnd;
 use crate::campaign::neighbours::{EVENTS_FACTOR, Search, Trial};
 use crate::cancellation::is_past_deadline;
@@ -35,7 +36,8 @@ impl SmallestRun<'_> {
     /// If the search has stopped or the time is over, the variables of a system cannot be tested. Then those
     /// are named that the search has not reset to their first value.
     pub(super) fn list_needs(&self, end: SearchEnd, interrupt: &Interrupt) -> Vec<String> {
-        let is_over = || interrupt.is_set() || is_past_deadline();
+        let is_too_costly = end != SearchEnd::Finished && self.summary.counters.events >= COSTLY_EVENTS;
+        let is_over = || is_too_costly || interrupt.is_set() || is_past_deadline();
         let is_cure = |other: &Scenario| !is_over() && self.is_cure(other) && !is_over();
         let mut needs = Vec::new();
         for Alternatives { words, scenarios } in list_alternatives(self.scenario) {

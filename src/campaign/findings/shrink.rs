@@ -11,7 +11,7 @@ use rumormill_core::internal::{
     Timeline, add_neighbours, find_anchors,
 };
 
-use super::budget::Budget;
+use super::budget::{Budget, Reserve};
 use super::failing_run::{FailingRun, ObservedRun};
 use super::needed_settings::SmallestRun;
 use super::save::{format_new_file, to_found_run, with_identity};
@@ -47,6 +47,12 @@ pub(crate) struct SearchLimits {
 impl SearchLimits {
     pub(crate) fn new(budget: Budget, jobs: Option<usize>) -> SearchLimits {
         SearchLimits { budget, jobs, start: None, stop_at: None }
+    }
+
+    /// Returns the time for a search that begins now.
+    fn time_left(self) -> Duration {
+        let own = self.budget.to_duration().unwrap_or(Duration::MAX);
+        self.stop_at.map_or(own, |stop_at| own.min(stop_at.saturating_duration_since(now())))
     }
 
     pub(super) fn has_time_left(self) -> bool {
@@ -157,7 +163,9 @@ pub(crate) fn search(
     let jobs = limits.jobs.unwrap_or_else(core_count);
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
 
+    let called_at = now();
     let mut observed = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
+    let mut reserve = Reserve::new(now() - called_at);
     if is_past_deadline() {
         return Err(Failure::interrupted("the time of the hunt is over"));
     }
@@ -171,7 +179,7 @@ pub(crate) fn search(
     let failing = &explicit.scenario;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
     let reference = default.map(|entry| (entry.protocol, entry.name));
-    let max_time = limits.budget.to_duration().unwrap_or(Duration::MAX);
+    let max_time = limits.time_left();
     let max_candidates = if let Budget::Runs(count) = limits.budget { count } else { u64::MAX };
     let started_at = Cell::new(now());
     let status = StatusLine::new(progress);
@@ -186,7 +194,9 @@ pub(crate) fn search(
             limits.budget
         ));
 
-        elapsed < max_time && limits.has_time_left() && !interrupt.is_set()
+        let has_time =
+            if subject.program.is_some() { elapsed < max_time } else { reserve.admit_run(elapsed, max_time) };
+        has_time && limits.has_time_left() && !interrupt.is_set()
     };
 
     let search = Search {

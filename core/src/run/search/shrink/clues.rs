@@ -30,6 +30,8 @@ pub(super) struct Clues {
     pub(super) certain_at: Option<Time>,
     /// Whether the evidence cites any operation, even if only a final request, which no scenario lists.
     pub(super) has_citations: bool,
+    /// Whether the run has used up `max_events`.
+    pub(super) is_out_of_events: bool,
     /// Where the aimed faults have hit.
     pub(super) aimed_hits: Vec<AimedHit>,
     /// It is empty unless the nodes are external programs.
@@ -90,6 +92,7 @@ impl Clues {
             nodes,
             certain_at: if needs_final_requests { None } else { Some(evidence.certain_at) },
             has_citations: !cited.is_empty(),
+            is_out_of_events: summary.worst_kind() == Some(ProblemKind::MaxEvents),
             aimed_hits,
             record: RunRecord::default(),
             anchors,

@@ -8,10 +8,12 @@ use super::clues::Clues;
 use super::costly_times::without_idle_time;
 use super::earlier::advance_faults;
 use super::episode::{Extent, to_episode};
-use super::times::{cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps};
+use super::times::{
+    cut_at, end_of, instants, load_start, round_up, storm_end, with_gaps, without_faults_from,
+};
 use super::{TINY_SCENARIO, request_count, step_count};
 use crate::base::time::{Span, Time};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, default_max_events};
 use crate::sim::fault::{AimedFault, Fault, FaultKind};
 
 /// Time that the faults go on after the last cited request, if only the final requests show the violation.
@@ -21,9 +23,17 @@ const TIME_AFTER_CITED_REQUEST: Span = Span::from_secs(1);
 /// Minimum number of requests and faults for which guesses without evidence are worth their runs.
 const MIN_STEPS_TO_GUESS: usize = 12;
 
+/// The `max_events` of a scenario that has used up the default. It is the least that a hunt allows a run.
+const FLOOD_EVENTS: u64 = 5_000_000;
+
 /// A way to remove most of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cut {
+    /// Ends a flood of events sooner, unless the user has chosen the limit.
+    Flood,
+    /// Drops the faults and deviations after a violation that cites no request, such as a panic.
+    /// The later requests stay for now, because a correct node may need one of them for a verdict.
+    LaterFaults,
     /// Lets each aimed fault begin just before what it hit, so that the syncs of earlier requests no longer
     /// count.
     Aims,
@@ -68,6 +78,12 @@ impl Cut {
         let scenario = if keeps_few { &as_sent(scenario, clues) } else { scenario };
 
         let cut = match self {
+            Cut::Flood if !clues.is_out_of_events || scenario.max_events != default_max_events() => {
+                return None;
+            }
+            Cut::Flood => return Some(Scenario { max_events: FLOOD_EVENTS, ..scenario.clone() }.into()),
+            Cut::LaterFaults if clues.has_citations => return None,
+            Cut::LaterFaults => without_faults_from(scenario, round_up(clues.certain_at?, 1)),
             Cut::Aims => return with_exact_aims(scenario, clues).map(Candidate::from),
             Cut::IdleTime if step_count(scenario) > TINY_SCENARIO => return None,
             Cut::IdleTime => return without_idle_time(scenario).map(Candidate::from),
@@ -91,11 +107,15 @@ impl Cut {
                 advance_faults(scenario, &clues.record.structural_steps, count, skipped)?
             }
             Cut::AtViolation => until_violation(scenario.clone(), clues),
-            // A violation that has a time but cites no request, such as a panic, has stopped the run at once.
-            // So an earlier part of the storm cannot show it.
-            Cut::Beginning(_) if clues.certain_at.is_some() && !clues.has_citations => return None,
-            // These keep the first or the last of so many equal parts of the storm.
-            Cut::Beginning(parts) => cut_at(scenario, time_at_fraction(scenario, 1, parts)?),
+            Cut::Beginning(parts) => {
+                let end = time_at_fraction(scenario, 1, parts)?;
+                // A violation that has a time but cites no request, such as a panic, has stopped the run at
+                // once. So an earlier part of the storm cannot show it.
+                if !clues.has_citations && clues.certain_at.is_some_and(|time| end <= time) {
+                    return None;
+                }
+                cut_at(scenario, end)
+            }
             Cut::End(parts) => from_time(scenario, time_at_fraction(scenario, parts - 1, parts)?)?,
         };
 

@@ -1,4 +1,6 @@
 //! The order in which a round tries cuts and removes entries from lists. The settings follow.
+//!
+//! Both plans first drop what came after the violation, so that even a few runs give a smaller scenario.
 
 use super::cuts::Cut;
 use super::episode::Extent::{Cold, Narrow, Warm, Wide};
@@ -41,13 +43,15 @@ const fn remove(list: List, entries: Entries, grain: Grain) -> PlanStep {
 
 /// Long ranges go from all lists before short ones go from any, because those take many runs.
 const FOR_RUST_NODES: &[PlanStep] = &[
+    PlanStep::Cut(Cut::Flood),
+    PlanStep::Cut(Cut::LaterFaults),
     PlanStep::Cut(Cut::Aims),
     PlanStep::Cut(Cut::CitedAndShort),
+    PlanStep::Cut(Cut::AtViolation),
     PlanStep::Cut(Cut::Beginning(16)),
     PlanStep::Cut(Cut::Cited),
     PlanStep::Cut(Cut::Keys),
     PlanStep::Cut(Cut::Beginning(4)),
-    PlanStep::Cut(Cut::AtViolation),
     PlanStep::Cut(Cut::End(8)),
     PlanStep::Cut(Cut::End(4)),
     PlanStep::Cut(Cut::End(2)),
@@ -66,8 +70,10 @@ const FOR_RUST_NODES: &[PlanStep] = &[
 /// A run of a program takes seconds, so a budget holds only dozens.
 /// The few faults go first, and then tell which requests and times matter.
 const FOR_PROGRAMS: &[PlanStep] = &[
+    PlanStep::Cut(Cut::LaterFaults),
     PlanStep::Cut(Cut::Aims),
     PlanStep::Cut(Cut::Episode(Narrow)),
+    PlanStep::Cut(Cut::AtViolation),
     PlanStep::Cut(Cut::Episode(Cold)),
     PlanStep::Cut(Cut::Episode(Warm)),
     PlanStep::Cut(Cut::Episode(Wide)),
@@ -79,7 +85,6 @@ const FOR_PROGRAMS: &[PlanStep] = &[
     PlanStep::Cut(Cut::Keys),
     PlanStep::Cut(Cut::Beginning(4)),
     PlanStep::Cut(Cut::Effective),
-    PlanStep::Cut(Cut::AtViolation),
     PlanStep::Cut(Cut::End(4)),
     PlanStep::Cut(Cut::Beginning(2)),
     PlanStep::Cut(Cut::End(2)),

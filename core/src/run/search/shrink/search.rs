@@ -513,10 +513,12 @@ impl SearchState<'_> {
     }
 
     /// Resets the shrinker to an earlier accepted scenario that `is_sound`, or else to the original.
-    /// It goes back by 1, 2, 4 and so on, because earlier scenarios cost more to check.
+    /// It goes back by 1, 2, 4 and so on, because earlier scenarios cost more to check. It never skips the
+    /// first accepted scenario, which may lack only what never happened.
     fn return_to(&mut self, is_sound: impl Fn(&Self, &Checkpoint) -> bool) {
         for step in (0..).map(|exponent| 1_usize << exponent) {
-            self.accepted.truncate(self.accepted.len().saturating_sub(step).max(1));
+            let min_len = if self.accepted.len() > 2 { 2 } else { 1 };
+            self.accepted.truncate(self.accepted.len().saturating_sub(step).max(min_len));
             let checkpoint = &self.accepted[self.accepted.len() - 1];
             if self.accepted.len() == 1 || is_sound(self, checkpoint) {
                 self.shrinker = checkpoint.shrinker.clone();

@@ -37,15 +37,20 @@ pub(super) fn round_down(time: Time, unit_millis: u64) -> Time {
 /// Returns the scenario without the steps from `end` on. Its storm ends then, unless it ends earlier already.
 pub(super) fn cut_at(scenario: &Scenario, end: Time) -> Scenario {
     let end = end.max(load_start(scenario) + MILLISECOND);
-    let mut cut = scenario.clone();
+    let mut cut = without_faults_from(scenario, end);
     cut.operations.get_or_insert_default().retain(|operation| operation.at < end);
-
-    // A later join stays, because it keeps its node out of the cluster until then.
-    cut.faults.retain(|fault| fault.at < end || matches!(fault.fault, FaultKind::Join(_)));
-    cut.deviations.retain(|deviation| deviation.injection_point().at < end);
     if storm_end(scenario).is_some_and(|storm_end| end < storm_end) {
         set_storm_end(&mut cut, end);
     }
+    cut
+}
+
+/// Returns the scenario without the faults and deviations that begin at `end` or later.
+pub(super) fn without_faults_from(scenario: &Scenario, end: Time) -> Scenario {
+    let mut cut = scenario.clone();
+    // A later join stays, because it keeps its node out of the cluster until then.
+    cut.faults.retain(|fault| fault.at < end || matches!(fault.fault, FaultKind::Join(_)));
+    cut.deviations.retain(|deviation| deviation.injection_point().at < end);
     cut
 }
 
