@@ -74,6 +74,7 @@ mod programs;
 mod progress;
 mod protocols;
 mod races;
+mod recorded_reads;
 mod regions;
 mod relay;
 mod released_files;

@@ -25,6 +25,7 @@ mod claims;
 mod logs;
 #[cfg(all(unix, feature = "cli"))]
 mod observations;
+mod reads;
 mod recorder;
 mod sightings;
 pub mod spread;

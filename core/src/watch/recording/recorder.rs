@@ -4,8 +4,9 @@ use std::fmt::{self, Write as _};
 
 use super::claims::{self, Claim, ClaimKind, MAX_CLAIMS};
 use super::logs::LastLogLines;
-use super::sightings::{Evidence, Sightings};
-use super::value_paths::{PathHash, ValueMatches, ValuePaths};
+use super::reads::{Read, Response};
+use super::sightings::{Evidence, ReadDiff, Sightings};
+use super::value_paths::{PathHash, ValuePaths};
 use super::values::{NodeEvent, ValueTable, decode_event};
 use super::{
     LastRead, Lifecycle, Message, Operation, Outcome, RecordedFault, Recording, UpdateKind, ValueUpdate,
@@ -60,16 +61,14 @@ pub struct Recorder {
     /// Which values each node was seen to have, in messages and reads.
     /// Used if the nodes do not report their values.
     sightings: Sightings,
-    /// The last successful read of each node: when it was sent, and which values it returned.
-    last_reads: IndexMap<NodeId, (Time, ValueMatches)>,
+    /// The successful read of each node that was sent last.
+    last_reads: IndexMap<NodeId, Read>,
     /// Whether the nodes report their values in events (`Announced`), or the values are inferred
     /// (`Observed`).
     basis: Basis,
     /// The node that received the latest input, and that input.
     /// Events that the node emits are attributed to it.
     current_input: (NodeId, CurrentInput),
-    /// The times at which values were acknowledged, in ascending order.
-    ack_times: Vec<Time>,
     /// The time window in which message bodies are kept.
     window: Window,
     /// The index in [`Recording::kinds`] of each message type.
@@ -99,7 +98,6 @@ impl Recorder {
             last_reads: IndexMap::default(),
             basis: Basis::Observed,
             current_input: (NodeId(0), CurrentInput::Other),
-            ack_times: Vec::new(),
             window,
             kind_cache: Vec::new(),
             timer_name: String::new(),
@@ -154,17 +152,16 @@ impl Recorder {
     fn infer_values(&mut self) {
         claims::replay_claims(&self.claims, &mut self.values, &mut self.recording);
         // If clients repeat values often, the values identify nothing.
-        // They may be the increments of a counter, for example.
         if self.values.repeated_requests > self.values.count() / 2 {
             self.forget_values();
         }
 
         self.recording.given = self.values.client_values();
-        for (node, (invoked_at, matches)) in &self.last_reads {
-            let matches = matches.iter().filter(|(_, path)| self.paths.has_only_values(**path));
+        for (node, read) in &self.last_reads {
+            let matches = read.values.iter().filter(|(_, path)| self.paths.has_only_values(**path));
             let mut shown: Vec<u32> = matches.map(|(value, _)| *value).collect();
             shown.sort_unstable();
-            self.recording.last_reads.insert(*node, LastRead { asked: *invoked_at, shown });
+            self.recording.last_reads.insert(*node, LastRead { asked: read.asked, shown });
         }
     }
 
@@ -178,7 +175,6 @@ impl Recorder {
         for operation in &mut self.recording.operations {
             operation.value = None;
         }
-        self.ack_times.clear();
     }
 
     /// Interns a message type, and returns its index in [`Recording::kinds`].
@@ -331,9 +327,7 @@ impl Recorder {
 
     /// Adds claims for the values that a read confirms or lacks.
     /// Used for nodes that do not report their values.
-    /// Also keeps the values of the node's most recently sent read, in `last_reads`.
-    fn record_read(&mut self, invoked_at: Time, now: Time, node: NodeId, values: ValueMatches) {
-        let diff = self.sightings.apply_read(invoked_at, now, node, &values);
+    fn claim_read_values(&mut self, now: Time, node: NodeId, diff: ReadDiff) {
         for value in diff.lacking {
             // A value that the response lacks has no path in it, so the claim gets the empty path.
             let path = PathHash::IN_REQUEST;
@@ -348,11 +342,6 @@ impl Recorder {
         }
         for (value, path) in diff.confirmed {
             self.claims.push(Claim { time: now, node, value, message: None, path, kind: ClaimKind::InRead });
-        }
-
-        // Responses may arrive out of order.
-        if self.last_reads.get(&node).is_none_or(|(last, _)| *last <= invoked_at) {
-            self.last_reads.insert(node, (invoked_at, values));
         }
     }
 
@@ -413,10 +402,16 @@ impl Recorder {
         }
     }
 
-    /// Completes an operation. `answer` is the text of the response, or `None` after a timeout.
+    /// Completes an operation. `answer` is the response, or `None` after a timeout.
     /// A successful write acknowledges its value. A successful read is checked for acknowledged values that
     /// it lacks.
-    fn record_outcome(&mut self, now: Time, schedule_index: usize, outcome: Outcome, answer: Option<&str>) {
+    fn record_outcome(
+        &mut self,
+        now: Time,
+        schedule_index: usize,
+        outcome: Outcome,
+        answer: Option<Response>,
+    ) {
         let Some(&index) = self.operation_indices.get(&schedule_index) else { return };
         let operation = &mut self.recording.operations[index];
         operation.ended = Some(now);
@@ -427,17 +422,15 @@ impl Recorder {
         };
 
         let Some(answer) = answer else { return };
-        operation.answer = texts::truncate(answer);
+        operation.answer = texts::truncate(&answer.body);
         if outcome != Outcome::Ok {
             return;
         }
 
         match operation.effects {
             ReadOrWrite::Changes => {
-                if let Some(value) = operation.value
-                    && self.values.acknowledge(value, now)
-                {
-                    self.ack_times.push(now);
+                if let Some(value) = operation.value {
+                    self.values.acknowledged.entry(value).or_insert(now);
                 }
             }
             ReadOrWrite::Reads => self.check_read(now, index, answer),
@@ -447,19 +440,39 @@ impl Recorder {
     /// Stores in a successful read how many values it lacks that were acknowledged before it was sent.
     /// If the nodes do not report their values, also records the read as evidence of what its node has.
     /// `index` is into `Recording::operations`. Does nothing for counters, or if no values are tracked.
-    fn check_read(&mut self, now: Time, index: usize, answer: &str) {
+    fn check_read(&mut self, now: Time, index: usize, answer: Response) {
         if self.values.has_increments() || self.values.count() == 0 {
             return;
         }
 
-        let Operation { asked: invoked_at, node, .. } = self.recording.operations[index];
-        let expected = self.ack_times.partition_point(|acked_at| *acked_at <= invoked_at);
-        let values = self.paths.find_values(answer, &self.values);
-        let present = values.keys().filter(|value| self.values.was_acknowledged(**value, invoked_at));
-        self.recording.operations[index].lacks = expected.saturating_sub(present.count()) as u32;
+        let Operation { asked, node, .. } = self.recording.operations[index];
+        let mut read = self.last_reads.entry(node).or_default();
+
+        // A response that arrives out of order does not replace the last read.
+        let mut overtaken = Read::default();
+        if asked < read.asked {
+            read.invalidate();
+            read = &mut overtaken;
+        }
+
+        let mut kept_count = 0;
+        match answer.list {
+            Some(list) => kept_count = read.update(asked, list, &self.values),
+            None => *read = Read::new(asked, self.paths.find_values(&answer.body, &self.values)),
+        }
+        self.recording.operations[index].lacks = read.count_lacking(&self.values) as u32;
 
         if self.basis == Basis::Observed {
-            self.record_read(invoked_at, now, node, values);
+            let diff = self.sightings.apply_read(asked, now, node, &read.values, kept_count);
+            self.claim_read_values(now, node, diff);
+        }
+    }
+
+    /// Forgets the evidence about the values of a node, so that its next read confirms all of them again.
+    fn forget_sightings(&mut self, node: NodeId) {
+        self.sightings.forget(node);
+        if let Some(read) = self.last_reads.get_mut(&node) {
+            read.invalidate();
         }
     }
 
@@ -516,12 +529,12 @@ impl Observer for Recorder {
             }
             TraceEvent::Crash(node) => {
                 self.record_lifecycle(now, *node, Lifecycle::Crashes);
-                self.sightings.forget(*node);
+                self.forget_sightings(*node);
             }
             TraceEvent::Wipe(node) => {
                 self.record_lifecycle(now, *node, Lifecycle::IsWiped);
                 self.values.wipe(*node);
-                self.sightings.forget(*node);
+                self.forget_sightings(*node);
             }
             TraceEvent::Pause(node) => self.record_lifecycle(now, *node, Lifecycle::Pauses),
             TraceEvent::Resume(node) | TraceEvent::PauseEnds(node) => {
@@ -559,12 +572,17 @@ impl Observer for Recorder {
             | TraceEvent::Synced { .. } => {}
             TraceEvent::Response(index, _, node, Ok(answer)) => {
                 self.set_responder(*index, *node);
-                self.record_outcome(now, *index, Outcome::Ok, Some(&answer.body()));
+                self.record_outcome(now, *index, Outcome::Ok, Some(Response::new(*answer)));
             }
             TraceEvent::Response(index, _, node, Err(rejection)) => {
                 self.set_responder(*index, *node);
                 let outcome = if rejection.code.is_definite() { Outcome::Fail } else { Outcome::Info };
-                self.record_outcome(now, *index, outcome, Some(&rejection.describe()));
+                self.record_outcome(
+                    now,
+                    *index,
+                    outcome,
+                    Some(Response { body: rejection.describe(), list: None }),
+                );
             }
             TraceEvent::TimedOut(index, ..) => self.record_outcome(now, *index, Outcome::Info, None),
             TraceEvent::Deliver(envelope, message) => self.record_message(now, *envelope, None, *message),

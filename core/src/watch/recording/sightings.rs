@@ -9,9 +9,17 @@ use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
-/// For each node id, a map from value index to the evidence that the node has the value.
+/// The evidence about the values of each node, by node id.
 #[derive(Debug, Default)]
-pub(super) struct Sightings(Vec<IndexMap<u32, Sighting>>);
+pub(super) struct Sightings(Vec<NodeSightings>);
+
+#[derive(Debug, Default)]
+struct NodeSightings {
+    /// The evidence for each value index.
+    known: IndexMap<u32, Sighting>,
+    /// The values of `known` that the last read did not return.
+    unread: Vec<u32>,
+}
 
 /// A value that a node probably has.
 #[derive(Debug)]
@@ -49,9 +57,9 @@ pub(super) struct ReadDiff {
 }
 
 impl Sightings {
-    fn values_mut(&mut self, node: NodeId) -> &mut IndexMap<u32, Sighting> {
+    fn values_mut(&mut self, node: NodeId) -> &mut NodeSightings {
         if self.0.len() <= node.index() {
-            self.0.resize_with(node.index() + 1, IndexMap::default);
+            self.0.resize_with(node.index() + 1, NodeSightings::default);
         }
         &mut self.0[node.index()]
     }
@@ -59,7 +67,12 @@ impl Sightings {
     /// Records that a value was delivered to a node.
     /// Returns `false` if it arrived at this path before, or if a read already confirmed it.
     pub(super) fn record_delivery(&mut self, now: Time, node: NodeId, value: u32, path: PathHash) -> bool {
-        let sighting = self.values_mut(node).entry(value).or_insert_with(|| Sighting::new(now));
+        let NodeSightings { known, unread } = self.values_mut(node);
+        let sighting = known.entry(value).or_insert_with(|| {
+            unread.push(value);
+            Sighting::new(now)
+        });
+
         let is_new = sighting.evidence == Evidence::Sent && !sighting.paths.contains(&path);
         if is_new {
             sighting.paths.push(path);
@@ -68,31 +81,35 @@ impl Sightings {
     }
 
     pub(super) fn evidence(&self, node: NodeId, value: u32) -> Option<Evidence> {
-        self.0.get(node.index())?.get(&value).map(|sighting| sighting.evidence)
+        self.0.get(node.index())?.known.get(&value).map(|sighting| sighting.evidence)
     }
 
     /// Updates the node's values from a read response, and returns the changes.
     /// A value that was delivered after the read was invoked does not count as lacking.
+    /// Unless `kept_count` is 0, so many of the first values are exactly those of the previous read.
     pub(super) fn apply_read(
         &mut self,
         invoked_at: Time,
         now: Time,
         node: NodeId,
         returned: &ValueMatches,
+        kept_count: usize,
     ) -> ReadDiff {
-        let known = self.values_mut(node);
-        let mut diff = ReadDiff::default();
+        let NodeSightings { known, unread } = self.values_mut(node);
+        if kept_count == 0 {
+            *unread = known.keys().copied().collect();
+        }
+
         // Forget the values that the node had before the read, but did not return.
-        known.retain(|value, sighting| {
-            let keep = returned.contains_key(value) || sighting.since >= invoked_at;
-            if !keep {
-                diff.lacking.push(*value);
-            }
-            keep
-        });
+        unread.retain(|value| !returned.contains_key(value));
+        let lacking = unread.extract_if(.., |value| known[&*value].since < invoked_at).collect();
+        let mut diff = ReadDiff { lacking, ..ReadDiff::default() };
+        for value in &diff.lacking {
+            known.swap_remove(value);
+        }
 
         // Confirm the returned values that no earlier read has shown.
-        for (value, path) in returned {
+        for (value, path) in &returned[kept_count..] {
             let sighting = known.entry(*value).or_insert_with(|| Sighting::new(now));
             if sighting.evidence == Evidence::Sent {
                 sighting.evidence = Evidence::Shown;
@@ -105,7 +122,7 @@ impl Sightings {
 
     /// Forgets the values of a node that crashes, since any of them may be missing after its restart.
     pub(super) fn forget(&mut self, node: NodeId) {
-        self.values_mut(node).clear();
+        *self.values_mut(node) = NodeSightings::default();
     }
 }
 
@@ -132,12 +149,12 @@ mod tests {
         assert!(sightings.record_delivery(at(3), NODE, 8, PathHash::IN_REQUEST));
         assert!(sightings.record_delivery(at(6), NODE, 9, PathHash::IN_REQUEST));
 
-        let diff = sightings.apply_read(at(5), at(7), NODE, &response(&[8]));
+        let diff = sightings.apply_read(at(5), at(7), NODE, &response(&[8]), 0);
         let expected = (vec![(8, PathHash::IN_REQUEST)], vec![7]);
         assert_eq!((diff.confirmed, diff.lacking), expected, "9 was delivered after the read was sent");
         let is_new = sightings.record_delivery(at(8), NODE, 7, PathHash::IN_REQUEST);
         assert!(is_new, "a second delivery is new information");
         assert_eq!(sightings.evidence(NODE, 8), Some(Evidence::Shown));
-        assert_eq!(sightings.apply_read(at(10), at(11), NODE, &response(&[7, 9])).lacking, [8]);
+        assert_eq!(sightings.apply_read(at(10), at(11), NODE, &response(&[7, 9]), 0).lacking, [8]);
     }
 }

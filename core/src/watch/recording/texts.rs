@@ -67,7 +67,7 @@ pub struct Texts {
 }
 
 /// Length in bytes to which a text is truncated, excluding the " .." suffix.
-const MAX_TEXT_BYTES: usize = 240;
+pub(super) const MAX_TEXT_BYTES: usize = 240;
 /// Total length in bytes after which no more texts are kept.
 const MAX_STORED_BYTES: usize = 1 << 20;
 

@@ -94,6 +94,8 @@ pub(super) struct ValueTable {
     slots: IndexMap<Slot, Vec<(u64, u32)>>,
     /// For each node and counter slot, how many of the slot's increments the node knows.
     known_counts: IndexMap<(NodeId, Slot), usize>,
+    /// When each value was first acknowledged, in the order of time.
+    pub(super) acknowledged: IndexMap<u32, Time>,
     /// Number of requests whose value had been sent before.
     pub(super) repeated_requests: usize,
 }
@@ -101,7 +103,6 @@ pub(super) struct ValueTable {
 #[derive(Debug)]
 struct TrackedValue {
     label: String,
-    acknowledged_at: Option<Time>,
     holders: BitSet,
 }
 
@@ -121,7 +122,7 @@ impl ValueTable {
 
     fn add(&mut self, label: &str) -> u32 {
         let label = value_label(label);
-        self.values.push(TrackedValue { label, acknowledged_at: None, holders: BitSet::default() });
+        self.values.push(TrackedValue { label, holders: BitSet::default() });
         self.values.len() as u32 - 1
     }
 
@@ -144,6 +145,11 @@ impl ValueTable {
     /// returns its index. Returns `None` unless the request has exactly one field besides [`RESERVED_KEYS`].
     /// A value that is already known is counted in `repeated_requests`.
     pub(super) fn intern_request(&mut self, request: &str) -> Option<u32> {
+        // The amount that is added to a counter is no value, because messages and reads have only sums.
+        if decode::<counter::Request>(&body_type(request), request).is_ok() {
+            return None;
+        }
+
         let fields = serde_json::from_str::<Fields<'_>>(request).ok()?;
         let mut data_fields = fields.iter().filter(|(key, _)| !RESERVED_KEYS.contains(&key.as_str()));
         let (_, item) = data_fields.next()?;
@@ -177,19 +183,6 @@ impl ValueTable {
         let first_new = *known_count;
         *known_count = first_new.max(increments.partition_point(|(sum, _)| *sum <= extent));
         increments[first_new..*known_count].iter().map(|(_, value)| *value).collect()
-    }
-
-    /// Records that a value was acknowledged at `time`.
-    /// Returns `false`, and keeps the earlier time, if it was acknowledged before.
-    pub(super) fn acknowledge(&mut self, value: u32, time: Time) -> bool {
-        let acknowledged = &mut self.values[value as usize].acknowledged_at;
-        let is_first = acknowledged.is_none();
-        acknowledged.get_or_insert(time);
-        is_first
-    }
-
-    pub(super) fn was_acknowledged(&self, value: u32, deadline: Time) -> bool {
-        self.values[value as usize].acknowledged_at.is_some_and(|time| time <= deadline)
     }
 
     pub(super) fn is_holder(&self, node: NodeId, value: u32) -> bool {
