@@ -5,6 +5,7 @@ pub(crate) mod bounds;
 pub mod figure;
 pub(crate) mod json_difference;
 pub mod json_type;
+pub(crate) mod percentage;
 pub mod text;
 pub mod thread_pool;
 pub mod typed;

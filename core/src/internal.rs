@@ -9,6 +9,7 @@ pub use rumormill_node::internal::{
 pub use crate::base::bounds::round_up;
 use crate::base::id::NodeId;
 pub use crate::base::json_difference::Extent;
+pub use crate::base::percentage::{format_percentage, parse_percentage};
 pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line, strip_escape_sequences,
 };

@@ -280,12 +280,18 @@ impl<'de> Deserialize<'de> for Choice {
                 Err(E::custom(text))
             }
             fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Choice, A::Error> {
-                let Some((name, config)) = map.next_entry()? else {
+                let Some((name, config)) = map.next_entry::<String, Raw>()? else {
                     let text = "write one name and its settings, such as { \"gossip\": {} }";
                     return Err(de::Error::custom(text));
                 };
-                if let Some(second) = map.next_key::<String>()? {
-                    let text = format!("both `{name}` and `{second}` are given; write only one of them");
+                if let Some((second, Raw(value))) = map.next_entry::<String, Raw>()? {
+                    let text = if config.0.starts_with('{') && value.starts_with('{') {
+                        format!("both `{name}` and `{second}` are given; write only one of them")
+                    } else {
+                        "write the name as the only key, with all settings inside it: { \"NAME\": { ... } }. \
+                         `rumormill list` shows the names"
+                            .to_owned()
+                    };
                     return Err(de::Error::custom(text));
                 }
                 Ok(Choice { name, config })

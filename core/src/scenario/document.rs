@@ -17,6 +17,7 @@ mod lenient;
 mod nulls;
 mod parser;
 mod read;
+mod variants;
 
 pub use error::{ScenarioError, nearest};
 pub use read::Raw;
@@ -275,7 +276,11 @@ impl Item {
         loop {
             match T::deserialize(value.item()) {
                 Ok(result) => return Ok(result),
-                Err(error) => value.remove_refused(error.or_origin(&self.origin))?,
+                Err(error) => {
+                    let error =
+                        variants::suggest_variant(value.item(), error, &|item| T::deserialize(item).err());
+                    value.remove_refused(error.or_origin(&self.origin))?;
+                }
             }
         }
     }

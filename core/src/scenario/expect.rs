@@ -13,6 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::base::figure::{Metric, Unit};
 use crate::base::hash::IndexMap;
+use crate::base::percentage::parse_percentage;
 use crate::base::time::Span;
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
@@ -166,7 +167,7 @@ impl FromStr for Bound {
     fn from_str(text: &str) -> Result<Bound, ParseBoundError> {
         let (relation, limit) = Relation::split_sign(text);
         let limit = limit.trim();
-        if let Ok(number) = limit.parse::<f64>()
+        if let Some(number) = limit.parse::<f64>().ok().or_else(|| parse_percentage(limit))
             && number.is_finite()
         {
             return Ok(Bound { relation, limit: Operand::Number(number) });

@@ -94,6 +94,44 @@ fn values_of_the_wrong_shape_are_reported_with_their_position() {
         (r#""nodes": 5"#, r#""nodes": 5, "nodes": 6"#, "3:15: nodes: ", &["twice"]),
         (r#""fanout": 2"#, "\"fanout\": 2,\n\"fanout\": 2", "5:1: protocol.gossip.fanout: ", &["twice"]),
         (r#""lost": 0"#, r#""lost": 0, "lost": "<3""#, "15:45: expect.lost: ", &["twice"]),
+        // Settings without the name of their kind.
+        (
+            r#""constant": "5ms""#,
+            r#""min": "5ms", "max": "9ms""#,
+            "6:16: network.latency: ",
+            &[r#"write { "uniform": { "min": "5ms", "max": "9ms" } }"#],
+        ),
+        (
+            r#""constant": "5ms""#,
+            r#""mean": "5ms""#,
+            "6:29: network.latency: ",
+            &[r#"write { "exponential": { "mean": "5ms" } }"#],
+        ),
+        (
+            r#""constant": "5ms""#,
+            r#""type": "exponential", "mean": "5ms""#,
+            "6:16: network.latency: ",
+            &[r#"write { "exponential": { "mean": "5ms" } }"#],
+        ),
+        (
+            r#""constant": "5ms""#,
+            r#""low": "5ms", "high": "9ms""#,
+            "6:16: network.latency: ",
+            &["allowed: constant, uniform"],
+        ),
+        (
+            r#"{ "cut": { "from": ["n0"], "to": ["n1"] } }"#,
+            r#"{ "from": ["n0"], "to": ["n1"] }"#,
+            "9:19: faults.1.fault: ",
+            &[r#"{ "cut": { "from""#, r#"{ "hold": { "from""#],
+        ),
+        (r#"{ "cut":"#, r#"{ "for": "1s", "cut":"#, "9:30: faults.1.fault: ", &["move `for`"]),
+        (
+            r#""gossip": { "fanout": 2 }"#,
+            r#""name": "gossip", "fanout": 2"#,
+            "4:3: protocol: ",
+            &["with all settings inside it"],
+        ),
         // Two choices where only one is allowed.
         (
             r#"{ "gossip": { "fanout": 2 } }"#,

@@ -24,7 +24,8 @@ pub struct ScenarioError {
     pub(super) cause: Box<Cause>,
 }
 
-/// What the reader of a document must know about an error to treat a null like a missing key.
+/// What the reader of a document must know about an error to treat a null like a missing key, and to suggest
+/// the name of a variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cause {
     /// The key at the error's path is null, and its type has no null.
@@ -33,6 +34,10 @@ pub(super) enum Cause {
     MissingKey(&'static str),
     /// The type has no field for the key at the error's path.
     UnknownKey,
+    /// The object at the error's path has several keys, and none is a variant of its enum.
+    MissingVariant,
+    /// The key at the error's path is the only one of its object, and is no variant of its enum.
+    UnknownVariant,
     Other,
 }
 

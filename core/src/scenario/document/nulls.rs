@@ -48,7 +48,11 @@ impl<'a> WithoutNulls<'a> {
                 let refusal = self.refusals.iter().find(|refusal| refusal.path == path);
                 Err(refusal.cloned().unwrap_or(error))
             }
-            Cause::RefusedNull | Cause::UnknownKey | Cause::Other => Err(error),
+            Cause::RefusedNull
+            | Cause::UnknownKey
+            | Cause::MissingVariant
+            | Cause::UnknownVariant
+            | Cause::Other => Err(error),
         }
     }
 }

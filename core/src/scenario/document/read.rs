@@ -13,6 +13,7 @@ use serde_json::value::RawValue;
 use super::error::Cause;
 use super::{Item, ItemKind, ItemOrigin, ScenarioError};
 use crate::base::distribution;
+use crate::base::percentage::parse_percentage;
 
 type ReadResult<T> = Result<T, ScenarioError>;
 
@@ -131,10 +132,24 @@ impl<'de> Deserializer<'de> for &Item {
         }
     }
 
+    /// Accepts a percentage, such as "5%" for 0.05.
+    fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> ReadResult<V::Value> {
+        if let ItemKind::Text(text) = &self.kind
+            && let Some(fraction) = parse_percentage(text)
+        {
+            return visitor.visit_f64(fraction);
+        }
+        self.deserialize_any(visitor)
+    }
+
+    fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> ReadResult<V::Value> {
+        self.deserialize_f64(visitor)
+    }
+
     forward_to_deserialize_integer! { deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 }
 
     serde::forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u128 f32 f64 char str string bytes byte_buf
+        bool i8 i16 i32 i64 i128 u128 char str string bytes byte_buf
         seq tuple_struct map identifier ignored_any
     }
 }
@@ -175,16 +190,27 @@ impl Item {
             ItemKind::Object(fields) => fields.as_slice(),
             ItemKind::Null | ItemKind::Bool(_) | ItemKind::Number(_) | ItemKind::List(_) => &[],
         };
-        match fields {
-            [(tag, content)] => Ok(Variant { tag, content: Some(content), origin: &content.origin }),
-            [(first, _), (second, content), ..] => {
+        if let [(tag, content)] = fields {
+            return Ok(Variant { tag, content: Some(content), origin: &content.origin });
+        }
+
+        let (variants, others): (Vec<_>, Vec<_>) =
+            fields.iter().partition(|(key, _)| allowed.contains(&key.as_str()));
+        match (variants.as_slice(), others.as_slice()) {
+            ([(first, _), (second, content), ..], _) => {
                 let text = format!("both `{first}` and `{second}` are given; write only one of them");
                 Err(ScenarioError::new(text).or_origin(&content.origin))
             }
-            [] => {
+            ([(tag, _)], [(other, content), ..]) => {
+                let text =
+                    format!("`{tag}` must be the only key of this object; move `{other}`, or remove it");
+                Err(ScenarioError::new(text).or_origin(&content.origin))
+            }
+            _ => {
                 let allowed = allowed.iter().map(|word| (*word).to_owned()).collect();
+                let cause = Box::new(if fields.is_empty() { Cause::Other } else { Cause::MissingVariant });
                 let text = "write one of the allowed words, or an object with one of them as its only key";
-                Err(ScenarioError { allowed, ..ScenarioError::new(text) })
+                Err(ScenarioError { allowed, cause, ..ScenarioError::new(text) })
             }
         }
     }
@@ -291,7 +317,10 @@ impl<'de, 'a> de::EnumAccess<'de> for Variant<'a> {
     fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> ReadResult<(V::Value, Variant<'a>)> {
         match (seed.deserialize(StrDeserializer::<ScenarioError>::new(self.tag)), self.content) {
             (Ok(variant), _) => Ok((variant, self)),
-            (Err(error), Some(content)) => Err(error.in_child(&self.tag, content)),
+            (Err(mut error), Some(content)) => {
+                *error.cause = Cause::UnknownVariant;
+                Err(error.in_child(&self.tag, content))
+            }
             (Err(error), None) => Err(error.or_origin(self.origin)),
         }
     }
