@@ -3,10 +3,11 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use rumormill_core::internal::format_percentage;
 use serde::Serialize;
 
 use super::page::write_picture_file;
-use super::probability_format::{self, count_or_dash, format_rounded, method_and_bound};
+use super::probability_format::{self, count_or_dash, describe_loss, format_rounded, method_and_bound};
 use super::{CliResult, Failure, print};
 use crate::base::ratio::Chance;
 use crate::base::text::{format_count, wrapped};
@@ -20,7 +21,8 @@ use crate::report;
 mod on_links;
 
 const EXAMPLES: &str = "\
-Example:
+Examples:
+  rumormill fanout -n 200 --loss 5% --target 99.9%
   rumormill fanout -n 25 --rounds 5 --target 0.99";
 
 #[derive(Clone, Debug, clap::Args)]
@@ -29,13 +31,13 @@ pub(super) struct Args {
     /// Number of nodes, including the source of the rumour.
     #[arg(short, long, value_name = "N", value_parser = probability_format::parse_nodes, allow_hyphen_values = true)]
     nodes: u64,
-    /// Number of rounds. Push-once ignores this number, and ends when no node has anything left to send.
+    /// Number of rounds in which informed nodes send. Without it, each node forwards the rumour only once.
     #[arg(short, long, value_name = "R", value_parser = probability_format::parse_u32, allow_hyphen_values = true)]
-    rounds: u32,
-    /// Probability with which the rumour must reach a node, or all nodes; up to 1.
+    rounds: Option<u32>,
+    /// Probability with which the rumour must reach a node, or all nodes, such as 0.999 or 99.9%.
     #[arg(short, long, value_name = "CHANCE", value_parser = probability_format::parse_target, allow_hyphen_values = true)]
     target: f64,
-    /// Probability that a message is lost.
+    /// Probability that a message is lost, such as 0.05 or 5%.
     #[arg(long, value_name = "CHANCE", default_value = "0", value_parser = probability_format::parse_chance, allow_hyphen_values = true)]
     loss: Chance,
     /// Let nodes contact only their neighbours: ring, grid, {"random-regular": 8} or any other topology of
@@ -50,6 +52,30 @@ pub(super) struct Args {
     json: bool,
 }
 
+impl Args {
+    /// Returns what the fanout must achieve, such as "all 25 nodes within 5 rounds".
+    fn describe_goal(&self) -> String {
+        let nodes =
+            if self.nodes == 1 { "the only node".to_owned() } else { format!("all {} nodes", self.nodes) };
+        match self.rounds {
+            Some(rounds) => format!("{nodes} within {}", format_count(rounds.into(), "round")),
+            None => nodes,
+        }
+    }
+
+    /// Returns a clause that says when nodes send, and how many messages are lost.
+    fn describe_assumptions(&self) -> String {
+        let sending = match self.rounds {
+            Some(_) => "each informed node sends in every round",
+            None => "each node forwards the rumour once",
+        };
+        format!("{sending} and {}", describe_loss(self.loss))
+    }
+}
+
+/// Why the formula and push have no result without `--rounds`.
+const NEEDS_ROUNDS: &str = "this needs --rounds";
+
 /// Cluster sizes in the chart, in addition to `--nodes`.
 const CHART_CLUSTER_SIZES: [u64; 10] = [10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000];
 
@@ -60,9 +86,9 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
 
     let interrupt = Interrupt::install()?;
     let report = FanoutReport::compute(args, &interrupt)?;
-    print(out, &if args.json { probability_format::format_json(&report) } else { report.format_tables() })?;
+    print(out, &if args.json { probability_format::format_json(&report) } else { report.to_text(args) })?;
     if let Some(path) = &args.svg {
-        write_chart(args, path, &interrupt)?;
+        write_chart(args, &report.format_answer(args), path, &interrupt)?;
     }
     if report.push_once.was_interrupted {
         return Err(interrupt.to_failure(": some results are missing"));
@@ -71,7 +97,7 @@ pub(super) fn fanout(args: &Args, out: &mut dyn Write) -> CliResult {
 }
 
 /// Writes the chart of the fanout against the cluster size.
-fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
+fn write_chart(args: &Args, title: &str, path: &Path, interrupt: &Interrupt) -> Result<(), Failure> {
     let mut sizes = [&CHART_CLUSTER_SIZES[..], &[args.nodes]].concat();
     sizes.sort_unstable();
     sizes.dedup();
@@ -86,24 +112,26 @@ fn write_chart(args: &Args, path: &Path, interrupt: &Interrupt) -> Result<(), Fa
         fanouts: reports.iter().map(|report| (report.nodes, fanout_of(report))).collect(),
     };
 
-    let all_series = [
-        series(FORMULA_SERIES, |report| report.formula.min_fanout),
-        series("each round, a given node", |report| report.push.min_fanout_per_node),
-        series("each round, all nodes", |report| report.push.min_fanout_atomic),
-        series("only once, all nodes", |report| report.push_once.min_fanout_atomic),
-    ];
+    let mut assumptions =
+        "One node starts the rumour, and peers are drawn at random from all nodes.".to_owned();
+    let mut all_series = Vec::new();
+    if args.rounds.is_some() {
+        assumptions += " Sending only once has no limit on rounds. The formula ignores loss, and lets only the first node send.";
+        all_series.extend([
+            series(FORMULA_SERIES, |report| report.formula.min_fanout),
+            series("each round, a given node", |report| report.push.min_fanout_per_node),
+            series("each round, all nodes", |report| report.push.min_fanout_atomic),
+        ]);
+    } else {
+        all_series.push(series("only once, a given node", |report| report.push_once.min_fanout_per_node));
+    }
+    all_series.push(series("only once, all nodes", |report| report.push_once.min_fanout_atomic));
 
-    let round_count = format_count(args.rounds.into(), "round");
     let requested = reports.iter().find(|report| report.nodes == args.nodes);
-    let answer = requested.and_then(|requested| requested.push.min_fanout_atomic);
-    let Args { nodes, target, .. } = args;
-    let goal = format!("all {nodes} nodes within {round_count} with a probability of {target}");
-    let title = match answer {
-        Some(k) => format!("To reach {goal}, a node must send a rumour to {k} peers in each round."),
-        None => format!("No fanout reaches {goal}."),
-    };
-    let chart = sizes_with_answer(&title, &all_series, answer.map(|fanout| (args.nodes, fanout)));
-    write_picture_file(path, "--svg", &chart.file(760, &title))
+    let answer = requested.and_then(|requested| requested.main_model().min_fanout_atomic);
+    let chart =
+        sizes_with_answer(title, &assumptions, &all_series, answer.map(|fanout| (args.nodes, fanout)));
+    write_picture_file(path, "--svg", &chart.file(760, title))
 }
 
 /// The smallest fanouts by the textbook formula, for push, and for push-once.
@@ -112,7 +140,7 @@ struct FanoutReport {
     format: u32,
     version: &'static str,
     nodes: u64,
-    rounds: u32,
+    rounds: Option<u32>,
     target: f64,
     loss: Chance,
     formula: FormulaFanout,
@@ -145,6 +173,9 @@ struct ExactFanouts {
     error_bound: Option<f64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
+    /// Whether it is certain that no fanout reaches all nodes.
+    #[serde(skip)]
+    is_unreachable: bool,
     /// Whether a signal arrived before both results were computed.
     #[serde(skip)]
     was_interrupted: bool,
@@ -158,6 +189,13 @@ impl FanoutReport {
             ExactFanouts::compute(setting, target, interrupt)
         };
 
+        let mut formula = FormulaFanout { reason: Some(NEEDS_ROUNDS.to_owned()), ..FormulaFanout::default() };
+        let mut push = ExactFanouts { reason: Some(NEEDS_ROUNDS.to_owned()), ..ExactFanouts::default() };
+        if let Some(rounds) = args.rounds {
+            formula = FormulaFanout::from_result(formula::min_fanout(args.nodes, rounds, target));
+            push = compute_exact(Mode::Push, Some(rounds))?;
+        }
+
         Ok(FanoutReport {
             format: report::FORMAT,
             version: env!("CARGO_PKG_VERSION"),
@@ -165,18 +203,37 @@ impl FanoutReport {
             rounds: args.rounds,
             target: args.target,
             loss: args.loss,
-            formula: FormulaFanout::from_result(formula::min_fanout(args.nodes, args.rounds, target)),
-            push: compute_exact(Mode::Push, Some(args.rounds))?,
+            formula,
+            push,
             push_once: compute_exact(Mode::PushOnce(Sender::Drawn), None)?,
         })
     }
 
-    /// Returns two tables, with an explanation of their columns and rows.
-    fn format_tables(&self) -> String {
-        let FanoutReport { nodes, rounds, target, loss, .. } = *self;
-        let cluster = format_count(nodes, "node");
-        let rounds_and_loss = format_rounds_and_loss(rounds, loss);
-        let title = format!("To how many peers K must a node send a rumour? {cluster}, {rounds_and_loss}");
+    /// Returns the model that the question is about: push if it has a number of rounds, otherwise push-once.
+    fn main_model(&self) -> &ExactFanouts {
+        if self.rounds.is_some() { &self.push } else { &self.push_once }
+    }
+
+    /// Returns the answer in one sentence.
+    fn format_answer(&self, args: &Args) -> String {
+        let model = self.main_model();
+        let subject = match model.min_fanout_atomic {
+            Some(fanout) => &format!("A fanout of {fanout}"),
+            None if model.is_unreachable => "No fanout",
+            None => "It is unknown which fanout",
+        };
+
+        let target = format_percentage(self.target);
+        format!(
+            "{subject} reaches {} with a probability of {target}, if {}.",
+            args.describe_goal(),
+            args.describe_assumptions()
+        )
+    }
+
+    /// Returns the answer, and two tables with an explanation of their columns and rows.
+    fn to_text(&self, args: &Args) -> String {
+        let target = format_percentage(self.target);
         let row = |name: &str, [fanout, miss, below, messages]: [String; 4]| {
             format!("{name:<9}  {fanout:>5}  {miss:>13}  {below:>10}  {messages:>8}\n")
         };
@@ -188,35 +245,44 @@ impl FanoutReport {
             row(name, [count_or_dash(fanout), format_rounded(miss), miss_below, format_messages(messages)])
         };
 
-        let mut text =
-            format!("{}\n\nTo reach a given node with a probability of {target}:\n", wrapped(&title, 0));
+        let mut text = format!(
+            "{}\n\nTo reach a given node with a probability of {target}:\n",
+            wrapped(&self.format_answer(args), 0)
+        );
         text += &header_row("not reached");
-        let FormulaFanout { min_fanout, miss_prob, miss_prob_below, reason } = &self.formula;
-        let [fanout, miss, miss_below] =
-            [count_or_dash(*min_fanout), format_rounded(*miss_prob), format_rounded(*miss_prob_below)];
-        text += &row("formula", [fanout, miss, miss_below, format_messages(None)]);
 
-        let models = [("push", &self.push), ("push-once", &self.push_once)];
-        for (name, model) in models {
+        let mut models = Vec::new();
+        let mut reasons = Vec::new();
+        if self.rounds.is_some() {
+            let FormulaFanout { min_fanout, miss_prob, miss_prob_below, reason } = &self.formula;
+            let [miss, miss_below] = [*miss_prob, *miss_prob_below].map(format_rounded);
+            text += &row("formula", [count_or_dash(*min_fanout), miss, miss_below, format_messages(None)]);
+            reasons.push(("formula", reason));
+            models.push(("push", &self.push));
+        }
+        models.push(("push-once", &self.push_once));
+
+        for &(name, model) in &models {
             let figures = [model.per_node_miss, model.per_node_miss_below, model.expected_messages];
             text += &exact_row(name, model.min_fanout_per_node, figures);
         }
 
         text += &format!("\nTo reach all nodes with a probability of {target}:\n{}", header_row("not all"));
-        for (name, model) in models {
+        for &(name, model) in &models {
             let figures = [model.p_not_all, model.p_not_all_below, model.expected_messages_atomic];
             text += &exact_row(name, model.min_fanout_atomic, figures);
         }
 
         text += LEGEND;
-        let model_reasons = models.map(|(name, model)| (name, &model.reason));
-        for (name, reason) in [("formula", reason)].into_iter().chain(model_reasons) {
+        text += if self.rounds.is_some() { ROUNDS_LEGEND } else { ROUNDS_HINT };
+        reasons.extend(models.iter().map(|&(name, model)| (name, &model.reason)));
+        for (name, reason) in reasons {
             if let Some(reason) = reason {
                 text += &format!("{}\n", wrapped(&format!("{name}: {reason}."), 2));
             }
         }
 
-        for (name, model) in models {
+        for &(name, model) in &models {
             if let (Some(method @ "approximate"), Some(bound)) = (model.method, model.error_bound) {
                 text += &format!("{name}: {}.\n", probability_format::format_method(method, bound));
             }
@@ -225,27 +291,29 @@ impl FanoutReport {
     }
 }
 
-fn format_rounds_and_loss(rounds: u32, loss: Chance) -> String {
-    let rounds = format_count(rounds.into(), "round");
-    if loss == Chance::NEVER { rounds } else { format!("{rounds}, {} of all messages lost", loss.as_f64()) }
-}
-
 fn format_messages(mean_count: Option<f64>) -> String {
     mean_count.map_or_else(|| "-".to_owned(), |count| format!("{count:.0}"))
 }
 
 /// Explanation of the rows and columns.
 const LEGEND: &str = "
+K:         the fanout: the number of random peers to which a node sends
 not reached: probability that the given node does not get the rumour
 not all:   probability that at least one node does not get the rumour
 with K - 1: the same probability if a node sends to only K - 1 peers
 messages:  mean number of messages
-formula:   the textbook formula (1 - K/(N-1))^R. It assumes that no message is
-           lost, and that only the first node sends the rumour
-push:      a node that has the rumour sends it to K peers in every round
 push-once: a node that has the rumour sends it to K peers once, in as many
            rounds as that takes
 ";
+
+/// Explanation of the rows that need `--rounds`.
+const ROUNDS_LEGEND: &str = "\
+push:      a node that has the rumour sends it to K peers in every round
+formula:   the textbook formula (1 - K/(N-1))^R. It assumes that no message is
+           lost, and that only the first node sends the rumour
+";
+
+const ROUNDS_HINT: &str = "\nFor nodes that send the rumour again in every round, add --rounds R.\n";
 
 impl FormulaFanout {
     fn from_result(result: Result<formula::MinFanout, NoAnswer>) -> FormulaFanout {
@@ -267,7 +335,11 @@ impl ExactFanouts {
         for criterion in [Criterion::PerNode, Criterion::Atomic] {
             match interrupt.run_interruptible(move || min_fanout(&setting, target, criterion))? {
                 Some(Ok(result)) => fanouts.record(criterion, &result),
-                Some(Err(reason)) => fanouts.reason = Some(reason.to_string()),
+                Some(Err(reason)) => {
+                    fanouts.is_unreachable |=
+                        matches!(reason, NoAnswer::NoRounds | NoAnswer::AllLost | NoAnswer::AllNotEnough);
+                    fanouts.reason = Some(reason.to_string());
+                }
                 None => {
                     let reason = Some("interrupted before all results were computed".to_owned());
                     return Ok(ExactFanouts { reason, was_interrupted: true, ..fanouts });
@@ -311,7 +383,7 @@ mod tests {
     fn an_interrupt_reports_unfinished_results_as_missing() {
         let args = Args {
             nodes: 25,
-            rounds: 5,
+            rounds: Some(5),
             target: 0.99,
             loss: Chance::NEVER,
             topology: Topology::Total,
@@ -321,6 +393,6 @@ mod tests {
 
         let report = FanoutReport::compute(&args, &Interrupt::already_set()).unwrap();
         assert!(report.formula.min_fanout.is_some() && report.push.min_fanout_per_node.is_none());
-        assert!(report.format_tables().contains("\npush: interrupted before all results were computed.\n"));
+        assert!(report.to_text(&args).contains("\npush: interrupted before all results were computed.\n"));
     }
 }

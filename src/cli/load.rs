@@ -109,6 +109,11 @@ pub(super) fn parse_number(text: &str) -> Result<f64, String> {
     text.parse::<f64>().ok().filter(|number| number.is_finite()).ok_or_else(|| "write a number".to_owned())
 }
 
+/// Parses a number such as "0.05", or a percentage such as "5%".
+pub(super) fn parse_fraction(text: &str) -> Result<f64, String> {
+    rumormill_core::internal::parse_percentage(text).map_or_else(|| parse_number(text), Ok)
+}
+
 /// Parses a duration, and returns it in seconds: "20s", or "20" as in Maelstrom.
 pub(super) fn parse_seconds(text: &str) -> Result<f64, String> {
     parse_duration(text, Span::from_secs(1), "20s, or 20 for seconds")
@@ -130,7 +135,8 @@ fn parse_duration(text: &str, unit: Span, example: &str) -> Result<f64, String> 
 
 /// Parses a percentage of 0 or more.
 pub(super) fn parse_percent(text: &str) -> Result<f64, String> {
-    let percent = parse_number(text).ok().filter(|percent| *percent >= 0.0);
+    let number = text.strip_suffix('%').map_or(text, str::trim_end);
+    let percent = parse_number(number).ok().filter(|percent| *percent >= 0.0);
     percent.ok_or_else(|| "write a number that is not negative, such as 5".to_owned())
 }
 
@@ -292,6 +298,11 @@ pub(super) fn load<'a>(
     name: &str,
     overrides: &Overrides,
 ) -> Result<LoadedScenario<'a>, Failure> {
+    load_document(protocols, name, read_document(name)?, overrides)
+}
+
+/// Reads a scenario as it is written, without validating it.
+pub(super) fn read_document(name: &str) -> Result<Document, Failure> {
     let text = read_scenario(name)?;
     if is_trace(&text) {
         let text = format!(
@@ -302,8 +313,7 @@ pub(super) fn load<'a>(
         return Err(Failure::usage(text));
     }
 
-    let document = Document::parse(name, &text).map_err(Failure::bad_scenario)?;
-    load_document(protocols, name, document, overrides)
+    Document::parse(name, &text).map_err(Failure::bad_scenario)
 }
 
 /// Like [`load`], for a document that is already parsed. `name` stands for the document in errors.

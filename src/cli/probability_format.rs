@@ -1,7 +1,9 @@
 //! Parses and formats the numbers of `fanout` and `spread`, which compute probabilities.
 
+use rumormill_core::internal::format_percentage;
 use serde::Serialize;
 
+use super::load::parse_fraction;
 use crate::base::ratio::Chance;
 use crate::epidemic::{Answer, Method};
 
@@ -18,19 +20,27 @@ pub(super) fn parse_u32(text: &str) -> Result<u32, String> {
 }
 
 pub(super) fn parse_chance(text: &str) -> Result<Chance, String> {
-    let chance = text.parse::<f64>().ok().and_then(Chance::new);
-    chance.ok_or_else(|| "write a number from 0 to 1".to_owned())
+    let chance = parse_fraction(text).ok().and_then(Chance::new);
+    chance.ok_or_else(|| "write a number from 0 to 1, or a percentage such as 5%".to_owned())
 }
 
 /// Parses a target probability of at most 1. Negative targets are accepted; every fanout meets them.
 pub(super) fn parse_target(text: &str) -> Result<f64, String> {
-    let target = text.parse::<f64>().ok().filter(|target| *target <= 1.0 && target.is_finite());
-    target.ok_or_else(|| "write a number up to 1, such as 0.99".to_owned())
+    let target = parse_fraction(text).ok().filter(|target| *target <= 1.0);
+    target.ok_or_else(|| "write a number up to 1, such as 0.99, or a percentage such as 99%".to_owned())
 }
 
 /// Converts a target to a probability. A negative target becomes 0.
 pub(super) fn target_chance(target: f64) -> Chance {
     Chance::new(target.max(0.0)).unwrap_or(Chance::ALWAYS)
+}
+
+/// Returns a clause such as "5 % of the messages are lost".
+pub(super) fn describe_loss(loss: Chance) -> String {
+    if loss == Chance::NEVER {
+        return "no message is lost".to_owned();
+    }
+    format!("{} of the messages are lost", format_percentage(loss.as_f64()))
 }
 
 /// Returns the name of the method that computed an answer, and its error bound.

@@ -6,6 +6,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
+use rumormill_core::internal::format_percentage;
 
 use super::page::write_picture_file;
 use super::probability_format::{self, format_json, format_percent, method_and_bound};
@@ -150,7 +151,11 @@ pub(super) fn spread(args: &Args, out: &mut dyn Write) -> CliResult {
 
     if let (Some(path), Ok(answer)) = (&args.svg, &spread.exact) {
         let title = spread.format_heading().trim().to_owned();
-        let chart = rounds(&title, &answer.rounds, spread.trials.as_ref());
+        let loss = if args.loss == Chance::NEVER { ", no loss" } else { "" };
+        let subtitle = format!(
+            "{title}{loss}. One node starts the rumour, and peers are drawn at random from all nodes."
+        );
+        let chart = rounds(&subtitle, &answer.rounds, spread.trials.as_ref());
         write_picture_file(path, "--svg", &chart.file(760, &title))?;
     } else if args.svg.is_some() {
         print_note("--svg is not written: the chart needs an exact result");
@@ -304,7 +309,7 @@ impl SpreadReport<'_> {
             text += &format!(", neighbours only ({})", topology::format_name(self.args.topology));
         }
         if loss != Chance::NEVER {
-            _ = write!(text, ", loss {}", loss.as_f64());
+            _ = write!(text, ", loss {}", format_percentage(loss.as_f64()));
         }
         text + "\n\n"
     }

@@ -69,7 +69,7 @@ fn draw_y_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
     drawing.paths(0, height, &[("grid", &lines)]);
     for (y, name) in marks {
         let baseline = if y < 14 { y + 12 } else { y - 2 };
-        drawing.text(0, baseline, Anchor::Start, "quiet", &name);
+        drawing.text(0, baseline, Anchor::Start, "tick quiet", &name);
     }
 }
 
@@ -123,7 +123,7 @@ fn draw_x_grid(drawing: &mut Drawing, height: u32, marks: Vec<(u32, String)>) {
     drawing.paths(0, height, &[("grid", &lines)]);
     for (x, name) in marks {
         let anchor = if x > 9_600 { Anchor::End } else { Anchor::Middle };
-        drawing.text(x, height + 13, anchor, "quiet", &name);
+        drawing.text(x, height + 13, anchor, "tick quiet", &name);
     }
 }
 

@@ -1,7 +1,7 @@
 // Finds room for the labels of all drawings: moves them into their drawing, and hides those that would overlap. The more important label
 // stays. src/picture/svg/fit.rs has the same rules for files.
 
-const LABELS_BY_PRIORITY = [".large", ".title", ".strong", ".bad", ".name", ":not(.quiet)", ".quiet"];
+const LABELS_BY_PRIORITY = [".large", ".title", ".tick", ".strong", ".bad", ".name", ":not(.quiet)", ".quiet"];
 const NAME_SHIFTS = [0, 26, -13, 39, 52];
 
 const overlaps = (one, other) =>

@@ -5,11 +5,14 @@ use std::fmt::Write as _;
 
 use super::charts::format_share;
 use super::scale::Scale;
+use crate::base::text::format_count;
 use crate::epidemic::Round;
 use crate::epidemic::monte_carlo::Trials;
 use crate::picture::svg::{Anchor, Drawing, WIDTH, polyline};
 
 const HEIGHT: u32 = 260;
+/// Distance between the baselines of two names, in pixels.
+const LINE_HEIGHT: u32 = 14;
 const LEFT: u32 = 600;
 const RIGHT: u32 = 9_700;
 
@@ -19,11 +22,12 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     let p99_round = rounds.iter().position(|round| round.p_not_all <= 0.01);
     let sentence = match (p99_round, rounds.last()) {
         (Some(round), _) => {
-            format!("After {round} rounds all nodes know the rumour, with a probability of at least 99 %.")
+            let rounds = format_count(round as u64, "round");
+            format!("After {rounds} all nodes know the rumour, with a probability of at least 99 %.")
         }
         (None, Some(last)) => format!(
-            "After {} rounds {} of the nodes know the rumour on average; all of them do with a probability of only {}.",
-            rounds.len() - 1,
+            "After {} {} of the nodes know the rumour on average; all of them do with a probability of only {}.",
+            format_count(rounds.len() as u64 - 1, "round"),
             format_share(last.share_informed),
             format_share(1.0 - last.p_not_all)
         ),
@@ -31,6 +35,15 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     };
 
     let mut drawing = drawing_with_title(&sentence, title);
+    // The curves can pass through any part of the plot, so their names are above it.
+    let baseline = drawing.height() + 18;
+    drawing.text(LEFT, baseline, Anchor::Start, "title first", "\u{2014} mean share of informed nodes");
+    drawing.text(3_800, baseline, Anchor::Start, "title bad", "\u{2014} probability that all are informed");
+    if let Some(trials) = trials {
+        let name = format!("\u{25cf} {}", format_count(trials.trials, "trial"));
+        drawing.text(WIDTH, baseline, Anchor::End, "title quiet", &name);
+    }
+
     let top = drawing.height() + 6;
     let last_round = rounds.len().saturating_sub(1).max(1) as u32;
     let x = |round: u32| LEFT + (RIGHT - LEFT) * round.min(last_round) / last_round;
@@ -47,17 +60,7 @@ pub fn rounds(title: &str, rounds: &[Round], trials: Option<&Trials>) -> Drawing
     let all_informed = path(|state| 1.0 - state.p_not_all);
     drawing.paths(top, HEIGHT, &[("worst", &all_informed), ("median", &informed)]);
 
-    if let Some(middle) = rounds.get(rounds.len() / 2) {
-        let label_x = x(rounds.len() as u32 / 2) + 80;
-        // Both curves rise, so there is room above and left of the upper curve, and below and right of the
-        // lower curve.
-        let baseline = top + y(middle.share_informed).saturating_sub(2);
-        drawing.text(label_x - 240, baseline, Anchor::End, "name first", "share of informed nodes");
-        let baseline = top + y(1.0 - middle.p_not_all) + 16;
-        drawing.text(label_x, baseline, Anchor::Start, "name bad", "probability that all are informed");
-    }
-
-    drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "rounds \u{2192}");
+    drawing.text(WIDTH, top + HEIGHT + 28, Anchor::End, "title quiet", "rounds \u{2192}");
     if let Some(trials) = trials {
         let Trials { trials: count, trials_reached_all: reached_all, .. } = *trials;
         let delivery_rate = trials.delivery_rate.mean;
@@ -86,14 +89,19 @@ pub use FanoutSeries as Way;
 
 /// Draws the necessary fanout against the cluster size, with a curve for each method.
 pub fn sizes(title: &str, curves: &[FanoutSeries]) -> Drawing {
-    sizes_with_answer(title, curves, None)
+    sizes_with_answer(title, "", curves, None)
 }
 
-/// Like [`sizes`], but also marks `answer`, a (cluster size, fanout) pair.
-pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Option<(u64, u64)>) -> Drawing {
+/// Like [`sizes`], but also states `assumptions`, and marks `answer`, a (cluster size, fanout) pair.
+pub(crate) fn sizes_with_answer(
+    title: &str,
+    assumptions: &str,
+    curves: &[FanoutSeries],
+    answer: Option<(u64, u64)>,
+) -> Drawing {
     const CLASSES: [&str; 4] = ["each", "first", "third", "second"];
-    let mut drawing =
-        drawing_with_title(title, "The lowest fanout that is enough, for each number of nodes.");
+    let subtitle = format!("The lowest fanout that is enough, for each number of nodes. {assumptions}");
+    let mut drawing = drawing_with_title(title, subtitle.trim_end());
     drawing.text(0, drawing.height() + 18, Anchor::Start, "title quiet", "fanout (logarithmic)");
 
     let top = drawing.height() + 6;
@@ -139,9 +147,12 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
         names.extend(points.last().map(|(x, y)| (*y, *x, name, class)));
     }
 
+    // Names of curves that end close together are stacked upwards, away from the axis.
     names.sort();
-    for (y, x, name, class) in names {
-        drawing.text(x + 90, top + y + 4, Anchor::Start, &format!("name {class}"), &name);
+    let mut baseline = u32::MAX;
+    for (y, x, name, class) in names.into_iter().rev() {
+        baseline = (top + y + 4).min(baseline - LINE_HEIGHT);
+        drawing.text(x + 90, baseline, Anchor::Start, &format!("name {class}"), &name);
     }
 
     if let Some((nodes, fanout)) = answer {
@@ -150,7 +161,7 @@ pub(crate) fn sizes_with_answer(title: &str, curves: &[FanoutSeries], answer: Op
         drawing.text(x(nodes) - 60, top + y(fanout).saturating_sub(6), Anchor::End, "name strong", &label);
     }
 
-    drawing.text(WIDTH, top + HEIGHT + 26, Anchor::End, "quiet", "nodes (logarithmic) \u{2192}");
+    drawing.text(WIDTH, top + HEIGHT + 28, Anchor::End, "title quiet", "nodes (logarithmic) \u{2192}");
     drawing
 }
 
@@ -174,10 +185,10 @@ fn draw_grid(drawing: &mut Drawing, top: u32, y_ticks: &[(u32, String)], x_ticks
 
     drawing.paths(top, HEIGHT, &[("grid", &lines)]);
     for (y, name) in y_ticks {
-        drawing.text(LEFT - 100, top + y + 4, Anchor::End, "quiet", name);
+        drawing.text(LEFT - 100, top + y + 4, Anchor::End, "tick quiet", name);
     }
 
     for (x, name) in x_ticks {
-        drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "quiet", name);
+        drawing.text(*x, top + HEIGHT + 13, Anchor::Middle, "tick quiet", name);
     }
 }

@@ -152,8 +152,8 @@ impl Drawing {
 
     /// Draws text with its baseline at `baseline`.
     ///
-    /// If texts overlap, the CSS class decides which one stays: "large", "title" and "strong" have priority,
-    /// and "quiet" has the least. A text of the class "name" labels a dot, and may move up or down.
+    /// If texts overlap, the CSS class decides which one stays: "large", "title", "tick" and "strong" have
+    /// priority, and "quiet" has the least. A text of the class "name" labels a dot, and may move up or down.
     pub fn text(&mut self, x: u32, baseline: u32, anchor: Anchor, class: &str, text: &str) {
         let class = class.to_owned();
         let text = text.to_owned();

@@ -27,28 +27,30 @@ fn fanout_compares_three_methods() {
     assert_output(
         "fanout -n 25 --rounds 5 --target 0.99",
         &expect![[r#"
-            To how many peers K must a node send a rumour? 25 nodes, 5 rounds
+            A fanout of 3 reaches all 25 nodes within 5 rounds with a probability of 99 %,
+            if each informed node sends in every round and no message is lost.
 
-            To reach a given node with a probability of 0.99:
+            To reach a given node with a probability of 99 %:
                            K    not reached  with K - 1  messages
             formula       15      0.0074158    0.012559         -
             push           3     0.00022043    0.012978       196
             push-once      5      0.0037549    0.013364       125
 
-            To reach all nodes with a probability of 0.99:
+            To reach all nodes with a probability of 99 %:
                            K        not all  with K - 1  messages
             push           3      0.0052738     0.26601       196
             push-once      7      0.0060984    0.023905       175
 
+            K:         the fanout: the number of random peers to which a node sends
             not reached: probability that the given node does not get the rumour
             not all:   probability that at least one node does not get the rumour
             with K - 1: the same probability if a node sends to only K - 1 peers
             messages:  mean number of messages
-            formula:   the textbook formula (1 - K/(N-1))^R. It assumes that no message is
-                       lost, and that only the first node sends the rumour
-            push:      a node that has the rumour sends it to K peers in every round
             push-once: a node that has the rumour sends it to K peers once, in as many
                        rounds as that takes
+            push:      a node that has the rumour sends it to K peers in every round
+            formula:   the textbook formula (1 - K/(N-1))^R. It assumes that no message is
+                       lost, and that only the first node sends the rumour
         "#]],
     );
 
@@ -101,29 +103,30 @@ fn an_unreachable_target_is_null_with_a_reason() {
     assert_output(
         "fanout -n 25 --rounds 1 --target 0.99 --loss 0.5",
         &expect![[r#"
-            To how many peers K must a node send a rumour? 25 nodes, 1 round,
-            0.5 of all messages lost
+            No fanout reaches all 25 nodes within 1 round with a probability of 99 %,
+            if each informed node sends in every round and 50 % of the messages are lost.
 
-            To reach a given node with a probability of 0.99:
+            To reach a given node with a probability of 99 %:
                            K    not reached  with K - 1  messages
             formula       24              0    0.041667         -
             push           -              -           -         -
             push-once      9      0.0091373      0.0175       223
 
-            To reach all nodes with a probability of 0.99:
+            To reach all nodes with a probability of 99 %:
                            K        not all  with K - 1  messages
             push           -              -           -         -
             push-once     14      0.0061557    0.012313       350
 
+            K:         the fanout: the number of random peers to which a node sends
             not reached: probability that the given node does not get the rumour
             not all:   probability that at least one node does not get the rumour
             with K - 1: the same probability if a node sends to only K - 1 peers
             messages:  mean number of messages
-            formula:   the textbook formula (1 - K/(N-1))^R. It assumes that no message is
-                       lost, and that only the first node sends the rumour
-            push:      a node that has the rumour sends it to K peers in every round
             push-once: a node that has the rumour sends it to K peers once, in as many
                        rounds as that takes
+            push:      a node that has the rumour sends it to K peers in every round
+            formula:   the textbook formula (1 - K/(N-1))^R. It assumes that no message is
+                       lost, and that only the first node sends the rumour
             push: no fanout reaches the target: contacting all other nodes is not enough.
         "#]],
     );
@@ -202,22 +205,22 @@ fn spread_prints_a_row_per_round() {
     assert_output(
         "spread -n 30 -k 3 --mode limited --rounds 4 --loss 0.1",
         &expect![[r#"
-        limited among 30 nodes, fanout 3, at most 8 copies a node, 4 rounds, loss 0.1
+            limited among 30 nodes, fanout 3, at most 8 copies a node, 4 rounds, loss 10 %
 
-        round  informed    not all
-            0   3.333 %          1  █
-            1  12.333 %          1  █████
-            2  38.790 %          1  ████████████████
-            3  78.934 %      0.999  ████████████████████████████████
-            4  97.133 %    0.54459  ███████████████████████████████████████
+            round  informed    not all
+                0   3.333 %          1  █
+                1  12.333 %          1  █████
+                2  38.790 %          1  ████████████████
+                3  78.934 %      0.999  ████████████████████████████████
+                4  97.133 %    0.54459  ███████████████████████████████████████
 
-        a node is missed   0.029654
-        not all reached    0.54459
-        informed           mean 29.1400, standard deviation 1.0438
-        messages           113.4
-        rounds to all      mean 3.998; 50 % 4, 90 % 4, 99 % 4 (if all are reached)
-        method             exact; the error of a probability is below 3e-12
-    "#]],
+            a node is missed   0.029654
+            not all reached    0.54459
+            informed           mean 29.1400, standard deviation 1.0438
+            messages           113.4
+            rounds to all      mean 3.998; 50 % 4, 90 % 4, 99 % 4 (if all are reached)
+            method             exact; the error of a probability is below 3e-12
+        "#]],
     );
 }
 
@@ -430,4 +433,91 @@ fn extreme_calc_fanout_requests_are_answered_quickly() {
     assert!(answers.len() == 12 && answers.iter().all(|answer| answer["code"].is_null()), "{answers:?}");
     assert_eq!((&answers[9]["delivery_rate"], &answers[9]["avg_rounds_to_all"]), (&1.into(), &0.into()));
     assert_eq!(answers[11]["delivery_rate"], 0);
+}
+
+#[test]
+fn fanout_answers_a_question_without_rounds() {
+    assert_output(
+        "fanout -n 200 --loss 5% --target 99.9%",
+        &expect![[r#"
+        A fanout of 13 reaches all 200 nodes with a probability of 99.9 %,
+        if each node forwards the rumour once and 5 % of the messages are lost.
+
+        To reach a given node with a probability of 99.9 %:
+                       K    not reached  with K - 1  messages
+        push-once      8     0.00043268   0.0011643      1599
+
+        To reach all nodes with a probability of 99.9 %:
+                       K        not all  with K - 1  messages
+        push-once     13     0.00057749   0.0015853      2600
+
+        K:         the fanout: the number of random peers to which a node sends
+        not reached: probability that the given node does not get the rumour
+        not all:   probability that at least one node does not get the rumour
+        with K - 1: the same probability if a node sends to only K - 1 peers
+        messages:  mean number of messages
+        push-once: a node that has the rumour sends it to K peers once, in as many
+                   rounds as that takes
+
+        For nodes that send the rumour again in every round, add --rounds R.
+    "#]],
+    );
+    assert_output(
+        "fanout -n 4 --target 90% --topology ring",
+        &expect![[r#"
+        A fanout of 2 reaches all 4 nodes in 90 % of the simulations,
+        if the topology is ring, each node forwards the rumour once and no message is
+        lost.
+
+                   a given node     all nodes  messages
+        push-once             2             2         8
+
+        The smallest fanout at which the rumour reached a given node, or all nodes,
+        in 90 % of 10000 random simulations. -: none is enough. There is no exact result
+        if nodes contact only their neighbours.
+
+        For nodes that send the rumour again in every round, add --rounds R.
+    "#]],
+    );
+
+    let found = json("fanout -n 25 --target 0.99");
+    assert!(found["rounds"].is_null() && found["push"]["min_fanout_atomic"].is_null());
+    assert_eq!(found["push_once"], json("fanout -n 25 --target 0.99 --rounds 2")["push_once"]);
+}
+
+#[test]
+fn a_percentage_is_exactly_its_decimal_fraction() {
+    for command in ["fanout -n 9 --target SHARE", "spread -n 9 -k 2 -r 3 --loss SHARE"] {
+        assert_eq!(json(&command.replace("SHARE", "99.9%")), json(&command.replace("SHARE", "0.999")));
+    }
+
+    for command in [
+        "test -w broadcast --node-count 3 --time-limit 4 --seed 1 --loss SHARE --duplicate SHARE --availability SHARE",
+        "test -w broadcast --node-count 3 --time-limit 4 --seed 1 --set network.loss=SHARE --set expect.availability=>SHARE",
+    ] {
+        let [percent, fraction] = ["20%", "0.2"].map(|share| json(&command.replace("SHARE", share)));
+        assert!(percent["digest"].is_string() && percent["digest"] == fraction["digest"], "{command}");
+    }
+}
+
+/// Returns the visible texts of the chart that a command draws.
+fn draw_texts(line: &str) -> Vec<String> {
+    let workspace = Workspace::new();
+    workspace.run(line.split_whitespace().chain(["--svg", "chart.svg"]));
+    let chart = workspace.read("chart.svg");
+    chart.split("<text ").skip(1).map(|text| text.split(['>', '<']).nth(1).unwrap().to_owned()).collect()
+}
+
+#[test]
+fn the_chart_of_a_fanout_names_the_loss() {
+    let text = draw_texts("fanout -n 25 --target 99% --loss 100%").join(" ");
+    assert!(text.starts_with("No fanout") && text.contains("100 % of the messages are lost"), "{text}");
+}
+
+#[test]
+fn the_chart_of_a_rumour_has_all_ticks_and_names() {
+    let texts = draw_texts("spread -n 200 -k 3 --loss 0.05 --rounds 10").join("|");
+    for part in ["|0|2|4|6|8|10|", "loss 5 %", "share of informed nodes", "all are informed"] {
+        assert!(texts.contains(part), "{part}: {texts}");
+    }
 }

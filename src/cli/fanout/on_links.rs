@@ -1,11 +1,12 @@
 //! `fanout --topology`: the fanout needed if nodes contact only their neighbours.
 //! No exact calculation exists, so it is simulated.
 
+use rumormill_core::internal::format_percentage;
 use serde::Serialize;
 
-use super::{Args, format_messages, format_rounds_and_loss};
+use super::{Args, ROUNDS_HINT, format_messages};
 use crate::base::ratio::Chance;
-use crate::base::text::{format_count, wrapped};
+use crate::base::text::wrapped;
 use crate::cli::{CliResult, Failure, print, probability_format, topology};
 use crate::epidemic::monte_carlo::{TrialsError, trials_on_links};
 use crate::epidemic::{Mode, Sender, Setting};
@@ -22,7 +23,7 @@ struct TopologyFanoutReport {
     format: u32,
     version: &'static str,
     nodes: u64,
-    rounds: u32,
+    rounds: Option<u32>,
     target: f64,
     loss: Chance,
     topology: String,
@@ -59,11 +60,15 @@ pub(super) fn fanout(args: &Args, out: &mut dyn std::io::Write) -> CliResult {
         loss: args.loss,
         topology: topology::format_name(args.topology),
         trials: TRIALS,
-        push: search(Mode::Push, Some(args.rounds))?,
+        push: if args.rounds.is_some() {
+            search(Mode::Push, args.rounds)?
+        } else {
+            SampledFanouts::default()
+        },
         push_once: search(Mode::PushOnce(Sender::Drawn), None)?,
     };
 
-    print(out, &if args.json { probability_format::format_json(&result) } else { result.to_text() })?;
+    print(out, &if args.json { probability_format::format_json(&result) } else { result.to_text(args) })?;
     Ok(0)
 }
 
@@ -108,12 +113,24 @@ fn search_fanouts(
 }
 
 impl TopologyFanoutReport {
-    fn to_text(&self) -> String {
-        let TopologyFanoutReport { nodes, rounds, target, topology, trials, .. } = self;
-        let cluster = format_count(*nodes, "node");
-        let rounds_and_loss = format_rounds_and_loss(*rounds, self.loss);
+    fn to_text(&self, args: &Args) -> String {
+        let TopologyFanoutReport { rounds, topology, trials, .. } = self;
+        let mut models = Vec::new();
+        if rounds.is_some() {
+            models.push(("push", &self.push));
+        }
+        models.push(("push-once", &self.push_once));
+
+        let (_, main_model) = models[0];
+        let subject = match main_model.min_fanout_atomic {
+            Some(fanout) => format!("A fanout of {fanout}"),
+            None => format!("No fanout up to {MAX_TRIED_FANOUT}"),
+        };
+        let target = format_percentage(self.target);
         let title = format!(
-            "To how many neighbours K must a node send a rumour? {cluster}, topology {topology}, {rounds_and_loss}"
+            "{subject} reaches {} in {target} of the simulations, if the topology is {topology}, {}.",
+            args.describe_goal(),
+            args.describe_assumptions()
         );
 
         let row = |[name, per_node, atomic, messages]: [&str; 4]| {
@@ -121,17 +138,16 @@ impl TopologyFanoutReport {
         };
 
         let mut text = wrapped(&title, 0) + "\n\n" + &row(["", "a given node", "all nodes", "messages"]);
-        for (name, fanouts) in [("push", &self.push), ("push-once", &self.push_once)] {
+        for (name, fanouts) in models {
             let [per_node, atomic] = [fanouts.min_fanout_per_node, fanouts.min_fanout_atomic]
                 .map(probability_format::count_or_dash);
             text += &row([name, &per_node, &atomic, &format_messages(fanouts.messages)]);
         }
 
         let legend = format!(
-            "The smallest K at which the rumour reached a given node, or all nodes, in {} % of {trials} random simulations. -: no K is enough. There is no \
-             exact result if nodes contact only their neighbours.",
-            100.0 * target
+            "The smallest fanout at which the rumour reached a given node, or all nodes, in {target} of {trials} random simulations. -: none is enough. There is no \
+             exact result if nodes contact only their neighbours."
         );
-        text + "\n" + &wrapped(&legend, 0) + "\n"
+        text + "\n" + &wrapped(&legend, 0) + "\n" + if rounds.is_some() { "" } else { ROUNDS_HINT }
     }
 }

@@ -45,10 +45,10 @@ pub(in crate::cli) struct NetworkArgs {
     #[arg(long, value_name = "SHAPE")]
     pub(in crate::cli) topology: Option<String>,
     /// Probability that a message between nodes is lost (default: 0).
-    #[arg(long, value_name = "CHANCE", value_parser = load::parse_number, allow_hyphen_values = true)]
+    #[arg(long, value_name = "CHANCE", value_parser = load::parse_fraction, allow_hyphen_values = true)]
     pub(in crate::cli) loss: Option<f64>,
     /// Probability that a message between nodes arrives twice (default: 0).
-    #[arg(long, value_name = "CHANCE", value_parser = load::parse_number, allow_hyphen_values = true)]
+    #[arg(long, value_name = "CHANCE", value_parser = load::parse_fraction, allow_hyphen_values = true)]
     pub(in crate::cli) duplicate: Option<f64>,
     /// How messages and requests are scheduled. "maelstrom": as in Maelstrom, a node receives one message
     /// after the other, and a client sends a request only after its last one has ended. "ideal": every
@@ -163,9 +163,11 @@ pub(in crate::cli) enum Workers {
     Random,
 }
 
-/// Parses a share of operations: "total", or a number from 0 to 1.
+/// Parses a share of operations: "total", a number from 0 to 1, or a percentage.
 fn parse_share(text: &str) -> Result<String, String> {
-    let is_share = text.parse::<f64>().is_ok_and(|share| (0.0..=1.0).contains(&share));
-    let error = || "write \"total\", or a number from 0 to 1, such as 0.99".to_owned();
-    (is_share || text == "total").then(|| text.to_owned()).ok_or_else(error)
+    match load::parse_fraction(text) {
+        Ok(share) if (0.0..=1.0).contains(&share) => Ok(share.to_string()),
+        _ if text == "total" => Ok(text.to_owned()),
+        _ => Err("write \"total\", or a number from 0 to 1, such as 0.99 or 99%".to_owned()),
+    }
 }

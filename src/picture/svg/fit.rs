@@ -103,8 +103,8 @@ fn bounding_box(label: &Label, x: f64, top: f64) -> Rect {
 
 /// Returns the placement priority for a label's CSS classes; 0 is the highest.
 fn priority(class: &str) -> usize {
-    const PLAIN_TEXT_PRIORITY: usize = 5;
-    let classes_by_priority = ["large", "title", "strong", "bad", "name", "", "quiet"];
+    const PLAIN_TEXT_PRIORITY: usize = 6;
+    let classes_by_priority = ["large", "title", "tick", "strong", "bad", "name", "", "quiet"];
     let words: Vec<&str> = class.split(' ').collect();
     classes_by_priority.iter().position(|class| words.contains(class)).unwrap_or(PLAIN_TEXT_PRIORITY)
 }
