@@ -3,21 +3,23 @@
 
 use std::fmt::Write as _;
 
+use rumormill_core::internal::{format_percentage, parse_percentage};
+
 use super::charts::over_seeds::{SeedValues, caption, line_chart, strip_chart};
-use super::charts::{CostPoint, cost_chart, format_share, heat_map, rate_chart};
+use super::charts::{CostPoint, cost_chart, heat_map, rate_chart};
 use super::page::Page;
 use super::run::text_lines;
 use super::words::figure_label;
 use crate::base::figure::{Metric, Unit};
-use crate::base::text::{capitalized, format_count};
+use crate::base::text::{capitalized, format_count, truncate_chars};
 use crate::base::time::Span;
 use crate::picture::svg::{Anchor, Drawing, escaped};
-use crate::scenario::document::Raw;
+use crate::scenario::document::{Document, Raw};
 use crate::scenario::expect::valid_bounds;
 use crate::sweep::columns::Column;
 use crate::sweep::findings::{COST, Findings, LATENCY};
 use crate::sweep::survey::Row;
-use crate::sweep::vary::{Point, format_unquoted, label};
+use crate::sweep::vary::{Point, format_unquoted, label, last_segment};
 
 /// A drawing with its title and caption.
 #[derive(Debug)]
@@ -90,19 +92,57 @@ fn describe_conditions(findings: &Findings<'_>) -> String {
         phrases.push(scenario.protocol_or_program().to_owned());
     }
 
+    phrases.extend(describe_fixed_settings(findings));
     let loss = scenario.network.loss.as_f64();
-    if loss > 0.0 && !findings.is_varied("network.loss") {
-        phrases.push(format!("{} of the messages lost", format_share(loss)));
+    if loss > 0.0 && is_fixed(findings, "network.loss") {
+        phrases.push(format!("{} of the messages lost", format_percentage(loss)));
     }
 
     match scenario.faults.len() {
         0 if scenario.nemesis.is_none() => phrases.push("no faults".to_owned()),
         0 => phrases.push("random faults".to_owned()),
+        count if scenario.nemesis.is_some() => {
+            phrases.push(format!("{} and random ones", format_count(count as u64, "fault")))
+        }
         count => phrases.push(format_count(count as u64, "fault")),
     }
 
     phrases.push(format_count(findings.survey.runs(), "run"));
     phrases.join(", ")
+}
+
+/// Describes the settings of the protocol, the load and the network that the scenario states and the sweep
+/// does not vary, such as "latency exponential mean 20ms". The loss is left to the caller.
+fn describe_fixed_settings(findings: &Findings<'_>) -> Vec<String> {
+    const MAX_SETTING_CHARS: usize = 60;
+    let Ok(document) = Document::parse("the sweep", &findings.manifest.scenario.0) else { return Vec::new() };
+    let protocol = format!("protocol.{}", findings.scenario.protocol_or_program());
+    let workload = format!("workload.{}", findings.scenario.workload.name);
+
+    let mut paths = Vec::new();
+    for section in [&protocol, &workload, "network"] {
+        if let Some(settings) = document.root().find(section) {
+            paths.extend(settings.keys().iter().map(|key| format!("{section}.{key}")));
+        }
+    }
+    paths.extend(["topology", "regions", "edges"].map(str::to_owned));
+    paths.retain(|path| path != "network.loss" && is_fixed(findings, path));
+
+    let mut phrases = Vec::new();
+    for path in paths {
+        let Some(value) = document.root().find(&path) else { continue };
+        let value = value.json().replace(['{', '}', '"', ':', ','], "");
+        let words: Vec<&str> = value.split_whitespace().collect();
+        let phrase = format!("{} {}", last_segment(&path), words.join(" "));
+        phrases.push(truncate_chars(&phrase, MAX_SETTING_CHARS).into_owned());
+    }
+    phrases
+}
+
+/// Returns whether the sweep varies neither the key at a dotted path, nor a key above or below it.
+fn is_fixed(findings: &Findings<'_>, path: &str) -> bool {
+    let mut varied = findings.manifest.vary.iter();
+    varied.all(|vary| vary.key.split('.').zip(path.split('.')).any(|(one, other)| one != other))
 }
 
 /// Stacks charts in one drawing, below `sentence` and `conditions`.
@@ -335,10 +375,11 @@ fn to_metric(column: &Column, value: f64) -> Metric {
     }
 }
 
-/// Parses a value as a number or as a duration in nanoseconds.
+/// Parses a value as a number, a percentage or a duration in nanoseconds.
 fn parse_number(value: &Raw) -> Option<f64> {
     let text = format_unquoted(value);
-    text.parse::<f64>().ok().or_else(|| text.parse::<Span>().ok().map(|span| span.as_nanos() as f64))
+    let number = text.parse().ok().or_else(|| parse_percentage(&text));
+    number.or_else(|| text.parse::<Span>().ok().map(|span| span.as_nanos() as f64))
 }
 
 /// Adds a table of the kinds of failures, each with the command that repeats its first run.

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::path::Path;
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::Args;
 use crate::base::bit_rate::BitRate;
@@ -17,7 +17,7 @@ use crate::cli::load::{self, Overrides};
 use crate::cli::log_options::LogArgs;
 use crate::cli::summary::Exports;
 use crate::cli::tested_program::note_unused;
-use crate::cli::{CliResult, Failure, format_row, print, sweep};
+use crate::cli::{CliResult, Failure, format_row, print, print_note, sweep};
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::terminal::{Screen, Terminal, join_facts};
 use crate::run::METRICS;
@@ -32,6 +32,7 @@ use crate::workload::has_sized_values;
 #[command(next_help_heading = "Compare protocols")]
 pub(super) struct ClusterArgs {
     /// Compare the protocols in this scenario: a file, or the name of a built-in one.
+    /// The protocol of the scenario keeps its settings.
     #[arg(long, value_name = "SCENARIO", conflicts_with_all = ["nodes", "latency", "loss", "rate", "time_limit", "bandwidth"])]
     scenario: Option<String>,
     /// Size of each value, such as 10kB. Without --scenario, the nodes then form a peer-to-peer network on
@@ -93,8 +94,58 @@ const FIGURES: [&str; 7] = [
 /// A protocol with settings, such as `gossip:fanout=4,anti_entropy=1s`.
 pub(super) struct Contender<'a> {
     registry_entry: &'a ProtocolEntry,
-    /// The value of the key `protocol` in a scenario.
-    value: Raw,
+    /// The name, as it was written.
+    name: String,
+    settings: Map<String, Value>,
+}
+
+impl Contender<'_> {
+    /// Returns whether an argument of `--set` changes a setting of this protocol.
+    fn is_changed_by(&self, assignment: &str) -> bool {
+        assignment.split(['.', '=']).take(2).eq(["protocol", &self.name])
+    }
+
+    /// Returns the value for the key `protocol` of a scenario.
+    /// The contender's own settings override those of `--set`, which override those of the scenario.
+    fn to_value(&self, scenario: Option<&Document>, assignments: &[String]) -> Result<Raw, Failure> {
+        let path = format!("protocol.{}", self.name);
+        let mut document = Document::parse("the comparison", "{}").expect("an empty object is JSON");
+        if let Some(scenario) = scenario.filter(|scenario| scenario.root().find(&path).is_some()) {
+            document = scenario.clone();
+        }
+        for assignment in assignments.iter().filter(|assignment| self.is_changed_by(assignment)) {
+            load::apply_assignment(&mut document, assignment)?;
+        }
+
+        let inherited =
+            document.get::<Map<String, Value>>(&path).transpose().map_err(Failure::bad_scenario)?;
+        let mut settings = inherited.unwrap_or_default();
+        settings.extend(self.settings.clone());
+        Ok(Raw(ShortForm { name: &self.name, settings }.to_json()))
+    }
+}
+
+/// Returns the protocols as the values of a sweep. Those that end up with equal settings run once.
+fn to_vary(
+    contenders: &[Contender<'_>],
+    scenario: Option<&Document>,
+    assignments: &[String],
+) -> Result<Vary, Failure> {
+    let mut written = Vary { key: "protocol".to_owned(), values: Vec::new() };
+    let mut vary = written.clone();
+    for contender in contenders {
+        written.values.push(contender.to_value(None, &[])?);
+        if let Some(duplicate) = written.repeated() {
+            return Err(Failure::usage(format!("{} is given twice", label(duplicate))));
+        }
+
+        vary.values.push(contender.to_value(scenario, assignments)?);
+        if let Some(duplicate) = vary.repeated() {
+            print_note(&format!("two of the protocols are {}, which runs only once", label(duplicate)));
+            vary.values.pop();
+        }
+    }
+    Ok(vary)
 }
 
 /// Parses the arguments as protocols.
@@ -115,8 +166,8 @@ pub(super) fn parse_contenders<'a>(
         let registry_entry = protocols
             .find(&name)
             .ok_or_else(|| Failure::usage(load::unknown_protocol(protocols, &name).text))?;
-        let value = Raw(ShortForm::parse(text).map_err(Failure::usage)?.to_json());
-        Ok(Contender { registry_entry, value })
+        let settings = ShortForm::parse(text).map_err(Failure::usage)?.settings;
+        Ok(Contender { registry_entry, name, settings })
     };
 
     Some(texts.iter().map(parse_contender).collect())
@@ -140,13 +191,13 @@ pub(super) fn compare(
         )));
     }
 
-    let values = contenders.iter().map(|contender| contender.value.clone()).collect();
-    let vary = Vary { key: "protocol".to_owned(), values };
-    if let Some(duplicate) = vary.repeated() {
-        return Err(Failure::usage(format!("{} is given twice", label(duplicate))));
-    }
+    let document = scenario.as_deref().map(load::read_document).transpose()?;
+    let vary = to_vary(contenders, document.as_ref(), set)?;
 
     let mut overrides = Overrides { seed: None, set: set.clone(), bytes: true };
+    overrides
+        .set
+        .retain(|assignment| !contenders.iter().any(|contender| contender.is_changed_by(assignment)));
     if let Some(size) = args.cluster.size {
         if !has_sized_values(first.workload) {
             let text = "--size: only the values of broadcast and g-set have a size";
@@ -155,10 +206,10 @@ pub(super) fn compare(
         overrides.set.insert(0, format!("workload.{}.size={size}", first.workload));
     }
 
-    let base = match scenario {
-        Some(name) => {
-            overrides.set.insert(0, format!("protocol={}", vary.values[0].0));
-            load::load(protocols, name, &overrides)?
+    let base = match scenario.as_ref().zip(document) {
+        Some((name, mut document)) => {
+            load::apply_assignment(&mut document, &format!("protocol={}", vary.values[0].0))?;
+            load::load_document(protocols, name, document, &overrides)?
         }
         None => {
             let document = args.cluster.to_document(first.workload, &vary.values[0])?;

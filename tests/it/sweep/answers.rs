@@ -122,3 +122,39 @@ fn the_short_form_of_a_protocol_equals_its_json() {
         }
     }
 }
+
+/// A scenario whose protocol does not have its default settings.
+const TUNED: &str = r#"{
+  "name": "tuned", "nodes": 4, "protocol": { "gossip": { "fanout": 3 } },
+  "network": { "latency": "20ms", "loss": 0.0001 }, "workload": { "broadcast": { "rate": 5, "time_limit": "2s" } }
+}"#;
+
+#[test]
+fn compared_protocols_keep_the_settings_of_the_scenario_and_of_set() {
+    let workspace = workspace();
+    workspace.write("tuned.json", TUNED);
+    for (arguments, label) in [
+        ("flood gossip", "gossip:fanout=3 "),
+        ("flood gossip gossip:fanout=3", "2 settings"),
+        ("flood gossip:anti_entropy=2s", "fanout=3"),
+        ("flood gossip:fanout=1", "gossip:fanout=1 "),
+        ("flood gossip --set protocol.gossip.fanout=1", "gossip:fanout=1 "),
+    ] {
+        let output = run(&workspace, &format!("compare {arguments} --scenario tuned.json --seeds 0..2"));
+        assert!(output.stdout.contains(label), "{output:?}");
+        assert_eq!(output.stdout.matches("--set").count(), 1, "{output:?}");
+    }
+}
+
+#[test]
+fn charts_name_the_settings_that_are_not_varied() {
+    let workspace = workspace();
+    workspace.write("tuned.json", TUNED);
+    run(&workspace, "sweep tuned.json --seeds 0..2 --vary workload.broadcast.rate=4,6 --svg chart.svg");
+
+    let chart = workspace.read("chart.svg");
+    assert!(
+        chart.contains("gossip, fanout 3, time_limit 2s, latency 20ms, 0.01 % of the messages lost"),
+        "{chart}"
+    );
+}
