@@ -1,9 +1,13 @@
 //! Invariants about history, and the durable states of nodes that are down.
 
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::ops::DerefMut;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use rumormill::cluster::{Cluster, FaultKind, NodeSet, ms, secs};
-use rumormill::node::{Call, Context, Durability, Invariants, Node, Role, Roles};
+use rumormill::library::Opaque;
+use rumormill::node::{Call, Context, Data, Durability, Invariants, Node, Role, Roles};
 use rumormill::run::{of, read};
 use rumormill::workload::echo::{Echo, Request, Response};
 use rumormill::{NodeId, Value};
@@ -277,4 +281,79 @@ fn each_role_has_its_own_history_and_disks() {
         tell(&mut cluster, node, &[Term(77), Sync]);
         assert!(expect_violation(cluster, |cluster| cluster.crash(node)).contains("the term 77"));
     }
+}
+
+/// A count that neither `Debug` nor `Hash` shows.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Hidden(u64);
+
+impl fmt::Debug for Hidden {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Hidden")
+    }
+}
+
+impl Hash for Hidden {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+/// Counts its requests, and never syncs. It forgets the count 2 at a restart.
+struct Counter<D>(D);
+
+impl<D: Data + Default + DerefMut<Target = Hidden>> Node for Counter<D> {
+    const DURABILITY: Durability = Durability::OnSync;
+    type Workload = Echo;
+    type Config = ();
+    type Message = ();
+    type Timer = ();
+    type Durable = D;
+
+    fn start((): &(), disk: D, _: &mut Context<'_, Self>) -> Self {
+        Counter(if disk.0 == 2 { D::default() } else { disk })
+    }
+
+    fn on_request(&mut self, Request::Echo { echo }: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        self.0.0 += 1;
+        ctx.reply(call, Response::EchoOk { echo });
+    }
+
+    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+
+    fn durable(&self) -> &D {
+        &self.0
+    }
+
+    fn invariants() -> Invariants<Self> {
+        Invariants::<Self>::new().monotonic_across_restarts("count", |node| node.0.0, u64::le)
+    }
+}
+
+fn check_hidden_losses<D: Data + Default + DerefMut<Target = Hidden>>() {
+    let mut lossy_count = 0;
+    for seed in 0..10 {
+        let mut cluster = start::<Counter<D>>(seed);
+        tell(&mut cluster, 0, &[]);
+        tell(&mut cluster, 1, &[]);
+        reboot(&mut cluster, 0);
+        if cluster.node(0).0.0 == 0 {
+            lossy_count += 1;
+            continue;
+        }
+        drop(cluster);
+
+        // A crash with this seed and at this time loses nothing, so it does not excuse the node.
+        let mut cluster = start::<Counter<D>>(seed);
+        tell(&mut cluster, 0, &[]);
+        tell(&mut cluster, 0, &[]);
+        assert!(expect_violation(cluster, |cluster| reboot(cluster, 0)).contains("n0 had 2"));
+    }
+    assert!((1..10).contains(&lossy_count), "{lossy_count}");
+}
+
+#[test]
+fn a_node_need_not_keep_a_lost_write_that_its_hash_leaves_out() {
+    check_hidden_losses::<Opaque<Hidden>>();
+    check_hidden_losses::<Box<Hidden>>();
 }

@@ -274,7 +274,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let ambient = self.env.begin_ambient::<N>(id, self.now);
         let surviving_disk =
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
-        let (surviving, lost_writes) = surviving_disk.unzip();
+        let may_be_older = surviving_disk.as_ref().is_some_and(|disk| disk.may_be_older);
+        let (surviving, lost_writes) = surviving_disk.map(|disk| (disk.state, disk.lost_writes)).unzip();
         let lost_writes = lost_writes.flatten();
 
         let host = &mut self.hosts[id.index()];
@@ -293,7 +294,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let state_loss = if loss == DataLoss::WholeDisk {
             StateLoss::Everything
-        } else if lost_writes.is_some() || was_blocked {
+        } else if may_be_older || was_blocked {
             // What a blocked handler has written after its sync never reaches the disk.
             StateLoss::Unsynced
         } else {

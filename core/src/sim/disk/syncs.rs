@@ -3,8 +3,10 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::internal::has_opaque_parts;
+
 use super::DataLoss;
-use crate::base::hash::hash_of;
+use crate::base::hash::{hash_of, stable_hash};
 use crate::base::id::NodeId;
 use crate::base::json_difference::{Extent, list_changes};
 use crate::base::time::{Span, Time};
@@ -22,6 +24,15 @@ use crate::workload::EventCollector;
 /// The changes that a crash has undone, in words.
 /// They are listed only for an observer that wants annotations.
 pub(crate) struct LostWrites(Vec<String>);
+
+/// The durable state that a crash leaves.
+pub(crate) struct SurvivingState<D> {
+    pub(crate) state: D,
+    /// `Some` if its hash differs from that of the latest state.
+    pub(crate) lost_writes: Option<LostWrites>,
+    /// Whether it may differ from the latest state, also in a part that its hash leaves out.
+    pub(crate) may_be_older: bool,
+}
 
 /// The disk of a node that is up.
 #[derive(Debug)]
@@ -227,14 +238,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Removes the disk of a node that crashes now, and returns the durable state that survives `loss`.
-    ///
-    /// The second value is `Some` if that state differs from the latest one, so that writes are lost. Returns
-    /// `None` if the node is down or loses its whole disk.
+    /// Returns `None` if the node is down or loses its whole disk.
     pub(crate) fn surviving_state(
         &mut self,
         id: NodeId,
         loss: DataLoss,
-    ) -> Option<(N::Durable, Option<LostWrites>)> {
+    ) -> Option<SurvivingState<N::Durable>> {
         let disk = self.hosts[id.index()].cold_state_mut().disk.take()?;
         // The versions are ordered from the synced one to the latest.
         let mut versions = disk.into_versions(self.node(id)?);
@@ -243,13 +252,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         // The lost changes are listed only for an observer that wants logs.
         let latest_json = if is_watched { versions.last().map(to_json) } else { None };
 
+        // Only invariants need to know of a loss that the hash does not show.
+        let needs_content = self.invariant_checks.is_some() && loss != DataLoss::Nothing;
+        let latest_content = if needs_content { versions.last().map(stable_hash) } else { None };
+
+        let mut is_latest = loss == DataLoss::Nothing;
         let stream = &mut self.disks.key(id, self.now).stream();
         let state = match loss {
             DataLoss::Nothing => versions.pop()?,
             DataLoss::SomeUnsynced if N::DURABILITY == Durability::FilesOnSync => {
                 mix_files(&versions, stream)
             }
-            DataLoss::SomeUnsynced => pick_version(&versions, stream).clone(),
+            DataLoss::SomeUnsynced => {
+                let picked = pick_version(&versions, stream);
+                is_latest = std::ptr::eq(picked, versions.last()?);
+                picked.clone()
+            }
             DataLoss::AllUnsynced => versions.swap_remove(0),
             // For an external program, the number refers to its files, and `lose_files` applies it.
             DataLoss::AllButState(_) if N::program_disks(&self.config).is_some() => versions.swap_remove(0),
@@ -258,14 +276,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         };
 
         if hash_of(&state) == latest_hash {
-            return Some((state, None));
+            // Nothing can compare the fields that the `Debug` text of an `Opaque` leaves out.
+            let may_be_older = !is_latest
+                && latest_content
+                    .is_none_or(|latest| has_opaque_parts(&state) || stable_hash(&state) != latest);
+            return Some(SurvivingState { state, lost_writes: None, may_be_older });
         }
 
         let changes = match latest_json {
             Some(latest_json) => list_changes(&to_json(&state), &latest_json, Extent::Whole),
             None => Vec::new(),
         };
-        Some((state, Some(LostWrites(changes))))
+        Some(SurvivingState { state, lost_writes: Some(LostWrites(changes)), may_be_older: true })
     }
 
     /// Counts and reports a crash that has lost writes.
