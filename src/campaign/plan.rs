@@ -340,8 +340,9 @@ impl Plan {
         run
     }
 
-    /// Returns the run that replaces a failing one of nodes in Rust, if the hunt's own wipes have destroyed
-    /// every copy of the data. It has the other faults of `failing`, which lists them all.
+    /// Returns the run that replaces a failing one of nodes in Rust, if the hunt's own faults have let wipes
+    /// destroy every copy of the data. `failing` lists all faults. The new run lacks the drawn wipes, or all
+    /// drawn faults if none is a wipe. It has no warning, because that needs a pass of the planned run.
     pub(super) fn to_run_without_wipes(
         &self,
         protocol: &dyn Protocol,
@@ -355,10 +356,19 @@ impl Plan {
         }
 
         let mut scenario = failing.clone();
-        scenario.faults.retain(|fault| !matches!(fault.fault, FaultKind::Wipe(_)));
+        let listed_count = (planned.scenario.faults.len() - planned.drawn_count).min(failing.faults.len());
+        let drawn = scenario.faults.split_off(listed_count);
+        if drawn.iter().any(|fault| matches!(fault.fault, FaultKind::Wipe(_))) {
+            scenario
+                .faults
+                .extend(drawn.into_iter().filter(|fault| !matches!(fault.fault, FaultKind::Wipe(_))));
+        } else if drawn.is_empty() {
+            return None;
+        }
+
         Some(PlannedRun {
             strategy: planned.strategy,
-            drawn_count: scenario.faults.len(),
+            drawn_count: scenario.faults.len() - listed_count,
             walk_count: planned.walk_count,
             ..PlannedRun::new(scenario, planned.nodes)
         })

@@ -218,3 +218,13 @@ fn a_search_does_not_blame_nodes_for_wipes_that_destroy_every_copy() {
         assert_eq!(verdicts.any(|verdict| verdict == Verdict::Fail), code == 1);
     }
 }
+
+#[test]
+fn a_hunt_keeps_the_wipes_that_the_scenario_lists() {
+    let text = r#"{ "name": "wipes", "nodes": 2, "protocol": { "gossip": {} },
+        "workload": { "broadcast": { "rate": 10.0, "time_limit": "2s" } },
+        "faults": [{ "at": "1500ms", "for": "10ms", "fault": { "wipe": ["n0", "n1"] } }],
+        "nemesis": { "kinds": ["wipe"], "interval": "300ms" } }"#;
+    let hunt = Workspace::with("x.json", text).run("hunt x.json --seeds 0..3 --budget 0s".split(' '));
+    assert_says(&hunt, 1, &["wipe"]);
+}

@@ -92,12 +92,17 @@ impl MeasuredRun {
             }
         }
 
-        if let Some(failure) = run.failures.first()
-            && run.diverged.is_none()
-            && let Some(milder) = plan.to_run_without_wipes(subject.protocol, &planned, &failure.scenario)
-        {
-            planned = milder;
-            run = MeasuredRun { dealt_strategy: run.dealt_strategy, ..make(&planned) };
+        // The first replacement drops the drawn wipes, and the second one the other drawn faults.
+        for _ in 0..2 {
+            if let Some(failure) = run.failures.first()
+                && run.diverged.is_none()
+                && let Some(milder) = plan.to_run_without_wipes(subject.protocol, &planned, &failure.scenario)
+            {
+                planned = milder;
+                run = MeasuredRun { dealt_strategy: run.dealt_strategy, ..make(&planned) };
+            } else {
+                break;
+            }
         }
 
         if run.outcome.verdict == Verdict::Pass {
