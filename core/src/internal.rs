@@ -44,10 +44,12 @@ pub use crate::run::judging::recovery::{
     EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, RecoveryLimit, check_recovery,
     check_simulation,
 };
+pub use crate::run::judging::stats::count_refusals;
 pub use crate::run::judging::summary::hang::{Hang, StackDump, Wait};
 pub use crate::run::judging::summary::programs::{
-    Forwarding, LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure, ProgramIncidents,
-    WrongWrites, format_stderr_tail, list_wrong_writes, set_wrong_writes,
+    Forwarding, IgnoredOutput, LogQuote, MAX_STDERR_CHARS, ProcessEnd, ProgramError, ProgramFailure,
+    ProgramIncidents, WrongWrites, format_stderr_tail, list_wrong_writes, set_ignored_output,
+    set_wrong_writes,
 };
 pub use crate::run::judging::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
@@ -57,6 +59,7 @@ pub use crate::run::judging::summary::{list_nodes_without_clients, summarize_exc
 pub use crate::run::judging::warnings::{
     DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_few_results,
 };
+pub use crate::run::search::advice::list_advice;
 pub use crate::run::search::anchors::{AnchoredRun, find_anchors, run_anchored};
 pub use crate::run::search::explicit::{
     ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults,

@@ -29,6 +29,8 @@ pub(super) struct SentRequest {
 pub(super) enum UnmatchedReply {
     /// The request already has a response.
     Answered,
+    /// The request already has a response, and the client waits for that of the request with this `msg_id`.
+    Outdated(u64),
     /// The client has never sent such a request.
     NoSuchRequest,
     /// The client has disconnected.
@@ -45,6 +47,13 @@ impl UnmatchedReply {
                 ViolationKind::AnswersTwice,
                 format!("answers {client} twice: {excerpt}; answer each request once"),
             ),
+            (UnmatchedReply::Outdated(open), _) => {
+                let text = format!(
+                    "answers an old request of {client} again, while {client} waits for the answer to msg_id {open}: {excerpt}; \
+                     in_reply_to must be the msg_id of the open request"
+                );
+                (ViolationKind::WrongInReplyTo, text)
+            }
             (UnmatchedReply::NoSuchRequest, Some(msg_id)) => {
                 let text = format!(
                     "answers {client} with in_reply_to {msg_id}, but {client} sent no such request: {excerpt}; in_reply_to must be the \
@@ -138,7 +147,12 @@ impl OpenRequests {
             Some(request) => Ok(request),
             None if requests.is_disconnected => Err(UnmatchedReply::Disconnected),
             None if in_reply_to.is_some_and(|msg_id| (1..=requests.last_msg_id).contains(&msg_id)) => {
-                Err(UnmatchedReply::Answered)
+                let is_waiting = requests.open.contains_key(&requests.last_msg_id);
+                Err(if is_waiting {
+                    UnmatchedReply::Outdated(requests.last_msg_id)
+                } else {
+                    UnmatchedReply::Answered
+                })
             }
             None => Err(UnmatchedReply::NoSuchRequest),
         }

@@ -19,7 +19,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use rumormill_core::internal::{
-    HeldEvents, LogSink, ProgramError, ProgramFailure, ProgramIncidents, Recovery,
+    HeldEvents, LogSink, ProgramError, ProgramFailure, ProgramIncidents, Recovery, set_ignored_output,
 };
 use rustix::process::Signal;
 
@@ -220,7 +220,8 @@ pub(crate) fn run_in_full<'a>(
     };
 
     runner.kill_nodes(seen.ended);
-    let Runner { violations, incidents, .. } = runner;
+    let Runner { violations, mut incidents, .. } = runner;
+    set_ignored_output(&mut incidents, violations.find_ignored_output());
     let result = RealTimeResult {
         seen,
         problems: violations.problems(),

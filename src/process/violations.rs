@@ -3,11 +3,12 @@
 
 use std::mem::discriminant;
 
-use rumormill_core::internal::WarningKind;
+use rumormill_core::internal::{IgnoredOutput, WarningKind};
 
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
+use crate::node::service::Service;
 use crate::workload::{Evidence, Problem, Verdict};
 
 rumormill_core::identifiers! {
@@ -88,7 +89,11 @@ rumormill_core::identifiers! {
 /// All violations of the process protocol in a run, one entry for each kind, in the order of their first
 /// occurrence.
 #[derive(Debug, Default)]
-pub(crate) struct ViolationLog(Vec<ViolationGroup>);
+pub(crate) struct ViolationLog {
+    groups: Vec<ViolationGroup>,
+    /// A service that has got a request which it does not support. That breaks no rule of Maelstrom.
+    pub(super) misused_service: Option<Service>,
+}
 
 #[derive(Debug)]
 struct ViolationGroup {
@@ -268,7 +273,7 @@ impl ViolationLog {
 
     /// Records a violation whose text is a whole sentence.
     pub(super) fn add_sentence(&mut self, node: NodeId, time: Time, kind: ViolationKind, text: String) {
-        match self.0.iter_mut().find(|group| group.kind == kind) {
+        match self.groups.iter_mut().find(|group| group.kind == kind) {
             Some(group) => {
                 group.repeat_count += 1;
                 if !group.nodes.contains(&node) {
@@ -276,7 +281,7 @@ impl ViolationLog {
                 }
             }
             None => {
-                self.0.push(ViolationGroup {
+                self.groups.push(ViolationGroup {
                     kind,
                     nodes: vec![node],
                     first_at: time,
@@ -289,30 +294,41 @@ impl ViolationLog {
 
     /// Returns whether any node has committed a violation of this kind.
     pub(super) fn contains(&self, kind: ViolationKind) -> bool {
-        self.0.iter().any(|group| group.kind == kind)
+        self.groups.iter().any(|group| group.kind == kind)
+    }
+
+    /// Returns the output of nodes that may be why requests stay open.
+    pub(super) fn find_ignored_output(&self) -> Option<IgnoredOutput> {
+        // A second answer that comes late looks like one with a wrong id.
+        let has_wrong_ids =
+            self.contains(ViolationKind::WrongInReplyTo) && !self.contains(ViolationKind::AnswersTwice);
+        if has_wrong_ids || self.contains(ViolationKind::NoInReplyTo) {
+            return Some(IgnoredOutput::UnmatchedReply);
+        }
+        self.misused_service.map(IgnoredOutput::UnsupportedRequest)
     }
 
     /// Returns the violations that fail the run.
     pub(super) fn problems(&self) -> Vec<Problem> {
-        let failing_groups = self.0.iter().filter(|group| !group.is_warning());
+        let failing_groups = self.groups.iter().filter(|group| !group.is_warning());
         failing_groups.map(|group| Problem::new(group.kind, group.describe())).collect()
     }
 
     /// Returns each of the [`problems`](ViolationLog::problems) with its first time and its nodes.
     pub(super) fn evidence(&self) -> Vec<(Problem, Evidence)> {
-        let failing_groups = self.0.iter().filter(|group| !group.is_warning());
+        let failing_groups = self.groups.iter().filter(|group| !group.is_warning());
         let evidence = failing_groups.map(|group| Evidence::at(group.first_at, group.nodes.clone()));
         self.problems().into_iter().zip(evidence).collect()
     }
 
     /// Returns the violations that do not fail the run.
     pub(super) fn warnings(&self) -> Vec<String> {
-        self.0.iter().filter(|group| group.is_warning()).map(ViolationGroup::describe).collect()
+        self.groups.iter().filter(|group| group.is_warning()).map(ViolationGroup::describe).collect()
     }
 
     /// Returns each of the [`warnings`](ViolationLog::warnings) with its kind.
     pub(super) fn warning_kinds(&self) -> Vec<(String, WarningKind)> {
-        let groups = self.0.iter().filter(|group| group.is_warning());
+        let groups = self.groups.iter().filter(|group| group.is_warning());
         groups.map(|group| (group.describe(), WarningKind::of(&discriminant(&group.kind)))).collect()
     }
 }

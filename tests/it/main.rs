@@ -14,6 +14,7 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
+mod advice;
 mod ambient;
 mod bank;
 mod bridge;

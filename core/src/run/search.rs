@@ -1,6 +1,7 @@
 //! Many runs of one scenario: searches for a failure, for a smaller one, and for its cause.
 //! A search knows no node type. It runs scenarios through [`protocol`], and never judges one itself.
 
+pub(crate) mod advice;
 pub(crate) mod anchors;
 pub(crate) mod explicit;
 pub mod explore;

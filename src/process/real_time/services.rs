@@ -49,7 +49,10 @@ impl Runner<'_> {
 
     /// Returns a service's response, or `None` if the service ignores the request.
     pub(super) fn call_service(&mut self, service: Service, caller: u32, request: &Body) -> Option<Body> {
-        let answer = self.services.answer(service, caller, &request.text, &mut self.service_rng)?;
+        let Some(answer) = self.services.answer(service, caller, &request.text, &mut self.service_rng) else {
+            self.violations.misused_service = Some(service);
+            return None;
+        };
         Some(Body::new(with_in_reply_to(&answer, &request.text)))
     }
 

@@ -281,7 +281,10 @@ impl MessageNodes {
             // Unsupported requests are dropped.
             Address::Service(service) => {
                 let request = parse_request(&body.text).filter(|request| service.answers(request));
-                let Some(request) = request else { return };
+                let Some(request) = request else {
+                    run.violations.misused_service = Some(service);
+                    return;
+                };
                 let client = if let Address::Client(client) = src { Some(client) } else { None };
                 node.last_id += 1;
                 node.service_requests.insert(node.last_id, (body, client));

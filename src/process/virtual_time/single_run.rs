@@ -13,7 +13,8 @@ use rumormill_core::internal::{
     Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
     RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
     check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver, move_requests, run_with_guard,
-    set_disk_counters, stop_evidence, to_driver, with_driver, with_next_observer, with_reactor,
+    set_disk_counters, set_ignored_output, stop_evidence, to_driver, with_driver, with_next_observer,
+    with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -642,6 +643,7 @@ impl SingleRun<'_> {
 
         incidents.has_client_programs = self.system().has_client_programs();
         incidents.forwarding = find_forwarding(&summary, &run.recording, scenario);
+        set_ignored_output(&mut incidents, nodes.run().violations.find_ignored_output());
         summary.set_programs(incidents);
 
         let mut summary = with_stories(summary, &run.recording, &run.members)

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::{DiagramStyle, ProblemKind, RunQuotes, Timeline, synopsis};
+use rumormill_core::internal::{DiagramStyle, ProblemKind, RunQuotes, Timeline, list_advice, synopsis};
 
 use super::forwarding::forwarding_rows;
 use super::pass::warning_rows;
@@ -112,6 +112,11 @@ pub(crate) fn list_quote_rows(quotes: &RunQuotes) -> Vec<Row> {
     quotes.to_rows().iter().map(|(label, text)| Row::text(label, text)).collect()
 }
 
+/// Returns the rows `cause` and `cure`, if the nodes make a usual mistake with requests and replies.
+pub(crate) fn list_advice_rows(timeline: &Timeline, summary: &Summary) -> Vec<Row> {
+    list_advice(timeline, summary).iter().map(|(label, text)| Row::text(label, text)).collect()
+}
+
 impl Report<'_> {
     /// Returns whether the run is so small that shrinking would not make it easier to understand.
     fn is_small_run(&self) -> bool {
@@ -164,7 +169,9 @@ impl Report<'_> {
 
         // A shrunk run has too few values to show how nodes choose their peers.
         let original = findings.shrunk_from.map_or(self.summary, |(_, summary)| summary);
-        let causes = forwarding_rows(original).unwrap_or_default();
+        let advice = findings.timeline.map(|timeline| list_advice_rows(timeline, self.summary));
+        let causes =
+            advice.filter(|rows| !rows.is_empty()).or_else(|| forwarding_rows(original)).unwrap_or_default();
         let lay_out = |terminal, diagram: &str, quoted_count| {
             self.lay_out(terminal, findings, diagram, &self.quote_program(terminal, quoted_count), &causes)
         };
@@ -254,7 +261,11 @@ impl Report<'_> {
 
         screen.add_rows(self.list_other_problems());
         screen.add_rows(seeds.and_then(|seeds| seeds.other_failures_row()));
-        screen.add_rows(super::hang::to_rows(self.summary, findings.run_command.as_deref()));
+        // Without waiting threads, the row of a hang only guesses at the cause.
+        if causes.is_empty() || self.summary.programs.hang.as_ref().is_some_and(|hang| !hang.waits.is_empty())
+        {
+            screen.add_rows(super::hang::to_rows(self.summary, findings.run_command.as_deref()));
+        }
         screen.add_rows(warning_rows(&self.relevant_warnings()));
         screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
         screen.add_rows(self.digest_row());

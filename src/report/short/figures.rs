@@ -1,7 +1,7 @@
 //! The figures in the short report of a pass.
 //! The workload names its own, and each is shown only if its value says something.
 
-use rumormill_core::internal::{FaultEffect, fault_effects, synopsis};
+use rumormill_core::internal::{FaultEffect, count_refusals, fault_effects, synopsis};
 
 use super::format_figure;
 use crate::base::figure::Unit;
@@ -88,7 +88,13 @@ impl Report<'_> {
         match ["ok", "fail", "info"].map(|name| self.figure(name).unwrap_or_default() as u64) {
             [_, 0, 0] => String::new(),
             [ok, fail, info] => {
-                join_counts([(ok, "ok"), (fail, "refused"), (info, "with an unknown outcome")])
+                let refused = count_refusals(&self.summary.stats);
+                join_counts([
+                    (ok, "ok"),
+                    (refused, "refused"),
+                    (fail.saturating_sub(refused), "failed without an answer"),
+                    (info, "with an unknown outcome"),
+                ])
             }
         }
     }

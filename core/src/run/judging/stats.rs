@@ -48,6 +48,9 @@ pub struct Stats {
     /// Number of definite failures, including those that Maelstrom counts as indeterminate.
     #[serde(skip)]
     failed: u64,
+    /// How many of these failures are errors of a node. A read that times out is a failure, too.
+    #[serde(skip)]
+    refused: u64,
     /// How many of the writes during the storm got a result. Counts reads instead if there were no writes.
     #[serde(skip)]
     pub(crate) load_responses: ResponseCounts,
@@ -78,6 +81,11 @@ fn is_informative(reason: &Reason) -> bool {
     matches!(reason, Reason::Rejected(rejection) if codes.contains(&rejection.code))
 }
 
+/// Returns the number of operations that have certainly failed, because a node answered with an error.
+pub fn count_refusals(stats: &Stats) -> u64 {
+    stats.refused
+}
+
 impl Stats {
     /// Counts the operations of a history by outcome and by name, and records how the final requests ended.
     pub(crate) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> Stats {
@@ -89,6 +97,7 @@ impl Stats {
             stats.all.add::<W>(outcome);
             // Unlike the tallies, `failed` also counts the errors that Maelstrom takes as indeterminate.
             stats.failed += u64::from(matches!(outcome, Outcome::Fail(_)));
+            stats.refused += u64::from(matches!(outcome, Outcome::Fail(Reason::Rejected(_))));
             stats.changes += u64::from(!is_read);
             stats.by_f.entry(W::function(request)).or_default().add::<W>(outcome);
 

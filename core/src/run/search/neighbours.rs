@@ -61,6 +61,7 @@ pub fn add_neighbours(
     summary: &Summary,
     timeline: &mut Timeline,
 ) {
+    timeline.has_duplicates = summary.counters.duplicated > 0;
     if summary.verdict != Verdict::Fail || !timeline.needs_neighbours() {
         return;
     }

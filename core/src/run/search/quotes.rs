@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::advice::list_advice;
 use super::protocol::Protocol;
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
@@ -14,6 +15,7 @@ use crate::run::execution::panics::QuietThread;
 use crate::scenario::Scenario;
 use crate::sim::outcomes::describes_state;
 use crate::sim::{Observer, TraceEvent};
+use crate::watch::selection::Timeline;
 use crate::watch::selection::event_kind::EventKind;
 
 /// Number of different lines that are quoted from the beginning of a log, where a failed start shows.
@@ -35,6 +37,9 @@ pub struct RunQuotes {
     rejection: Option<CountedRejection>,
     /// Lines of the log, each with its node and its time. Of similar lines only the first is here.
     log: Vec<String>,
+    /// The rows `cause` and `cure`. They are not stored.
+    #[serde(skip)]
+    advice: Vec<(&'static str, String)>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -49,16 +54,16 @@ impl RunQuotes {
     pub fn collect(protocol: &dyn Protocol, scenario: &Scenario) -> RunQuotes {
         let _quiet = QuietThread::begin();
         let mut collector = QuoteCollector::default();
-        protocol.run(scenario, None, Some(&mut collector));
+        let summary = protocol.run(scenario, None, Some(&mut collector));
 
-        let QuoteCollector { requests, timeouts, rejections, lines } = collector;
+        let QuoteCollector { requests, timeouts, rejections, lines, timeline } = collector;
         let mut log: Vec<String> = lines.into_values().collect();
         if log.len() > FIRST_LINES + LAST_LINES {
             log.splice(FIRST_LINES..log.len() - LAST_LINES, ["...".to_owned()]);
         }
 
         let rejection = rejections.into_values().rev().max_by_key(|rejection| rejection.count);
-        RunQuotes { requests, timeouts, rejection, log }
+        RunQuotes { requests, timeouts, rejection, log, advice: list_advice(&timeline, &summary) }
     }
 
     /// Returns the rows of a report, each with its label.
@@ -72,6 +77,7 @@ impl RunQuotes {
             rows.push(("timed out", format!("{} of {requests}", self.timeouts)));
         }
 
+        rows.extend(self.advice.iter().cloned());
         for (index, line) in self.log.iter().enumerate() {
             rows.push((if index == 0 { "log" } else { "" }, line.clone()));
         }
@@ -86,10 +92,12 @@ struct QuoteCollector {
     /// The rejections by their code and their words.
     rejections: IndexMap<(u64, EventKind), CountedRejection>,
     lines: IndexMap<EventKind, String>,
+    timeline: Timeline,
 }
 
 impl Observer for QuoteCollector {
     fn see(&mut self, now: Time, event: &TraceEvent<'_>) {
+        self.timeline.see(now, event);
         match *event {
             TraceEvent::Invoke(..) => self.requests += 1,
             TraceEvent::TimedOut(..) => self.timeouts += 1,

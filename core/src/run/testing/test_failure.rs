@@ -10,9 +10,11 @@ use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
+use crate::run::search::advice::list_advice;
 use crate::run::search::anchors::find_anchors;
 use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
 use crate::run::search::protocol::Protocol;
+use crate::run::search::protocol::role_names::show_role_names;
 use crate::run::search::quotes::RunQuotes;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::run::search::variation::list_needed_variation;
@@ -78,23 +80,29 @@ pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> 
 
 /// Returns the diagram of a run, and its verdict with a sentence.
 pub(crate) fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
-    let diagram = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
-    format!("{diagram}\n{}\n", describe_verdict(scenario, summary))
+    let _names = show_role_names(protocol, scenario);
+    let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
+    let mut text = format!("{diagram}\n{}\n", describe_verdict(scenario, summary));
+    for (label, row) in list_advice(&timeline, summary) {
+        text += &format!("  {label:<6}  {row}\n");
+    }
+    text
 }
 
 /// Returns the diagram of a run up to an instant.
 pub(crate) fn draw_until(protocol: &dyn Protocol, scenario: &Scenario, until: Time) -> String {
-    draw(protocol, scenario, &Focus::new(Some(&Evidence::at(until, Vec::new())), &[]))
+    let (diagram, _) = draw(protocol, scenario, &Focus::new(Some(&Evidence::at(until, Vec::new())), &[]));
+    diagram
 }
 
-/// Runs the scenario again, and returns the diagram of the part in `focus`.
-fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> String {
+/// Runs the scenario again, and returns the diagram of the part in `focus`, with its events.
+fn draw(protocol: &dyn Protocol, scenario: &Scenario, focus: &Focus) -> (String, Timeline) {
     let _quiet = QuietThread::begin();
-    let _names = crate::run::search::protocol::role_names::show_role_names(protocol, scenario);
+    let _names = show_role_names(protocol, scenario);
     let mut timeline = Timeline::focused(focus);
     let summary = run_with_timeline(protocol, scenario, &mut timeline);
     add_neighbours(protocol, scenario, &summary, &mut timeline);
-    draw_diagram(&timeline, focus, DiagramStyle::default())
+    (draw_diagram(&timeline, focus, DiagramStyle::default()), timeline)
 }
 
 /// Returns a line such as "FAIL  n4 acknowledged 158, but n3 never got it."

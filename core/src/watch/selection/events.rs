@@ -12,6 +12,7 @@ use super::indices::{Position, RequestId};
 use super::labels::Labeller;
 use super::lives::Lives;
 use super::origins::{Origin, find_origins};
+use super::remarks::Remarks;
 use super::repeats::{Repeats, find_repeats};
 use super::requests::{Request, Role, find_chains, find_requests, mark_cited, mark_suspects};
 use super::texts::Texts;
@@ -74,6 +75,7 @@ pub struct Events<'a> {
     /// How often the run has each kind of change.
     pub(super) change_counts: IndexMap<u64, usize>,
     pub(super) repeats: Repeats,
+    pub(super) remarks: Remarks,
     /// A message that takes longer than this is late.
     pub usual_latency: Span,
     /// The messages that deviations have lost, delayed or repeated.
@@ -130,6 +132,7 @@ impl<'a> Events<'a> {
             fatal_line: None,
             change_counts: count_changes(entries),
             repeats: Repeats::default(),
+            remarks: Remarks::new(timeline),
             usual_latency,
             deviated: find_deviated(entries),
             has_clients: timeline.has_clients(),

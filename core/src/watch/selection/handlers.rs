@@ -59,6 +59,18 @@ impl Handlers {
         Some(*input)
     }
 
+    /// Returns whether the handlers at the time of [that cause](Self::find_cause) had the output only once.
+    pub(super) fn is_sent_once(&self, node: NodeId, output: Output, sent: Time) -> bool {
+        let Some(causes) = self.nodes.get(&node).and_then(|node| node.causes.get(&output)) else {
+            return false;
+        };
+        match causes[..causes.partition_point(|(at, _)| *at <= sent)] {
+            [] => false,
+            [_] => true,
+            [.., (earlier, _), (latest, _)] => earlier < latest,
+        }
+    }
+
     /// Replaces the stored state of a node, and returns what has changed.
     /// The first state has no changes. After a state with more than `MAX_STATE_VALUES` values, the node is no
     /// longer compared, and has no changes either.

@@ -619,7 +619,8 @@ impl<'a> RowWriter<'a> {
         if is_fault(life) {
             self.shown.faults += nodes.len();
         }
-        self.new_row(position, Shape::Marks(Mark::Becomes(state), nodes), Label::plain(text), &[])
+        let remarks = self.events.remarks.describe(std::iter::once(&self.events.entries[position]));
+        self.new_row(position, Shape::Marks(Mark::Becomes(state), nodes), Label::plain(text), &remarks)
     }
 
     /// Says which writes a node loses at this position.
@@ -732,10 +733,12 @@ impl<'a> RowWriter<'a> {
             Note::File { syncs: true, .. } => self.describe_sync(position),
             _ => self.describe_repeats(&fold),
         };
+        let mut remarks: Vec<String> = remark.into_iter().collect();
+        remarks.extend(events.remarks.describe(fold.positions.iter().map(|at| &entries[*at])));
 
         Row {
             is_fatal_line: items.iter().any(|item| events.fatal_line == Some(item.position)),
-            ..self.new_row(position, shape, label, remark.as_slice())
+            ..self.new_row(position, shape, label, &remarks)
         }
     }
 
@@ -846,6 +849,7 @@ impl<'a> RowWriter<'a> {
         } else if let Some(repeats) = self.describe_repeats(fold) {
             remarks.push(repeats);
         }
+        remarks.extend(events.remarks.describe(fold.positions.iter().map(|at| &events.entries[*at])));
         remarks
     }
 
@@ -945,7 +949,7 @@ pub fn describe_fate(fate: Fate, dst: NodeId) -> Option<String> {
         Fate::Dropped(Cause::Cut(_)) => "dropped".to_owned(),
         Fate::Dropped(Cause::Down | Cause::CrashedWhilePaused) => format!("dropped: {dst} is down"),
         Fate::Dropped(Cause::Absent) => format!("dropped: there is no {dst}"),
-        Fate::Dropped(Cause::Unread) => format!("dropped: {dst} does not read it"),
+        Fate::Dropped(Cause::Unread) => format!("dropped: the queue of {dst} is full"),
         Fate::Dropped(Cause::UnderWay) => "still in flight at the end".to_owned(),
     })
 }

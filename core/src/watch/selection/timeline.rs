@@ -54,6 +54,8 @@ pub struct Timeline {
     pub(super) passing_run: Vec<Entry>,
     /// The events of a passing run in which nodes restart, if one is known.
     pub(super) harmless_restarts: Vec<Entry>,
+    /// Whether the network is known to have duplicated a message.
+    pub(crate) has_duplicates: bool,
     focus: Option<Focus>,
     traffic: Usage,
     pinned: Usage,
@@ -113,6 +115,8 @@ pub struct Entry {
     pub(super) paths: Box<[String]>,
     /// The serial number of the input whose handler has sent this message or response, if that is known.
     pub(super) cause: Option<u64>,
+    /// Whether it is known that the node has sent no equal message together with this one.
+    pub(super) is_sent_once: bool,
     /// What the handler of this input has changed.
     pub(super) changes: Box<[Change]>,
     is_pinned: bool,
@@ -127,6 +131,7 @@ impl Entry {
             body: body.into(),
             paths: Box::default(),
             cause: None,
+            is_sent_once: false,
             changes: Box::default(),
             is_pinned: false,
         }
@@ -192,7 +197,7 @@ pub enum Life {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     Ok,
     /// An error with this code. The body is its text.
     Error(u64),
@@ -314,6 +319,19 @@ impl Timeline {
     /// would give a better diagram.
     pub fn is_complete(&self) -> bool {
         self.full_at.is_none()
+    }
+
+    /// Returns the entries between which no message or note is missing.
+    pub(super) fn gapless_entries(&self) -> &[Entry] {
+        if let Some(full_at) = self.full_at {
+            return &self.entries[..self.entries.partition_point(|entry| entry.at < full_at)];
+        }
+        if self.discarded.messages == 0 {
+            return &self.entries;
+        }
+
+        let start = self.entries.iter().position(|entry| entry.event.is_traffic() && !entry.is_pinned);
+        start.map_or(&[], |start| &self.entries[start..])
     }
 
     /// Returns whether client programs have used TCP.
@@ -562,6 +580,7 @@ impl Timeline {
         entry.cause = match *event {
             TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
                 let output = Output::Message(envelope.dst, hash_of(&*entry.body));
+                entry.is_sent_once = handlers.is_sent_once(envelope.src, output, envelope.sent);
                 handlers.find_cause(envelope.src, output, envelope.sent)
             }
             TraceEvent::Response(operation, _, node, _) => {

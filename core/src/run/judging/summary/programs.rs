@@ -8,6 +8,7 @@ use super::masking::Mask;
 use crate::base::id::NodeId;
 use crate::base::text::truncate_chars;
 use crate::base::time::Time;
+use crate::node::service::Service;
 use crate::watch::descriptions::format_seconds;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Problem, Verdict};
@@ -56,12 +57,27 @@ pub struct ProgramIncidents {
     /// The steps after which faults began, if the run has failed and its steps were kept.
     #[doc(hidden)]
     pub anchors: Option<Vec<crate::sim::script::AnchoredFault>>,
+    pub(crate) ignored_output: Option<IgnoredOutput>,
     /// For each kind of problem, what tells this run's problem from others of that kind.
     identities: BTreeMap<String, String>,
     /// For each quote of a check, by its position, the kind of that check's problem.
     quoted_checks: BTreeMap<usize, String>,
     /// For the kind of each check's problem, all wrong writes. The problem names only the first.
     wrong_writes: BTreeMap<String, BTreeSet<WrongWrites>>,
+}
+
+/// A message of a program that its receiver ignores, so that a request stays open.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IgnoredOutput {
+    /// A reply to a client, whose `in_reply_to` is missing or names no open request.
+    UnmatchedReply,
+    /// A request that this service does not support.
+    UnsupportedRequest(Service),
+}
+
+/// Records the output that may be why requests of a run stay open.
+pub fn set_ignored_output(incidents: &mut ProgramIncidents, output: Option<IgnoredOutput>) {
+    incidents.ignored_output = output;
 }
 
 /// The writes of one type of request that a check has found to be wrong in one way.
@@ -249,6 +265,7 @@ impl ProgramIncidents {
             hang,
             identities,
             has_client_programs: _,
+            ignored_output: _,
             has_children: _,
             passed_checks: _,
             served_types: _,
