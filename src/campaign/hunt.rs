@@ -96,7 +96,12 @@ pub(crate) struct EndedHunt {
 
 impl Hunt<'_> {
     /// Runs the hunt. `empty` is its result before any run, which says what is hunted.
-    pub(crate) fn run(&self, mut empty: HuntResult) -> Result<EndedHunt, Failure> {
+    /// `check_nodes` may refuse nodes in Rust. It starts them, so it runs where a stuck handler is stored.
+    pub(crate) fn run(
+        &self,
+        mut empty: HuntResult,
+        check_nodes: impl FnOnce() -> Result<(), Failure>,
+    ) -> Result<EndedHunt, Failure> {
         empty.tally.known = self.to_sorter().to_empty_tally();
         let earlier = match self.folder {
             Some(folder) => stored_hunt::reopen(folder, &empty)?,
@@ -117,6 +122,7 @@ impl Hunt<'_> {
                 self.interrupt.run_or_abandon(search, abandon)?
             }
             None => stuck_handlers::with_listener(&|finding| lock(&journal).store_with(finding), || {
+                check_nodes()?;
                 self.search(&journal)
             })?,
         };

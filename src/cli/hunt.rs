@@ -35,9 +35,9 @@ use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
 use crate::report::short::{
     describe_cost, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_subject,
-    format_hunt,
+    format_hunt, list_advice_rows,
 };
-use crate::report::terminal::{Row, Terminal};
+use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::results::hunt_result::{HuntResult, Obstacle};
 use crate::results::progress::{StatusLine, now};
 use crate::results::tally::Cause;
@@ -169,9 +169,7 @@ fn run_hunt(
 
     settings.disk = args.program.disk.model().or_else(|| settings.nodes.system_file()?.disk);
     suite.name.clone_from(&loaded.scenario.name);
-    if loaded.registry_entry.runs_own_nodes() {
-        load(&settings)?.check_durable()?;
-    }
+    let own_nodes = loaded.registry_entry.runs_own_nodes().then(|| load(&settings)).transpose()?;
 
     let subject = loaded.subject();
     if subject.program.is_none() && !IS_OPTIMISED {
@@ -224,7 +222,7 @@ fn run_hunt(
         unfinished_traffic,
         notes,
         status,
-    } = hunt.run(empty)?;
+    } = hunt.run(empty, || own_nodes.map_or(Ok(()), |loaded| loaded.check_durable()))?;
 
     for note in &notes {
         print_note(note);
@@ -295,7 +293,9 @@ fn run_hunt(
     let drawn = if args.json { None } else { with_deadline(deadline, draw) };
     let diagram = drawn.map_or_else(String::new, |(timeline, summary)| {
         let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
-        terminal.draw_diagram_without(&[], &timeline, &summary, lines)
+        let diagram = terminal.draw_diagram_without(&[], &timeline, &summary, lines);
+        let advice = list_advice_rows(&timeline, &summary);
+        if advice.is_empty() { diagram } else { format!("{diagram}\n{}", format_rows(terminal, &advice)) }
     });
 
     let cost = describe_cost(terminal, now() - started_at);

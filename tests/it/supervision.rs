@@ -78,6 +78,17 @@ fn a_loop_is_a_failure_of_a_stored_hunt_and_of_its_merge() {
 }
 
 #[test]
+fn a_loop_in_the_start_of_the_first_node_is_stored_too() {
+    let workspace = workspace("loop", "start");
+    assert_says(
+        &run(&workspace, r#"hunt s.json --set absent=["n0"] --seed 0 --shard 1/1 --out part"#),
+        1,
+        &[],
+    );
+    assert_says(&run(&workspace, "merge part --out whole"), 1, &["n1 was handling its start"]);
+}
+
+#[test]
 fn a_run_that_uses_up_its_events_names_the_message() {
     let output = run(&workspace("flood", "timer"), "run s.json --set max_events=5000");
     assert_says(&output, 1, &["max_events = 5000", "mostly sending `ping`"]);
