@@ -18,13 +18,13 @@ use super::words::describe_fault;
 use super::{RunView, page};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::time::{Span, Time};
+use crate::sim::network::Cut;
 use crate::watch::recording::{RecordedFault, Recording};
 use rumormill_core::internal::{StateComparison, label_of};
 
 /// The version of the data format.
 const FORMAT: u32 = 2;
 /// Maximum number of a partition's groups that the page gets.
-/// A ring partition can have hundreds, too many to show.
 const MAX_GROUPS: u32 = 16;
 /// Number of initial messages from which the median latency is estimated.
 const LATENCY_SAMPLE: usize = 4_000;
@@ -93,7 +93,7 @@ struct FaultData {
     from: u64,
     until: u64,
     text: String,
-    /// `None` if the fault cuts no links.
+    /// `None` if the fault cuts no links. Empty for a ring, which has no sides.
     groups: Option<Vec<NodeRanges>>,
 }
 
@@ -222,11 +222,13 @@ fn fault_data(view: &RunView<'_>, fault: &RecordedFault, unit: TimeUnit) -> Faul
         };
         (0..count.min(MAX_GROUPS)).map(nodes_of).collect()
     };
+
+    let is_ring = matches!(fault.fault.cut(view.members), Some(Cut::Ring { .. }));
     FaultData {
         from: unit.time(fault.from),
         until: unit.time(view.fault_end(fault)),
         text: describe_fault(&fault.fault),
-        groups: partition_groups(fault, view.members).map(to_ranges),
+        groups: if is_ring { Some(Vec::new()) } else { partition_groups(fault, view.members).map(to_ranges) },
     }
 }
 

@@ -31,6 +31,7 @@ pub(super) const RUN_SCRIPTS: &[&str] = &[
     include_str!("script/state.js"),
     include_str!("script/text.js"),
     include_str!("script/canvas.js"),
+    include_str!("script/sides.js"),
     include_str!("script/layout.js"),
     include_str!("script/cluster.js"),
     include_str!("script/timeline.js"),

@@ -70,6 +70,7 @@ fn main() {
         ("a message is shown with its causes, which are links", failures::causes),
         ("a lost value is shown with the hop that failed", lost),
         ("one value, thousands of values, regions, thousands of nodes", sizes),
+        ("the sides of a partition are apart, and moments are in order", partitions),
         ("requests, members and programs in other languages", workloads),
         ("hostile names and values are not executed", hostile),
         ("in the dark, on a small screen and on paper", other_media),
@@ -310,6 +311,26 @@ fn gossip(workspace: &Workspace, chrome: &mut Chrome, name: &str, nodes: u32, mo
     std::fs::write(workspace.file(&format!("{name}.json")), scenario).unwrap();
     workspace.rumormill(&format!("view {name}.json -o {name}.html"));
     open(workspace, chrome, &format!("{name}.html"))
+}
+
+fn partitions(workspace: &Workspace, chrome: &mut Chrome) {
+    let settings = r#""workload": { "broadcast": { "rate": 5, "time_limit": "6s" } }, "network": { "latency": "20ms" },
+        "faults": [
+            { "at": "1s", "for": "2s", "fault": { "partition": [["n7"], ["rest"]] } },
+            { "at": "4s", "for": "1s", "fault": { "partition": "halves" } },
+            { "at": "5s", "for": "1s", "fault": { "partition": "ring" } }
+        ]"#;
+    gossip(workspace, chrome, "sides", 30, settings);
+    let are_in_order = "run.spreads.every((_, value) => momentsOf(value).every(({ at }, index, all) => index === 0 || all[index - 1].at < at))";
+    assert_eq!(chrome.eval(are_in_order), true);
+
+    let are_apart = "[0, 1].some((axis) => { const [one, other] = layout.sides.map(({ nodes }) => extentOf(layout.points, nodes, axis)); \
+        return Math.max(one.min - other.max, other.min - one.max) > 2 * (layout.radius + layout.padding); })";
+    for (seconds, sizes) in [(0.5, ""), (2.0, "29,1"), (4.5, "15,15"), (5.5, "")] {
+        open(workspace, chrome, &format!("sides.html#at={seconds}"));
+        assert_eq!(chrome.eval("layout.sides.map(({ nodes }) => nodes.length).join()"), sizes);
+        assert!(sizes.is_empty() || chrome.eval(are_apart) == true, "at {seconds} s");
+    }
 }
 
 fn sizes(workspace: &Workspace, chrome: &mut Chrome) {

@@ -24,14 +24,16 @@ function easedOpenness(cut, at) {
 // Draws the state of a run, and returns the layout of its nodes. Messages stay visible for `glow` after their end, so that fast ones can be
 // seen.
 function paintCluster(canvas, state, { value, node: selected = null, message = null, kind = null, glow, isSmall = false }) {
-  const opennessOf = (cut) => (isSmall ? 0.7 * isActive(cut, state.at) : easedOpenness(cut, state.at));
+  const opennessOf = (cut) => (isSmall ? +isActive(cut, state.at) : easedOpenness(cut, state.at));
   const { run } = state, layout = partitionedLayout(run, canvas, opennessOf), { points } = layout;
   const drawing = { canvas, run, state, ...layout, value, kind, glow, isSmall, isDense: run.present.length > MAX_CIRCLES };
+  for (const { nodes } of layout.sides) paintSide(drawing, nodes);
   for (const { name, nodes } of layout.areas) {
     const edge = layout.radius + (isSmall ? 2 : 6), xs = nodes.map((node) => points[node][0]), ys = nodes.map((node) => points[node][1]);
     const [left, right, top, bottom] = [Math.min(...xs), Math.max(...xs), Math.min(...ys), Math.max(...ys)];
     canvas.box(left - edge, top - edge, right - left + 2 * edge, bottom - top + 2 * edge, colours.shade);
-    if (!isSmall) canvas.text(name, (left + right) / 2, Math.max(top - edge - 4, 11), colours.ink, { align: "center", font: "600 12px" });
+    const style = { align: "center", font: "600 12px", halo: colours.paper };
+    if (!isSmall) canvas.text(name, (left + right) / 2, Math.max(top - edge - 4, 11), colours.ink, style);
   }
   if (layout.hasLinks) paintLinks(drawing);
   if (value !== null && !drawing.isDense) paintPaths(drawing);
@@ -43,6 +45,22 @@ function paintCluster(canvas, state, { value, node: selected = null, message = n
   if (showsLines(run) && !isSmall) for (const node of run.present) paintLastLine(drawing, node);
   if (run.failure && state.at >= run.failure.at) paintFailure(drawing, run.failure);
   return layout;
+}
+
+/**
+ * Draws a dashed frame around one side of a partition.
+ * @param {{ canvas: Canvas, points: number[][], radius: number, padding: number, openness: number, isSmall: boolean }} drawing
+ * @param {number[]} nodes
+ */
+function paintSide({ canvas, points, radius, padding, openness, isSmall }, nodes) {
+  const [[left, right], [top, bottom]] = [canvas.width, canvas.height].map((size, axis) => {
+    const { min, max } = extentOf(points, nodes, axis);
+    return [Math.max(min - radius - padding, 1), Math.min(max + radius + padding, size - 1)];
+  });
+
+  const outline = [[left, top], [right, top], [right, bottom], [left, bottom], [left, top]];
+  canvas.box(left, top, right - left, bottom - top, colours.cut, 0.05 * openness);
+  canvas.lines([outline], colours.cut, { width: isSmall ? 1 : 1.5, alpha: openness, dash: isSmall ? [3, 2] : [7, 4] });
 }
 
 // Returns whether a program has failed with this log line.

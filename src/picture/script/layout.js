@@ -3,7 +3,7 @@
 // Larger groups of nodes are blocks instead of circles.
 const MAX_ON_CIRCLE = 40;
 // Partitions with more sides do not move apart.
-const MAX_SIDES = 6;
+const MAX_SIDES = 8;
 // In larger clusters, and between the tiers of a system, there is no room for a log line below each node.
 const MAX_NODES_WITH_LINES = 7;
 
@@ -57,17 +57,35 @@ const layoutOf = memoized((run, width, height) => {
   return layout;
 });
 
+/**
+ * Returns the groups of nodes that all these cuts treat alike. A group is not framed if its nodes keep all their links.
+ * @param {number[]} members
+ * @param {{ groups: number[][][] }[]} cuts
+ */
+function groupBySide(members, cuts) {
+  const groups = Map.groupBy(members, (node) => cuts.map((cut) => sideOf(cut, node)).join());
+  return Array.from(groups.values(), (nodes) => ({ nodes, isFramed: cuts.some((cut) => sideOf(cut, nodes[0]) >= 0) }));
+}
+
 // Returns the layout with the sides of partitions moved apart. `opennessOf` returns 0 for a healed partition and 1 for one that is fully open.
 function partitionedLayout(run, { width, height }, opennessOf) {
-  const layout = layoutOf(run, width, height), points = layout.points.slice();
-  const centreOf = (nodes) => [0, 1].map((axis) => nodes.reduce((sum, node) => sum + layout.points[node][axis], 0) / nodes.length);
-  for (const cut of run.faults.filter((fault) => fault.groups?.length <= MAX_SIDES)) {
-    const distance = opennessOf(cut) * Math.min(22, width / 40);
-    if (distance === 0) continue;
-    for (const nodes of Map.groupBy(run.present, (node) => sideOf(cut, node)).values()) {
-      const [[x, y], [centreX, centreY]] = [nodes, run.present].map(centreOf), factor = distance / (Math.hypot(x - centreX, y - centreY) || 1);
-      for (const node of nodes) points[node] = [points[node][0] + (x - centreX) * factor, points[node][1] + (y - centreY) * factor];
-    }
-  }
-  return { ...layout, points };
+  const layout = layoutOf(run, width, height);
+  const partitions = run.faults.filter((fault) => fault.groups?.length > 1);
+  const cuts = partitions.map((cut) => ({ groups: cut.groups, openness: opennessOf(cut) })).filter((cut) => cut.openness > 0);
+  const sides = cuts.length > 0 ? groupBySide(run.present, cuts) : [];
+  if (sides.length < 2 || sides.length > MAX_SIDES) return { ...layout, sides: [] };
+
+  const openness = Math.max(...cuts.map((cut) => cut.openness));
+  const padding = clamp(height / 30, 2, 20);
+  const apart = separateSides(layout.points, sides.map((side) => side.nodes), 2 * layout.radius + 3 * padding, { width, height });
+  const points = layout.points.map((point, node) => between(point, apart.points[node], openness));
+
+  // Nodes shrink if they would overlap. For large clusters, an estimate saves comparing all pairs.
+  const isDense = run.present.length > MAX_CIRCLES;
+  const maxRadius = isDense ? layout.radius * apart.scale : 0.47 * findMinDistance(run.present.map((node) => apart.points[node]));
+  const radius = layout.radius - Math.max(layout.radius - maxRadius, 0) * openness;
+
+  // A region that the partition divides is drawn once on each side.
+  const areas = layout.areas.flatMap(({ name, nodes }) => groupBySide(nodes, cuts).map((part) => ({ name, nodes: part.nodes })));
+  return { ...layout, points, radius, areas, sides: sides.filter((side) => side.isFramed), openness, padding };
 }

@@ -86,6 +86,7 @@ function repaint() {
 function setRun(next) {
   [run, state, view.kind, page.dataset.shows] = [next, new State(next), null, next.shows];
   byId("kind").replaceChildren(new Option("all", ""), ...run.kinds.map((kind) => new Option(kind, kind)));
+  byId("sideKey").hidden = !run.faults.some((fault) => fault.groups?.length > 1);
   byId("toFailure").hidden = !run.failure;
   byId("old").textContent = `nodes that lack values older than ${duration(run.grace)}`;
 }

@@ -18,7 +18,7 @@ function aboutValue(value) {
   ];
 }
 
-// Returns the moments of a value: its start, the fault that held it up, how it spread, and its end.
+// Returns the moments of a value in the order of time: its start, the fault that held it up, how it spread, and its end.
 function momentsOf(value) {
   if (!run.spreads[value]?.at.length) return [];
   const { at, count, isLost } = run.spreads[value], all = run.present.length, end = isLost ? run.end : at.at(-1), moments = [];
@@ -38,7 +38,8 @@ function momentsOf(value) {
     if (all >= 10) add(reaches(0.9), "Nine of ten have it");
     add(end, count.at(-1) === all ? "All have it" : `${holders(end)} have it`);
   }
-  return moments.filter((moment, index) => moment.at >= 0 && moment.at !== moments[index + 1]?.at);
+  const sorted = moments.filter((moment) => moment.at >= 0).sort((one, other) => one.at - other.at);
+  return sorted.filter((moment, index) => moment.at !== sorted[index + 1]?.at);
 }
 
 function whyLacking(value, first) {
