@@ -363,10 +363,14 @@ impl SearchState<'_> {
             record: &failed.clues.record,
         };
 
+        // Without requests, a correct node usually has no verdict, and no later candidate gets them back.
+        // For programs, the reference shows that at less cost.
+        let loses_all_requests = request_count(scenario) == 0 && request_count(self.shrinker.smallest()) > 0;
         for control in Control::ALL {
             // `NeedsFaults` is checked at once for a candidate without faults. Its own run is the control,
             // and no later candidate could get the faults back.
             let is_strict = self.strict_controls.contains(&control)
+                || (loses_all_requests && scenario.program.is_none())
                 || (control == Control::NeedsFaults && !has_faults(scenario));
             if is_strict && !self.controls.is_met(control, subject) {
                 return false;
