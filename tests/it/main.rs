@@ -36,6 +36,7 @@ mod explore;
 #[cfg(unix)]
 mod fault_effects;
 mod fault_tolerance;
+mod findings;
 #[path = "../fixtures/first_tries.rs"]
 mod first_tries;
 mod flood;

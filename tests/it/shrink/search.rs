@@ -103,6 +103,22 @@ fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
 }
 
 #[test]
+fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen() {
+    let usual = lossy_flood();
+    let chosen = Scenario { max_events: usual.max_events / 2, ..usual.clone() };
+    for (scenario, limit) in [(&usual, 5_000_000), (&chosen, chosen.max_events)] {
+        // A real flood would take too long, so a short run pretends to be one.
+        let protocol = Watched::new(of::<Flood>());
+        let mut summary = protocol.run(&Scenario { max_events: 10, ..scenario.clone() }, None, None);
+        summary.counters.events = scenario.max_events;
+
+        let explicit = ExplicitRecorder::new(&protocol, scenario).finish(scenario, None);
+        _ = Search { max_candidates: 1, ..Search::new(&protocol) }.run(&explicit, &summary, &mut |_| true);
+        assert_eq!(protocol.runs.lock().unwrap()[0].max_events, limit);
+    }
+}
+
+#[test]
 fn no_candidate_or_control_runs_twice_and_threads_do_not_change_the_result() {
     let failing = lossy_flood();
     let results = [1, 2, 7].map(|jobs| {

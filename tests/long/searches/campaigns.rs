@@ -91,7 +91,7 @@ fn the_same_runs_get_the_same_verdict_and_warnings_from_test_and_hunt() {
     assert_says(
         &run(&workspace, "sweep s.json --seeds 0..2 --env MODE=refuses"),
         0,
-        &["in 2 of 2 runs: no `drop` succeeded"],
+        &["in 2 of 2 runs", "no `drop` succeeded"],
     );
 }
 

@@ -1,0 +1,113 @@
+//! What follows failing runs: one entry for each bug, its smallest run, and only warnings that help.
+
+use serde_json::{Value, json};
+use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
+
+const HUNT: &str = "hunt -w echo --node-count 2 --nemesis partition,pause --seeds 0..12 --jobs 1";
+
+fn run_in(workspace: &Workspace, line: &str) -> CommandOutput {
+    let mut command = fixed_command(example("odd_nodes"));
+    CommandOutput::new(command.current_dir(workspace.path(".")).args(line.split(' ')).output().unwrap())
+}
+
+fn read_json(workspace: &Workspace, file: &str) -> Value {
+    serde_json::from_str(&workspace.read(file)).unwrap()
+}
+
+#[test]
+fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
+    let workspace = Workspace::new();
+    let output = run_in(&workspace, &format!("{HUNT} -p brittle --out out --junit junit.xml"));
+    assert_says(&output, 1, &["1 failure in", "1.2 also in", "needs cuts", "needs pauses"]);
+    assert_eq!(output.stderr.matches("found in seed").count(), 1, "{output:?}");
+
+    let stored = read_json(&workspace, "out/hunt.json");
+    let ways = stored["failures"].as_array().unwrap();
+    assert_eq!(workspace.read("junit.xml").matches("<failure").count(), ways.len());
+    for way in ways {
+        assert!(way["number"] == 1 && workspace.path(way["file"].as_str().unwrap()).exists(), "{way}");
+    }
+}
+
+#[test]
+fn two_places_are_two_failures_although_their_messages_are_equal() {
+    let workspace = Workspace::new();
+    let output = run_in(&workspace, &format!("{HUNT} -p brittle:bug=TwoPlaces --out out"));
+    assert_says(&output, 1, &["2 different failures"]);
+
+    for way in read_json(&workspace, "out/hunt.json")["failures"].as_array().unwrap() {
+        let rerun = run_in(&workspace, &format!("run {} --json", way["file"].as_str().unwrap())).json();
+        let location = rerun["evidence"][0]["location"].as_str().unwrap();
+        assert_eq!(way["identity"], format!("echo: panic: {location}"));
+    }
+}
+
+#[test]
+fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
+    let workspace = Workspace::new();
+    run_in(&workspace, &format!("{HUNT} -p brittle --fail-fast --budget 0s --out out"));
+    let mut stored = read_json(&workspace, "out/hunt.json");
+    let template = stored["failures"][0].clone();
+
+    let mut findings = Vec::new();
+    for (identity, error, size) in [
+        ("broadcast: never arrived", None, 9),
+        ("broadcast: invented", None, 8),
+        ("broadcast: vanished", None, 7),
+        ("broadcast: ended", Some("KeyError"), 6),
+        ("broadcast: ended", Some("TypeError"), 5),
+        ("", None, 4),
+        ("", None, 3),
+    ] {
+        let mut finding = template.clone();
+        finding["identity"] = json!(identity);
+        finding["error"] = json!(error);
+        finding["size"] = json!(size);
+        findings.push(finding);
+    }
+    stored["failures"] = json!(findings);
+    workspace.write("out/hunt.json", stored.to_string());
+
+    assert_says(&run_in(&workspace, "merge out --out all"), 1, &["6 different failures"]);
+    let merged = read_json(&workspace, "all/hunt.json");
+    let sizes: Value = merged["failures"].as_array().unwrap().iter().map(|way| way["size"].clone()).collect();
+    assert_eq!(sizes, json!([7, 9, 8, 6, 5, 4, 3]));
+}
+
+#[test]
+fn a_failure_that_needs_a_loss_of_the_network_names_it() {
+    let line = "hunt -w broadcast -p flood:retry=null --node-count 2 --set network.loss=0.3 --fail-fast";
+    assert_says(&run_in(&Workspace::new(), line), 1, &["needs a lost message"]);
+}
+
+#[test]
+fn a_hunt_does_not_warn_of_its_own_faults_and_a_test_gives_its_numbers_as_an_example() {
+    let workspace = Workspace::new();
+    let options = "-w echo --node-count 1 --nemesis crash --nemesis-interval 2 --time-limit 4 --seeds 0..12";
+    let hunt = workspace.run(format!("hunt {options}").split(' '));
+    assert!(hunt.code == 0 && !hunt.contains("had a result"), "{hunt:?}");
+    assert_says(&workspace.run(format!("test {options}").split(' ')), 0, &["seeds, for example: only"]);
+}
+
+#[test]
+fn any_budget_drops_the_faults_after_a_panic_that_precedes_all_requests() {
+    let kills: Vec<_> = (1..=50)
+        .map(|number| json!({ "at": format!("{number}00ms"), "for": "10ms", "fault": { "kill": ["n0"] } }))
+        .collect();
+    let request = json!({ "type": "echo", "echo": 1 });
+    let operations: Vec<_> = (3..=50)
+        .map(|number| json!({ "at": format!("{number}50ms"), "node": "n1", "request": request }))
+        .collect();
+    let scenario = json!({
+        "name": "x", "nodes": 3, "protocol": { "brittle": { "bug": "ThirdLife" } }, "faults": kills,
+        "workload": { "echo": { "time_limit": "6s" } },
+        "operations": operations,
+    });
+
+    let workspace = Workspace::with("x.json", scenario.to_string());
+    for (budget, request_count) in [(1, 48), (3, 1)] {
+        let shrunk = run_in(&workspace, &format!("shrink x.json --budget {budget}runs --json")).json();
+        let after = &shrunk["search"]["after"];
+        assert!(after["faults"] == 2 && after["requests"] == request_count, "{budget} runs: {after}");
+    }
+}
