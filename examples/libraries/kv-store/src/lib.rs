@@ -29,6 +29,8 @@ pub enum Bug {
     StaleRead,
     /// A node applies a command again if the log has it twice.
     AppliesTwice,
+    /// A node numbers its commands with a counter that a restart resets.
+    ReusesIds,
 }
 
 /// An entry of the replicated log.
@@ -45,6 +47,7 @@ pub struct Store {
     values: BTreeMap<Value, Value>,
     applied_ids: BTreeSet<u64>,
     pending: BTreeMap<u64, Call>,
+    proposals: u64,
 }
 
 impl Store {
@@ -54,14 +57,20 @@ impl Store {
     }
 
     /// Passes a request to `append`, and keeps its call until the command is applied.
-    pub fn propose<N: Node, E: std::fmt::Debug>(
+    pub fn propose<N: Node<Config = Config>, E: std::fmt::Debug>(
         &mut self,
         request: Request,
         call: Call,
         ctx: &mut Context<'_, N>,
         append: impl FnOnce(Command) -> Result<(), E>,
     ) {
-        let id = ctx.rng().random();
+        self.proposals += 1;
+        let id = if ctx.config().bug == Some(Bug::ReusesIds) {
+            self.proposals * ctx.nodes().iter().count() as u64 + u64::from(ctx.me().0)
+        } else {
+            ctx.rng().random()
+        };
+
         match append(Command { id, request }) {
             Ok(()) => _ = self.pending.insert(id, call),
             Err(error) => ctx.reject(call, ErrorCode::TemporarilyUnavailable, format!("{error:?}")),
