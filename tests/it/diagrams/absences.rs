@@ -185,7 +185,7 @@ fn a_missing_update_is_shown_with_the_delta_that_has_skipped_it() {
                    ├──▶│  delta records [3 more, {key 23, value 63, version 4}]  ⇒ version 0 → 4
            1.20 s  ●   │  update {key 39, value 79} → ok  ⇒ version 5 → 6
            2.00 s  │◀──┤  poll after 4
-                   ├──▶│  delta records [3 more, {key 34, value 74, version 8}]  (without [39, 79])
+                   ├──▶│  delta records [1 more, {key 31, value 71, version 9}, 2 more]  (without [39, 79])
                    │   │    ⇒ version 4 → 9
            3.00 s  │◀──┤  poll after 9  (x7, until 9.00 s)
                    ┆   ┆  7 s later
@@ -211,14 +211,15 @@ fn a_cluster_without_progress_shows_its_last_change_and_one_round() {
            1.000 s  │◀─────┤  poll after 0
                     ├─────▶│  delta records [{key 20, value 60, version 1}]  ⇒ version 0 → 1
            1.500 s  ●      │  c0: update {key 21, value 61} → ok  ⇒ version 1 → 2
-           2.000 s  ├─────▶│  refused  ⇒ is_refused false → true
+           2.000 s  │◀─────┤  poll after 1  (x8, until 9.000 s)
+                    ├─────▶│  refused  ⇒ is_refused false → true
                     ┆      ┆  8 s later
           10.000 s  ●      │  c0: read → [[20, 60], [21, 61]]
                     │◀─────┤  poll after 1  (keeps repeating)
                     ├─────▶│  refused  (keeps repeating)
                     │      ●  c1: read → [[20, 60]]
                     │      │  invariant broken  ✗
-                    not shown: 15 messages
+                    not shown: 7 messages
     "#]]
     .assert_eq(&draw(of::<Table>(), &with_puts("refuses", [[500, 20, 60], [1_500, 21, 61]])));
 }
@@ -249,7 +250,24 @@ fn a_panic_shows_the_message_that_never_arrived_and_sums_up_the_load() {
         json!([{ "delay": { "from": "n0", "to": "n1", "at": "290ms", "until": "900ms" } }]);
     let text = draw(of::<Table>(), &scenario);
     let (_, diagram) = text.split_once('\n').unwrap();
-    expect![[""]].assert_eq(&format!(".\n{diagram}"));
+    expect![[r#"
+        .
+                   n0  n1
+          0.010 s  ●   │  update {key 1..27, value 101..127} → ok  (x27, until 0.270 s)
+          0.270 s  ├──▶│  push bytes [40 bytes #0x25f2], version 27  ⇒ version 26 → 27
+          0.280 s  ●   │  update {key 28, value 128} → ok  ⇒ version 27 → 28
+                   ├──▶│  push bytes [40 bytes #0x25f2], version 28  ⇒ version 27 → 28
+          0.290 s  ●   │  update {key 29, value 129}  ⇒ version 28 → 29
+                   │   │  a message from n0 to n1 is delayed
+                   ●   │  update {key 29, value 129} → ok
+          0.300 s  ●   │  update {key 30, value 130} → ok  ⇒ version 29 → 30
+                   ├──▶│  push bytes [40 bytes #0x25f2], version 30
+                   ├──╳│  push bytes [40 bytes #0x25f2], version 29  (still in flight at the end,
+                   │   │    overtaken, sent at 0.290 s)
+                   │   ┴  n1 panics  ✗
+                   not shown: 26 messages
+    "#]]
+    .assert_eq(&format!(".\n{diagram}"));
 }
 
 #[test]

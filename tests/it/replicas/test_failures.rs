@@ -49,9 +49,11 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
                     │◀─────┤  merge tags {added [[6, 774364]], removed []}  ⇒ added gains [6, 774364]
            0.001 s  ●      │  c1: update {Remove {element 6}} → ok  ⇒ removed gains [6, 774364]
                     ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}
-           2.000 s  ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (x5, until 10.000 s)
-                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  (x5, until 10.000 s)
-                    ┆      ┆  8.00 s later
+           2.000 s  ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (x4, until 8.000 s)
+                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  (x4, until 8.000 s)
+                    ┆      ┆  8 s later
+          10.000 s  ├─────▶│  merge tags {added [[6, 774364]], removed [[6, 774364]]}  (keeps repeating)
+                    │◀─────┤  merge tags {added [[6, 774364]], removed []}  (keeps repeating)
           10.002 s  ●      │  c1: read → []  ✗
                     │      ●  c2: read → [6]
 
