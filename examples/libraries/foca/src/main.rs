@@ -75,7 +75,7 @@ struct FocaNode {
     disk: Disk,
 }
 
-/// The timer with which a node without members contacts the first nodes.
+/// The timer with which a node contacts the first nodes, until it knows them.
 /// All other numbers are timers of foca.
 const JOIN: u64 = 0;
 
@@ -114,8 +114,12 @@ impl FocaNode {
 
     fn join(&mut self, ctx: &mut Context<'_, Self>) {
         let seeds = ctx.nodes().iter().take(ctx.config().seeds).filter(|node| *node != ctx.me());
-        for node in seeds.filter(|_| self.foca.num_members() == 0).collect::<Vec<_>>() {
-            self.with(ctx, |foca, port| foca.announce(Id(node, 0), port));
+        for node in seeds.collect::<Vec<_>>() {
+            // Two groups that have never met would otherwise stay apart forever.
+            let is_known = self.foca.iter_membership_state().any(|member| member.id().0 == node);
+            if !is_known || self.foca.num_members() == 0 {
+                self.with(ctx, |foca, port| foca.announce(Id(node, 0), port));
+            }
         }
         ctx.set_timer(JOIN, Span::from_secs(1));
     }
