@@ -500,6 +500,14 @@ fn a_percentage_is_exactly_its_decimal_fraction() {
     }
 }
 
+#[test]
+fn a_percentage_is_no_bound_for_a_count_or_a_duration() {
+    for bound in ["expect.lost=<5%", "expect.msgs_per_op=>50%", "expect.time_to_all_max=<5%"] {
+        let output = Workspace::new().run(["run", "quickstart", "--set", bound]);
+        assert!(output.stderr.contains("is not a share"), "{output:?}");
+    }
+}
+
 /// Returns the visible texts of the chart that a command draws.
 fn draw_texts(line: &str) -> Vec<String> {
     let workspace = Workspace::new();

@@ -13,7 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::base::figure::{Metric, Unit};
 use crate::base::hash::IndexMap;
-use crate::base::percentage::parse_percentage;
+use crate::base::percentage::{format_percentage, parse_percentage};
 use crate::base::time::Span;
 use crate::scenario::document::Raw;
 use crate::sim::ENGINE;
@@ -68,6 +68,8 @@ enum Relation {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Operand {
     Number(f64),
+    /// A fraction of 1 that was written as a percentage. It suits only a share.
+    Percentage(f64),
     Span(Span),
 }
 
@@ -113,8 +115,12 @@ impl Bound {
         match (metric, self.limit) {
             // `Never` is the time until an event that did not happen. It counts as longer than any limit.
             (Metric::Never, Operand::Span(_)) => matches!(self.relation, Relation::AtLeast | Relation::Above),
-            (Metric::Count(count), Operand::Number(limit)) => self.relation.holds(count as f64, limit),
-            (Metric::Number(number), Operand::Number(limit)) => self.relation.holds(number, limit),
+            (Metric::Count(count), Operand::Number(limit) | Operand::Percentage(limit)) => {
+                self.relation.holds(count as f64, limit)
+            }
+            (Metric::Number(number), Operand::Number(limit) | Operand::Percentage(limit)) => {
+                self.relation.holds(number, limit)
+            }
             (Metric::Span(span), Operand::Span(limit)) => self.relation.holds(span, limit),
             (Metric::None | Metric::Never | Metric::Count(_) | Metric::Number(_) | Metric::Span(_), _) => {
                 false
@@ -136,10 +142,18 @@ impl Bound {
             Operand::Span(limit) if unit != Unit::Span => {
                 Some(format!("{name} is a {kind}, and {limit} is a duration; write a number without a unit"))
             }
-            Operand::Number(limit) if is_share && !(0.0..=1.0).contains(&limit) => {
+            Operand::Percentage(_) if !is_share => {
+                let example = if unit == Unit::Span { "600ms" } else { "30" };
+                Some(format!(
+                    "{name} is not a share, so its bound cannot be a percentage; write \"{sign}{example}\", for example"
+                ))
+            }
+            Operand::Number(limit) | Operand::Percentage(limit)
+                if is_share && !(0.0..=1.0).contains(&limit) =>
+            {
                 Some(format!("{name} is a share from 0 to 1, and {limit} is outside; 99 % is 0.99"))
             }
-            Operand::Number(_) | Operand::Span(_) => None,
+            Operand::Number(_) | Operand::Percentage(_) | Operand::Span(_) => None,
         }
     }
 
@@ -149,7 +163,7 @@ impl Bound {
     pub fn span(&self) -> Option<Span> {
         match self.limit {
             Operand::Span(limit) => Some(limit),
-            Operand::Number(_) => None,
+            Operand::Number(_) | Operand::Percentage(_) => None,
         }
     }
 }
@@ -167,7 +181,10 @@ impl FromStr for Bound {
     fn from_str(text: &str) -> Result<Bound, ParseBoundError> {
         let (relation, limit) = Relation::split_sign(text);
         let limit = limit.trim();
-        if let Some(number) = limit.parse::<f64>().ok().or_else(|| parse_percentage(limit))
+        if let Some(fraction) = parse_percentage(limit) {
+            return Ok(Bound { relation, limit: Operand::Percentage(fraction) });
+        }
+        if let Ok(number) = limit.parse::<f64>()
             && number.is_finite()
         {
             return Ok(Bound { relation, limit: Operand::Number(number) });
@@ -185,6 +202,7 @@ impl fmt::Display for Bound {
         let sign = self.relation.sign();
         match self.limit {
             Operand::Number(number) => write!(f, "{sign}{number}"),
+            Operand::Percentage(fraction) => write!(f, "{sign}{}", format_percentage(fraction)),
             Operand::Span(span) => write!(f, "{sign}{span}"),
         }
     }
