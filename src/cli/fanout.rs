@@ -225,7 +225,7 @@ impl FanoutReport {
 
         let target = format_percentage(self.target);
         format!(
-            "{subject} reaches {} with a probability of {target}, if {}.",
+            "{subject} reaches {} with a probability of at least {target}, if {}.",
             args.describe_goal(),
             args.describe_assumptions()
         )

@@ -158,7 +158,11 @@ pub(crate) fn sizes_with_answer(
     if let Some((nodes, fanout)) = answer {
         drawing.dot(x(nodes), top + y(fanout), "", &format!("{fanout} peers for {nodes} nodes"), "");
         let label = if fanout == 1 { "1 peer".to_owned() } else { format!("{fanout} peers") };
-        drawing.text(x(nodes) - 60, top + y(fanout).saturating_sub(6), Anchor::End, "name strong", &label);
+
+        // The ticks leave no room to the left of the smallest clusters.
+        let (label_x, anchor) =
+            if x(nodes) < 2 * LEFT { (x(nodes), Anchor::Start) } else { (x(nodes) - 60, Anchor::End) };
+        drawing.text(label_x, top + y(fanout).saturating_sub(9), anchor, "name strong", &label);
     }
 
     drawing.text(WIDTH, top + HEIGHT + 28, Anchor::End, "title quiet", "nodes (logarithmic) \u{2192}");

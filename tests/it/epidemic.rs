@@ -27,8 +27,8 @@ fn fanout_compares_three_methods() {
     assert_output(
         "fanout -n 25 --rounds 5 --target 0.99",
         &expect![[r#"
-            A fanout of 3 reaches all 25 nodes within 5 rounds with a probability of 99 %,
-            if each informed node sends in every round and no message is lost.
+            A fanout of 3 reaches all 25 nodes within 5 rounds with a probability of at
+            least 99 %, if each informed node sends in every round and no message is lost.
 
             To reach a given node with a probability of 99 %:
                            K    not reached  with K - 1  messages
@@ -103,8 +103,8 @@ fn an_unreachable_target_is_null_with_a_reason() {
     assert_output(
         "fanout -n 25 --rounds 1 --target 0.99 --loss 0.5",
         &expect![[r#"
-            No fanout reaches all 25 nodes within 1 round with a probability of 99 %,
-            if each informed node sends in every round and 50 % of the messages are lost.
+            No fanout reaches all 25 nodes within 1 round with a probability of at least 99
+            %, if each informed node sends in every round and 50 % of the messages are lost.
 
             To reach a given node with a probability of 99 %:
                            K    not reached  with K - 1  messages
@@ -440,44 +440,44 @@ fn fanout_answers_a_question_without_rounds() {
     assert_output(
         "fanout -n 200 --loss 5% --target 99.9%",
         &expect![[r#"
-        A fanout of 13 reaches all 200 nodes with a probability of 99.9 %,
-        if each node forwards the rumour once and 5 % of the messages are lost.
+            A fanout of 13 reaches all 200 nodes with a probability of at least 99.9 %,
+            if each node forwards the rumour once and 5 % of the messages are lost.
 
-        To reach a given node with a probability of 99.9 %:
-                       K    not reached  with K - 1  messages
-        push-once      8     0.00043268   0.0011643      1599
+            To reach a given node with a probability of 99.9 %:
+                           K    not reached  with K - 1  messages
+            push-once      8     0.00043268   0.0011643      1599
 
-        To reach all nodes with a probability of 99.9 %:
-                       K        not all  with K - 1  messages
-        push-once     13     0.00057749   0.0015853      2600
+            To reach all nodes with a probability of 99.9 %:
+                           K        not all  with K - 1  messages
+            push-once     13     0.00057749   0.0015853      2600
 
-        K:         the fanout: the number of random peers to which a node sends
-        not reached: probability that the given node does not get the rumour
-        not all:   probability that at least one node does not get the rumour
-        with K - 1: the same probability if a node sends to only K - 1 peers
-        messages:  mean number of messages
-        push-once: a node that has the rumour sends it to K peers once, in as many
-                   rounds as that takes
+            K:         the fanout: the number of random peers to which a node sends
+            not reached: probability that the given node does not get the rumour
+            not all:   probability that at least one node does not get the rumour
+            with K - 1: the same probability if a node sends to only K - 1 peers
+            messages:  mean number of messages
+            push-once: a node that has the rumour sends it to K peers once, in as many
+                       rounds as that takes
 
-        For nodes that send the rumour again in every round, add --rounds R.
-    "#]],
+            For nodes that send the rumour again in every round, add --rounds R.
+        "#]],
     );
     assert_output(
         "fanout -n 4 --target 90% --topology ring",
         &expect![[r#"
-        A fanout of 2 reaches all 4 nodes in 90 % of the simulations,
-        if the topology is ring, each node forwards the rumour once and no message is
-        lost.
+            A fanout of 2 reaches all 4 nodes in at least 90 % of the simulations,
+            if the topology is ring, each node forwards the rumour once and no message is
+            lost.
 
-                   a given node     all nodes  messages
-        push-once             2             2         8
+                       a given node     all nodes  messages
+            push-once             2             2         8
 
-        The smallest fanout at which the rumour reached a given node, or all nodes,
-        in 90 % of 10000 random simulations. -: none is enough. There is no exact result
-        if nodes contact only their neighbours.
+            The smallest fanout at which the rumour reached a given node, or all nodes,
+            in 90 % of 10000 random simulations. -: none is enough. There is no exact result
+            if nodes contact only their neighbours.
 
-        For nodes that send the rumour again in every round, add --rounds R.
-    "#]],
+            For nodes that send the rumour again in every round, add --rounds R.
+        "#]],
     );
 
     let found = json("fanout -n 25 --target 0.99");

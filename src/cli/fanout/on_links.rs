@@ -128,7 +128,7 @@ impl TopologyFanoutReport {
         };
         let target = format_percentage(self.target);
         let title = format!(
-            "{subject} reaches {} in {target} of the simulations, if the topology is {topology}, {}.",
+            "{subject} reaches {} in at least {target} of the simulations, if the topology is {topology}, {}.",
             args.describe_goal(),
             args.describe_assumptions()
         );
