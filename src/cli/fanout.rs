@@ -247,7 +247,7 @@ impl FanoutReport {
 
         let mut text = format!(
             "{}\n\nTo reach a given node with a probability of {target}:\n",
-            wrapped(&self.format_answer(args), 0)
+            wrap_answer(&self.format_answer(args))
         );
         text += &header_row("not reached");
 
@@ -289,6 +289,11 @@ impl FanoutReport {
         }
         text
     }
+}
+
+/// Wraps a sentence, and keeps each percent sign on the line of its number.
+fn wrap_answer(sentence: &str) -> String {
+    wrapped(&sentence.replace(" %", "\u{a0}%"), 0).replace("\u{a0}%", " %")
 }
 
 fn format_messages(mean_count: Option<f64>) -> String {

@@ -103,8 +103,9 @@ fn an_unreachable_target_is_null_with_a_reason() {
     assert_output(
         "fanout -n 25 --rounds 1 --target 0.99 --loss 0.5",
         &expect![[r#"
-            No fanout reaches all 25 nodes within 1 round with a probability of at least 99
-            %, if each informed node sends in every round and 50 % of the messages are lost.
+            No fanout reaches all 25 nodes within 1 round with a probability of at least
+            99 %, if each informed node sends in every round and 50 % of the messages are
+            lost.
 
             To reach a given node with a probability of 99 %:
                            K    not reached  with K - 1  messages

@@ -4,7 +4,7 @@
 use rumormill_core::internal::format_percentage;
 use serde::Serialize;
 
-use super::{Args, ROUNDS_HINT, format_messages};
+use super::{Args, ROUNDS_HINT, format_messages, wrap_answer};
 use crate::base::ratio::Chance;
 use crate::base::text::wrapped;
 use crate::cli::{CliResult, Failure, print, probability_format, topology};
@@ -137,7 +137,7 @@ impl TopologyFanoutReport {
             format!("{name:<9}  {per_node:>12}  {atomic:>12}  {messages:>8}\n")
         };
 
-        let mut text = wrapped(&title, 0) + "\n\n" + &row(["", "a given node", "all nodes", "messages"]);
+        let mut text = wrap_answer(&title) + "\n\n" + &row(["", "a given node", "all nodes", "messages"]);
         for (name, fanouts) in models {
             let [per_node, atomic] = [fanouts.min_fanout_per_node, fanouts.min_fanout_atomic]
                 .map(probability_format::count_or_dash);
