@@ -15,7 +15,7 @@ use crate::base::time::{Span, Time};
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, NemesisKind};
-use crate::sim::late_messages::Lateness;
+use crate::sim::late_messages::{Lateness, MessagePlace};
 use crate::sim::script::scale;
 use crate::workload::Verdict;
 
@@ -82,8 +82,9 @@ pub struct Walks {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Walk {
     faults: Vec<Fault>,
-    /// Its late messages.
+    /// Its late messages, by their times and by their places.
     deviations: Vec<Deviation>,
+    late_places: Vec<MessagePlace>,
     storm_end: Time,
     is_stretched: bool,
     /// The time of each request, and its index among those that the scenario draws.

@@ -4,8 +4,6 @@
 //! is drawn in advance meets that moment. Each late message is recorded as a [`Deviation`], so the scenario
 //! that lists those has the same run. This module knows the types of messages, but not their contents.
 
-use std::ops::Range;
-
 use crate::base::hash::{IndexMap, hash_of};
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
@@ -37,13 +35,27 @@ const MAX_DISTANCE_NANOS: u64 = 50_000;
 #[derive(Clone, Debug)]
 pub(crate) struct LatePlan {
     pub(crate) key: Key,
-    /// A message is kept, or is met by a copy, if its ticket is in this range.
-    /// So a part of the range selects a part of the late messages.
-    pub(crate) tickets: Range<u64>,
+    pub(crate) choice: LateChoice,
     pub(crate) lateness: Lateness,
     pub(crate) similarity: Similarity,
     /// The longest time for which an original is kept before it waits for a similar one.
     pub(crate) max_age: Span,
+}
+
+/// The messages that are kept back, or are met by a copy.
+#[derive(Clone, Debug)]
+pub(crate) enum LateChoice {
+    TicketsBelow(u64),
+    Listed(Vec<MessagePlace>),
+}
+
+/// The place of a message among those of its type. Unlike its time, that means something in a changed run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct MessagePlace {
+    /// A hash of the type. For the copy that may arrive when the faults end, it is that of the series.
+    group: u64,
+    /// It counts from 1, and is 0 for that copy.
+    pub(crate) number: u64,
 }
 
 /// What arrives late.
@@ -88,7 +100,9 @@ pub(in crate::sim) struct LateMessages {
     series: IndexMap<u64, Series>,
     /// For each link, the last instant with messages, and their number.
     instants: IndexMap<(NodeId, NodeId), (Time, u32)>,
-    late_count: usize,
+    /// The number of messages so far, by a hash of their type.
+    type_counts: IndexMap<u64, u64>,
+    chosen: Vec<MessagePlace>,
     /// The deviations that have changed since the caller last took them.
     changes: Vec<Deviation>,
 }
@@ -97,11 +111,30 @@ pub(in crate::sim) struct LateMessages {
 struct Sending {
     late: Late,
     series: u64,
-    has_ticket: bool,
+    is_chosen: bool,
     stream: Stream,
 }
 
 impl LateMessages {
+    /// Returns whether the plan chooses the message with this place and ticket, and records it if so.
+    fn choose(&mut self, place: MessagePlace, ticket: u64) -> bool {
+        let is_chosen = match &self.plan.choice {
+            LateChoice::TicketsBelow(limit) => ticket < *limit,
+            LateChoice::Listed(places) => places.contains(&place),
+        };
+        if is_chosen {
+            self.chosen.push(place);
+        }
+        is_chosen
+    }
+
+    fn count_in_type(&mut self, name: Option<&str>) -> MessagePlace {
+        let group = hash_of(&name);
+        let count = self.type_counts.entry(group).or_default();
+        *count += 1;
+        MessagePlace { group, number: *count }
+    }
+
     /// Returns the number of a message among those of its link and instant, counted from 1.
     fn count_in_instant(&mut self, envelope: Envelope) -> u32 {
         let (instant, count) = self.instants.entry((envelope.src, envelope.dst)).or_default();
@@ -137,12 +170,12 @@ impl LateMessages {
         // Tickets grow with the count, so that heartbeats do not crowd out the rare types.
         let mut stream = self.plan.key.with(series).with(*count).stream();
         let ticket = stream.below(TICKET_COUNT + TICKET_COUNT * *count / HALVING_COUNT);
-        let has_ticket = self.late_count < MAX_LATE_MESSAGES && self.plan.tickets.contains(&ticket);
-        self.late_count += usize::from(has_ticket);
+        let place = self.count_in_type(name);
+        let is_chosen = self.chosen.len() < MAX_LATE_MESSAGES && self.choose(place, ticket);
         Some(Sending {
             late: Late { from: src, to: dst, at: sent, nth, until: due },
             series,
-            has_ticket,
+            is_chosen,
             stream,
         })
     }
@@ -154,7 +187,7 @@ impl LateMessages {
         let stored = &mut self.series[&sending.series].stored;
         let index = match self.plan.lateness {
             Lateness::Original => stored.iter().position(|message| message.ripe_at <= now)?,
-            Lateness::Copy if !sending.has_ticket || stored.is_empty() => return None,
+            Lateness::Copy if !sending.is_chosen || stored.is_empty() => return None,
             Lateness::Copy => sending.stream.below(stored.len() as u64) as usize,
         };
         if stored[index].ripe_at > now {
@@ -175,7 +208,7 @@ impl LateMessages {
     /// Draws whether a message is stored. Copies are an even sample of their series.
     fn wants_to_store(&self, sending: &mut Sending) -> bool {
         match self.plan.lateness {
-            Lateness::Original => sending.has_ticket,
+            Lateness::Original => sending.is_chosen,
             Lateness::Copy => sending.stream.below(self.series[&sending.series].count) < MAX_COPIES,
         }
     }
@@ -206,9 +239,10 @@ impl LateMessages {
         for (series, Series { mut stored, .. }) in std::mem::take(&mut self.series) {
             let stream = &mut self.plan.key.with(series).stream();
             if self.plan.lateness == Lateness::Copy {
-                let has_ticket = self.plan.tickets.contains(&stream.below(TICKET_COUNT));
+                let is_chosen =
+                    self.choose(MessagePlace { group: series, number: 0 }, stream.below(TICKET_COUNT));
                 stream.shuffle(&mut stored);
-                stored.truncate(usize::from(has_ticket && released.len() < MAX_LATE_MESSAGES));
+                stored.truncate(usize::from(is_chosen && released.len() < MAX_LATE_MESSAGES));
             }
 
             for StoredMessage { slot, late, .. } in stored {
@@ -243,7 +277,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             start,
             series: IndexMap::default(),
             instants: IndexMap::default(),
-            late_count: 0,
+            type_counts: IndexMap::default(),
+            chosen: Vec::new(),
             changes: Vec::new(),
         }));
     }
@@ -262,6 +297,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.late_messages.as_mut().map_or_else(Vec::new, |messages| std::mem::take(&mut messages.changes))
     }
 
+    /// Returns the messages that the plan has chosen so far.
+    pub(crate) fn list_late_places(&self) -> Vec<MessagePlace> {
+        self.late_messages.as_ref().map_or_else(Vec::new, |messages| messages.chosen.clone())
+    }
+
     /// Lets a message that is sent now release a similar one, and perhaps keeps it or a copy.
     /// Returns whether the original is kept, and so must not be delivered as planned.
     pub(in crate::sim) fn keep_back(
@@ -274,7 +314,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Some(mut sending) = messages.begin_sending(envelope, planned, type_of(message)) else {
             return false;
         };
-        let is_kept = sending.has_ticket && messages.plan.lateness == Lateness::Original;
+        let is_kept = sending.is_chosen && messages.plan.lateness == Lateness::Original;
 
         let is_cut = self.network.cutting_fault(envelope.src, envelope.dst).is_some();
         let released = if is_cut { None } else { messages.release_similar(&mut sending) };

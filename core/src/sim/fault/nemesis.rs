@@ -417,6 +417,25 @@ fn draw_up_to(max: u64, members: &Members, stream: &mut Stream) -> NodeSet {
     draw_nodes(members, stream, |stream| 1 + stream.below(max.max(1)))
 }
 
+/// The greatest offset of a drawn clock in either direction, and the bounds of its rate.
+const MAX_SKEW_MILLIS: i64 = 5_000;
+const SKEW_RATE_PERCENTS: [u64; 2] = [50, 200];
+
+fn to_skew(nodes: NodeSet, offset_millis: i64, rate_percent: u64) -> FaultKind {
+    let rate = Rate::new(rate_percent as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
+    FaultKind::Skew(Skew { nodes, offset: Offset::from_nanos(offset_millis * 1_000_000), rate })
+}
+
+/// Draws a clock at the bounds of the kind "skew": mostly one that is behind, so that deadlines pass late.
+pub(crate) fn draw_extreme_skew(nodes: NodeSet, stream: &mut Stream) -> FaultKind {
+    let [slowest, fastest] = SKEW_RATE_PERCENTS;
+    if stream.below(3) > 0 {
+        to_skew(nodes, -MAX_SKEW_MILLIS, slowest)
+    } else {
+        to_skew(nodes, MAX_SKEW_MILLIS, fastest)
+    }
+}
+
 /// Draws one fault of this kind: the nodes that it affects, and its parameters.
 ///
 /// # Panics
@@ -462,11 +481,9 @@ pub(crate) fn draw_kind(kind: NemesisKind, members: &Members, stream: &mut Strea
         }
         NemesisKind::Skew => {
             let nodes = draw_up_to(third, members, stream);
-            // The offset is from -5 s to 5 s, and the rate from 0.5 to 2.
-            let millis = stream.below(10_001) as i64 - 5_000;
-            let rate_percent = 50 + stream.below(151);
-            let rate = Rate::new(rate_percent as f64 / 100.0).expect("a rate from 0.5 to 2 is valid");
-            FaultKind::Skew(Skew { nodes, offset: Offset::from_nanos(millis * 1_000_000), rate })
+            let millis = stream.below(2 * MAX_SKEW_MILLIS as u64 + 1) as i64 - MAX_SKEW_MILLIS;
+            let [slowest, fastest] = SKEW_RATE_PERCENTS;
+            to_skew(nodes, millis, slowest + stream.below(fastest - slowest + 1))
         }
         NemesisKind::Kill => FaultKind::Kill(draw_targets(members, stream)),
         NemesisKind::Suspend => FaultKind::Suspend(draw_targets(members, stream)),

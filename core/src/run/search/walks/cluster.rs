@@ -163,6 +163,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             Ok(pipeline::Outcome::Summary(summary, _)) => summary.verdict,
             Err(_) => Verdict::Fail,
         };
+        lock(&run.stepped.walk).late_places = run.stepped.cluster.sim.list_late_places();
         Screening { verdict, event_count: run.stepped.cluster.sim.counters().events }
     }
 }

@@ -7,7 +7,9 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
 use crate::sim::fault::table::KindRow;
-use crate::sim::fault::{DiskFault, FaultKind, Group, NemesisKind, Outage, Partition, draw_kind};
+use crate::sim::fault::{
+    DiskFault, FaultKind, Group, NemesisKind, Outage, Partition, draw_extreme_skew, draw_kind,
+};
 use crate::sim::network::{Latency, LinkOverride};
 use crate::sim::script::scale;
 
@@ -19,6 +21,8 @@ const BACKGROUND_SHARE: f64 = 0.3;
 pub(super) enum Move {
     /// Replaces the partition by another one, or by none.
     Split,
+    /// Separates a node from all others.
+    Isolate,
     Cut,
     Hold,
     /// Loses and repeats many messages of some links.
@@ -37,6 +41,8 @@ pub(super) enum Move {
     SlowSync,
     /// Replaces a fault that the nemesis could draw.
     Drawn(NemesisKind),
+    /// Makes the clock of a node as wrong as the nemesis could, and sets the previous one right.
+    JumpClock,
     /// Sends several requests.
     Burst,
 }
@@ -124,9 +130,10 @@ impl Move {
     pub(super) fn ending(self) -> Ending {
         match self {
             Move::Restart(_) | Move::RestartAll(_) | Move::Wipe | Move::Burst => Ending::AtOnce,
-            Move::Split | Move::Drawn(_) => Ending::WhenReplaced,
+            Move::Split | Move::Drawn(_) | Move::JumpClock => Ending::WhenReplaced,
             Move::AwaitTimer => Ending::AtTimer,
-            Move::Cut
+            Move::Isolate
+            | Move::Cut
             | Move::Hold
             | Move::Garble
             | Move::Delay
@@ -148,6 +155,7 @@ impl Move {
         let own = || NodeSet::from_nodes([node]);
         Some(match self {
             Move::Split => draw_split(walks, targets, stream)?,
+            Move::Isolate => to_partition(walks, own())?,
             Move::Cut => {
                 let [from, to] = draw_links(walks, targets, stream);
                 FaultKind::Cut { from, to }
@@ -186,6 +194,7 @@ impl Move {
             }
             Move::SlowSync => to_slow_sync(walks, own(), draw_between(0.05, 0.5, stream)),
             Move::Drawn(kind) => draw_kind(kind, &walks.scenario.members(), stream),
+            Move::JumpClock => draw_extreme_skew(own(), stream),
             Move::Burst => return None,
         })
     }
@@ -227,14 +236,17 @@ fn has_background(walks: &Walks, needed: Move, stream: &mut Stream) -> bool {
 }
 
 /// Draws a partition that separates `node` from the rest: alone, with its peer, or with random nodes.
-/// Returns `None` if no node is left for the other side.
 fn draw_split(walks: &Walks, Targets { node, peer }: Targets, stream: &mut Stream) -> Option<FaultKind> {
     let side = match stream.below(4) {
         0 | 1 => NodeSet::from_nodes([node]),
         2 => walks.select(|other| other == node || other == peer),
         _ => walks.select(|other| other == node || stream.below(2) == 0),
     };
+    to_partition(walks, side)
+}
 
+/// Returns the partition between these nodes and the rest, or `None` if there is no rest.
+fn to_partition(walks: &Walks, side: NodeSet) -> Option<FaultKind> {
     let rest = walks.select(|other| !side.contains(other));
     if rest.is_empty() {
         return None;

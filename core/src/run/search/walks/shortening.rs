@@ -2,16 +2,20 @@
 //!
 //! Random draws depend on the time, so without one fault all later elections differ, and the shrinker's
 //! faults at fixed times miss them. Turns wait for their steps instead, and thousands can be tried in a
-//! second.
+//! second. A scenario names a late message by its exact time, so the shrinker can remove hardly anything
+//! before one. Walks with late messages are therefore shortened as far as possible here.
+
+use std::ops::Range;
 
 use super::rarity::Rarity;
-use super::walker::{Cue, Guide, Recipe, Turn};
+use super::walker::{Cue, Guide, Recipe, Turn, TurnLength};
 use super::{Walker, Walks};
 use crate::base::rng::Stream;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::identify_failure;
 use crate::run::search::protocol::Protocol;
 use crate::scenario::Scenario;
+use crate::sim::late_messages::{LateChoice, LatePlan};
 use crate::sim::script::scale;
 use crate::workload::Verdict;
 
@@ -25,6 +29,10 @@ const MANY_FAULTS: usize = 10;
 /// The events after which the search gives up, for each fault of the best walk, and in all.
 const PATIENCE_EVENTS: u64 = 60_000;
 const MAX_EVENTS: u64 = 30_000_000;
+
+/// The least events after which it gives up while a late message is not the only fault.
+/// Each removal changes the rest of the run, so the failure must be found again.
+const LATE_PATIENCE_EVENTS: u64 = 1_500_000;
 
 /// A walk whose whole run fails.
 #[derive(Clone, Debug)]
@@ -49,11 +57,11 @@ impl FailingWalk {
         Some(FailingWalk { walks: walks.clone(), recipe, fault_count, identity })
     }
 
-    /// Returns the scenario of a walk with fewer faults that fails for the same reason, if it finds one.
+    /// Returns the scenario of a shorter walk that fails for the same reason, if it finds one.
     ///
     /// It tries random variations of the best walk so far, and also new walks while that has many faults. It
-    /// stops when few faults are left, when many events have brought no gain, or when `keep_going` returns
-    /// `false`.
+    /// stops when the shrinker can do the rest, when many events have brought no gain, or when `keep_going`
+    /// returns `false`.
     pub fn shorten(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<Scenario> {
         let base = &self.walks.scenario;
         let mut runs = protocol.trials(base);
@@ -65,8 +73,7 @@ impl FailingWalk {
         let mut best = None;
         let mut event_count = 0;
         let mut improved_at = 0;
-        while best_count > FEW_FAULTS
-            && event_count < MAX_EVENTS.min(improved_at + PATIENCE_EVENTS * best_count as u64)
+        while event_count < MAX_EVENTS.min(improved_at + to_patience_events(&best_recipe, best_count))
             && keep_going()
         {
             let is_new = best_count > MANY_FAULTS && stream.below(3) > 0;
@@ -75,7 +82,7 @@ impl FailingWalk {
                 let guide = Guide::Rarity { rarity: &mut rarity, max_turns: best_count };
                 (self.recipe.key.with(stream.next_word()), guide)
             } else {
-                candidate = draw_candidate(&best_recipe, stream);
+                candidate = self.draw_candidate(&best_recipe, best_count, stream);
                 (candidate.key, Guide::Recipe(&candidate))
             };
 
@@ -97,10 +104,14 @@ impl FailingWalk {
                 continue;
             }
 
-            // Only fewer faults improve the result. But the search also continues from a walk with equally
-            // many, because other turns may be needless in it.
-            if fault_count < best_count {
+            // The search also continues from a walk that is no gain, because other turns may be needless in
+            // it. Fewer turns renew only the short patience of a walk with one fault.
+            let has_fewer_faults = fault_count < best_count;
+            let has_fewer_turns = recipe.turns.len() < best_recipe.turns.len();
+            if has_fewer_faults || (has_fewer_turns && fault_count == 1) {
                 improved_at = event_count;
+            }
+            if has_fewer_faults || (has_fewer_turns && best_recipe.late_messages.is_some()) {
                 best = Some(scenario);
             }
 
@@ -109,24 +120,77 @@ impl FailingWalk {
         }
         best
     }
+
+    /// Returns a variation of the best recipe, which has this many faults.
+    fn draw_candidate(&self, best: &Recipe, fault_count: usize, stream: &mut Stream) -> Recipe {
+        let mut candidate = best.clone();
+        let Some(LatePlan { key, choice: LateChoice::Listed(places), .. }) = &mut candidate.late_messages
+        else {
+            candidate.turns = remove_turns(&best.turns, stream);
+            return candidate;
+        };
+
+        let variation = if fault_count == 1 { 0 } else { stream.below(8) };
+        match variation {
+            0..3 => candidate.turns = remove_turns(&best.turns, stream),
+            3 if stream.below(3) == 0 => places.clear(),
+            3 => _ = places.drain(draw_range(places.len(), stream)),
+            4 => {
+                let range = draw_range(best.turns.len(), stream);
+                replace_by_requests(&mut candidate.turns[range]);
+                candidate.has_background &= stream.below(2) == 0;
+            }
+            // One message of the same type as a late one may be enough, with another delay.
+            _ => {
+                let mut place = stream.pick_one(places);
+                if place.number > 0 {
+                    place.number = 1 + stream.below(2 * place.number + 3);
+                }
+                *places = vec![place];
+                *key = key.with(stream.next_word());
+
+                // The whole load of the original walk gives it more chances than what is left of that.
+                if stream.below(3) > 0 {
+                    candidate.key = self.recipe.key;
+                    candidate.turns.clone_from(&self.recipe.turns);
+                    replace_by_requests(&mut candidate.turns);
+                    candidate.has_background = false;
+                }
+            }
+        }
+        candidate
+    }
 }
 
-/// Returns the recipe with fewer turns, or with fewer late messages.
-fn draw_candidate(recipe: &Recipe, stream: &mut Stream) -> Recipe {
-    let mut candidate = recipe.clone();
-    let tickets = &mut candidate.late_tickets;
-    if tickets.is_empty() || stream.below(3) > 0 {
-        candidate.turns = remove_turns(&recipe.turns, stream);
-        return candidate;
+/// Returns the events without a gain after which the search ends, if the best recipe has this many faults.
+fn to_patience_events(best: &Recipe, fault_count: usize) -> u64 {
+    let events = PATIENCE_EVENTS * fault_count as u64;
+    match best.late_messages {
+        None if fault_count <= FEW_FAULTS => 0,
+        Some(_) if fault_count > 1 => events.max(LATE_PATIENCE_EVENTS),
+        Some(_) | None => events,
+    }
+}
+
+/// Lets short turns send a request instead of making their move, so that later turns keep their times.
+fn replace_by_requests(turns: &mut [Turn]) {
+    for turn in turns {
+        if turn.length == TurnLength::Short {
+            turn.cue = Cue::Request;
+        }
+    }
+}
+
+/// Draws a range of a list with this length. Ranges of each order of magnitude are equally likely.
+fn draw_range(length: usize, stream: &mut Stream) -> Range<usize> {
+    if length == 0 {
+        return 0..0;
     }
 
-    let middle = tickets.start + stream.below(tickets.end - tickets.start);
-    match stream.below(5) {
-        0 => tickets.end = tickets.start,
-        1 | 2 => tickets.end = middle,
-        _ => tickets.start = middle,
-    }
-    candidate
+    let halvings = stream.below(u64::from(length.ilog2()) + 1);
+    let max_length = (length as u64 >> halvings).max(1);
+    let start = if stream.below(4) == 0 { 0 } else { stream.below(length as u64) as usize };
+    start..length.min(start + 1 + stream.below(max_length) as usize)
 }
 
 /// Returns the turns without some consecutive ones, and with another timing of a few others.
@@ -136,12 +200,7 @@ fn remove_turns(turns: &[Turn], stream: &mut Stream) -> Vec<Turn> {
         return candidate;
     }
 
-    // Ranges of each order of magnitude are equally likely.
-    let halvings = stream.below(u64::from(turns.len().ilog2()) + 1);
-    let max_length = (turns.len() as u64 >> halvings).max(1);
-    let start = if stream.below(4) == 0 { 0 } else { stream.below(turns.len() as u64) as usize };
-    let end = turns.len().min(start + 1 + stream.below(max_length) as usize);
-    candidate.drain(start..end);
+    candidate.drain(draw_range(turns.len(), stream));
 
     // Retime up to two turns. An index beyond the shortened list changes nothing.
     for _ in 0..stream.below(3) {

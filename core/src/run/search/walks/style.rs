@@ -9,7 +9,7 @@ use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::{Span, Time};
 use crate::sim::fault::NemesisKind;
-use crate::sim::late_messages::{LatePlan, Similarity, TICKET_COUNT};
+use crate::sim::late_messages::{LateChoice, LatePlan, Similarity, TICKET_COUNT};
 use crate::sim::script::scale;
 
 /// The share of walks that have late messages, if the scenario allows them.
@@ -19,6 +19,9 @@ const LATE_SHARE: f64 = 0.35;
 /// former have. These do harm once a cluster has moved on, which dense faults prevent.
 const CALM_SHARE: f64 = 0.4;
 const CALM_STEP_FACTOR: u32 = 3;
+
+/// The share of the usual walks in which clocks jump, if the scenario allows wrong clocks.
+const CLOCK_JUMP_SHARE: f64 = 0.15;
 
 /// The most requests of a small walk.
 const MAX_SMALL_REQUESTS: usize = 12;
@@ -51,6 +54,8 @@ pub(super) struct Style {
     pub(super) stretch_steps: Vec<u32>,
     /// Whether faults may last for the whole walk.
     pub(super) has_background: bool,
+    /// Whether the clock of a node jumps whenever a turn takes that node away or restarts it.
+    pub(super) has_clock_jumps: bool,
     pub(super) max_requests: usize,
     /// The nodes that are down throughout, so that the others are a smaller cluster.
     pub(super) spare_nodes: NodeSet,
@@ -87,13 +92,47 @@ impl Style {
             max_requests: if is_small { MAX_SMALL_REQUESTS } else { usize::MAX },
             spare_nodes: if is_small { draw_spare_nodes(walks, stream) } else { NodeSet::default() },
             has_background: true,
+            has_clock_jumps: false,
         };
 
         let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
+        let allows_clock_jumps = walks.size == WalkSize::Usual && walks.kinds.contains(&NemesisKind::Skew);
         if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
             style.into_calm(walks, stream)
+        } else if allows_clock_jumps && draw_share(stream) < CLOCK_JUMP_SHARE {
+            Style { step_count: (size_factor * max_steps) as u32, ..style }.into_clock_jumps(walks, stream)
         } else {
             style
+        }
+    }
+
+    /// Returns the style with a steady load at all nodes, and a few long outages that begin with a jump of
+    /// the node's clock.
+    ///
+    /// A node relies on its clock when it hears nothing else. A wrong one does harm only if the others move
+    /// on meanwhile, and clients ask both sides. Independent faults hardly ever meet in that way.
+    fn into_clock_jumps(self, walks: &Walks, stream: &mut Stream) -> Style {
+        let mut moves = vec![Move::Burst, Move::JumpClock];
+        for &allowed in &walks.moves {
+            match allowed {
+                Move::Split => moves.extend([Move::Isolate; 6]),
+                Move::Restart(_) => moves.extend([allowed; 3]),
+                Move::Pause | Move::Suspend => moves.push(allowed),
+                _ => {}
+            }
+        }
+
+        Style {
+            moves,
+            turn_chance: draw_between(2.0, 10.0, stream) / f64::from(self.step_count),
+            end_chance: 1.0,
+            request_gap: scale(walks.unit, draw_between(0.02, 0.1, stream)),
+            asks_leader: false,
+            patience: scale(walks.unit, draw_between(1.5, 5.0, stream)),
+            late_messages: None,
+            has_background: false,
+            has_clock_jumps: true,
+            ..self
         }
     }
 
@@ -126,7 +165,7 @@ fn draw_late_messages(walks: &Walks, stream: &mut Stream) -> Option<LatePlan> {
     };
     Some(LatePlan {
         key: Key::new(stream.next_word(), "late"),
-        tickets: 0..(TICKET_COUNT as f64 * draw_between(0.05, 0.7, stream)) as u64,
+        choice: LateChoice::TicketsBelow((TICKET_COUNT as f64 * draw_between(0.05, 0.7, stream)) as u64),
         lateness: stream.pick_one(walks.latenesses),
         similarity: if stream.below(3) == 0 { Similarity::Type } else { Similarity::TypeAndSender },
         max_age: max_age.max(Span::from_nanos(1)),

@@ -1,7 +1,6 @@
 //! One walk: chooses the steps at which it takes a *turn*. A turn may end each active fault, and makes one
 //! [`Move`]. It knows no node type.
 
-use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use super::cluster::WalkedCluster;
@@ -15,7 +14,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::lock;
 use crate::base::time::{Span, Time};
 use crate::sim::fault::{Fault, FaultKind};
-use crate::sim::late_messages::LatePlan;
+use crate::sim::late_messages::{LateChoice, LatePlan};
 use crate::sim::script::scale;
 use crate::sim::stepping::HandledStep;
 
@@ -50,8 +49,10 @@ pub(super) enum Guide<'a> {
 pub(super) struct Recipe {
     pub(super) key: Key,
     pub(super) turns: Vec<Turn>,
-    /// See [`LatePlan::tickets`].
-    pub(super) late_tickets: Range<u64>,
+    /// It lists the messages. `None` if no message is late.
+    pub(super) late_messages: Option<LatePlan>,
+    /// Whether faults may last for the whole walk.
+    pub(super) has_background: bool,
 }
 
 /// A turn in a form that can be taken again after earlier ones were removed.
@@ -124,8 +125,9 @@ struct Course<'a> {
 impl<'a> Walker<'a> {
     pub(super) fn new(walks: &'a Walks, key: Key, guide: Guide<'a>) -> Walker<'a> {
         let mut style = Style::draw(walks, &mut key.stream());
-        if let (Guide::Recipe(recipe), Some(plan)) = (&guide, &mut style.late_messages) {
-            plan.tickets = recipe.late_tickets.clone();
+        if let Guide::Recipe(recipe) = &guide {
+            style.late_messages.clone_from(&recipe.late_messages);
+            style.has_background = recipe.has_background;
         }
 
         let max_stretched =
@@ -183,8 +185,14 @@ impl<'a> Walker<'a> {
 
     pub(super) fn finish(self) -> (Walk, Recipe) {
         let Course { walk, key, turns, style, .. } = self.course;
-        let late_tickets = style.late_messages.map_or(0..0, |plan| plan.tickets);
-        (std::mem::take(&mut *lock(&walk)), Recipe { key, turns, late_tickets })
+        let walk = std::mem::take(&mut *lock(&walk));
+        let late_messages = match style.late_messages {
+            Some(plan) if !walk.deviations.is_empty() => {
+                Some(LatePlan { choice: LateChoice::Listed(walk.late_places.clone()), ..plan })
+            }
+            Some(_) | None => None,
+        };
+        (walk, Recipe { key, turns, late_messages, has_background: style.has_background })
     }
 }
 
@@ -220,10 +228,11 @@ impl Course<'_> {
         }
 
         self.last_turn = self.next_instant(cluster);
-        if self.style.has_background {
-            for fault in draw_background(self.walks, stream) {
-                self.begin_fault(self.last_turn, fault, None, 0, cluster);
-            }
+        if !self.style.has_background {
+            return;
+        }
+        for fault in draw_background(self.walks, stream) {
+            self.begin_fault(self.last_turn, fault, None, 0, cluster);
         }
         if !spare_nodes.is_empty() {
             self.begin_fault(self.last_turn, FaultKind::Crash(spare_nodes), None, 0, cluster);
@@ -238,7 +247,9 @@ impl Course<'_> {
         let Style { step_count, turn_chance, request_gap, patience, .. } = self.style;
         let stream = &mut self.key.with(2).stream();
         let mut next_request = self.clock + scale(request_gap, draw_share(stream));
-        let mut forced_turn = self.clock + patience;
+        // A load has room for only a few long outages, so the first one begins soon.
+        let first_wait = if self.style.has_clock_jumps { self.walks.unit } else { patience };
+        let mut forced_turn = self.clock + first_wait;
         let mut stretch_steps = self.style.stretch_steps.clone();
         for number in 0..step_count {
             let deadline = next_request.min(forced_turn);
@@ -381,7 +392,7 @@ impl Course<'_> {
             return;
         }
 
-        let chosen = stream.pick_one(&self.style.moves);
+        let chosen = self.draw_move(stream);
         let mut targets = self.draw_targets(cue, stream);
         if chosen == Move::Wipe {
             targets.node = self.style.wiped;
@@ -397,6 +408,10 @@ impl Course<'_> {
             Some(Ending::AtOnce) | None => false,
         });
 
+        if self.style.has_clock_jumps && !matches!(chosen, Move::Burst | Move::JumpClock) {
+            self.end_faults(at, cluster, &|fault| fault.cause == Some(Move::JumpClock));
+            self.make_move(at, Move::JumpClock, targets, key, cluster, stream);
+        }
         self.make_move(at, chosen, targets, key, cluster, stream);
 
         let mut request_count =
@@ -413,6 +428,22 @@ impl Course<'_> {
         if length == TurnLength::Stretched {
             self.stretch(cue, key, cluster);
         }
+    }
+
+    /// Draws the move of a turn. If clocks jump, each outage is followed by a move that takes no time, so
+    /// that the node returns to a whole cluster.
+    fn draw_move(&self, stream: &mut Stream) -> Move {
+        if !self.style.has_clock_jumps {
+            return stream.pick_one(&self.style.moves);
+        }
+
+        let has_outage = self.active.iter().any(|fault| fault.cause != Some(Move::JumpClock));
+        let mut moves = self.style.moves.clone();
+        // Without any kind of outage, restarts must still have their turn.
+        if moves.iter().any(|allowed| allowed.ending() == Ending::AtSomeTurn) {
+            moves.retain(|allowed| (allowed.ending() == Ending::AtOnce) == has_outage);
+        }
+        stream.pick_one(&moves)
     }
 
     /// Begins the fault of a move, and ends it unless it lasts beyond its turn, which has this key.
