@@ -291,11 +291,12 @@ impl<'a> Planner<'a> {
         (0..self.largest().nodes).map(NodeId).filter(|node| names.contains(&roles.name_of(*node))).collect()
     }
 
-    /// Returns the time that each message of the usual tasks has taken.
+    /// Returns the time that each message of the usual tasks has taken on the network.
+    /// That of a node to itself does not count, because no latency applies to it.
     pub(in crate::campaign) fn list_latencies(&self) -> impl Iterator<Item = Span> {
         let steps = self.measured.calm.tasks.iter().flat_map(|task| &task.steps);
         steps.filter_map(|(step, _)| match step.event {
-            StepEvent::Arrival(arrival) => Some(step.at.since(arrival.sent)),
+            StepEvent::Arrival(arrival) if arrival.src != arrival.dst => Some(step.at.since(arrival.sent)),
             _ => None,
         })
     }

@@ -85,7 +85,10 @@ impl Sweep {
         planner.require_scripts()?;
         let mut latencies = planner.list_latencies().peekable();
         let is_instant = latencies.peek().is_some() && latencies.all(|latency| latency.is_zero());
-        require(!is_instant, Refusal::Choice("messages take no time, so no fault fits between two"))?;
+        require(
+            !is_instant,
+            Refusal::Choice("messages take no time, so no fault fits between two; add --latency"),
+        )?;
 
         let timed = load(planner)?;
 
