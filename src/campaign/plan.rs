@@ -300,7 +300,8 @@ impl Plan {
 
         let mut calibrated = planner.to_calibrated();
         calibrated.stress = stress::choose_loads(&planner).ok().map(|[_, largest]| largest);
-        let sweep = steps::Sweep::new(&planner).ok();
+        let has_steps = strategies.iter().any(|(name, _)| *name == steps::NAME);
+        let sweep = if has_steps { steps::Sweep::new(&planner).ok() } else { None };
         let seeds_for = |sweep: &steps::Sweep| {
             (sweep.count_runs(&planner.basis) * SEEDS_PER_CYCLE).div_ceil(deal.count_seeds(0))
         };

@@ -33,8 +33,10 @@ pub(super) const ALL: [Entry; 12] = [
     (stress::NAME, stress::offer),
     ("restarts", restarts::offer),
     (long_outages::NAME, long_outages::offer),
-    ("one kind", one_kind::offer),
+    (one_kind::NAME, one_kind::offer),
 ];
 
 /// The strategies that a hunt with walks leaves out, because they find nothing that walks miss.
-pub(super) const REPLACED_BY_WALKS: [&str; 2] = [swarm::NAME, long_outages::NAME];
+/// What remains for nodes in Rust is what a property test has.
+pub(super) const REPLACED_BY_WALKS: [&str; 4] =
+    [steps::NAME, swarm::NAME, long_outages::NAME, one_kind::NAME];

@@ -11,6 +11,8 @@ use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
 
+pub(super) const NAME: &str = "one kind";
+
 /// The default kinds that get runs of their own.
 /// Splits need none, because they accompany a third of all runs.
 const SUBTLE_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Stop, NemesisKind::OneClient];

@@ -264,10 +264,14 @@ impl Storms {
 
         let _quiet = QuietThread::begin();
         let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
-        let Case { scenario, outcome, failing_walk } = if *has_walks {
-            cases::draw_like_hunt(template.protocol, scenario, *open)
-        } else {
+        let Case { scenario, outcome, failing_walk } = if !*has_walks {
             cases::draw_without_walks(template.protocol, scenario)
+        } else if is_first
+            && let Some(small) = cases::find_small_failure(template.protocol, &template.scenario, *open)
+        {
+            small
+        } else {
+            cases::draw_like_hunt(template.protocol, scenario, *open)
         };
 
         let original =

@@ -10,7 +10,7 @@ use crate::run::search::lasting_outage::{LastingOutage, OutageChoice};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::shrink::times::{set_storm_end, storm_end};
 use crate::run::search::walks::size::set_rate;
-use crate::run::search::walks::{ChosenWalk, FailingWalk, OpenSettings, Walks};
+use crate::run::search::walks::{ChosenWalk, FailingWalk, OpenSettings, SMALL_BATCH_COUNT, Walks};
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::scenario::system::to_driver;
@@ -54,7 +54,7 @@ pub(super) struct Case {
 /// The faults that replace a nemesis.
 #[derive(Clone, Copy)]
 enum ScriptKind {
-    /// They begin at steps. Unlike the steps of a hunt, they need no calibration.
+    /// They begin at steps, in tests without walks.
     Chains,
     Failovers,
 }
@@ -79,7 +79,30 @@ pub(super) fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSetting
     }
 }
 
-/// Returns a lasting outage, a walk, failovers, faults at steps, or the scenario with its own nemesis.
+/// Runs the small batches with which a hunt begins, and returns the first walk that fails.
+///
+/// A test does this before its first case, because one usual case of slow nodes can take minutes. The seeds
+/// are the same in each test, so a failure returns whichever saved seed comes first.
+pub(super) fn find_small_failure(
+    protocol: &dyn Protocol,
+    template: &Scenario,
+    open: OpenSettings,
+) -> Option<Case> {
+    for batch_number in 0..SMALL_BATCH_COUNT {
+        let mut scenario = Scenario { seed: template.seed.wrapping_add(batch_number), ..template.clone() };
+        let stream = &mut Key::new(scenario.seed, "walked").stream();
+        fill_open_settings(&mut scenario, open, stream);
+
+        if let Some(chosen) = search_batch(protocol, &scenario, open, batch_number)
+            && chosen.failing.is_some()
+        {
+            return Some(Case { scenario: chosen.scenario, outcome: None, failing_walk: chosen.failing });
+        }
+    }
+    None
+}
+
+/// Returns a lasting outage, a walk, failovers, or the scenario with its own nemesis.
 pub(super) fn draw_like_hunt(protocol: &dyn Protocol, mut scenario: Scenario, open: OpenSettings) -> Case {
     let stream = &mut Key::new(scenario.seed, "walked").stream();
     fill_open_settings(&mut scenario, open, stream);
@@ -89,8 +112,7 @@ pub(super) fn draw_like_hunt(protocol: &dyn Protocol, mut scenario: Scenario, op
 
     let case = match stream.below(14) {
         0 => None,
-        1 => play_scripts(protocol, &scenario, ScriptKind::Chains),
-        2 | 3 => play_scripts(protocol, &scenario, ScriptKind::Failovers),
+        1 | 2 => play_scripts(protocol, &scenario, ScriptKind::Failovers),
         _ => choose_walk(protocol, &scenario, open, stream.below(BATCH_COUNT)),
     };
     case.unwrap_or_else(|| scenario.into())
@@ -137,17 +159,26 @@ fn draw_lasting_outage(protocol: &dyn Protocol, scenario: &Scenario) -> Option<L
 
 /// Runs a batch of walks, and returns the failing or else the last one.
 /// Returns `None` without a nemesis, with one that limits its faults, and if no walk has a verdict.
+fn search_batch(
+    protocol: &dyn Protocol,
+    scenario: &Scenario,
+    open: OpenSettings,
+    batch_number: u64,
+) -> Option<ChosenWalk> {
+    if scenario.nemesis.as_ref()?.max_faults.is_some() {
+        return None;
+    }
+    Walks::new(scenario, open, batch_number)?.search(protocol)
+}
+
+/// Returns the walk that stands for a batch, if its whole run has a verdict.
 fn choose_walk(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     open: OpenSettings,
     batch_number: u64,
 ) -> Option<Case> {
-    if scenario.nemesis.as_ref()?.max_faults.is_some() {
-        return None;
-    }
-
-    let ChosenWalk { scenario, failing, .. } = Walks::new(scenario, open, batch_number)?.search(protocol)?;
+    let ChosenWalk { scenario, failing, .. } = search_batch(protocol, scenario, open, batch_number)?;
     let outcome = match protocol.run_for(&scenario, &[]).verdict {
         Verdict::Pass => Some(KnownOutcome::Passes),
         Verdict::Fail => None,
