@@ -1,4 +1,5 @@
-//! What walks reach beyond dense faults: late messages, minutes, floods, and what a scenario rules out.
+//! What walks reach beyond dense faults: late messages, wrong clocks, minutes and floods.
+//! Also what a scenario rules out.
 
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
@@ -14,7 +15,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use support::Workspace;
 
-/// What makes a [`Probe`] panic.
+use crate::own_node::run_odd_nodes;
+
+/// What makes a [`Probe`] fail.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 enum Weakness {
@@ -23,6 +26,12 @@ enum Weakness {
     LateMessage,
     /// The same, and the beat has arrived before.
     LateCopy,
+    /// Like `LateMessage`, but a node answers each beat, so each fault moves all later beats.
+    LateAnswer,
+    /// The node serves ten requests while its last beat is a second old, but recent by the wall clock.
+    ExpiredLease,
+    /// The node gives wrong responses.
+    WrongEcho,
     /// A beat arrives after two minutes without any.
     Silence,
     /// The node gets its 256th request.
@@ -40,6 +49,9 @@ enum Message {
 struct Probe {
     beats: std::collections::BTreeSet<Time>,
     request_count: u32,
+    /// When the last beat arrived, by the wall clock and by the monotonic one.
+    heard_at: Option<(Time, Time)>,
+    stale_count: u32,
 }
 
 impl Node for Probe {
@@ -57,6 +69,14 @@ impl Node for Probe {
     fn on_request(&mut self, Request::Echo { echo }: Request, call: Call, ctx: &mut Context<'_, Self>) {
         self.request_count += 1;
         assert!(*ctx.config() != Weakness::Wrap || self.request_count < 256);
+
+        self.heard_at.take_if(|(wall, _)| ctx.now() > *wall + Span::from_millis(250));
+        if self.heard_at.is_some_and(|(_, monotonic)| ctx.monotonic_now() > monotonic + Span::from_secs(1)) {
+            self.stale_count += 1;
+            assert!(self.stale_count < 10);
+        }
+
+        let echo = if *ctx.config() == Weakness::WrongEcho { (-1).into() } else { echo };
         ctx.reply(call, Response::EchoOk { echo });
     }
 
@@ -68,7 +88,13 @@ impl Node for Probe {
             Weakness::LateMessage => assert!(!is_late),
             Weakness::LateCopy => assert!(!is_late || is_new),
             Weakness::Silence => assert!(sent < latest + Span::from_secs(120)),
-            Weakness::Wrap => {}
+            Weakness::LateAnswer => {
+                assert!(!is_late);
+                let delay = ctx.rng().span(Span::from_millis(10), Span::from_millis(100));
+                ctx.set_timer((), delay);
+            }
+            Weakness::ExpiredLease => self.heard_at = Some((ctx.now(), ctx.monotonic_now())),
+            Weakness::WrongEcho | Weakness::Wrap => {}
         }
     }
 
@@ -111,6 +137,25 @@ fn list_causes(scenario: &Value) -> Vec<&'static str> {
 fn a_failure_shrinks_to_its_one_late_message() {
     assert_eq!(list_causes(&to_scenario(Weakness::LateMessage, &["partition"])), ["delay"]);
     assert_eq!(list_causes(&to_scenario(Weakness::LateCopy, &["partition", "flaky"])), ["duplicate"]);
+}
+
+#[test]
+fn a_failure_shrinks_to_one_late_message_although_each_removal_moves_it() {
+    assert_eq!(list_causes(&to_scenario(Weakness::LateAnswer, &["partition"])), ["delay"]);
+}
+
+#[test]
+#[ignore = "slow without the optimiser"]
+fn a_clock_is_often_set_back_while_its_node_is_cut_off_and_serves() {
+    let mut scenario = to_scenario(Weakness::ExpiredLease, &["partition", "crash", "skew"]);
+    scenario["workload"]["echo"]["rate"] = json!(20.0);
+
+    let strategy = storms::<Probe>(&scenario.to_string()).with_walks();
+    let mut runner = TestRunner::new(Config { rng_seed: RngSeed::Fixed(1), ..Config::default() });
+    let cases = (0..40).map(|_| strategy.new_tree(&mut runner).unwrap().current());
+    let failed_count = cases.filter(|storm| storm.run().verdict == Verdict::Fail).count();
+    // Independent faults fail about one case in ten.
+    assert!(failed_count >= 15, "{failed_count} cases fail");
 }
 
 #[test]
@@ -175,4 +220,33 @@ fn an_option_rules_out_only_what_contradicts_it() {
 fn the_first_run_of_a_hunt_is_small() {
     let result = Workspace::new().run("hunt -p gossip --seeds 0..1 --json".split(' ')).json();
     assert!(result["reached"]["requests"].as_u64().unwrap() < 30, "{result}");
+}
+
+#[test]
+fn a_property_test_begins_with_small_runs() {
+    let mut scenario = to_scenario(Weakness::WrongEcho, &["partition"]);
+    scenario["workload"] = json!({ "echo": {} });
+    for seed in 0..5 {
+        let mut runner = TestRunner::new(Config { rng_seed: RngSeed::Fixed(seed), ..Config::default() });
+        let storm =
+            storms::<Probe>(&scenario.to_string()).with_walks().new_tree(&mut runner).unwrap().current();
+        assert_eq!(storm.run().verdict, Verdict::Fail);
+        assert!(storm.scenario().operations.as_ref().unwrap().len() <= 12, "{storm:?}");
+    }
+}
+
+#[test]
+fn a_hunt_has_the_strategies_of_a_property_test() {
+    let command = "hunt -p gossip --nemesis partition,crash,wipe --seeds 0..1 --json";
+    let result = Workspace::new().run(command.split(' ')).json();
+    assert_eq!(result["strategies"], json!({ "walks": 1 }));
+    assert_eq!(result["idle_strategies"], json!(["failovers", "nemesis", "lasting outages"]));
+}
+
+#[test]
+fn messages_of_a_node_to_itself_do_not_rule_out_steps() {
+    // This delay leaves no time for walks, which would replace the steps.
+    let command = "hunt -p loopback --latency 5 --time-limit 10 --nemesis-delay 8 --seeds 0..1 --json";
+    let result = run_odd_nodes(&Workspace::new(), command, "").json();
+    assert!(result["reached"]["steps"]["echo"].is_object(), "{result}");
 }
