@@ -9,7 +9,8 @@ use crate::sim::{Counters, Observer, RunOutcome, Sim};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{EventCollector, Evidence, Problem};
 
-/// Maximum number of messages in flight that observers get from a stopped run. A backlog would hide the cause.
+/// Maximum number of messages in flight that observers get from a stopped run. A backlog would hide the
+/// cause.
 const MAX_REPORTED_IN_FLIGHT: usize = 1_000;
 
 /// How a run has ended.
@@ -78,7 +79,8 @@ pub(crate) fn run_to_end<'a, N: Node, W: EventCollector<EventOf<N>>>(
     };
     match problem.as_ref().map(ProblemKind::of) {
         None => sim.report_in_flight(),
-        // A message that has not arrived may explain these. Its text may come from the code that has panicked.
+        // A message that has not arrived may explain these. Its text may come from the code that has
+        // panicked.
         Some(Some(ProblemKind::Panic | ProblemKind::Invariant))
             if count_in_flight(sim) <= MAX_REPORTED_IN_FLIGHT =>
         {

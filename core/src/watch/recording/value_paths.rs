@@ -17,7 +17,8 @@ pub(super) struct PathHash(u64);
 
 impl PathHash {
     /// The empty path.
-    /// It marks a value that is no chance match, as in a client's request, and is the root of all other paths.
+    /// It marks a value that is no chance match, as in a client's request, and is the root of all other
+    /// paths.
     pub(super) const IN_REQUEST: PathHash = PathHash(0);
 
     fn child(self, key: &str) -> PathHash {

@@ -149,7 +149,8 @@ fn choose_exchanges(events: &Events<'_>, write: usize, offers: &Offers) -> Vec<P
 }
 
 /// Returns the reply to a message, which is often why the sender does not try again. If its handler changes
-/// the state and sends none, the reply may wait for a sync, and is taken to be the next message of another kind.
+/// the state and sends none, the reply may wait for a sync, and is taken to be the next message of another
+/// kind.
 fn find_reply(events: &Events<'_>, graph: &CauseGraph, message: Position) -> Option<Position> {
     let Events { entries, texts, .. } = events;
     let step = &graph.steps[graph.find_by_input(message)?];

@@ -85,7 +85,8 @@ pub(super) struct Followed {
     data_kinds: IndexSet<u64>,
     /// The indices of the writes that messages show, or would show.
     visible: IndexSet<usize>,
-    /// What the writes have changed at the nodes that got their requests, if the problem is that one is absent.
+    /// What the writes have changed at the nodes that got their requests, if the problem is that one is
+    /// absent.
     changes: Vec<Change>,
 }
 
@@ -141,7 +142,8 @@ impl Followed {
         Followed { writes, values, mentions, holders, data, is_named, data_kinds, visible, changes }
     }
 
-    /// Returns whether the messages that carry the write with this index show its data, and do not encode them.
+    /// Returns whether the messages that carry the write with this index show its data, and do not encode
+    /// them.
     pub(super) fn is_visible(&self, write: usize) -> bool {
         self.visible.contains(&write)
     }
@@ -159,7 +161,8 @@ impl Followed {
             && !self.data.iter().any(|value| may_contain(&message.body, value))
     }
 
-    /// Returns how many leading parts the place of a change shares with one that a followed write has changed.
+    /// Returns how many leading parts the place of a change shares with one that a followed write has
+    /// changed.
     pub(super) fn measure_closeness(&self, change: &Change) -> usize {
         self.changes.iter().map(|own| own.count_shared_parts(change)).max().unwrap_or(0)
     }

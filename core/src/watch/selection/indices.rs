@@ -25,12 +25,9 @@ macro_rules! index_list {
     };
 }
 
+/// Lets an index type enumerate lists, and index those of these items.
 macro_rules! index_type {
-    ($(#[$doc:meta])* $visibility:vis $name:ident for $($item:ty),+) => {
-        $(#[$doc])*
-        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        $visibility struct $name($visibility usize);
-
+    ($visibility:vis $name:ident for $($item:ty),+) => {
         impl $name {
             /// Iterates over a list with the index of each item.
             $visibility fn enumerate<T>(
@@ -44,20 +41,20 @@ macro_rules! index_type {
     };
 }
 
-index_type! {
-    /// The place of an event in the timeline.
-    pub Position for Entry, Origin, Option<Novelty>
-}
+/// The place of an event in the timeline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Position(pub usize);
+index_type!(pub Position for Entry, Origin, Option<Novelty>);
 
-index_type! {
-    /// The place of a request among those of the run, in the order of sending.
-    pub RequestId for Request
-}
+/// The place of a request among those of the run, in the order of sending.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RequestId(pub usize);
+index_type!(pub RequestId for Request);
 
-index_type! {
-    /// The place of a step in the graph of causes, in the order of time.
-    pub(super) StepId for HandlerStep
-}
+/// The place of a step in the graph of causes, in the order of time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct StepId(pub(super) usize);
+index_type!(pub(super) StepId for HandlerStep);
 
 impl Position {
     /// Returns the position before this one, or the first position if there is none.

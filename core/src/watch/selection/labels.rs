@@ -179,7 +179,8 @@ impl Labeller<'_> {
         format!("[{}]", parts.join(", "))
     }
 
-    /// Returns the index of the last item with the most followed words. It needs two, unless there is only one.
+    /// Returns the index of the last item with the most followed words. It needs two, unless there is only
+    /// one.
     fn find_followed(self, items: &[&RawValue]) -> Option<usize> {
         let counts = items.iter().map(|item| {
             let found: Vec<&str> =

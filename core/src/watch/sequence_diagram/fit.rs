@@ -12,8 +12,8 @@ pub(super) fn width_of(text: &str) -> usize {
 }
 
 /// Returns the label of `rows[index]`, shortened if it is a message and wider than `width`.
-/// The parts that it shares with the nearest such message above are replaced by "..". Those that open or close
-/// a bracket stay, because they say where the others belong.
+/// The parts that it shares with the nearest such message above are replaced by "..". Those that open or
+/// close a bracket stay, because they say where the others belong.
 pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> String {
     let Row { label, shape, .. } = &rows[index];
     let text = label.to_string();
@@ -41,7 +41,8 @@ pub(super) fn shortened_label(rows: &[Row], index: usize, width: usize) -> Strin
     if width_of(&shortened) < width_of(&text) { shortened } else { text }
 }
 
-/// Turns "a {b 1, c 2, d 3, e 4}" into "a {b 1, .., d 3, e 4}" if `old` has another `d`, and into ".." if it is equal.
+/// Turns "a {b 1, c 2, d 3, e 4}" into "a {b 1, .., d 3, e 4}" if `old` has another `d`, and into ".." if it
+/// is equal.
 fn keep_changed_parts(field: &str, old: &str) -> String {
     if field == old {
         return "..".to_owned();
