@@ -100,7 +100,7 @@ fn explain(config: &Json, faults: &[Json]) -> String {
 #[test]
 fn the_usual_mistakes_of_a_rust_node_have_a_cause() {
     for (config, cause) in [
-        (json!({ "error": 10 }), "cause: peers answer every `gossip` with error 10"),
+        (json!({ "error": 10 }), "cause: n1 answers `gossip` with error 10"),
         (json!({ "ignores_gossip": true }), "cause: `gossip` arrives at n1 with 7"),
         (json!({ "never_replies": true }), "cause: no `broadcast` of a client is answered"),
     ] {
@@ -113,7 +113,7 @@ fn the_usual_mistakes_of_a_rust_node_have_a_cause() {
 fn ordinary_errors_and_the_effects_of_faults_are_no_cause() {
     for code in [11, 13, 22, 1000] {
         let text = explain(&json!({ "error": code }), &[]);
-        assert!(!text.contains("peers answer"), "{text}");
+        assert!(!text.contains("`gossip` with"), "{text}");
     }
     for config in [json!({}), json!({ "never_replies": true })] {
         let text = explain(&config, &[json!({ "partition": "isolate-one" })]);

@@ -157,6 +157,14 @@ impl FailedRun<'_> {
             return None;
         }
 
+        // If a fault may explain the problem, errors from before its requests do not.
+        if self.exchanges.disturbed_at.is_some()
+            && let Some(cited) = self.summary.evidence().and_then(|evidence| evidence.operations.first())
+            && requests.messages.iter().all(|message| message.envelope.sent < cited.invoked)
+        {
+            return None;
+        }
+
         // In a run without faults, at least a leader accepts a message.
         let receivers: IndexSet<NodeId> =
             requests.messages.iter().map(|message| message.envelope.dst).collect();
@@ -180,7 +188,13 @@ impl FailedRun<'_> {
 
         let error = number.map_or_else(|| "an error".to_owned(), |number| format!("error {number}"));
         let text = first["text"].as_str().map(|text| format!(": {}", shorten(text))).unwrap_or_default();
-        Some(Advice { cause: format!("peers answer every {tag} with {error}{text}"), cure })
+        // A shrunk run has too few messages for a claim about all.
+        let subject = if errors.len() < MIN_REPEATS {
+            format!("{} answers", receivers[0])
+        } else {
+            "peers answer every".to_owned()
+        };
+        Some(Advice { cause: format!("{subject} {tag} with {error}{text}"), cure })
     }
 
     /// Explains output of a program that never became an event.
@@ -317,9 +331,10 @@ impl FailedRun<'_> {
                 && message.arrived.is_some_and(|at| at + REPLY_TIME <= self.exchanges.end)
         })?;
         let tag = quote(&arrival.header.tag);
+        let missing = if writes.len() < MIN_REPEATS { "it there" } else { "any value that a peer has sent" };
         Some(Advice {
             cause: format!(
-                "{tag} arrives at {node} with {}, but no read shows any value that a peer has sent",
+                "{tag} arrives at {node} with {}, but no read shows {missing}",
                 shorten(&lost.to_string())
             ),
             cure: format!(

@@ -6,6 +6,7 @@ use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
+use crate::run::judging::summary::identify_failure;
 use crate::scenario::Scenario;
 
 /// Number of runs with other random draws that an alternative must pass in a Rust test.
@@ -64,8 +65,9 @@ pub(crate) fn list_needed_variation(
     summary: &Summary,
 ) -> Vec<String> {
     let _quiet = QuietThread::begin();
-    let failure = summary.fingerprint(scenario);
-    let fails = |other: &Scenario, reseed| protocol.run(other, reseed, None).fingerprint(other) == failure;
+    let failure = identify_failure(scenario, summary);
+    let fails =
+        |other: &Scenario, reseed| identify_failure(other, &protocol.run(other, reseed, None)) == failure;
     let fails_with_other_draws = |other: &Scenario| {
         let mut seeds = (1..=REDRAWN_RUNS).map(|step| scenario.seed.wrapping_add(step));
         seeds.any(|seed| fails(other, Some(Reseed { from: Time::ZERO, seed })))

@@ -26,6 +26,15 @@ const MIN_STEPS_TO_GUESS: usize = 12;
 /// The `max_events` of a scenario that has used up the default. It is the least that a hunt allows a run.
 const FLOOD_EVENTS: u64 = 5_000_000;
 
+/// Returns whether a run has used up the default `max_events`, although `FLOOD_EVENTS` should be plenty: they
+/// allow ten events on each link for each request, and one for each millisecond. A large run is no flood.
+fn is_flood(scenario: &Scenario, clues: &Clues) -> bool {
+    let link_count = u64::from(scenario.members().present_count()).pow(2);
+    let millis = clues.certain_at.unwrap_or(Time::MAX).as_nanos() / 1_000_000;
+    let plenty = link_count.saturating_mul(10 * request_count(scenario) as u64 + millis);
+    clues.is_out_of_events && scenario.max_events == default_max_events() && plenty <= FLOOD_EVENTS
+}
+
 /// A way to remove most of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cut {
@@ -78,9 +87,7 @@ impl Cut {
         let scenario = if keeps_few { &as_sent(scenario, clues) } else { scenario };
 
         let cut = match self {
-            Cut::Flood if !clues.is_out_of_events || scenario.max_events != default_max_events() => {
-                return None;
-            }
+            Cut::Flood if !is_flood(scenario, clues) => return None,
             Cut::Flood => return Some(Scenario { max_events: FLOOD_EVENTS, ..scenario.clone() }.into()),
             Cut::LaterFaults if clues.has_citations => return None,
             Cut::LaterFaults => without_faults_from(scenario, round_up(clues.certain_at?, 1)),
