@@ -305,7 +305,9 @@ impl Plan {
         let seeds_for = |sweep: &steps::Sweep| {
             (sweep.count_runs(&planner.basis) * SEEDS_PER_CYCLE).div_ceil(deal.count_seeds(0))
         };
-        calibrated.runs_for_steps = sweep.as_ref().map(seeds_for);
+        // Scripts expect a number here, also where walks replace the steps.
+        let has_walks = strategies.iter().any(|(name, _)| *name == walks::NAME);
+        calibrated.runs_for_steps = if has_walks { Some(0) } else { sweep.as_ref().map(seeds_for) };
 
         let steps = sweep.map(|sweep| sweep.to_coverage()).unwrap_or_default();
 
