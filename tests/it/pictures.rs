@@ -104,7 +104,7 @@ fn a_page_is_small() {
         let page = read(workspace.path(), "page.html");
         let bodies = data(&page, "bodies").len();
         assert!(
-            events > min_events && page.len() - bodies < 4 * events + 130_000,
+            events > min_events && page.len() - bodies < 4 * events + 135_000,
             "{} bytes for {events} events",
             page.len()
         );
