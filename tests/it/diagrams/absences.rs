@@ -231,14 +231,15 @@ fn a_livelock_shows_how_it_began_and_names_its_message() {
         livelock: at 2.00 s, events cause each other without end, so the virtual time does not advance. In the end n0 was handling a message, and the nodes were mostly sending `refused`. Look for messages or timers without delay that are repeated forever
                    n0     n1
           0.500 s  ●      │  update {key 20, value 60} → ok  ⇒ version 0 → 1
-          1.000 s  │◀─────┤  poll after 0
+          1.000 s  │◀─────┤  poll after 0  (keeps repeating)
                    ├─────▶│  delta records [{key 20, value 60, version 1}]  ⇒ version 0 → 1
           1.500 s  ●      │  update {key 21, value 61} → ok  ⇒ version 1 → 2
-          2.000 s  ├─────▶│  refused  ⇒ is_refused false → true
+          2.000 s  │◀─────┤  poll after 1
+                   ├─────▶│  refused  (keeps repeating)  ⇒ is_refused false → true
                    ├─────▶│  refused  (keeps repeating)
                    │◀─────┤  poll after 1  (keeps repeating)
                    ◦      │  livelock  ✗
-                   not shown: 1,000,214 messages
+                   not shown: 1,000,213 messages
     "#]]
         .assert_eq(&draw(of::<Table>(), &with_puts("retries_at_once", [[500, 20, 60], [1_500, 21, 61]])));
 }

@@ -128,16 +128,19 @@ fn to_flow(events: &Events<'_>, step: &HandlerStep) -> Option<Flow> {
     }
 }
 
-/// Groups the steps since the last fault by a key, and returns the groups that keep repeating.
+/// Groups the steps since the last fault, or those of a livelock, and returns the groups that keep repeating.
 fn find_repeating<K: Hash + Eq>(
     events: &Events<'_>,
     graph: &CauseGraph,
     key: impl Fn(&HandlerStep) -> Option<K>,
 ) -> IndexMap<K, Vec<StepId>> {
     let last_fault = events.entries.iter().rfind(|entry| entry.event.is_of_fault());
+    let since =
+        if events.focus.is_livelock() { events.focus.until } else { last_fault.map(|fault| fault.at) };
+
     let mut groups: IndexMap<K, Vec<StepId>> = IndexMap::default();
     for (index, step) in StepId::enumerate(&graph.steps) {
-        if last_fault.is_none_or(|fault| fault.at <= step.at)
+        if since.is_none_or(|since| since <= step.at)
             && let Some(key) = key(step)
         {
             groups.entry(key).or_default().push(index);
