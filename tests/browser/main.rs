@@ -447,7 +447,7 @@ fn hostile(workspace: &Workspace, chrome: &mut Chrome) {
 
     assert_eq!(chrome.eval("document.title.startsWith('<script>') && document.images.length"), 0);
     // Three with data, and the scripts of the page.
-    assert_eq!(chrome.eval("document.scripts.length"), 19);
+    assert_eq!(chrome.eval("document.scripts.length"), 20);
 }
 
 fn other_media(workspace: &Workspace, chrome: &mut Chrome) {
