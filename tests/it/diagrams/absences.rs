@@ -231,7 +231,7 @@ fn a_livelock_shows_how_it_began_and_names_its_message() {
         livelock: at 2.00 s, events cause each other without end, so the virtual time does not advance. In the end n0 was handling a message, and the nodes were mostly sending `refused`. Look for messages or timers without delay that are repeated forever
                    n0     n1
           0.500 s  ●      │  update {key 20, value 60} → ok  ⇒ version 0 → 1
-          1.000 s  │◀─────┤  poll after 0  (keeps repeating)
+          1.000 s  │◀─────┤  poll after 0
                    ├─────▶│  delta records [{key 20, value 60, version 1}]  ⇒ version 0 → 1
           1.500 s  ●      │  update {key 21, value 61} → ok  ⇒ version 1 → 2
           2.000 s  │◀─────┤  poll after 1

@@ -64,10 +64,10 @@ impl<'a> SteadyState<'a> {
         positions
     }
 
-    /// Returns the first message of the flow of this one, if that flow keeps repeating.
+    /// Returns the first message of a flow that keeps repeating, if this one belongs to it.
     pub(super) fn find_onset(&self, message: Position) -> Option<Position> {
         let flow = to_flow(self.events, &self.graph.steps[self.graph.find_by_input(message)?])?;
-        self.graph.steps[self.flows.get(&flow)?[0]].input
+        self.graph.steps[self.flows.get(&flow)?[0]].input.filter(|onset| *onset <= message)
     }
 
     /// Returns one late message of each flow that keeps repeating and whose ends include all of `nodes`.
