@@ -33,7 +33,7 @@ pub struct Evidence {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<Proof>,
     /// The place of a panic, such as `src/lib.rs:40:9`. It is known only while
-    /// [`QuietPanics`](crate::run::QuietPanics) is in effect, as in all commands.
+    /// `QuietPanics` is in effect, as in all commands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
 }
