@@ -53,7 +53,9 @@ impl Config {
     fn foca(&self) -> foca::Config {
         let mut config = foca::Config::new_lan(NonZeroU32::new(self.lan).unwrap_or(NonZeroU32::MIN));
         config.periodic_announce_to_down_members = match self.reconnect {
-            Some(every) => Some(foca::PeriodicParams { frequency: every.into(), num_members: NonZeroUsize::MIN }),
+            Some(every) => {
+                Some(foca::PeriodicParams { frequency: every.into(), num_members: NonZeroUsize::MIN })
+            }
             None => config.periodic_announce_to_down_members,
         };
         config
@@ -73,9 +75,11 @@ struct FocaNode {
     foca: Library,
     timers: TimerMap<foca::Timer<Id>>,
     disk: Disk,
+    /// Whether foca probes. After a change of its identity, it does so only once a message has arrived.
+    is_active: bool,
 }
 
-/// The timer with which a node contacts the first nodes, until it knows them.
+/// The timer with which a node contacts the first nodes, until it knows them and is active.
 /// All other numbers are timers of foca.
 const JOIN: u64 = 0;
 
@@ -83,6 +87,7 @@ const JOIN: u64 = 0;
 struct Port<'a, 'b> {
     ctx: &'a mut Context<'b, FocaNode>,
     timers: &'a mut TimerMap<foca::Timer<Id>>,
+    is_active: &'a mut bool,
 }
 
 impl Runtime<Id> for Port<'_, '_> {
@@ -90,7 +95,12 @@ impl Runtime<Id> for Port<'_, '_> {
         match notification {
             Notification::MemberUp(id) => self.ctx.emit(Event::Joined { peer: id.0 }),
             Notification::MemberDown(id) => self.ctx.emit(Event::Removed { peer: id.0 }),
-            Notification::Rejoin(_) => self.ctx.emit(Event::Renewed),
+            Notification::Rejoin(_) => {
+                self.ctx.emit(Event::Renewed);
+                *self.is_active = false;
+            }
+            Notification::Active => *self.is_active = true,
+            Notification::Idle => *self.is_active = false,
             _ => {}
         }
     }
@@ -109,7 +119,9 @@ impl FocaNode {
         act: impl FnOnce(&mut Library, Port<'_, '_>) -> Result<(), foca::Error>,
     ) {
         // As in foca's example, errors are only for a log.
-        _ = ctx.lend_rng(|ctx| act(&mut self.foca, Port { ctx, timers: &mut self.timers }));
+        _ = ctx.lend_rng(|ctx| {
+            act(&mut self.foca, Port { ctx, timers: &mut self.timers, is_active: &mut self.is_active })
+        });
     }
 
     fn join(&mut self, ctx: &mut Context<'_, Self>) {
@@ -117,7 +129,7 @@ impl FocaNode {
         for node in seeds.collect::<Vec<_>>() {
             // Two groups that have never met would otherwise stay apart forever.
             let is_known = self.foca.iter_membership_state().any(|member| member.id().0 == node);
-            if !is_known || self.foca.num_members() == 0 {
+            if !is_known || !self.is_active {
                 self.with(ctx, |foca, port| foca.announce(Id(node, 0), port));
             }
         }
@@ -135,7 +147,12 @@ impl Node for FocaNode {
 
     fn start(config: &Config, Disk { starts, has_left }: Disk, ctx: &mut Context<'_, Self>) -> Self {
         let foca = Foca::new(Id(ctx.me(), starts + 1), config.foca(), HandlerRng, PostcardCodec);
-        let mut node = FocaNode { foca, timers: TimerMap::new(), disk: Disk { starts: starts + 1, has_left } };
+        let mut node = FocaNode {
+            foca,
+            timers: TimerMap::new(),
+            disk: Disk { starts: starts + 1, has_left },
+            is_active: false,
+        };
         if !has_left {
             ctx.emit(Event::Began { everybody: false });
             node.join(ctx);
