@@ -484,6 +484,15 @@ fn a_packet_is_without_a_value_only_if_none_of_its_records_has_it() {
 }
 
 #[test]
+fn encoded_data_is_not_said_to_lack_a_value() {
+    let mut script = Script::default();
+    script.at(1).ask(0, &json!({ "type": "add", "element": 79 }), ["add 79", "ok"]).answer(0);
+    script.at(100).deliver(0, 1, &json!({ "type": "packet", "bytes": "Tw==" }));
+    let text = script.draw(&Focus::with_values(None, [Value::from(79)]), 200, 50);
+    assert!(text.contains("packet") && !text.contains("without 79"), "{text}");
+}
+
+#[test]
 fn an_identifier_ties_events_to_their_request() {
     let mut script = Script::default();
     let other = JsonBody::new(json!({ "type": "write", "key": 9, "value": 9 }).to_string());

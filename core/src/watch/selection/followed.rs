@@ -15,6 +15,8 @@ use super::timeline::{Entry, Event};
 use super::{Absence, Focus, MAX_FOLLOWED_VALUES};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+use crate::watch::descriptions::Fields;
+use crate::watch::descriptions::carried::strip_frame;
 
 /// What a diagram looks for. It is known before the events have labels, because it decides what those show.
 pub(super) struct Sought {
@@ -157,7 +159,7 @@ impl Followed {
     pub(super) fn is_lacked_by(&self, message: &Entry, text: &Text) -> bool {
         !self.data.is_empty()
             && text.content == Content::Readable
-            && (self.is_named || self.has_data_kind(text))
+            && ((self.is_named && !has_bytes(&message.body)) || self.has_data_kind(text))
             && !self.data.iter().any(|value| may_contain(&message.body, value))
     }
 
@@ -166,6 +168,11 @@ impl Followed {
     pub(super) fn measure_closeness(&self, change: &Change) -> usize {
         self.changes.iter().map(|own| own.count_shared_parts(change)).max().unwrap_or(0)
     }
+}
+
+/// Returns whether a message has encoded data, as a `Packet` does. That may hold any value.
+fn has_bytes(body: &str) -> bool {
+    serde_json::from_str::<Fields<'_>>(&strip_frame(body)).is_ok_and(|fields| fields.contains_key("bytes"))
 }
 
 /// Returns the outlines of the messages that have all numbers of some write, under the same names.
