@@ -1,8 +1,9 @@
 //! What a node needs from its host to run tasks, which outlive a handler and so cannot borrow its context.
 //! The package `rumormill-tokio` uses this through `internal`. This module knows no runtime.
 
+use std::cell::RefCell;
 use std::fmt;
-use std::panic::PanicHookInfo;
+use std::panic::{PanicHookInfo, catch_unwind, resume_unwind};
 use std::sync::OnceLock;
 
 use super::log::NoteSink;
@@ -80,3 +81,22 @@ pub fn without_starting_nodes<N: Node>(invariants: Invariants<N>) -> Invariants<
 /// A function that sees each panic before the simulator's hook does, and returns whether to ignore it.
 /// A hook of the adapter could not do that, because the simulator may install its own later.
 pub static PANIC_FILTER: OnceLock<fn(&PanicHookInfo<'_>) -> bool> = OnceLock::new();
+
+thread_local! {
+    /// The place of the panic that [`forward_panic`] is showing to the hooks.
+    static FORWARDED_PLACE: RefCell<Option<String>> = const { RefCell::new(None) };
+}
+
+/// Panics with the text and the place of a panic that another thread has had while it worked for the node.
+pub fn forward_panic(place: &str, text: &str) -> ! {
+    FORWARDED_PLACE.set(Some(place.to_owned()));
+    // The default hook prints this line as the place, so its message must name the real one.
+    _ = catch_unwind(|| panic!("at {place}: {text}"));
+    FORWARDED_PLACE.set(None);
+    resume_unwind(Box::new(text.to_owned()))
+}
+
+/// Returns the file, the line and the column at which a panic has begun, also if it was forwarded.
+pub fn locate_panic(info: &PanicHookInfo<'_>) -> Option<String> {
+    FORWARDED_PLACE.with_borrow(Clone::clone).or_else(|| info.location().map(ToString::to_string))
+}

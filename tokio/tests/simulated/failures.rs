@@ -20,7 +20,7 @@ fn the_panic_of_a_detached_task_has_its_own_text_and_line() {
 fn the_panic_of_a_blocking_task_has_its_own_text_and_line() {
     let place = format!("{}:{}:", file!(), line!() + 1);
     let text = report(async |_| drop(spawn_blocking(|| panic!("nobody waits for this"))));
-    assert_says(&text, &[&format!("a blocking task panicked at {place}"), "nobody waits for this"]);
+    assert_says(&text, &[&format!("n0 panicked at {place}"), "nobody waits for this (in a blocking task)"]);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use rumormill_node::internal::PANIC_FILTER;
+use rumormill_node::internal::{PANIC_FILTER, locate_panic};
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
@@ -176,7 +176,7 @@ fn install_hook() {
 
             let is_quiet = THREAD_GUARDS.get() > 0 || PROCESS_GUARDS.load(Ordering::Relaxed) > 0;
             if is_quiet && RUNS_A_NODE.get() {
-                PANICKED_AT.set(info.location().map(ToString::to_string));
+                PANICKED_AT.set(locate_panic(info));
             } else {
                 previous_hook(info);
             }
