@@ -11,6 +11,7 @@ mod absences;
 mod causes;
 mod connections;
 mod laws;
+mod remarks;
 mod replicas;
 mod scripted;
 mod services;

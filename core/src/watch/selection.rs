@@ -24,6 +24,7 @@ mod cause_graph;
 mod changes;
 pub(crate) mod choice;
 pub(crate) mod contrast;
+mod delays;
 mod differing;
 pub(crate) mod event_kind;
 pub(crate) mod events;

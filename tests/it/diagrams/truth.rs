@@ -38,6 +38,12 @@ struct Fact {
 #[derive(Default)]
 pub(super) struct Facts(Vec<Fact>);
 
+impl Facts {
+    fn list_before(&self, fact: &Fact) -> impl Iterator<Item = &Fact> {
+        self.0.iter().take_while(|other| !std::ptr::eq(*other, fact))
+    }
+}
+
 impl Observer for Facts {
     fn see(&mut self, at: Time, event: &TraceEvent<'_>) {
         if let TraceEvent::Invoke(_, _, node, request, _) = *event {
@@ -128,10 +134,34 @@ fn list_claims(row: &Row) -> Vec<Claim> {
     }
 }
 
+/// A trace does not show the order of sending within an instant, so `remarks.rs` tests that.
 fn is_overtaken(fact: &Fact, facts: &Facts) -> bool {
     let (Claim::Delivered(src, dst) | Claim::Dropped(src, dst)) = fact.claim else { return false };
-    let earlier = facts.0.iter().take_while(|other| !std::ptr::eq(*other, fact));
-    earlier.into_iter().any(|other| other.claim == Claim::Delivered(src, dst) && other.sent > fact.sent)
+    facts.list_before(fact).any(|other| other.claim == Claim::Delivered(src, dst) && other.sent >= fact.sent)
+}
+
+fn is_duplicated(fact: &Fact, facts: &Facts) -> bool {
+    facts
+        .list_before(fact)
+        .any(|other| (other.claim, other.sent, &other.text) == (fact.claim, fact.sent, &fact.text))
+}
+
+fn is_queued(fact: &Fact, facts: &Facts) -> bool {
+    let Claim::Delivered(_, dst) = fact.claim else { return false };
+    fact.sent < Some(fact.at)
+        && facts
+            .list_before(fact)
+            .any(|other| other.at == fact.at && other.claim == Claim::Becomes(dst, LaneState::Up))
+}
+
+/// Returns whether a fact agrees with one of the remarks of a row.
+fn agrees_with(remark: &str, fact: &Fact, facts: &Facts) -> bool {
+    match remark {
+        "overtaken" => is_overtaken(fact, facts),
+        "duplicated by the network" => is_duplicated(fact, facts),
+        "queued during the kill" => is_queued(fact, facts),
+        _ => true,
+    }
 }
 
 /// Checks what a row of `List` says about changes. Its state is the list of the items that have reached a
@@ -190,10 +220,10 @@ pub(super) fn check_row(row: &Row, facts: &Facts) -> Result<usize, String> {
             has_last |= times.iter().any(|time| is_printed_as(*time, until));
         }
 
-        if find_remark("overtaken").is_some()
-            && !facts.0.iter().filter(fits).any(|fact| is_overtaken(fact, facts))
-        {
-            return Err(format!("{claim:?} is not overtaken"));
+        for remark in row.remark.split(", ") {
+            if !facts.0.iter().filter(fits).any(|fact| agrees_with(remark, fact, facts)) {
+                return Err(format!("{claim:?} is not {remark}"));
+            }
         }
 
         if let Some((_, value)) = row.remark.split_once("without ") {
@@ -231,6 +261,7 @@ fn draw_scenario(name: &str, workload: &str, seed: u64) -> Json {
         json!({ "hold": { "from": ["n1"], "to": ["n0"] } }),
         json!({ "link": { "loss": 0.3, "duplicate": 0.2 } }),
         json!({ "wipe": ["n0"] }),
+        json!({ "kill": ["n1"] }),
     ];
 
     let fault = |number: u64| {
@@ -240,7 +271,7 @@ fn draw_scenario(name: &str, workload: &str, seed: u64) -> Json {
 
     json!({
         "name": "truth", "seed": seed, "nodes": ([3, 4, 8][seed as usize % 3]), "protocol": { name: {} },
-        "network": { "latency": latency[seed as usize % 2] }, "settle": "6s",
+        "network": { "latency": latency[seed as usize / 3 % 2] }, "settle": "6s",
         "workload": { workload: { "rate": 2.0, "time_limit": "4s" } }, "faults": [fault(0), fault(1)],
     })
 }

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 
 use super::changes::summarize_changes;
 use super::contrast::Contrast;
+use super::delays::{find_deviated, find_overtaken, find_usual_latency, is_sent_before};
 use super::fatal_line::find_fatal_line;
 use super::followed::{Followed, Sought};
 use super::identifiers::{find_owners, find_request_ids};
@@ -23,7 +24,6 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
-use crate::sim::deviations::Deviation;
 use crate::sim::fault::Fault;
 
 /// Maximum length of the causal chain from a request to an event that is attributed to it.
@@ -112,7 +112,7 @@ impl<'a> Events<'a> {
         let chains = find_chains(&requests, &origins);
         let first_disturbance =
             Position(entries.iter().position(|entry| is_disturbance(entry, focus)).unwrap_or(0));
-        let usual_latency = usual_latency(entries);
+        let usual_latency = find_usual_latency(entries);
         let full_at = timeline.full_at.or_else(|| timeline.packets.as_ref()?.full_at());
 
         // The fields that are empty here are derived from the others below.
@@ -303,14 +303,8 @@ impl<'a> Events<'a> {
 
     /// Returns the first message that the one at `position` has overtaken.
     pub(super) fn find_overtaken_by(&self, position: Position) -> Option<Position> {
-        let Event::Message(own, _) = self.entries[position].event else { return None };
-        self.overtaken.iter().copied().find(|other| {
-            let Event::Message(envelope, _) = self.entries[*other].event else { return false };
-            *other > position
-                && envelope.src == own.src
-                && envelope.dst == own.dst
-                && envelope.sent < own.sent
-        })
+        let mut later = self.overtaken.iter().copied().filter(|other| *other > position);
+        later.find(|other| is_sent_before(&self.entries[*other], &self.entries[position]))
     }
 
     /// Returns the changes of the handler at `position` in one text. Those that come closest to the followed
@@ -370,23 +364,6 @@ fn count_changes(entries: &[Entry]) -> IndexMap<u64, usize> {
     counts
 }
 
-/// Returns the positions of the messages that arrive after a message which was sent later on the same link.
-fn find_overtaken(entries: &[Entry]) -> IndexSet<Position> {
-    let mut latest_sends: IndexMap<(NodeId, NodeId), Time> = IndexMap::default();
-    let mut overtaken = IndexSet::default();
-    for (position, entry) in Position::enumerate(entries) {
-        let Event::Message(envelope, Fate::Delivered | Fate::Dropped(Cause::UnderWay)) = entry.event else {
-            continue;
-        };
-        let latest = latest_sends.entry((envelope.src, envelope.dst)).or_insert(envelope.sent);
-        if envelope.sent < *latest {
-            overtaken.insert(position);
-        }
-        *latest = envelope.sent.max(*latest);
-    }
-    overtaken
-}
-
 /// Returns the nodes that act or are sent a message, in order. An address without a node does not count.
 fn find_cluster(entries: &[Entry]) -> Vec<NodeId> {
     let mut nodes: IndexSet<NodeId> = IndexSet::default();
@@ -423,49 +400,4 @@ fn find_faults(entries: &[Entry]) -> IndexMap<usize, FaultPeriod<'_>> {
         }
     }
     faults
-}
-
-/// Returns a latency that few messages exceed unless something holds them up.
-/// It is a multiple of the median, which a few delayed messages do not move, plus a fixed margin.
-fn usual_latency(entries: &[Entry]) -> Span {
-    const MEDIAN_FACTOR: u64 = 4;
-    const MARGIN: Span = Span::from_millis(20);
-
-    let mut latencies = Vec::new();
-    for entry in entries {
-        if let Event::Message(envelope, Fate::Delivered) = entry.event {
-            latencies.push(entry.at.since(envelope.sent).as_nanos());
-        }
-    }
-
-    latencies.sort_unstable();
-    let median = latencies.get(latencies.len().saturating_sub(1) / 2).copied().unwrap_or(0);
-    Span::from_nanos(median.saturating_mul(MEDIAN_FACTOR).saturating_add(MARGIN.as_nanos()))
-}
-
-/// Returns the messages that deviations have lost, delayed or repeated, each known by its link and its times.
-fn find_deviated(entries: &[Entry]) -> IndexSet<Position> {
-    let mut arrivals: IndexMap<_, Vec<Option<Time>>> = IndexMap::default();
-    for entry in entries {
-        let Event::Deviates(deviation) = &entry.event else { continue };
-        let (send, arrival) = match **deviation {
-            Deviation::Lose(sent) => ((sent.from, sent.to, sent.at), None),
-            Deviation::Delay(late) | Deviation::Duplicate(late) => {
-                ((late.from, late.to, late.at), Some(late.until))
-            }
-            Deviation::Crash(_) | Deviation::Wipe(_) | Deviation::Pause(_) => continue,
-        };
-        arrivals.entry(send).or_default().push(arrival);
-    }
-
-    let mut deviated = IndexSet::default();
-    for (position, entry) in Position::enumerate(entries) {
-        if let Event::Message(envelope, fate) = entry.event
-            && let Some(arrivals) = arrivals.get(&(envelope.src, envelope.dst, envelope.sent))
-            && (fate != Fate::Delivered || arrivals.contains(&Some(entry.at)))
-        {
-            deviated.insert(position);
-        }
-    }
-    deviated
 }

@@ -20,13 +20,23 @@ const MAX_STATE_VALUES: usize = 2_000;
 pub(super) struct Handlers {
     nodes: IndexMap<NodeId, Observed>,
     with_large_state: IndexSet<NodeId>,
+    output_count: u64,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Observed {
     state: Option<State>,
-    /// For each output: the time and the serial number of each input that has caused it.
-    causes: IndexMap<Output, Vec<(Time, u64)>>,
+    sources: IndexMap<Output, Vec<Source>>,
+}
+
+/// One occasion on which a handler has had an output.
+#[derive(Clone, Copy, Debug)]
+struct Source {
+    at: Time,
+    /// The serial number of the handler's input.
+    input: u64,
+    /// The number of the output in the run.
+    number: u64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -45,30 +55,32 @@ impl Handlers {
 
     /// Notes that the input with this serial number has caused these outputs.
     pub(super) fn add_outputs(&mut self, now: Time, node: NodeId, input: u64, outputs: &[Output]) {
-        let causes = &mut self.nodes.entry(node).or_default().causes;
+        let sources = &mut self.nodes.entry(node).or_default().sources;
         for output in outputs.iter().filter(|output| **output != Output::Other) {
-            causes.entry(*output).or_default().push((now, input));
+            self.output_count += 1;
+            sources.entry(*output).or_default().push(Source { at: now, input, number: self.output_count });
         }
     }
 
     /// Returns the serial number of the input that has caused an output which left its node at `sent`.
     /// If several inputs have caused equal outputs, it is the latest one up to that time.
     pub(super) fn find_cause(&self, node: NodeId, output: Output, sent: Time) -> Option<u64> {
-        let causes = self.nodes.get(&node)?.causes.get(&output)?;
-        let (_, input) = causes[..causes.partition_point(|(at, _)| *at <= sent)].last()?;
-        Some(*input)
+        Some(self.list_sources(node, output, sent).last()?.input)
     }
 
-    /// Returns whether the handlers at the time of [that cause](Self::find_cause) had the output only once.
-    pub(super) fn is_sent_once(&self, node: NodeId, output: Output, sent: Time) -> bool {
-        let Some(causes) = self.nodes.get(&node).and_then(|node| node.causes.get(&output)) else {
-            return false;
-        };
-        match causes[..causes.partition_point(|(at, _)| *at <= sent)] {
-            [] => false,
-            [_] => true,
-            [.., (earlier, _), (latest, _)] => earlier < latest,
+    /// Returns the number of that output, unless the handlers of its instant had an equal one.
+    pub(super) fn find_number(&self, node: NodeId, output: Output, sent: Time) -> Option<u64> {
+        match self.list_sources(node, output, sent) {
+            [.., earlier, latest] if earlier.at == latest.at => None,
+            sources => Some(sources.last()?.number),
         }
+    }
+
+    fn list_sources(&self, node: NodeId, output: Output, until: Time) -> &[Source] {
+        let Some(sources) = self.nodes.get(&node).and_then(|node| node.sources.get(&output)) else {
+            return &[];
+        };
+        &sources[..sources.partition_point(|source| source.at <= until)]
     }
 
     /// Replaces the stored state of a node, and returns what has changed.

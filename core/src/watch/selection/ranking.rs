@@ -219,8 +219,10 @@ fn list_events(
     }
 
     if let Some(input) = step.input {
-        // A message that a direct cause has overtaken may be what its receiver has missed.
-        ranked.extend(events.find_overtaken_by(input).map(|other| (2 * (distance + EARLIER), other)));
+        // A message that a cause has overtaken may be what its receiver has missed, above all if that is rare.
+        if let Some(overtaken) = events.find_overtaken_by(input) {
+            ranked.push((distance + EARLIER + weigh(events.overtaken.len()), overtaken));
+        }
 
         let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
         if !is_timer || distance == 0 {

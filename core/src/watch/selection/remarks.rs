@@ -97,7 +97,7 @@ impl Remarks {
 
             let input_count = input_counts.get(&(src, sent)).copied().unwrap_or(0);
             let is_copy = if timeline.has_rust_nodes() {
-                entry.is_sent_once && (input_count == 0 || !releases.contains(&(src, sent)))
+                entry.send_number.is_some() && (input_count == 0 || !releases.contains(&(src, sent)))
             } else {
                 let has_id = Header::parse(&entry.body).is_some_and(|header| header.id.is_some());
                 timeline.has_duplicates && (has_id || input_count <= 1)

@@ -115,8 +115,9 @@ pub struct Entry {
     pub(super) paths: Box<[String]>,
     /// The serial number of the input whose handler has sent this message or response, if that is known.
     pub(super) cause: Option<u64>,
-    /// Whether it is known that the node has sent no equal message together with this one.
-    pub(super) is_sent_once: bool,
+    /// The place of a message in the order of sending. It is unknown for programs, and if the node has sent
+    /// an equal message in the same instant.
+    pub(super) send_number: Option<u64>,
     /// What the handler of this input has changed.
     pub(super) changes: Box<[Change]>,
     is_pinned: bool,
@@ -131,7 +132,7 @@ impl Entry {
             body: body.into(),
             paths: Box::default(),
             cause: None,
-            is_sent_once: false,
+            send_number: None,
             changes: Box::default(),
             is_pinned: false,
         }
@@ -580,7 +581,7 @@ impl Timeline {
         entry.cause = match *event {
             TraceEvent::Deliver(envelope, _) | TraceEvent::Drop(envelope, ..) => {
                 let output = Output::Message(envelope.dst, hash_of(&*entry.body));
-                entry.is_sent_once = handlers.is_sent_once(envelope.src, output, envelope.sent);
+                entry.send_number = handlers.find_number(envelope.src, output, envelope.sent);
                 handlers.find_cause(envelope.src, output, envelope.sent)
             }
             TraceEvent::Response(operation, _, node, _) => {
