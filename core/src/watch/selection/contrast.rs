@@ -20,7 +20,6 @@ const START_TIME: Span = Span::from_secs(1);
 pub(super) enum Novelty {
     Kind,
     Duplicate,
-    Late,
     /// Its node has the kind for the first time, as a new leader does, or more often than it should have a
     /// rare one.
     Count,
@@ -53,17 +52,16 @@ impl Contrast {
         entries: &[Entry],
         texts: &Texts,
         first_disturbance: Position,
-        usual_latency: Span,
     ) -> Contrast {
         let passing = HarmlessRun::new(&timeline.passing_run);
         let restarted = HarmlessRun::new(&timeline.harmless_restarts);
         let mut known = IndexSet::default();
-        for_each_feature(passing.entries, &passing.texts, usual_latency, |_, feature| {
+        for_each_feature(passing.entries, &passing.texts, |_, feature| {
             known.insert(feature);
         });
 
         let mut novelties: Vec<Option<Novelty>> = vec![None; entries.len()];
-        for_each_feature(entries, texts, usual_latency, |position, feature| {
+        for_each_feature(entries, texts, |position, feature| {
             if position < first_disturbance {
                 known.insert(feature);
             } else if !known.contains(&feature) {
@@ -81,15 +79,10 @@ impl Contrast {
 /// Calls `report` with the position of each event and each of its features, the most telling feature first.
 /// A feature is a way in which the event could be new, with a hash of what it is about. An event is new if no
 /// harmless event has the same feature.
-fn for_each_feature(
-    entries: &[Entry],
-    texts: &Texts,
-    usual_latency: Span,
-    mut report: impl FnMut(Position, (Novelty, u64)),
-) {
+fn for_each_feature(entries: &[Entry], texts: &Texts, mut report: impl FnMut(Position, (Novelty, u64))) {
     let mut counts = IndexMap::default();
     let mut delivered = IndexSet::default();
-    for (position, Entry { at, event, .. }) in Position::enumerate(entries) {
+    for (position, Entry { event, .. }) in Position::enumerate(entries) {
         let text = texts.at(position);
         let kind = hash_of(&text.kind);
         match *event {
@@ -111,9 +104,6 @@ fn for_each_feature(
                 let is_repeated = !delivered.insert((envelope.src, envelope.dst, text.hash));
                 if is_repeated && !text.numbers.is_empty() {
                     report(position, (Novelty::Duplicate, kind));
-                }
-                if at.since(envelope.sent) > usual_latency {
-                    report(position, (Novelty::Late, kind));
                 }
             }
             _ => {}

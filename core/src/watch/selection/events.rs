@@ -112,7 +112,6 @@ impl<'a> Events<'a> {
         let chains = find_chains(&requests, &origins);
         let first_disturbance =
             Position(entries.iter().position(|entry| is_disturbance(entry, focus)).unwrap_or(0));
-        let usual_latency = find_usual_latency(entries);
         let full_at = timeline.full_at.or_else(|| timeline.packets.as_ref()?.full_at());
 
         // The fields that are empty here are derived from the others below.
@@ -125,7 +124,7 @@ impl<'a> Events<'a> {
             cluster: find_cluster(&timeline.entries),
             faults: find_faults(entries),
             lives: Lives::new(entries),
-            contrast: Contrast::new(timeline, entries, &texts, first_disturbance, usual_latency),
+            contrast: Contrast::new(timeline, entries, &texts, first_disturbance),
             first_disturbance,
             followed,
             overtaken: find_overtaken(entries),
@@ -133,7 +132,7 @@ impl<'a> Events<'a> {
             change_counts: count_changes(entries),
             repeats: Repeats::default(),
             remarks: Remarks::new(timeline),
-            usual_latency,
+            usual_latency: find_usual_latency(entries),
             deviated: find_deviated(entries),
             has_clients: timeline.has_clients(),
             total: count_events(entries, timeline.discarded),

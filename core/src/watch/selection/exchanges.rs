@@ -4,18 +4,16 @@
 
 use serde_json::Value as Json;
 
+use super::origins::REACTION_TIME;
 use super::remarks::Remark;
 use super::remarks::stores::check_answers;
 use super::timeline::{Entry, Event, Fate, Note, Outcome, Timeline};
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::base::time::{Span, Time};
+use crate::base::time::Time;
 use crate::sim::{Cause, Envelope};
 use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc, strip_frame};
 use crate::workload::ReadOrWrite;
-
-/// Maximum time from an input to a message that counts as a reaction to it.
-const REACTION_TIME: Span = Span::from_millis(5);
 
 /// The type and the ids of a body.
 pub(crate) struct Header {

@@ -12,7 +12,7 @@ use crate::base::time::{Span, Time};
 
 /// An effect counts as the result of an input for this long.
 /// In virtual time it is usually immediate, but a client may connect first.
-const REACTION_TIME: Span = Span::from_millis(5);
+pub(super) const REACTION_TIME: Span = Span::from_millis(5);
 
 /// The place of an event among causes and effects. Events are given by their positions in the timeline.
 #[derive(Clone, Copy, Debug)]

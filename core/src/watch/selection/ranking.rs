@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use super::Absence;
 use super::absence::list_chances;
 use super::cause_graph::links::{EARLIER, Link, list_earlier, walk_back, weigh};
-use super::cause_graph::{CauseGraph, HandlerStep, Influence};
+use super::cause_graph::{CauseGraph, HandlerStep};
 use super::choice::SMALL_CLUSTER;
 use super::contrast::FEW;
 use super::events::Events;
@@ -219,7 +219,7 @@ fn list_events(
     }
 
     if let Some(input) = step.input {
-        // A message that a cause has overtaken may be what its receiver has missed, above all if that is rare.
+        // The receiver may have missed a message that a cause has overtaken, above all if that is rare.
         if let Some(overtaken) = events.find_overtaken_by(input) {
             ranked.push((distance + EARLIER + weigh(events.overtaken.len()), overtaken));
         }
@@ -304,25 +304,11 @@ fn list_last_steps(events: &Events<'_>, graph: &CauseGraph) -> Vec<Link> {
     links
 }
 
-/// Returns whether nothing ties a step to the failure.
-///
-/// Without followed values, that is a step which gets a request with no role in the failure, and neither
-/// sends a message nor changes the state. With followed values, it is any step that such a request causes,
-/// and any step which gets a heartbeat without those values and does not react.
+/// Returns whether values are followed, and a step serves a request that has no role in the failure.
 fn is_unrelated(events: &Events<'_>, step: &HandlerStep) -> bool {
-    let Events { entries, origins, requests, .. } = events;
-    let Some(input) = step.input else { return false };
-    let request = events.find_request(origins[input].chain);
-    let serves_other_request = request.is_some_and(|index| requests[index].role == Role::Other);
-
-    if events.followed.values.is_empty() {
-        let has_message = step.effects.iter().any(|effect| entries[*effect].event.is_message());
-        let is_request = matches!(entries[input].event, Event::Arrives { .. });
-        return serves_other_request && is_request && !has_message && step.influence != Influence::Changes;
-    }
-
-    let is_heartbeat = events.repeats.is_on_schedule(input) && events.lacks_values(input);
-    serves_other_request || (is_heartbeat && step.influence == Influence::Unseen)
+    let request = step.input.and_then(|input| events.find_request(events.origins[input].chain));
+    !events.followed.values.is_empty()
+        && request.is_some_and(|index| events.requests[index].role == Role::Other)
 }
 
 /// Returns the step that has broken an invariant, has panicked, or has emitted a wrong event.

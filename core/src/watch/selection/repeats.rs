@@ -51,12 +51,6 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
-    /// Returns whether a series of a periodic timer begins at this position.
-    pub(super) fn is_on_schedule(&self, position: Position) -> bool {
-        let index = self.series.binary_search_by_key(&position, |series| series.position);
-        index.is_ok_and(|index| self.series[index].is_on_schedule)
-    }
-
     /// Returns the position of the next repeat of an event.
     pub(super) fn find_next(&self, position: Position) -> Option<Position> {
         self.next.get(&position).copied()
@@ -210,8 +204,8 @@ fn find_counters(texts: &Texts, positions: &[Position]) -> Vec<bool> {
 fn stands_out(events: &Events<'_>, series: Series, previous: Position, next: Series) -> bool {
     let old_novelty = events.contrast.novelties[previous];
     let novelty = events.contrast.novelties[next.position];
-    let was_late = old_novelty == Some(Novelty::Late);
-    let is_late = novelty == Some(Novelty::Late);
+    let was_late = events.is_late(previous);
+    let is_late = events.is_late(next.position);
     if [previous, next.position].map(Some).contains(&events.fatal_line) || is_late != was_late {
         return true;
     }

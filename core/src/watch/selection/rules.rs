@@ -434,28 +434,11 @@ impl<'a> Rules<'a> {
     }
 
     /// Returns the messages and notes that carry a value or an id of a request with a role in the failure.
-    /// Messages to the offending node come first, then those with a dropped copy, then what a passing run
-    /// lacks.
+    /// What a passing run lacks comes first.
     fn carriers(&self) -> List<'a> {
         let mut carriers = self.filter(|candidate| self.is_carrier(candidate));
-        carriers.sort_by_key(|candidate| {
-            (
-                !self.is_to_offender(candidate),
-                !self.has_dropped_copy(candidate),
-                self.novelty(candidate).is_none(),
-            )
-        });
+        carriers.sort_by_key(|candidate| self.novelty(candidate).is_none());
         self.vary(carriers)
-    }
-
-    fn is_to_offender(&self, candidate: &Candidate) -> bool {
-        // The second node of a message is its receiver.
-        candidate.nodes.get(1) == self.events.focus.nodes.first()
-    }
-
-    fn has_dropped_copy(&self, candidate: &Candidate) -> bool {
-        let mut copies = candidate.series().iter().map(|copy| &self.events.entries[copy.position].event);
-        copies.any(|event| matches!(event, Event::Message(_, fate) if *fate != Fate::Delivered))
     }
 
     /// Returns the log lines since the first disturbance whose kind is rare, the rarest kind first.
