@@ -157,12 +157,11 @@ impl FailedRun {
     }
 
     fn to_finding(&self, subject: Subject, rerun: String) -> Finding {
-        let Cause { identity, title, error, message, .. } = self.cause.clone();
+        let Cause { identity, title, message, .. } = self.cause.clone();
         Finding {
             number: 0,
             kind: title,
             identity,
-            error,
             size: Some(measure_size(&self.scenario)),
             message,
             faults: self.faults.clone(),
@@ -402,7 +401,6 @@ impl Examiner<'_> {
         needs.extend(name_strict_disk(scenario));
 
         let finding = Finding {
-            error: cause.error.clone(),
             size: Some(measure_size(scenario)),
             message: cause.message.clone(),
             faults,

@@ -5,7 +5,7 @@
 
 use rumormill_core::internal::{
     FaultCoverage, ProblemKind, WarningKind, WrongWrites, add_warnings, fault_coverage, find_unmasked,
-    list_wrong_writes, synopsis,
+    identify_failure, list_wrong_writes, synopsis,
 };
 
 use super::findings::save::with_identity;
@@ -176,7 +176,7 @@ impl Sorting {
 
         let mut failures: Vec<ScenarioRun> = Vec::new();
         for failure in remainders.iter().flat_map(|run| list_failures(&run.scenario, &run.summary)) {
-            let identity = |run: &ScenarioRun| run.summary.fingerprint(&run.scenario);
+            let identity = |run: &ScenarioRun| identify_failure(&run.scenario, &run.summary);
             if failures.iter().all(|earlier| identity(earlier) != identity(&failure)) {
                 failures.push(failure);
             }

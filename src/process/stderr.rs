@@ -17,6 +17,8 @@ use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::report::error_lines::{NEAR_FRAMES, is_frame, looks_like_error};
 
+mod crash_place;
+
 /// Maximum number of bytes of a stderr line that are handled at once. Longer lines are handled in parts.
 const MAX_CHUNK_BYTES: usize = 1 << 13;
 
@@ -271,6 +273,11 @@ impl StderrLog {
     /// Returns the last lines that the process has written in the present step.
     pub(super) fn lines_of_step(&self) -> Vec<String> {
         to_texts(&self.tail.0[self.tail.0.len().saturating_sub(self.step_lines)..])
+    }
+
+    /// Returns the place of a crash in the present step. The process has survived the errors of earlier ones.
+    pub(super) fn locate_crash(&self) -> Option<String> {
+        crash_place::locate_crash(&self.lines_of_step())
     }
 
     /// Returns the last non-empty lines of stderr.

@@ -104,6 +104,8 @@ struct ViolationGroup {
     first_at: Time,
     /// The description of the first occurrence.
     text: String,
+    /// The place in the program of the first occurrence, if that is a crash.
+    location: Option<String>,
     repeat_count: u64,
 }
 
@@ -286,9 +288,19 @@ impl ViolationLog {
                     nodes: vec![node],
                     first_at: time,
                     text,
+                    location: None,
                     repeat_count: 0,
                 });
             }
+        }
+    }
+
+    /// Adds its place in the program to a violation that was just recorded, if it is the first of its kind.
+    pub(super) fn set_location(&mut self, kind: ViolationKind, location: Option<String>) {
+        if let Some(group) =
+            self.groups.iter_mut().find(|group| group.kind == kind && group.repeat_count == 0)
+        {
+            group.location = location;
         }
     }
 
@@ -317,7 +329,7 @@ impl ViolationLog {
     /// Returns each of the [`problems`](ViolationLog::problems) with its first time and its nodes.
     pub(super) fn evidence(&self) -> Vec<(Problem, Evidence)> {
         let failing_groups = self.groups.iter().filter(|group| !group.is_warning());
-        let evidence = failing_groups.map(|group| Evidence::at(group.first_at, group.nodes.clone()));
+        let evidence = failing_groups.map(ViolationGroup::to_evidence);
         self.problems().into_iter().zip(evidence).collect()
     }
 
@@ -334,6 +346,12 @@ impl ViolationLog {
 }
 
 impl ViolationGroup {
+    fn to_evidence(&self) -> Evidence {
+        let mut evidence = Evidence::at(self.first_at, self.nodes.clone());
+        evidence.location.clone_from(&self.location);
+        evidence
+    }
+
     fn is_warning(&self) -> bool {
         use MaelstromBehaviour::{Ignores, MayMute, NotApplicable};
         matches!(self.kind.maelstrom_behaviour(), Ignores | MayMute | NotApplicable)

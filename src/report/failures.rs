@@ -105,22 +105,6 @@ pub(crate) fn find_logged_error(summary: &Summary, problem: &Problem) -> Option<
     exit_cause(&summary.programs.quotes_of(problem).first()?.lines)
 }
 
-/// Returns the error with which a program has exited, if that is the problem. Words with digits are left
-/// out, because they differ from run to run, except for the place of a panic in Rust.
-pub(crate) fn identify_exit(summary: &Summary, problem: &Problem) -> Option<String> {
-    let error = if problem.kind == SERVER_EXITED {
-        find_logged_error(summary, problem)?
-    } else if ProblemKind::of(problem) == Some(ProblemKind::ProcessEnded) {
-        exit_cause(&summary.programs.failures.first()?.stderr)?
-    } else {
-        return None;
-    };
-
-    let words =
-        error.split_whitespace().filter(|word| !word.contains(char::is_numeric) || word.contains(".rs:"));
-    Some(words.collect::<Vec<_>>().join(" "))
-}
-
 /// Returns the nodes that a problem is about, unless a check or a request shows it.
 pub(crate) fn list_failed_servers<'a>(summary: &'a Summary, problem: &Problem) -> &'a [NodeId] {
     match summary.evidence_of(problem) {

@@ -158,9 +158,6 @@ pub(crate) struct Finding {
     /// Equal for runs with the same problem. It is empty in hunts that were stored without it.
     #[serde(default)]
     pub(crate) identity: String,
-    /// The error with which a program has exited, without its numbers.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) error: Option<String>,
     /// The number of requests, faults, deviations and nodes in `file`, if it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) size: Option<usize>,

@@ -1,7 +1,7 @@
 //! What follows failing runs: one entry for each bug, its smallest run, and only warnings that help.
 
 use serde_json::{Value, json};
-use support::{CommandOutput, Workspace, assert_says, example, fixed_command};
+use support::{CommandOutput, TRACING, Workspace, assert_says, example, fixed_command, skip_without};
 
 const HUNT: &str = "hunt -w echo --node-count 2 --nemesis partition,pause --seeds 0..12 --jobs 1";
 
@@ -42,6 +42,95 @@ fn two_places_are_two_failures_although_their_messages_are_equal() {
     }
 }
 
+/// A node that logs the file `survived` at its start. Its first request makes it exit, with the file `crash`.
+const CRASHING_NODE: &str = r#"
+    read -r line
+    id=${line#*\"msg_id\":}; src=${line#*\"src\":\"}
+    cat survived >&2
+    printf '{"src": "n0", "dest": "%s", "body": {"type": "init_ok", "in_reply_to": %s}}\n' "${src%%\"*}" "${id%%[,\}]*}"
+    read -r line
+    cat crash >&2
+    exit 1"#;
+
+#[test]
+fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let request = json!({ "at": "1s", "node": "n0", "request": { "type": "echo", "echo": 1 } });
+    let scenario = json!({ "name": "x", "nodes": 1, "workload": { "echo": {} }, "operations": [request] });
+    let workspace = Workspace::with("x.json", scenario.to_string());
+    workspace.write("node.sh", CRASHING_NODE);
+    workspace.write("survived", "Error: retrying\n    at send (/app/old.js:1:1)\n");
+
+    let go_panic = "panic: x\n\ngoroutine 1 [running]:\npanic({0x4a})\n\t/go/src/runtime/panic.go:8 +0x1\n";
+    let go_frame = "main.serve()\n\t/app/n.go:9 +0x3d2\n";
+    for (log, place) in [
+        (
+            "  File \"/app/n.py\", line 9\n  File \"/app/n.py\", line 3\n  File \"/usr/lib/python3/queue.py\", line 1\nEmpty",
+            Some("n.py:3"),
+        ),
+        (
+            "thread 'a' panicked at src/n.rs:2:5:\nx\nthread 'b' panicked at src/n.rs:7:1:\nPoisonError",
+            Some("n.rs:2"),
+        ),
+        (
+            "TypeError: x\n    at f (/app/node_modules/a.js:1:1)\n    at g (/app/n.js:3:7)\nNode.js v18",
+            Some("n.js:3"),
+        ),
+        (
+            "java.lang.Error: x\n\tat java.base/java.util.List.of(List.java:1)\n\tat N.main(N.java:5)",
+            Some("N.java:5"),
+        ),
+        ("db: db.c:7: main: Assertion `n > 0' failed.", Some("db.c:7")),
+        (&format!("{go_panic}{go_frame}"), Some("n.go:9")),
+        (&format!("{go_panic}{}", go_frame.repeat(30)), None),
+        ("fatal: no answer from db.local:5432", None),
+        ("n.go:12: received apple", None),
+        ("", None),
+    ] {
+        workspace.write("crash", log);
+        let report = workspace.run("run x.json --json --bin sh --virtual -- node.sh".split(' ')).json();
+        assert!(
+            report["verdict"] == "fail" && report["evidence"][0]["location"] == json!(place),
+            "{log}: {report}"
+        );
+    }
+}
+
+/// A server that crashes when it restarts, at the line that `LINE` computes.
+const CRASHING_SERVER: &str = r#"
+time_limit = "5s"
+settle = "1s"
+[roles.db]
+run = """
+echo >> $RUMORMILL_DATA/starts; test $(wc -l < $RUMORMILL_DATA/starts) = 1 && exec sleep 1000
+echo "db.c:$((LINE)): fatal: $KEY is torn"; exit 1"""
+ready = 'true'
+[vary]
+KEY = ["fig", "apple"]
+"#;
+
+#[test]
+fn shrinking_keeps_the_place_of_a_crash_but_not_its_message() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let kill = json!({ "at": "1s", "for": "1s", "fault": { "kill": ["db"] } });
+    let scenario = json!({ "name": "x", "faults": [kill], "system": { "settings": { "KEY": "apple" } } });
+
+    // The shrinker tries the first key, which changes the message, and in the second case also the place.
+    for (line, place, key) in [("7", "db.c:7", "fig"), ("${#KEY}", "db.c:5", "apple")] {
+        let workspace = Workspace::with("rumormill.toml", CRASHING_SERVER.replace("LINE", line));
+        workspace.write("x.json", scenario.to_string());
+        let shrunk = workspace.run(["shrink", "x.json", "--json"]).json();
+        assert_eq!(shrunk["findings"][0]["identity"], format!("requests: server exited: {place}"));
+        assert_eq!(read_json(&workspace, "x.small.json")["system"]["settings"]["KEY"], key);
+    }
+}
+
 #[test]
 fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
     let workspace = Workspace::new();
@@ -50,18 +139,17 @@ fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
     let template = stored["failures"][0].clone();
 
     let mut findings = Vec::new();
-    for (identity, error, size) in [
-        ("broadcast: never arrived", None, 9),
-        ("broadcast: invented", None, 8),
-        ("broadcast: vanished", None, 7),
-        ("broadcast: ended", Some("KeyError"), 6),
-        ("broadcast: ended", Some("TypeError"), 5),
-        ("", None, 4),
-        ("", None, 3),
+    for (identity, size) in [
+        ("broadcast: never arrived", 9),
+        ("broadcast: invented", 8),
+        ("broadcast: vanished", 7),
+        ("broadcast: ended: node.py:7", 6),
+        ("broadcast: ended: node.py:9", 5),
+        ("", 4),
+        ("", 3),
     ] {
         let mut finding = template.clone();
         finding["identity"] = json!(identity);
-        finding["error"] = json!(error);
         finding["size"] = json!(size);
         findings.push(finding);
     }

@@ -33,7 +33,8 @@ pub struct Evidence {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<Proof>,
     /// The place of a panic, such as `src/lib.rs:40:9`. It is known only while
-    /// `QuietPanics` is in effect, as in all commands.
+    /// `QuietPanics` is in effect, as in all commands. For a program that has crashed, it is the place that
+    /// its runtime has printed, such as `node.py:40`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
 }

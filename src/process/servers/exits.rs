@@ -85,9 +85,7 @@ impl Exits {
                 describe_end(end)
             );
 
-            let logs =
-                vec![(format!("The log of {node} ends with"), site.nodes[node.index()].log.to_texts())];
-            site.report_with_logs(node, now, ViolationKind::ServerEnded, text, logs);
+            report_with_server_log(site, node, now, ViolationKind::ServerEnded, text);
         }
     }
 
@@ -299,11 +297,7 @@ pub(super) fn report_crashed_child(site: &mut Site, exits: &[ChildExit], node: N
     }
 
     let text = format!("at {}, a process of {node} {words}", format_time(site.run.to_scenario_time(now)));
-    let logs = vec![(
-        format!("The log of {node} ends with"),
-        site.machines.processes[&node].process.stderr_log.last_lines(),
-    )];
-    site.report_with_logs(node, now, ViolationKind::FatalSignal, text, logs);
+    report_with_server_log(site, node, now, ViolationKind::FatalSignal, text);
 }
 
 /// Reports a server that has ended, or has broken a limit.
@@ -355,5 +349,19 @@ pub(super) fn report_server_failure(site: &mut Site, node: NodeId, now: Time, fa
         (kind, format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)))
     };
 
-    site.report_with_logs(node, now, kind, text, vec![(format!("The log of {node} ends with"), log)]);
+    report_with_server_log(site, node, now, kind, text);
+}
+
+/// Reports the first problem of a run with the end of the server's log, and a crash also with its place.
+fn report_with_server_log(site: &mut Site, node: NodeId, now: Time, kind: ViolationKind, text: String) {
+    if site.run.first_violation().is_some() {
+        return;
+    }
+
+    let log = &site.machines.processes[&node].process.stderr_log;
+    let is_crash = matches!(kind, ViolationKind::ServerEnded | ViolationKind::FatalSignal);
+    let location = log.locate_crash().filter(|_| is_crash);
+    let logs = vec![(format!("The log of {node} ends with"), log.last_lines())];
+    site.report_with_logs(node, now, kind, text, logs);
+    site.run.violations.set_location(kind, location);
 }

@@ -323,6 +323,7 @@ impl MessageNodes {
 
         process.stderr_log.flush();
         let stderr = process.stderr_log.last_lines();
+        let location = process.stderr_log.locate_crash().filter(|_| failure == ProcessFailure::Ended);
         let last_input = process.last_input.to_text();
         if failure == ProcessFailure::Ended && self.restart_if_excused(end, ctx) {
             return;
@@ -332,5 +333,6 @@ impl MessageNodes {
         let at = ctx.host_time();
         self.run.incidents.failures.push(ProgramFailure { node, at, end, stderr, last_input });
         self.run.report_violation(kind, text, ctx);
+        self.run.violations.set_location(kind, location);
     }
 }

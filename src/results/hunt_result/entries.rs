@@ -19,7 +19,7 @@ impl Finding {
     /// Returns whether both findings belong to one entry. Those that were stored without an identity do not.
     fn has_symptom_of(&self, other: &Finding) -> bool {
         if self.identity == other.identity {
-            return !self.identity.is_empty() && self.error == other.error;
+            return !self.identity.is_empty();
         }
 
         let Some((own, others)) = self.to_problem_kind().zip(other.to_problem_kind()) else { return false };

@@ -10,7 +10,7 @@ use rumormill_core::internal::{
 use super::KnownTally;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
-use crate::report::failures::{identify_exit, list_failed_servers};
+use crate::report::failures::list_failed_servers;
 use crate::report::warnings::{self, WarningGroup};
 use crate::report::{Overridden, Report, storm};
 use crate::results::reach::FaultGroup;
@@ -50,8 +50,6 @@ pub(crate) struct Cause {
     pub(crate) words: Option<String>,
     /// The kind of the first problem. It is empty for a missed bound.
     pub(crate) kind: String,
-    /// What tells the exits of programs apart, which all have one identity.
-    pub(crate) error: Option<String>,
     /// The first log that is quoted with it.
     pub(crate) log: Vec<String>,
     /// The servers that have failed by themselves, as by an exit.
@@ -72,7 +70,6 @@ impl Cause {
             title: report.name_problem(),
             words: words.map(str::to_owned),
             kind: problem.map(|problem| problem.kind.to_string()).unwrap_or_default(),
-            error: problem.and_then(|problem| identify_exit(summary, problem)),
             log: quote.map(|quote| quote.lines.clone()).unwrap_or_default(),
             servers: problem
                 .map(|problem| list_failed_servers(summary, problem).to_vec())

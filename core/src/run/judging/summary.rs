@@ -130,16 +130,18 @@ pub struct Summary {
 
 /// Returns what all runs with this failure have in common, or `None` if the run passes.
 ///
-/// That is the place of a panic, and otherwise the [fingerprint](Summary::fingerprint). The fingerprint of a
-/// panic has its message and no line number, so that it survives an edit of the file.
+/// That is the [fingerprint](Summary::fingerprint), with the place of a panic or of a program's crash, and
+/// without the panic's message. A fingerprint has no line number, so that it survives an edit of the file.
 pub fn identify_failure(scenario: &Scenario, summary: &Summary) -> Option<String> {
     let fingerprint = summary.fingerprint(scenario)?;
-    match summary.evidence().and_then(|evidence| evidence.location.as_deref()) {
-        Some(location) if summary.verdict == Verdict::Fail => {
+    let location = summary.evidence().and_then(|evidence| evidence.location.as_deref());
+    match location.filter(|_| summary.verdict == Verdict::Fail) {
+        Some(location) if summary.worst_kind() == Some(ProblemKind::Panic) => {
             let kind = &ProblemKind::Panic.with_detail(location);
             Some(Fingerprint::Fail { workload: &scenario.workload.name, kind }.to_string())
         }
-        Some(_) | None => Some(fingerprint),
+        Some(location) => Some(format!("{fingerprint}: {location}")),
+        None => Some(fingerprint),
     }
 }
 

@@ -57,9 +57,11 @@ pub fn find_unmasked<'a>(summary: &'a Summary, problem: &Problem) -> Option<(&'a
     Some((summary, &summary.problems[position]))
 }
 
-/// Masks the outcomes and responses of the cited operations.
+/// Masks the place of a crash, and the outcomes and responses of the cited operations.
 /// Requests need no mask, because they are those of the scenario.
 fn mask_evidence(evidence: &mut Evidence, mask: Mask<'_>) {
+    evidence.location = evidence.location.as_deref().map(mask);
+
     let of_proof = evidence.proof.iter_mut().flat_map(|proof| proof.operations_mut());
     for operation in evidence.operations.iter_mut().chain(of_proof) {
         operation.outcome_text = mask(&operation.outcome_text);

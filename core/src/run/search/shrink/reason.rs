@@ -76,8 +76,8 @@ impl Symptom {
     /// Returns whether a run lacks this failure: it passes, or it is a system that fails in another way.
     /// For a run without faults, this shows that the failure needs them.
     pub(super) fn is_absent_from(&self, scenario: &Scenario, summary: &Summary) -> bool {
-        let Some(fingerprint) = summary.fingerprint(scenario) else { return true };
-        scenario.system.is_some() && summary.verdict == Verdict::Fail && fingerprint != self.fingerprint
+        let Some(identity) = identify_failure(scenario, summary) else { return true };
+        scenario.system.is_some() && summary.verdict == Verdict::Fail && identity != self.identity
     }
 
     /// Runs a scenario with the event limit for candidates.
@@ -143,7 +143,7 @@ impl Reason {
 
     /// Returns whether another scenario fails for the same reason.
     ///
-    /// `candidate` must fail with the same fingerprint, or panic at the same place if that is known. It must
+    /// `candidate` must fail with the same fingerprint, or crash at the same place if that is known. It must
     /// agree with the original on whether wipes destroyed all copies of the lost values. To keep the shrinker
     /// from drifting to a scenario that no protocol can pass, it must also keep these properties if the
     /// original has them:
