@@ -106,6 +106,8 @@ pub(crate) struct Search<'a> {
     known_warnings: Vec<WarningKind>,
     max_runs: u64,
     deadline: Option<Instant>,
+    /// Number of runs that are made even after the deadline.
+    min_runs: u64,
     progress: Option<ProgressBar>,
     /// The hashes of all scenarios so far.
     known: IndexSet<u64>,
@@ -137,6 +139,7 @@ impl<'a> Search<'a> {
             tally: Tally::default(),
             max_runs: 0,
             deadline: None,
+            min_runs: 0,
             progress: None,
             fault_times: IndexMap::default(),
             points: IndexMap::default(),
@@ -169,6 +172,7 @@ impl<'a> Search<'a> {
             jobs,
             max_runs,
             deadline: time_limit.map(|limit| now() + extend_in_tests(limit)),
+            min_runs: MIN_RUNS_OF_SYSTEM,
             progress: Some(ProgressBar::with_limits(output, "runs", Some(max_runs), 0, time_limit)),
             ..Search::new(protocol, saved.clone(), found, None)
         };
@@ -193,18 +197,21 @@ impl<'a> Search<'a> {
     }
 
     /// Returns whether a run, or one of a few neighbours, has the failure with this identity.
+    /// The search ends at the deadline, and `false` then proves nothing.
     pub(crate) fn finds(
         protocol: &'a dyn Protocol,
         first: Trial,
         anchors: &[AnchoredFault],
         found: &FoundRun,
         identity: String,
+        deadline: Option<Instant>,
     ) -> bool {
         let affordable = count_affordable_runs(&first) / SETTING_EVENTS_DIVISOR;
         let most =
             if first.scenario.program.is_some() { MAX_SETTING_RUNS_OF_PROGRAMS } else { SETTING_COUNTS.1 };
         let mut search = Search::new(protocol, first.clone(), found.clone(), Some(identity));
         search.max_runs = affordable.clamp(SETTING_COUNTS.0, most);
+        search.deadline = deadline;
 
         search.try_anchors(&first.scenario, anchors.to_vec(), Reach::NearSteps);
         search.try_neighbours(first);
@@ -218,9 +225,11 @@ impl<'a> Search<'a> {
     }
 
     fn is_over(&self) -> bool {
-        let is_late =
-            self.run_count >= MIN_RUNS_OF_SYSTEM && self.deadline.is_some_and(|deadline| now() >= deadline);
-        self.best.finding == Finding::Fail || self.run_count >= self.max_runs || is_late
+        self.best.finding == Finding::Fail || self.run_count >= self.max_runs || self.is_late()
+    }
+
+    fn is_late(&self) -> bool {
+        self.run_count >= self.min_runs && self.deadline.is_some_and(|deadline| now() >= deadline)
     }
 
     fn try_neighbours(&mut self, saved: Trial) {
@@ -261,6 +270,7 @@ impl<'a> Search<'a> {
         while !self.is_over() && !numbers.is_empty() {
             let mut batch = Vec::new();
             while batch.len() < BATCH_LEN
+                && !self.is_late()
                 && self.run_count + (batch.len() as u64) < self.max_runs
                 && let Some(number) = numbers.next()
             {

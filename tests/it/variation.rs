@@ -69,6 +69,10 @@ fn a_setting_is_not_needed_if_another_value_only_shifts_the_timing() {
 
     let shrunk = run_in(&workspace, &format!("shrink x.json --seed {seed} --budget 0s --json")).json();
     assert_eq!(shrunk["search"]["needs"], json!(["anti_entropy=null"]), "{shrunk}");
+
+    // The first run uses up this budget, so nothing is tested, and nothing is claimed.
+    let late = run_in(&workspace, &format!("shrink x.json --seed {seed} --budget 1us --json")).json();
+    assert!(late["search"]["needs"] == json!([]) && late["search"]["is_minimal"] == false, "{late}");
 }
 
 #[test]

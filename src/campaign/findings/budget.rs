@@ -23,23 +23,26 @@ const CLOSING_RUNS: u32 = 10;
 pub(super) struct Reserve {
     /// The time of the run that came before the search.
     first_run: Duration,
+    /// The hash of the smallest scenario so far. `None` before the first candidate.
+    smallest: Option<u64>,
+    /// The slowest run since that scenario was tried. The closing runs are taken to cost as much.
     slowest_run: Duration,
     last_elapsed: Duration,
 }
 
 impl Reserve {
     pub(super) fn new(first_run: Duration) -> Reserve {
-        Reserve { first_run, slowest_run: Duration::ZERO, last_elapsed: Duration::ZERO }
+        Reserve { first_run, smallest: None, slowest_run: Duration::ZERO, last_elapsed: Duration::ZERO }
     }
 
     /// Notes that a run has ended after `elapsed`, and returns whether there is time for another.
-    /// The search gets at least half of `max_time`, because a smaller result is also cheaper to check.
-    pub(super) fn admit_run(&mut self, elapsed: Duration, max_time: Duration) -> bool {
-        self.slowest_run = self.slowest_run.max(elapsed.saturating_sub(self.last_elapsed));
-        self.last_elapsed = elapsed;
+    /// Any budget admits the first candidate, which usually makes the closing runs much cheaper.
+    pub(super) fn admit_run(&mut self, smallest: u64, elapsed: Duration, max_time: Duration) -> bool {
+        let last_run = elapsed.saturating_sub(std::mem::replace(&mut self.last_elapsed, elapsed));
+        let Some(earlier) = self.smallest.replace(smallest) else { return !max_time.is_zero() };
 
-        let reserve = self.first_run + self.slowest_run * CLOSING_RUNS;
-        elapsed < max_time - reserve.min(max_time / 2)
+        self.slowest_run = if earlier == smallest { self.slowest_run.max(last_run) } else { last_run };
+        self.first_run + elapsed + self.slowest_run * (1 + CLOSING_RUNS) <= max_time
     }
 }
 
@@ -109,11 +112,19 @@ mod tests {
     fn find_end(budget_seconds: u64) -> Option<u64> {
         let mut reserve = Reserve::new(Duration::from_secs(1));
         let budget = Duration::from_secs(budget_seconds);
-        (0..=budget_seconds).find(|seconds| !reserve.admit_run(Duration::from_secs(*seconds), budget))
+        (0..=budget_seconds).find(|seconds| !reserve.admit_run(0, Duration::from_secs(*seconds), budget))
     }
 
     #[test]
-    fn a_search_leaves_time_for_its_report_but_keeps_half() {
-        assert_eq!([60, 10, 0].map(find_end), [Some(49), Some(5), Some(0)]);
+    fn a_search_leaves_time_for_its_report_but_tries_one_candidate() {
+        assert_eq!([60, 16, 5, 0].map(find_end), [Some(49), Some(5), Some(1), Some(0)]);
+    }
+
+    #[test]
+    fn a_smaller_scenario_needs_less_time_for_its_report() {
+        let mut reserve = Reserve::new(Duration::ZERO);
+        for (smallest, seconds) in [(0, 0), (0, 5), (1, 6), (1, 7)] {
+            assert!(reserve.admit_run(smallest, Duration::from_secs(seconds), Duration::from_secs(60)));
+        }
     }
 }

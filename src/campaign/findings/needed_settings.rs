@@ -4,16 +4,19 @@
 //! if the [neighbours](crate::campaign::neighbours) of its run lack the failure, too, and so does the run
 //! before shrinking, which has many more chances to show it.
 
+use std::time::Instant;
+
 use rumormill_core::internal::{Alternatives, AnchoredFault, FoundRun, identify_failure, list_alternatives};
 use serde_json::Value;
 
 use super::budget::COSTLY_EVENTS;
-use super::shrink::SearchEnd;
 use crate::campaign::neighbours::{EVENTS_FACTOR, Search, Trial};
 use crate::cancellation::is_past_deadline;
 use crate::interrupt::Interrupt;
 use crate::report::failures::has_judged;
+use crate::results::progress::now;
 use crate::results::tally::Cause;
+use crate::run::shrink::End;
 use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
 use crate::subject::require_start;
@@ -27,6 +30,16 @@ pub(super) struct SmallestRun<'a> {
     pub(super) anchors: &'a [AnchoredFault],
     pub(super) original: &'a Scenario,
     pub(super) found: &'a FoundRun,
+    /// The end of the budget, after which no run begins.
+    pub(super) deadline: Option<Instant>,
+}
+
+/// What a failure needs besides its faults.
+#[derive(Default)]
+pub(super) struct Needs {
+    pub(super) words: Vec<String>,
+    /// Whether the tests of all settings and rare paths have ended in time.
+    pub(super) is_complete: bool,
 }
 
 impl SmallestRun<'_> {
@@ -35,15 +48,16 @@ impl SmallestRun<'_> {
     ///
     /// If the search has stopped or the time is over, the variables of a system cannot be tested. Then those
     /// are named that the search has not reset to their first value.
-    pub(super) fn list_needs(&self, end: SearchEnd, interrupt: &Interrupt) -> Vec<String> {
-        let is_too_costly = end != SearchEnd::Finished && self.summary.counters.events >= COSTLY_EVENTS;
-        let is_over = || is_too_costly || interrupt.is_set() || is_past_deadline();
+    pub(super) fn list_needs(&self, end: End, interrupt: &Interrupt) -> Needs {
+        let is_too_costly = end == End::Stopped && self.summary.counters.events >= COSTLY_EVENTS;
+        let is_over = || is_too_costly || interrupt.is_set() || self.is_late();
         let is_cure = |other: &Scenario| !is_over() && self.is_cure(other) && !is_over();
-        let mut needs = Vec::new();
+        let mut needs = Needs { words: Vec::new(), is_complete: true };
         for Alternatives { words, scenarios } in list_alternatives(self.scenario) {
             if scenarios.iter().any(is_cure) {
-                needs.push(words);
+                needs.words.push(words);
             }
+            needs.is_complete = !is_over();
         }
 
         let Some(system) = &self.scenario.system else { return needs };
@@ -53,13 +67,18 @@ impl SmallestRun<'_> {
             };
 
             let is_cured_by = |value: &Value| *value != drawn && is_cure(&self.with_variable(&name, value));
-            let is_needed = (end == SearchEnd::Finished && values.iter().any(is_cured_by))
-                || ((end != SearchEnd::Finished || is_over()) && values.first() != Some(&drawn));
+            let is_needed = (end == End::FixedPoint && values.iter().any(is_cured_by))
+                || ((end == End::Stopped || is_over()) && values.first() != Some(&drawn));
             if is_needed {
-                needs.push(format!("{name}={drawn}"));
+                needs.words.push(format!("{name}={drawn}"));
             }
+            needs.is_complete = !is_over();
         }
         needs
+    }
+
+    fn is_late(&self) -> bool {
+        is_past_deadline() || self.deadline.is_some_and(|deadline| now() >= deadline)
     }
 
     fn with_variable(&self, name: &str, value: &Value) -> Scenario {
@@ -76,7 +95,8 @@ impl SmallestRun<'_> {
         first.summary.verdict != Verdict::Unknown
             && require_start(&first.summary).is_ok()
             && has_judged(&first.summary, &kind)
-            && !Search::finds(self.protocol, first, self.anchors, self.found, identity.clone())
+            && !Search::finds(self.protocol, first, self.anchors, self.found, identity.clone(), self.deadline)
+            && !self.is_late()
             && !self.has_original_failure(other, identity)
     }
 
@@ -91,6 +111,8 @@ impl SmallestRun<'_> {
             return identify_failure(&scenario, &self.protocol.run_without_digest(&scenario))
                 == Some(identity);
         }
-        Search::finds(self.protocol, Trial::run(self.protocol, scenario), &[], &FoundRun::default(), identity)
+
+        let first = Trial::run(self.protocol, scenario);
+        Search::finds(self.protocol, first, &[], &FoundRun::default(), identity, self.deadline)
     }
 }

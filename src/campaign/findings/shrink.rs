@@ -13,9 +13,10 @@ use rumormill_core::internal::{
 
 use super::budget::{Budget, Reserve};
 use super::failing_run::{FailingRun, ObservedRun};
-use super::needed_settings::SmallestRun;
+use super::needed_settings::{Needs, SmallestRun};
 use super::save::{format_new_file, to_found_run, with_identity};
 use crate::atomic_file;
+use crate::base::hash::stable_hash;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, shell_word};
 use crate::base::thread_pool::{core_count, run_in_order};
@@ -55,6 +56,11 @@ impl SearchLimits {
         self.stop_at.map_or(own, |stop_at| own.min(stop_at.saturating_duration_since(now())))
     }
 
+    /// Returns when the time of a search that begins now is over. A budget of zero only skips the search.
+    fn to_deadline(self) -> Option<Instant> {
+        if self.budget.is_zero() { None } else { now().checked_add(self.time_left()) }
+    }
+
     pub(super) fn has_time_left(self) -> bool {
         self.stop_at.is_none_or(|stop_at| now() < stop_at)
     }
@@ -85,7 +91,7 @@ impl ScenarioRun {
 /// Why a search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SearchEnd {
-    /// No smaller candidate fails for the same reason.
+    /// No smaller candidate fails for the same reason, and the settings are tested.
     Finished,
     BudgetUsedUp,
     Interrupted,
@@ -164,6 +170,7 @@ pub(crate) fn search(
     let interrupted = || interrupt.to_failure(", before it was known why the run fails");
 
     let called_at = now();
+    let deadline = limits.to_deadline();
     let mut observed = failing.observe(jobs, interrupt)?.ok_or_else(interrupted)?;
     let mut reserve = Reserve::new(now() - called_at);
     if is_past_deadline() {
@@ -194,8 +201,11 @@ pub(crate) fn search(
             limits.budget
         ));
 
-        let has_time =
-            if subject.program.is_some() { elapsed < max_time } else { reserve.admit_run(elapsed, max_time) };
+        let has_time = if subject.program.is_some() {
+            elapsed < max_time
+        } else {
+            reserve.admit_run(stable_hash(smallest), elapsed, max_time)
+        };
         has_time && limits.has_time_left() && !interrupt.is_set()
     };
 
@@ -219,11 +229,6 @@ pub(crate) fn search(
     status.show("explaining the smallest run");
     let Shrunk { scenario, summary: after, timeline, fingerprint, end, position, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
-    let end = match end {
-        End::FixedPoint => SearchEnd::Finished,
-        End::Stopped if interrupt.is_set() => SearchEnd::Interrupted,
-        End::Stopped => SearchEnd::BudgetUsedUp,
-    };
 
     let mut smallest = with_identity(note_origin(&scenario, failing, &fingerprint), &after);
     smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
@@ -233,7 +238,7 @@ pub(crate) fn search(
     let found = FoundRun { lengths, ..to_found_run(&smallest, &after) };
 
     let mut timeline = timeline;
-    let mut needs = Vec::new();
+    let mut needs = Needs::default();
 
     // The result is much cheaper to check for determinism than the original.
     let must_repeat = is_unchecked && is_repeatable && after.digest != before.digest;
@@ -265,6 +270,7 @@ pub(crate) fn search(
             anchors: &anchors,
             original: failing,
             found: &found,
+            deadline,
         };
         needs = run.list_needs(end, interrupt);
     };
@@ -276,10 +282,16 @@ pub(crate) fn search(
         smallest.expect.pin(after.digest.to_string());
     }
 
+    let end = match end {
+        End::FixedPoint if needs.is_complete => SearchEnd::Finished,
+        End::FixedPoint | End::Stopped if interrupt.is_set() => SearchEnd::Interrupted,
+        End::FixedPoint | End::Stopped => SearchEnd::BudgetUsedUp,
+    };
+
     let file = shell_word(&from_os(path.as_os_str()));
     let mut result = ShrinkResult {
         subject,
-        needs,
+        needs: needs.words,
         anchors,
         found,
         rerun_command: run_command(protocol, &smallest, &file),

@@ -116,7 +116,7 @@ impl Search<'_> {
 
             let is_past_end =
                 matches!(direction, Direction::UpFrom(_)) && moved.iter().all(|index| hit[*index].is_none());
-            let is_done = is_past_end || self.best.finding == Finding::Fail;
+            let is_done = is_past_end || self.best.finding == Finding::Fail || self.is_late();
             if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
 
