@@ -21,6 +21,8 @@ struct Config {
     error: Option<u64>,
     ignores_gossip: bool,
     never_replies: bool,
+    /// Whether a node greets its peers at its start, which they do not support.
+    says_hello: bool,
     sends_twice: bool,
 }
 
@@ -30,6 +32,7 @@ enum Message {
     Gossip {
         value: Value,
     },
+    Hello,
     /// The type `error` is reserved.
     #[serde(rename = "Error")]
     Error {
@@ -47,7 +50,12 @@ impl Node for Beginner {
     type Timer = ();
     type Durable = ();
 
-    fn start(_: &Config, (): (), _: &mut Context<'_, Self>) -> Self {
+    fn start(config: &Config, (): (), ctx: &mut Context<'_, Self>) -> Self {
+        if config.says_hello {
+            for peer in ctx.peers() {
+                ctx.send(peer, Message::Hello);
+            }
+        }
         Beginner(Vec::new())
     }
 
@@ -68,6 +76,10 @@ impl Node for Beginner {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_, Self>) {
+        if matches!(message, Message::Hello) {
+            ctx.send(from, Message::Error { code: 10 });
+        }
+
         let Message::Gossip { value } = message else { return };
         if let Some(code) = ctx.config().error {
             ctx.send(from, Message::Error { code });
@@ -119,6 +131,15 @@ fn ordinary_errors_and_the_effects_of_faults_are_no_cause() {
         let text = explain(&config, &[json!({ "partition": "isolate-one" })]);
         assert!(!text.contains("cause"), "{text}");
     }
+}
+
+#[test]
+fn an_error_before_the_cited_requests_is_no_cause_if_a_fault_may_be() {
+    let text = explain(&json!({ "says_hello": true, "ignores_gossip": true }), &[]);
+    assert!(text.contains("answers `hello` with error 10"), "{text}");
+
+    let text = explain(&json!({ "says_hello": true }), &[json!({ "partition": "isolate-one" })]);
+    assert!(text.contains('✗') && !text.contains("cause"), "{text}");
 }
 
 #[test]

@@ -167,13 +167,10 @@ impl Focus {
 
         let has_wrong_final_read = self.offending.is_some_and(|offending| self.cited[offending].is_final);
         match ProblemKind::from_kind(kind) {
-            Some(
-                Kind::NeverShown | Kind::NeverArrived | Kind::Vanished | Kind::Disagree | Kind::Unacceptable,
-            )
-            | Some(Kind::Behind | Kind::MissingCommit | Kind::Undelivered) => Some(Absence::Data),
+            Some(kind) if kind.is_missing_data() || kind == Kind::Undelivered => Some(Absence::Data),
             Some(Kind::LiveNodeMissing | Kind::GhostListed) => Some(Absence::Member),
-            Some(Kind::Silent | Kind::NoFinalAnswer | Kind::NoFinalWrite | Kind::NoMemberList)
-            | Some(Kind::Livelock | Kind::MaxEvents | Kind::TimerStorm) => Some(Absence::Progress),
+            Some(kind) if kind.is_missing_answer() => Some(Absence::Progress),
+            Some(Kind::Livelock | Kind::MaxEvents | Kind::TimerStorm) => Some(Absence::Progress),
             // An invariant that no handler has broken should have come to hold.
             Some(Kind::Invariant) if self.nodes.is_empty() => Some(Absence::Progress),
             None if has_wrong_final_read || !self.values.is_empty() => Some(Absence::Data),

@@ -78,6 +78,20 @@ impl ProblemKind {
         ProblemKind::from_id(kind.split_once(": ").map_or(kind, |(id, _)| id))
     }
 
+    /// Returns whether a replica lacks what a client has written, or replicas differ.
+    pub(crate) fn is_missing_data(self) -> bool {
+        use ProblemKind::*;
+        matches!(
+            self,
+            NeverShown | NeverArrived | Vanished | Unacceptable | Disagree | Behind | MissingCommit
+        )
+    }
+
+    /// Returns whether a node has not served a final request.
+    pub(crate) fn is_missing_answer(self) -> bool {
+        matches!(self, Self::Silent | Self::NoFinalAnswer | Self::NoFinalWrite | Self::NoMemberList)
+    }
+
     /// Returns the identifier with a detail that tells such problems apart, such as the name of an invariant.
     pub fn with_detail(self, detail: &str) -> String {
         format!("{}: {detail}", self.id())

@@ -12,8 +12,8 @@ use rumormill::scenario::document::{Document, ScenarioError};
 use rumormill::scenario::{ExplicitOperation, Scenario};
 use rumormill::shrink::{End, Reference, without_faults};
 use rumormill::sim::Observer;
-use rumormill::time::Span;
-use rumormill::workload::Verdict;
+use rumormill::time::{Span, Time};
+use rumormill::workload::{Evidence, Verdict};
 use rumormill_core::internal::{ExplicitRecorder, Search, Shrunk};
 use support::Workspace;
 
@@ -103,14 +103,18 @@ fn the_first_candidate_has_only_the_cited_requests_and_ends_with_them() {
 }
 
 #[test]
-fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen() {
+fn a_flood_is_tried_with_fewer_events_unless_its_limit_was_chosen_or_its_run_is_long() {
     let usual = lossy_flood();
     let chosen = Scenario { max_events: usual.max_events / 2, ..usual.clone() };
-    for (scenario, limit) in [(&usual, 5_000_000), (&chosen, chosen.max_events)] {
+    for (scenario, seconds, limit) in
+        [(&usual, 1, 5_000_000), (&chosen, 1, chosen.max_events), (&usual, 600, usual.max_events)]
+    {
         // A real flood would take too long, so a short run pretends to be one.
         let protocol = Watched::new(of::<Flood>());
         let mut summary = protocol.run(&Scenario { max_events: 10, ..scenario.clone() }, None, None);
         summary.counters.events = scenario.max_events;
+        let evidence = Evidence::at(Time::ZERO + Span::from_secs(seconds), Vec::new());
+        summary.set_evidence(summary.problems[0].clone(), evidence);
 
         let explicit = ExplicitRecorder::new(&protocol, scenario).finish(scenario, None);
         _ = Search { max_candidates: 1, ..Search::new(&protocol) }.run(&explicit, &summary, &mut |_| true);

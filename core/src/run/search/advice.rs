@@ -79,11 +79,9 @@ impl FailedRun<'_> {
 
     /// Returns whether the problem is that something has not happened, and not that something wrong has.
     fn is_about_absence(&self) -> bool {
-        use ProblemKind::*;
-        let of_answers = [Silent, NoFinalAnswer, NoFinalWrite, NoMemberList, NothingWasAnswered];
-        let of_data = [NeverShown, NeverArrived, Vanished, Unacceptable, Disagree, Behind, MissingCommit];
-        self.summary.problems.first().is_none_or(|problem| {
-            ProblemKind::of(problem).is_some_and(|kind| of_answers.contains(&kind) || of_data.contains(&kind))
+        let Some(problem) = self.summary.problems.first() else { return true };
+        ProblemKind::of(problem).is_some_and(|kind| {
+            kind.is_missing_data() || kind.is_missing_answer() || kind == ProblemKind::NothingWasAnswered
         })
     }
 
