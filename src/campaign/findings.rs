@@ -70,6 +70,7 @@ pub(crate) struct FailedRun {
     pub(super) faults: BTreeSet<FaultGroup>,
     /// What the network has done to messages without a fault, in words.
     pub(super) network_effects: Vec<String>,
+    /// Zero for a variant of a run that a finding has counted already.
     pub(super) count: u64,
     pub(super) event_count: u64,
     /// With all requests and faults.
@@ -169,7 +170,7 @@ impl FailedRun {
             strategy: self.strategy.map(str::to_owned),
             is_minimal: false,
             runs: self.count,
-            untested_runs: self.count - 1,
+            untested_runs: self.count.saturating_sub(1),
             seed: self.scenario.seed,
             rerun,
             file: None,
@@ -282,6 +283,11 @@ impl Examiner<'_> {
         }
 
         examined.merge_explained_findings();
+
+        // A finding may have only a variant of the run of another.
+        for finding in &mut examined.findings {
+            finding.runs = finding.runs.max(1);
+        }
         examined
     }
 

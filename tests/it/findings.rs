@@ -163,6 +163,14 @@ fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
 }
 
 #[test]
+fn a_run_that_is_shrunk_several_times_counts_once() {
+    let options = "-w broadcast -p flood:retry=null --node-count 3 --nemesis-interval 1 --time-limit 6";
+    let hunt =
+        run_in(&Workspace::new(), &format!("hunt {options} --seeds 9..10 --budget 4runs --json")).json();
+    assert_eq!(hunt["failures"][0]["runs"], hunt["failed_runs"], "{hunt}");
+}
+
+#[test]
 fn a_failure_that_needs_a_loss_of_the_network_names_it() {
     let line = "hunt -w broadcast -p flood:retry=null --node-count 2 --set network.loss=0.3 --fail-fast";
     assert_says(&run_in(&Workspace::new(), line), 1, &["needs a lost message"]);

@@ -64,7 +64,7 @@ impl Examiner<'_> {
         } else if is_searched && needs_faults {
             match self.compare(origin, finding) {
                 Comparison::Same => wrong_writes.clone_from(&origin.cause.wrong_writes),
-                Comparison::Different(other) => runs.insert(0, FailedRun { count: 1, ..*other }),
+                Comparison::Different(other) => runs.insert(0, FailedRun { count: 0, ..*other }),
                 Comparison::Untested => {}
             }
         }
@@ -108,7 +108,7 @@ impl Examiner<'_> {
                         wrong_writes.extend(run.cause.wrong_writes);
                     }
                     finding.runs += run.count;
-                    finding.untested_runs += run.count - 1;
+                    finding.untested_runs += run.count.saturating_sub(1);
                 }
                 Comparison::Different(other) => {
                     has_different = true;
