@@ -25,14 +25,22 @@ pub(super) struct Reserve {
     first_run: Duration,
     /// The hash of the smallest scenario so far. `None` before the first candidate.
     smallest: Option<u64>,
-    /// The slowest run since that scenario was tried. The closing runs are taken to cost as much.
+    /// The time of that scenario's run, which each closing run takes, too. `None` for the original.
+    smallest_run: Option<Duration>,
+    /// The slowest run since that scenario was tried.
     slowest_run: Duration,
     last_elapsed: Duration,
 }
 
 impl Reserve {
     pub(super) fn new(first_run: Duration) -> Reserve {
-        Reserve { first_run, smallest: None, slowest_run: Duration::ZERO, last_elapsed: Duration::ZERO }
+        Reserve {
+            first_run,
+            smallest: None,
+            smallest_run: None,
+            slowest_run: Duration::ZERO,
+            last_elapsed: Duration::ZERO,
+        }
     }
 
     /// Notes that a run has ended after `elapsed`, and returns whether there is time for another.
@@ -41,8 +49,15 @@ impl Reserve {
         let last_run = elapsed.saturating_sub(std::mem::replace(&mut self.last_elapsed, elapsed));
         let Some(earlier) = self.smallest.replace(smallest) else { return !max_time.is_zero() };
 
-        self.slowest_run = if earlier == smallest { self.slowest_run.max(last_run) } else { last_run };
-        self.first_run + elapsed + self.slowest_run * (1 + CLOSING_RUNS) <= max_time
+        if earlier == smallest {
+            self.slowest_run = self.slowest_run.max(last_run);
+        } else {
+            self.smallest_run = Some(last_run);
+            self.slowest_run = last_run;
+        }
+
+        let closing_time = self.smallest_run.unwrap_or(self.slowest_run) * CLOSING_RUNS;
+        self.first_run + elapsed + self.slowest_run + closing_time <= max_time
     }
 }
 
@@ -121,9 +136,9 @@ mod tests {
     }
 
     #[test]
-    fn a_smaller_scenario_needs_less_time_for_its_report() {
+    fn a_smaller_scenario_needs_less_time_for_its_report_even_if_a_candidate_is_slow() {
         let mut reserve = Reserve::new(Duration::ZERO);
-        for (smallest, seconds) in [(0, 0), (0, 5), (1, 6), (1, 7)] {
+        for (smallest, seconds) in [(0, 0), (0, 5), (1, 6), (1, 7), (1, 17)] {
             assert!(reserve.admit_run(smallest, Duration::from_secs(seconds), Duration::from_secs(60)));
         }
     }
