@@ -284,7 +284,7 @@ impl Examiner<'_> {
 
         examined.merge_explained_findings();
 
-        // A finding may have only a variant of the run of another.
+        // A finding that comes only from a variant of another's run still reports one run.
         for finding in &mut examined.findings {
             finding.runs = finding.runs.max(1);
         }

@@ -14,7 +14,7 @@ use rumormill_core::internal::{
 
 use crate::base::id::NodeId;
 use crate::base::text::printable;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::report::error_lines::{NEAR_FRAMES, is_frame, looks_like_error};
 
 mod crash_place;
@@ -28,6 +28,9 @@ const TAIL_LINES: usize = 32;
 /// Maximum number of stderr bytes that are kept while the process is not assigned to a node.
 /// Beyond it, the older half is left out.
 const MAX_UNASSIGNED_BYTES: usize = 1 << 20;
+
+/// Maximum time from the error of a crash to the exit, in which a runtime may wait for its threads.
+const MAX_SHUTDOWN_TIME: Span = Span::from_secs(1);
 
 /// Where the stderr of a process goes.
 #[derive(Clone, Debug)]
@@ -107,6 +110,8 @@ pub(crate) struct StderrLog {
     unchecked_lines: usize,
     /// Number of lines at the end of `tail` that the process has written in the present step.
     step_lines: usize,
+    /// The time and the number of lines of the last finished step that had any.
+    last_logging_step: (Time, usize),
     /// Whether the last line of `tail` is incomplete.
     is_mid_line: bool,
 }
@@ -168,8 +173,11 @@ impl StderrLog {
     /// A line without its newline is passed on, because its rest would have a later time.
     pub(super) fn end_step(&mut self) {
         self.end_line();
-        self.step_lines = 0;
+        let line_count = std::mem::take(&mut self.step_lines);
         if let Some(destination) = &mut self.destination {
+            if line_count > 0 {
+                self.last_logging_step = (destination.now, line_count);
+            }
             // Observers get no line between two inputs, because its time would be in the past.
             destination.queue = None;
         }
@@ -275,9 +283,13 @@ impl StderrLog {
         to_texts(&self.tail.0[self.tail.0.len().saturating_sub(self.step_lines)..])
     }
 
-    /// Returns the place of a crash in the present step. The process has survived the errors of earlier ones.
+    /// Returns the place of a crash from the lines of the last step that has any, if that step is recent.
     pub(super) fn locate_crash(&self) -> Option<String> {
-        crash_place::locate_crash(&self.lines_of_step())
+        let (logged_at, earlier_count) = self.last_logging_step;
+        let is_recent =
+            self.destination.as_ref().is_some_and(|it| it.now.since(logged_at) <= MAX_SHUTDOWN_TIME);
+        let count = if self.step_lines == 0 && is_recent { earlier_count } else { self.step_lines };
+        crash_place::locate_crash(&to_texts(&self.tail.0[self.tail.0.len().saturating_sub(count)..]))
     }
 
     /// Returns the last non-empty lines of stderr.

@@ -58,7 +58,7 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
         return;
     }
 
-    let request = json!({ "at": "1s", "node": "n0", "request": { "type": "echo", "echo": 1 } });
+    let request = json!({ "at": "2s", "node": "n0", "request": { "type": "echo", "echo": 1 } });
     let scenario = json!({ "name": "x", "nodes": 1, "workload": { "echo": {} }, "operations": [request] });
     let workspace = Workspace::with("x.json", scenario.to_string());
     workspace.write("node.sh", CRASHING_NODE);
@@ -83,6 +83,14 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
             "java.lang.Error: x\n\tat java.base/java.util.List.of(List.java:1)\n\tat N.main(N.java:5)",
             Some("N.java:5"),
         ),
+        (
+            "Current thread 0x7f (most recent call first):\n  File \"n.py\", line 3 in f\n  File \"n.py\", line 9",
+            Some("n.py:3"),
+        ),
+        (
+            &format!("panic: x\nlog.Panic()\n\t/opt/hostedtoolcache/go/1/src/log/log.go:4\n{go_frame}"),
+            Some("n.go:9"),
+        ),
         ("db: db.c:7: main: Assertion `n > 0' failed.", Some("db.c:7")),
         (&format!("{go_panic}{go_frame}"), Some("n.go:9")),
         (&format!("{go_panic}{}", go_frame.repeat(30)), None),
@@ -100,13 +108,14 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
 }
 
 /// A server that crashes when it restarts, at the line that `LINE` computes.
+/// With one of its keys, it waits between its error and its exit.
 const CRASHING_SERVER: &str = r#"
 time_limit = "5s"
 settle = "1s"
 [roles.db]
 run = """
 echo >> $RUMORMILL_DATA/starts; test $(wc -l < $RUMORMILL_DATA/starts) = 1 && exec sleep 1000
-echo "db.c:$((LINE)): fatal: $KEY is torn"; exit 1"""
+echo "db.c:$((LINE)): fatal: $KEY is torn"; test $KEY = fig && sleep 0.01; exit 1"""
 ready = 'true'
 [vary]
 KEY = ["fig", "apple"]

@@ -23,10 +23,9 @@ static PYTHON_FRAME: LazyLock<Regex> = LazyLock::new(|| {
 /// Matches a frame of a runtime or of an installed library. Different crashes share such frames, and one
 /// call can fail in several of them.
 static LIBRARY_FRAME: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(
-        r"/lib(64)?/(python|ruby|go\b)|<frozen |/local/go/|/src/runtime/|/pkg/mod/|/node_modules/|at java\.",
-    )
-    .expect("the expression is valid")
+    let of_go = r"/(lib|lib64|local|sdk|snap|hostedtoolcache)/go[/\d-]|/src/runtime/|/pkg/mod/";
+    let of_others = r"/lib(64)?/(python|ruby)|<frozen |/node_modules/|at java\.";
+    Regex::new(&format!("{of_go}|{of_others}")).expect("the expression is valid")
 });
 
 /// Returns the place of the crash that these lines report, such as `node.py:40`.
@@ -37,11 +36,16 @@ pub(super) fn locate_crash(lines: &[String]) -> Option<String> {
         return parse_place(&PLACE, panic);
     }
 
-    // Python prints the innermost frame last. Other runtimes print it first, after the error.
+    // Python prints the innermost frame last, except after a fatal signal, where it marks the failing thread.
+    let mut stacks = (0..lines.len()).filter(|index| lines[*index].contains("most recent call first"));
+    if let Some(start) = stacks.find(|index| !lines[*index].starts_with("Thread")) {
+        return find_own_place(&PYTHON_FRAME, lines[start..].iter());
+    }
     if let Some(place) = find_own_place(&PYTHON_FRAME, lines.iter().rev()) {
         return Some(place);
     }
 
+    // Other runtimes print it first, after the error.
     let error = find_error(lines)?;
     // A trace that fills the tail has lost its middle, and may end with the frames of another thread.
     let max_frames = if lines.len() - error < TAIL_LINES { TAIL_LINES } else { NEAR_FRAMES };
