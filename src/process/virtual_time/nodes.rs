@@ -265,7 +265,9 @@ impl SharedRunState {
         self.lock().run().client_timeout = None;
         let of_run = std::mem::take(&mut self.lock().run().violations);
         let recovery = check();
-        self.lock().run().violations = of_run;
+
+        let of_check = std::mem::replace(&mut self.lock().run().violations, of_run);
+        self.lock().run().recovery_violations = of_check;
         recovery
     }
 

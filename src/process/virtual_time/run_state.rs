@@ -46,6 +46,8 @@ pub(crate) struct RunState {
     /// What each node has logged before time 0, by index. Observers get it when the scenario begins.
     pub(crate) boot_logs: Vec<LogQueue>,
     pub(crate) violations: ViolationLog,
+    /// The violations during the check of recovery, which reports them as its own problems.
+    pub(super) recovery_violations: ViolationLog,
     /// The clients' timeout, for reporting late responses.
     /// `None` if the scenario delays nodes, because then a node is not to blame.
     pub(super) client_timeout: Option<Span>,
@@ -124,6 +126,7 @@ impl RunState {
             boot_time: Some(Span::ZERO),
             boot_logs: Vec::new(),
             violations: ViolationLog::default(),
+            recovery_violations: ViolationLog::default(),
             client_timeout: (!may_delay_nodes(setup, system)).then_some(setup.timeout),
             incidents: ProgramIncidents::default(),
             driver: None,
@@ -223,17 +226,18 @@ impl RunState {
     }
 
     /// Adds the evidence of the violations.
-    /// One that has stopped the run knows its node, so its evidence replaces that of the simulator.
+    /// One that has stopped the run or its check of recovery knows its node and its place, so its evidence
+    /// replaces that of the simulator.
     pub(super) fn add_evidence_to(&self, summary: &mut Summary) {
-        for (problem, evidence) in self.violations.evidence() {
+        for (problem, evidence) in [self.violations.evidence(), self.recovery_violations.evidence()].concat()
+        {
             summary.set_evidence(problem, evidence);
         }
-        self.blame_command_peers(summary);
     }
 
     /// Makes the node that a failed command last talked to the offending one.
     /// A command may ignore the node that it was given.
-    fn blame_command_peers(&self, summary: &mut Summary) {
+    pub(super) fn blame_command_peers(&self, summary: &mut Summary) {
         for problem in summary.problems.clone() {
             let Some(evidence) = summary.evidence_of(&problem) else { continue };
             let peer = evidence.offending_operation().and_then(|run| self.command_peers.get(&run.client));

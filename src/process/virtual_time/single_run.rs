@@ -173,7 +173,7 @@ impl SingleRun<'_> {
             run.state.finish();
         let incidents = self.with_served_types(incidents, &sim);
         let sends_forever = self.sends_forever(sim, &run, &recovery);
-        run.state.lock().run().add_evidence_to(&mut summary);
+        run.state.lock().run().blame_command_peers(&mut summary);
 
         let check_count = self.system().deployment().map_or(0, |deployment| deployment.checks.len());
         let findings = Findings {
@@ -184,6 +184,7 @@ impl SingleRun<'_> {
         };
 
         warnings.extend(findings.decide(&mut summary, self.scenario));
+        run.state.lock().run().add_evidence_to(&mut summary);
 
         let explanations = Explanations { incidents, tolerated_violations, warnings, hang, sends_forever };
         let secrets = run.state.lock().run().secrets.clone();
