@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use super::Absence;
 use super::absence::list_chances;
 use super::cause_graph::links::{EARLIER, Link, list_earlier, walk_back, weigh};
-use super::cause_graph::{CauseGraph, HandlerStep};
+use super::cause_graph::{CauseGraph, HandlerStep, Influence};
 use super::choice::SMALL_CLUSTER;
 use super::contrast::FEW;
 use super::events::Events;
@@ -304,11 +304,15 @@ fn list_last_steps(events: &Events<'_>, graph: &CauseGraph) -> Vec<Link> {
     links
 }
 
-/// Returns whether values are followed, and a step serves a request that has no role in the failure.
+/// Returns whether values are followed, and nothing ties a step to them. Such a step serves a request with no
+/// role in the failure, or gets a heartbeat without those values and does not react.
 fn is_unrelated(events: &Events<'_>, step: &HandlerStep) -> bool {
-    let request = step.input.and_then(|input| events.find_request(events.origins[input].chain));
-    !events.followed.values.is_empty()
-        && request.is_some_and(|index| events.requests[index].role == Role::Other)
+    let Some(input) = step.input.filter(|_| !events.followed.values.is_empty()) else { return false };
+    let request = events.find_request(events.origins[input].chain);
+    let serves_other_request = request.is_some_and(|index| events.requests[index].role == Role::Other);
+
+    let is_heartbeat = events.repeats.is_on_schedule(input) && events.lacks_values(input);
+    serves_other_request || (is_heartbeat && step.influence == Influence::Unseen)
 }
 
 /// Returns the step that has broken an invariant, has panicked, or has emitted a wrong event.

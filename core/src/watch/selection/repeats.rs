@@ -51,6 +51,12 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
+    /// Returns whether a series of a periodic timer begins at this position.
+    pub(super) fn is_on_schedule(&self, position: Position) -> bool {
+        let index = self.series.binary_search_by_key(&position, |series| series.position);
+        index.is_ok_and(|index| self.series[index].is_on_schedule)
+    }
+
     /// Returns the position of the next repeat of an event.
     pub(super) fn find_next(&self, position: Position) -> Option<Position> {
         self.next.get(&position).copied()
