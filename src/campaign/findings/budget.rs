@@ -25,7 +25,10 @@ pub(super) struct Reserve {
     first_run: Duration,
     /// The hash of the smallest scenario so far. `None` before the first candidate.
     smallest: Option<u64>,
-    /// The time of that scenario's run, which each closing run takes, too. `None` for the original.
+    /// Whether a candidate has replaced the original.
+    is_shrunk: bool,
+    /// The time of each closing run: the longer of the runs before and after that scenario was accepted.
+    /// The first alone would not do, because an earlier batch may have run the scenario.
     smallest_run: Option<Duration>,
     /// The slowest run since that scenario was tried.
     slowest_run: Duration,
@@ -37,6 +40,7 @@ impl Reserve {
         Reserve {
             first_run,
             smallest: None,
+            is_shrunk: false,
             smallest_run: None,
             slowest_run: Duration::ZERO,
             last_elapsed: Duration::ZERO,
@@ -51,8 +55,12 @@ impl Reserve {
 
         if earlier == smallest {
             self.slowest_run = self.slowest_run.max(last_run);
+            if self.is_shrunk {
+                self.smallest_run.get_or_insert(self.slowest_run);
+            }
         } else {
-            self.smallest_run = Some(last_run);
+            self.is_shrunk = true;
+            self.smallest_run = None;
             self.slowest_run = last_run;
         }
 
@@ -133,6 +141,15 @@ mod tests {
     #[test]
     fn a_search_leaves_time_for_its_report_but_tries_one_candidate() {
         assert_eq!([60, 16, 5, 0].map(find_end), [Some(49), Some(5), Some(1), Some(0)]);
+    }
+
+    #[test]
+    fn a_scenario_that_is_accepted_without_a_run_still_needs_time_for_its_report() {
+        let mut reserve = Reserve::new(Duration::ZERO);
+        let admitted = [(0, 0), (1, 0), (1, 6)].map(|(smallest, seconds)| {
+            reserve.admit_run(smallest, Duration::from_secs(seconds), Duration::from_secs(60))
+        });
+        assert_eq!(admitted, [true, true, false]);
     }
 
     #[test]
