@@ -103,7 +103,8 @@ pub(crate) enum StartError {
     /// The process cannot be spawned.
     NotStarted(io::Error),
     /// The process has exited. The text is printed after the program's name.
-    Exited(String, ProcessEnd),
+    /// `location` is the place of its crash, if it has printed one.
+    Exited { text: String, end: ProcessEnd, location: Option<String> },
     /// The process cannot be traced, or does not wait for input.
     /// The text is printed after the program's name.
     Unready(String),
@@ -128,7 +129,7 @@ impl From<StartError> for UnsupportedProgram {
     fn from(error: StartError) -> UnsupportedProgram {
         match error {
             StartError::NotStarted(error) => UnsupportedProgram::NotStarted(error),
-            StartError::Exited(text, _) | StartError::Unready(text) => UnsupportedProgram::Unready(text),
+            StartError::Exited { text, .. } | StartError::Unready(text) => UnsupportedProgram::Unready(text),
         }
     }
 }

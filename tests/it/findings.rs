@@ -107,6 +107,24 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
     }
 }
 
+#[test]
+fn a_crash_during_a_restart_has_its_place() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let kill = json!({ "at": "1s", "for": "1s", "fault": { "kill": ["n0"] } });
+    let scenario =
+        json!({ "name": "x", "nodes": 1, "workload": { "echo": {} }, "operations": [], "faults": [kill] });
+    let workspace = Workspace::with("x.json", scenario.to_string());
+    let start =
+        "test -e $RUMORMILL_DATA/log && echo 'db.c:7: fatal: torn' >&2 && exit 1; echo > $RUMORMILL_DATA/log";
+    workspace.write("node.sh", format!("{start}{CRASHING_NODE}"));
+
+    let report = workspace.run("run x.json --json --bin sh --virtual --disk -- node.sh".split(' ')).json();
+    assert_eq!(report["evidence"][0]["location"], "db.c:7", "{report}");
+}
+
 /// A server that crashes when it restarts, at the line that `LINE` computes.
 /// With one of its keys, it waits between its error and its exit.
 const CRASHING_SERVER: &str = r#"

@@ -37,7 +37,7 @@ pub(super) fn start_failure(syntax: ProgramSyntax, path: &Path, error: StartErro
         StartError::NotStarted(error) => spawn_failure(syntax, path, &error),
         // A program that exits at startup is a failing node, not a usage error.
         // Runs in real time treat it in the same way.
-        StartError::Exited(reason, _) => {
+        StartError::Exited { text: reason, .. } => {
             let advice = advise_on_bin(syntax, path)
                 .map(|advice| format!("\n  help: it ran as a shell script{advice}"));
             failure(Exit::NodeFails, reason + &advice.unwrap_or_default())

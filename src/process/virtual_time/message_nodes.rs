@@ -90,7 +90,15 @@ impl Nodes for MessageNodes {
             Err(StartError::NotStarted(error)) if open_file_limit::is_exhaustion(&error) => {
                 self.run.report_spawn_failure(error, ctx);
             }
-            Err(StartError::Exited(_, end)) if self.restart_if_excused(end, ctx) => {}
+            Err(StartError::Exited { end, .. }) if self.restart_if_excused(end, ctx) => {}
+            Err(StartError::Exited { text, location, .. }) => {
+                self.run.report_violation(
+                    ViolationKind::Ended,
+                    UnsupportedProgram::Unready(text).to_string(),
+                    ctx,
+                );
+                self.run.violations.set_location(ViolationKind::Ended, location);
+            }
             Err(error) => self.run.report_violation(
                 ViolationKind::Ended,
                 UnsupportedProgram::from(error).to_string(),

@@ -190,7 +190,7 @@ impl Machines for StartError {
         run.count_start(ctx.me())?;
         Err(match self {
             StartError::NotStarted(error) => StartError::repeating(error),
-            StartError::Exited(text, _) | StartError::Unready(text) => StartError::Unready(text.clone()),
+            StartError::Exited { text, .. } | StartError::Unready(text) => StartError::Unready(text.clone()),
         })
     }
 

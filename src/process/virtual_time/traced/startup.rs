@@ -245,7 +245,7 @@ impl TracedProcess {
 
                 let text = process.describe_failure(ProcessFailure::Ended);
                 return Err(if let Some(status) = process.handle.exit_status() {
-                    Exited(text, to_process_end(Some(status)))
+                    Exited { text, end: to_process_end(Some(status)), location: None }
                 } else {
                     Unready(text)
                 });
@@ -362,7 +362,8 @@ impl TracedProcess {
 
         // A process that has only closed its pipes has no exit status.
         if has_ended && let Some(status) = self.process.handle.exit_status() {
-            Exited(text, to_process_end(Some(status)))
+            let location = self.process.stderr_log.locate_crash();
+            Exited { text, end: to_process_end(Some(status)), location }
         } else {
             Unready(text)
         }
