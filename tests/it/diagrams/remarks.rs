@@ -129,7 +129,7 @@ fn draw(seed: u64, config: &Config, faults: &[Json], max_rows: usize) -> (Vec<Ro
     let scenario = json!({
         "name": "remarks", "seed": seed, "nodes": 2, "protocol": { "peer": config }, "settle": "1s",
         "network": { "latency": { "exponential": { "mean": "20ms" } } }, "faults": faults,
-        "workload": { "echo": { "time_limit": "3s" } }, "operations": [],
+        "workload": { "echo": { "time_limit": "6s" } }, "operations": [],
     });
     let scenario = read(of::<Peer>(), "a test's scenario", &scenario.to_string()).unwrap();
     let mut timeline = Timeline::default();
@@ -180,4 +180,23 @@ fn a_panic_shows_the_message_that_another_of_the_same_handler_has_overtaken() {
     }
 
     assert!(panic_count >= 5, "only {panic_count} runs panic");
+}
+
+#[test]
+fn a_panic_shows_the_message_that_is_missing_from_a_series_of_repeats() {
+    let faults = [
+        json!({ "at": "0s", "for": "4900ms", "fault": { "link": { "latency": { "constant": "200ms" } } } }),
+        json!({ "at": "4950ms", "for": "100ms", "fault": { "link": { "latency": { "exponential": { "mean": "1s" } } } } }),
+    ];
+
+    let mut in_flight_count = 0;
+    for seed in 0..30 {
+        let (rows, _) = draw(seed, &Config { reports_gaps: true }, &faults, 20);
+        if rows.iter().any(|row| row.label.head == "n0 panics") {
+            assert!(rows.iter().any(|row| row.remark.contains("overtaken")), "{rows:#?}");
+            in_flight_count += rows.iter().filter(|row| row.remark.contains("in flight")).count();
+        }
+    }
+
+    assert!(in_flight_count >= 3, "only {in_flight_count} messages are in flight");
 }

@@ -258,6 +258,11 @@ fn list_starts(events: &Events<'_>, graph: &CauseGraph, leads: &[Position]) -> V
     for step in events.deviated.iter().filter_map(|message| graph.find_by_input(*message)) {
         starts.push((step, EARLIER + weigh(events.deviated.len())));
     }
+    // A message that is overtaken and never arrives leaves a gap, even if those after it look like repeats.
+    let missing = events.overtaken.iter().filter(|message| events.entries[**message].event.is_in_flight());
+    for step in missing.filter_map(|message| graph.find_by_input(*message)) {
+        starts.push((step, MAX_DISTANCE / 2 + weigh(events.overtaken.len())));
+    }
 
     starts.extend(list_setbacks(events, graph));
     starts.extend(list_last_steps(events, graph));
