@@ -30,7 +30,7 @@ pub(super) struct Reserve {
     /// The time of each closing run: the longer of the runs before and after that scenario was accepted.
     /// The first alone would not do, because an earlier batch may have run the scenario.
     smallest_run: Option<Duration>,
-    /// The slowest run since that scenario was tried.
+    /// The time of the slowest run since the search last found a smaller scenario.
     slowest_run: Duration,
     last_elapsed: Duration,
 }

@@ -360,7 +360,7 @@ fn report_with_server_log(site: &mut Site, node: NodeId, now: Time, kind: Violat
 
     let log = &site.machines.processes[&node].process.stderr_log;
     let is_crash = matches!(kind, ViolationKind::ServerEnded | ViolationKind::FatalSignal);
-    let location = log.locate_crash().filter(|_| is_crash);
+    let location = if is_crash { log.locate_crash() } else { None };
     let logs = vec![(format!("The log of {node} ends with"), log.last_lines())];
     site.report_with_logs(node, now, kind, text, logs);
     site.run.violations.set_location(kind, location);

@@ -331,7 +331,8 @@ impl MessageNodes {
 
         process.stderr_log.flush();
         let stderr = process.stderr_log.last_lines();
-        let location = process.stderr_log.locate_crash().filter(|_| failure == ProcessFailure::Ended);
+        let location =
+            if failure == ProcessFailure::Ended { process.stderr_log.locate_crash() } else { None };
         let last_input = process.last_input.to_text();
         if failure == ProcessFailure::Ended && self.restart_if_excused(end, ctx) {
             return;

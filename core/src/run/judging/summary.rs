@@ -134,8 +134,11 @@ pub struct Summary {
 /// without the panic's message. A fingerprint has no line number, so that it survives an edit of the file.
 pub fn identify_failure(scenario: &Scenario, summary: &Summary) -> Option<String> {
     let fingerprint = summary.fingerprint(scenario)?;
-    let location = summary.evidence().and_then(|evidence| evidence.location.as_deref());
-    match location.filter(|_| summary.verdict == Verdict::Fail) {
+    if summary.verdict != Verdict::Fail {
+        return Some(fingerprint);
+    }
+
+    match summary.evidence().and_then(|evidence| evidence.location.as_deref()) {
         Some(location) if summary.worst_kind() == Some(ProblemKind::Panic) => {
             let kind = &ProblemKind::Panic.with_detail(location);
             Some(Fingerprint::Fail { workload: &scenario.workload.name, kind }.to_string())

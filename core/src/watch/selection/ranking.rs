@@ -312,7 +312,11 @@ fn list_last_steps(events: &Events<'_>, graph: &CauseGraph) -> Vec<Link> {
 /// Returns whether values are followed, and nothing ties a step to them. Such a step serves a request with no
 /// role in the failure, or gets a heartbeat without those values and does not react.
 fn is_unrelated(events: &Events<'_>, step: &HandlerStep) -> bool {
-    let Some(input) = step.input.filter(|_| !events.followed.values.is_empty()) else { return false };
+    if events.followed.values.is_empty() {
+        return false;
+    }
+
+    let Some(input) = step.input else { return false };
     let request = events.find_request(events.origins[input].chain);
     let serves_other_request = request.is_some_and(|index| events.requests[index].role == Role::Other);
 
