@@ -26,6 +26,22 @@ impl Finding {
         EQUIVALENT_KINDS.iter().any(|kinds| kinds.contains(&own) && kinds.contains(&others))
     }
 
+    /// Returns whether this is the crash or the panic of `other`, as versions before 0.1.8 have stored it.
+    ///
+    /// Their identities have no place. That of a panic is read from the message, whose wording is fixed in
+    /// such files.
+    fn is_older_form_of(&self, other: &Finding) -> bool {
+        // The size was first stored together with the place.
+        let is_older = self.size.is_none() && other.size.is_some();
+        if !is_older || self.kind != other.kind {
+            return false;
+        }
+
+        let Some((problem, place)) = other.identity.rsplit_once(": ") else { return false };
+        self.identity == problem
+            || (self.identity.starts_with(problem) && self.message.contains(&format!(" {place},")))
+    }
+
     /// Returns the built-in kind of problem, if the identity has nothing else.
     fn to_problem_kind(&self) -> Option<ProblemKind> {
         match Fingerprint::parse(&self.identity)? {
@@ -39,10 +55,17 @@ impl HuntResult {
     /// Gives each finding the number of its entry, and sorts them by it. Within an entry, the smallest run
     /// comes first.
     pub(super) fn group_failures(&mut self) {
+        // An older form may fit several places. It comes last, so that it joins one entry and starts none.
+        let mut findings = self.failures.clone();
+        findings
+            .sort_by_cached_key(|finding| self.failures.iter().any(|other| finding.is_older_form_of(other)));
+        self.failures.clear();
+
         let mut entries: Vec<Vec<Finding>> = Vec::new();
-        for finding in std::mem::take(&mut self.failures) {
-            match entries.iter_mut().find(|entry| entry[0].has_symptom_of(&finding)) {
-                Some(entry) => entry.push(finding),
+        for finding in findings {
+            let same = entries.iter().position(|entry| finding.has_symptom_of(&entry[0]));
+            match same.or_else(|| entries.iter().position(|entry| finding.is_older_form_of(&entry[0]))) {
+                Some(index) => entries[index].push(finding),
                 None => entries.push(vec![finding]),
             }
         }
