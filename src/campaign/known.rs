@@ -263,6 +263,7 @@ impl Sorting {
 
         if entries.iter().any(|(_, entry)| entry.needs_no_fault())
             && self.is_repeated(run, problem, part, &[])
+            && !has_other_place(self.run_control(&[]), &run.summary, &problem.kind)
         {
             return false;
         }
@@ -435,4 +436,13 @@ fn has_passed_workload(ScenarioRun { scenario, summary }: &ScenarioRun) -> bool 
     scenario.workload.name != REQUESTS
         && summary.verdict != Verdict::Unknown
         && summary.problems.iter().all(is_of_check)
+}
+
+/// Returns whether both runs have a crash of this kind with a place, and the places differ.
+fn has_other_place(control: &Summary, run: &Summary, kind: &str) -> bool {
+    let places = [control, run].map(|summary| {
+        let problem = summary.problems.iter().find(|problem| problem.kind == kind)?;
+        summary.evidence_of(problem)?.location.as_ref()
+    });
+    matches!(places, [Some(of_control), Some(of_run)] if of_control != of_run)
 }

@@ -8,16 +8,19 @@ use std::io::Read;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    CUT_MARK, LineKind, LogQueue, LogSink, MAX_LINE_BYTES, MAX_STDERR_CHARS, clean_log_line, decode_log_line,
-    describe_left_out,
+    CUT_MARK, LineKind, LogQueue, LogSink, MAX_LINE_BYTES, MAX_STDERR_CHARS, ProcessEnd, clean_log_line,
+    decode_log_line, describe_left_out,
 };
 
 use crate::base::id::NodeId;
 use crate::base::text::printable;
-use crate::base::time::{Span, Time};
+use crate::base::time::Time;
 use crate::report::error_lines::{NEAR_FRAMES, is_frame, looks_like_error};
 
 mod crash_place;
+mod recent_steps;
+
+use recent_steps::RecentSteps;
 
 /// Maximum number of bytes of a stderr line that are handled at once. Longer lines are handled in parts.
 const MAX_CHUNK_BYTES: usize = 1 << 13;
@@ -28,9 +31,6 @@ const TAIL_LINES: usize = 32;
 /// Maximum number of stderr bytes that are kept while the process is not assigned to a node.
 /// Beyond it, the older half is left out.
 const MAX_UNASSIGNED_BYTES: usize = 1 << 20;
-
-/// Maximum time from the error of a crash to the exit, in which a runtime may wait for its threads.
-const MAX_SHUTDOWN_TIME: Span = Span::from_secs(1);
 
 /// Where the stderr of a process goes.
 #[derive(Clone, Debug)]
@@ -110,8 +110,7 @@ pub(crate) struct StderrLog {
     unchecked_lines: usize,
     /// Number of lines at the end of `tail` that the process has written in the present step.
     step_lines: usize,
-    /// The time and the number of lines of the last finished step that had any.
-    last_logging_step: (Time, usize),
+    recent_steps: RecentSteps,
     /// Whether the last line of `tail` is incomplete.
     is_mid_line: bool,
 }
@@ -124,6 +123,10 @@ pub(super) struct Tail(Arc<Vec<Vec<u8>>>);
 impl Tail {
     pub(super) fn to_texts(&self) -> Vec<String> {
         to_texts(&self.0)
+    }
+
+    fn last(&self, line_count: usize) -> &[Vec<u8>] {
+        &self.0[self.0.len().saturating_sub(line_count)..]
     }
 }
 
@@ -147,6 +150,7 @@ impl StderrLog {
     }
 
     /// Removes and returns what the process has written in a step, if it is not assigned to a node.
+    /// Such a process has no times for its lines, so they cannot give a later crash its place.
     pub(super) fn take_unassigned_text(&mut self) -> Vec<u8> {
         self.step_lines = 0;
         std::mem::take(&mut self.unassigned_text)
@@ -169,15 +173,18 @@ impl StderrLog {
         }
     }
 
+    /// Begins the handling of an input in virtual time. `now` counts from the start of the boot.
+    pub(super) fn begin_step(&mut self, now: Time) {
+        self.recent_steps.begin_step(now);
+    }
+
     /// Ends the handling of an input in virtual time.
     /// A line without its newline is passed on, because its rest would have a later time.
     pub(super) fn end_step(&mut self) {
         self.end_line();
-        let line_count = std::mem::take(&mut self.step_lines);
+        self.recent_steps.end_step(self.tail.last(self.step_lines));
+        self.step_lines = 0;
         if let Some(destination) = &mut self.destination {
-            if line_count > 0 {
-                self.last_logging_step = (destination.now, line_count);
-            }
             // Observers get no line between two inputs, because its time would be in the past.
             destination.queue = None;
         }
@@ -271,7 +278,7 @@ impl StderrLog {
     /// an error.
     pub(super) fn take_error(&mut self) -> Option<Vec<String>> {
         let count = std::mem::take(&mut self.unchecked_lines);
-        let lines = &self.tail.0[self.tail.0.len().saturating_sub(count)..];
+        let lines = self.tail.last(count);
         lines
             .iter()
             .any(|line| looks_like_error(String::from_utf8_lossy(line).trim_end()))
@@ -280,16 +287,14 @@ impl StderrLog {
 
     /// Returns the last lines that the process has written in the present step.
     pub(super) fn lines_of_step(&self) -> Vec<String> {
-        to_texts(&self.tail.0[self.tail.0.len().saturating_sub(self.step_lines)..])
+        to_texts(self.tail.last(self.step_lines))
     }
 
-    /// Returns the place of a crash from the lines of the last step that has any, if that step is recent.
-    pub(super) fn locate_crash(&self) -> Option<String> {
-        let (logged_at, earlier_count) = self.last_logging_step;
-        let is_recent =
-            self.destination.as_ref().is_some_and(|it| it.now.since(logged_at) <= MAX_SHUTDOWN_TIME);
-        let count = if self.step_lines == 0 && is_recent { earlier_count } else { self.step_lines };
-        crash_place::locate_crash(&to_texts(&self.tail.0[self.tail.0.len().saturating_sub(count)..]))
+    /// Returns the place of the crash with which the process has ended in the present step.
+    pub(super) fn locate_crash(&self, end: ProcessEnd) -> Option<String> {
+        let mut steps = vec![self.lines_of_step()];
+        steps.extend(self.recent_steps.list_lines(end));
+        crash_place::locate_crash(&steps)
     }
 
     /// Returns the last non-empty lines of stderr.

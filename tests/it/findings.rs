@@ -91,6 +91,13 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
             &format!("panic: x\nlog.Panic()\n\t/opt/hostedtoolcache/go/1/src/log/log.go:4\n{go_frame}"),
             Some("n.go:9"),
         ),
+        ("  File \"n.py\", line 3\nKeyError: 1\nfatal: giving up", Some("n.py:3")),
+        ("TypeError: x\n    at g (/app/n.js:3:7)\nfatal: giving up", Some("n.js:3")),
+        (&format!("n.go:2: a peer panicked at noon\n{go_panic}{go_frame}"), Some("n.go:9")),
+        (
+            &format!("panic: x [recovered]\nmain.guard()\n\t/app/n.go:4\npanic(0x4a)\n{go_frame}"),
+            Some("n.go:9"),
+        ),
         ("db: db.c:7: main: Assertion `n > 0' failed.", Some("db.c:7")),
         (&format!("{go_panic}{go_frame}"), Some("n.go:9")),
         (&format!("{go_panic}{}", go_frame.repeat(30)), None),
@@ -104,6 +111,59 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
             report["verdict"] == "fail" && report["evidence"][0]["location"] == json!(place),
             "{log}: {report}"
         );
+    }
+}
+
+#[test]
+fn an_earlier_error_is_the_place_only_if_the_program_may_have_waited_to_exit() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let requests = ["10ms", "50ms"]
+        .map(|at| json!({ "at": at, "node": "n0", "request": { "type": "echo", "echo": 1 } }));
+    let scenario = json!({ "name": "x", "nodes": 1, "workload": { "echo": {} }, "operations": requests });
+    let workspace = Workspace::with("x.json", scenario.to_string());
+    workspace.write("survived", "");
+    workspace.write("crash", "db.c:7: fatal: torn\n");
+
+    for (ending, place) in [
+        ("sleep 0.1; echo closing >&2; sleep 0.1; echo NO_ERROR >&2; exit 1", Some("db.c:7")),
+        ("sleep 0.1; kill -TERM $$", Some("db.c:7")),
+        ("sleep 0.1; echo db.c:9: fatal: full >&2; exit 1", Some("db.c:9")),
+        ("sleep 0.1; echo fatal: full >&2; exit 1", None),
+        ("sleep 0.1; kill -SEGV $$", None),
+        ("sleep 2; exit 1", None),
+        ("sleep 0.1; echo ERROR no lease >&2; exit 1", None),
+        ("read -r line; exit 1", Some("db.c:7")),
+        (
+            "echo panicked at a.rs:3:1 >&2; sleep 0.1; seq 40 >&2; echo panicked at a.rs:9:1 >&2; exit 1",
+            Some("a.rs:3"),
+        ),
+    ] {
+        workspace.write("node.sh", CRASHING_NODE.replace("exit 1", ending));
+        let report = workspace.run("run x.json --json --bin sh --virtual -- node.sh".split(' ')).json();
+        assert!(
+            report["verdict"] == "fail" && report["evidence"][0]["location"] == json!(place),
+            "{ending}: {report}"
+        );
+    }
+}
+
+#[test]
+fn an_error_of_the_boot_is_the_place_of_an_exit_only_if_it_is_recent() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let system = r#"
+        [roles.db]
+        run = 'echo db.c:7: error: retrying; sleep BOOT; touch $RUMORMILL_DATA/up; sleep 0.9; exit 1'
+        ready = 'test -e $RUMORMILL_DATA/up'"#;
+    for (seconds, identity) in [("3", "requests: server exited"), ("0", "requests: server exited: db.c:7")] {
+        let workspace = Workspace::with("rumormill.toml", system.replace("BOOT", seconds));
+        let report = workspace.run(["test", "--json"]).json();
+        assert_eq!(report["findings"][0]["identity"], identity, "{report}");
     }
 }
 
@@ -159,6 +219,36 @@ fn shrinking_keeps_the_place_of_a_crash_but_not_its_message() {
 }
 
 #[test]
+fn a_known_crash_that_needs_no_fault_does_not_hide_one_at_another_place() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let server =
+        CRASHING_SERVER.replace("exec sleep 1000", "sleep 5.5 && echo db.c:7: fatal: full && exit 1");
+    let known = "[[known]]\nfailure = 'server exited'\nneeds = []\nbecause = 'it is full'";
+    for (line, code, words) in [("7", 2, "known failures have left"), ("9", 1, "db.c:9")] {
+        let workspace = Workspace::with("rumormill.toml", server.replace("LINE", line) + known);
+        let output = workspace.run("test --nemesis kill --nemesis-interval 1 --seed 1".split(' '));
+        assert_says(&output, code, &[words]);
+    }
+}
+
+#[test]
+fn the_crash_of_a_client_has_its_place() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let workspace = Workspace::new();
+    let crash = "sh -c 'read -r line; echo c.c:3: fatal: torn >&2; kill -ABRT $$'";
+    for client in [format!("exec {crash}"), format!("{crash}; sleep 1")] {
+        let report = workspace.run(["test", "-w", "lin-kv", "--json", "--client", &client]).json();
+        assert_eq!(report["evidence"][0]["location"], "c.c:3", "{client}: {report}");
+    }
+}
+
+#[test]
 fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
     let workspace = Workspace::new();
     run_in(&workspace, &format!("{HUNT} -p brittle --fail-fast --budget 0s --out out"));
@@ -187,6 +277,38 @@ fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
     let merged = read_json(&workspace, "all/hunt.json");
     let sizes: Value = merged["failures"].as_array().unwrap().iter().map(|way| way["size"].clone()).collect();
     assert_eq!(sizes, json!([7, 9, 8, 6, 5, 4, 3]));
+}
+
+#[test]
+fn a_crash_that_was_stored_without_its_place_joins_one_entry_in_any_order() {
+    let workspace = Workspace::new();
+    run_in(&workspace, &format!("{HUNT} -p brittle --fail-fast --budget 0s --out out"));
+    let mut stored = read_json(&workspace, "out/hunt.json");
+
+    let mut findings = Vec::new();
+    for (identity, message, size) in [
+        ("echo: ended", "", None),
+        ("echo: panic: no fig, at n.rs:#:", "n0 panicked at n.rs:2:5, handling a timer", None),
+        ("echo: panic: no apple, at n.rs:#:", "n0 panicked at n.rs:2:55, handling a timer", None),
+        ("echo: ended: node.py:7", "", Some(1)),
+        ("echo: ended: node.py:9", "", Some(1)),
+        ("echo: panic: n.rs:2:5", "", Some(1)),
+    ] {
+        let mut finding = stored["failures"][0].clone();
+        finding["identity"] = json!(identity);
+        finding["message"] = json!(message);
+        finding["size"] = json!(size);
+        findings.push(finding);
+    }
+
+    for rotation in 0..findings.len() {
+        findings.rotate_left(1);
+        stored["failures"] = json!(findings);
+        workspace.write("out/hunt.json", stored.to_string());
+        let merged = run_in(&workspace, &format!("merge out --out all-{rotation}"));
+        assert_says(&merged, 1, &["4 different failures", "n.rs:2:55"]);
+        assert_eq!(merged.stdout.matches(".2  also in").count(), 2, "{merged:?}");
+    }
 }
 
 #[test]

@@ -254,6 +254,19 @@ impl Clients {
         match result {
             Ok(output) => {
                 process.activity.has_sent_packets |= !output.packets.is_empty();
+                let client_host = self.host_of_client(site, index).id;
+                if let Some((end, words)) = find_crashed_child(site, &output.child_exits, client_host) {
+                    let log = &process.traced.process.stderr_log;
+                    self.report_crashed_client(
+                        site,
+                        index,
+                        &words,
+                        log.last_lines(),
+                        log.locate_crash(end),
+                        ctx,
+                    );
+                }
+
                 write_to_log(
                     site.client_destination(ctx),
                     &name,
@@ -275,12 +288,6 @@ impl Clients {
         ctx: &mut NodeContext<'_>,
     ) {
         let now = ctx.host_time();
-        if let Some(words) =
-            find_crashed_child(site, &output.child_exits, self.host_of_client(site, index).id)
-        {
-            self.report_crashed_client(site, index, &words, Vec::new(), ctx);
-        }
-
         site.machines.record_caveats_and_stalls(&mut output, ctx);
         if self.kind == ClientKind::Command
             && !site.has_clients_on_nodes()

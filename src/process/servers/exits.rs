@@ -85,7 +85,7 @@ impl Exits {
                 describe_end(end)
             );
 
-            report_with_server_log(site, node, now, ViolationKind::ServerEnded, text);
+            report_with_server_log(site, node, now, ViolationKind::ServerEnded, text, Some(end));
         }
     }
 
@@ -267,13 +267,17 @@ pub(super) fn is_fatal(site: &Site, end: ProcessEnd, node: NodeId) -> bool {
     is_crash && !site.machines.has_failed_disk(node) && site.machines.find_excuse(node, end).is_none()
 }
 
-/// Describes the first of these children that has crashed, in words that follow the name of its node or
-/// client.
-pub(super) fn find_crashed_child(site: &Site, exits: &[ChildExit], node: NodeId) -> Option<String> {
+/// Returns the end of the first of these children that has crashed, and words for it that follow the name of
+/// its node or client.
+pub(super) fn find_crashed_child(
+    site: &Site,
+    exits: &[ChildExit],
+    node: NodeId,
+) -> Option<(ProcessEnd, String)> {
     exits.iter().find_map(|exit| {
         let end =
             Some(ProcessEnd::Signaled(exit.status.signal()?)).filter(|end| is_fatal(site, *end, node))?;
-        Some(format!("({}) {}", printable(&exit.name), describe_end(end)))
+        Some((end, format!("({}) {}", printable(&exit.name), describe_end(end))))
     })
 }
 
@@ -291,13 +295,13 @@ fn may_explain_failure(site: &Site, exit: &ChildExit, node: NodeId) -> bool {
 
 /// Fails the run if a process of a node has crashed.
 pub(super) fn report_crashed_child(site: &mut Site, exits: &[ChildExit], node: NodeId, now: Time) {
-    let Some(words) = find_crashed_child(site, exits, node) else { return };
+    let Some((end, words)) = find_crashed_child(site, exits, node) else { return };
     if exits.iter().filter_map(|exit| exit.status.signal()).any(|signal| MEMORY_SIGNALS.contains(&signal)) {
         site.duplicates.are_possible = false;
     }
 
     let text = format!("at {}, a process of {node} {words}", format_time(site.run.to_scenario_time(now)));
-    report_with_server_log(site, node, now, ViolationKind::FatalSignal, text);
+    report_with_server_log(site, node, now, ViolationKind::FatalSignal, text, Some(end));
 }
 
 /// Reports a server that has ended, or has broken a limit.
@@ -349,18 +353,25 @@ pub(super) fn report_server_failure(site: &mut Site, node: NodeId, now: Time, fa
         (kind, format!("at {}, the server of {node} {words}{restart}{advice}", format_time(now)))
     };
 
-    report_with_server_log(site, node, now, kind, text);
+    let crash = if kind == ViolationKind::ServerEnded { end } else { None };
+    report_with_server_log(site, node, now, kind, text, crash);
 }
 
 /// Reports the first problem of a run with the end of the server's log, and a crash also with its place.
-fn report_with_server_log(site: &mut Site, node: NodeId, now: Time, kind: ViolationKind, text: String) {
+fn report_with_server_log(
+    site: &mut Site,
+    node: NodeId,
+    now: Time,
+    kind: ViolationKind,
+    text: String,
+    crash: Option<ProcessEnd>,
+) {
     if site.run.first_violation().is_some() {
         return;
     }
 
     let log = &site.machines.processes[&node].process.stderr_log;
-    let is_crash = matches!(kind, ViolationKind::ServerEnded | ViolationKind::FatalSignal);
-    let location = if is_crash { log.locate_crash() } else { None };
+    let location = crash.and_then(|end| log.locate_crash(end));
     let logs = vec![(format!("The log of {node} ends with"), log.last_lines())];
     site.report_with_logs(node, now, kind, text, logs);
     site.run.violations.set_location(kind, location);

@@ -172,8 +172,13 @@ impl Clients {
         index: usize,
         words: &str,
         log: Vec<String>,
+        location: Option<String>,
         ctx: &NodeContext<'_>,
     ) {
+        if site.run.first_violation().is_some() {
+            return;
+        }
+
         let name = self.list[index].name;
         let now = ctx.host_time();
         let text = format!("at {}, a process of the client {name} {words}", format_time(now));
@@ -184,6 +189,7 @@ impl Clients {
             text,
             vec![(format!("The stderr of {name} ends with"), log)],
         );
+        site.run.violations.set_location(ViolationKind::FatalSignal, location);
     }
 
     /// Handles a client that has exited, or has broken a limit.
@@ -212,6 +218,8 @@ impl Clients {
         let pipes = &mut process.traced.process;
         let end = to_process_end(pipes.handle.exit_status());
         let log = pipes.stderr_log.last_lines();
+        let location =
+            if matches!(end, ProcessEnd::Signaled(_)) { pipes.stderr_log.locate_crash(end) } else { None };
         let name = self.list[index].name;
 
         // A stack trace would fill a diagram, so observers get only its cause.
@@ -237,7 +245,7 @@ impl Clients {
 
         self.stop_awaiting_late_response(site, index, now);
         if is_fatal(site, end, self.host_of_client(site, index).id) && failure == ProcessFailure::Ended {
-            return self.report_crashed_client(site, index, &describe_end(end), log, ctx);
+            return self.report_crashed_client(site, index, &describe_end(end), log, location, ctx);
         }
 
         let advice = match end {

@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 
 use super::TAIL_LINES;
-use crate::report::error_lines::{NEAR_FRAMES, find_error, is_frame};
+use crate::report::error_lines::{NEAR_FRAMES, find_error, is_frame, looks_like_error};
 
 /// Matches a source file and a line. Only its extension tells `store.go:80` from a host and a port.
 static PLACE: LazyLock<Regex> = LazyLock::new(|| {
@@ -20,6 +20,10 @@ static PYTHON_FRAME: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"File "(?:[^"]*/)?([^"]+)", line (\d+)"#).expect("the expression is valid")
 });
 
+/// Matches the level with which a program may log the reason for its exit.
+static ERROR_LEVEL: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\bERROR\b").expect("the expression is valid"));
+
 /// Matches a frame of a runtime or of an installed library. Different crashes share such frames, and one
 /// call can fail in several of them.
 static LIBRARY_FRAME: LazyLock<Regex> = LazyLock::new(|| {
@@ -30,27 +34,56 @@ static LIBRARY_FRAME: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Returns the place of the crash that these lines report, such as `node.py:40`.
 /// It has no folder, because that may differ between nodes and between machines.
-pub(super) fn locate_crash(lines: &[String]) -> Option<String> {
-    // In Rust, further panics follow from the first one, as through a poisoned lock.
-    if let Some(panic) = lines.iter().find(|line| line.contains("panicked at ")) {
-        return parse_place(&PLACE, panic);
+///
+/// `steps` has the lines of each step that may have logged the error, the latest step first.
+pub(super) fn locate_crash(steps: &[Vec<String>]) -> Option<String> {
+    // In Rust, further panics and errors follow from the first panic, as through a poisoned lock.
+    let mut panics = steps.iter().rev().flatten().filter_map(|line| line.split_once("panicked at "));
+    if let Some(place) = panics.find_map(|(_, rest)| parse_place(&PLACE, rest)) {
+        return Some(place);
     }
 
+    // The last step with an error decides, because the program has survived the errors before it.
+    // Its trace may continue in later steps.
+    let mut lines = Vec::new();
+    for step in steps {
+        lines.splice(..0, step.iter().cloned());
+        let place = locate_in_traceback(&lines).or_else(|| locate_after_error(&lines));
+        if place.is_some() || step.iter().any(|line| looks_like_error(line) || ERROR_LEVEL.is_match(line)) {
+            return place;
+        }
+    }
+    None
+}
+
+/// Returns the innermost place of Python's last traceback.
+fn locate_in_traceback(lines: &[String]) -> Option<String> {
     // Python prints the innermost frame last, except after a fatal signal, where it marks the failing thread.
     let mut stacks = (0..lines.len()).filter(|index| lines[*index].contains("most recent call first"));
     if let Some(start) = stacks.find(|index| !lines[*index].starts_with("Thread")) {
         return find_own_place(&PYTHON_FRAME, lines[start..].iter());
     }
-    if let Some(place) = find_own_place(&PYTHON_FRAME, lines.iter().rev()) {
-        return Some(place);
-    }
+    find_own_place(&PYTHON_FRAME, lines.iter().rev())
+}
 
-    // Other runtimes print it first, after the error.
-    let error = find_error(lines)?;
-    // A trace that fills the tail has lost its middle, and may end with the frames of another thread.
-    let max_frames = if lines.len() - error < TAIL_LINES { TAIL_LINES } else { NEAR_FRAMES };
-    let frames = lines[error..].iter().filter(|line| is_frame(line)).take(max_frames);
-    find_own_place(&PLACE, std::iter::once(&lines[error]).chain(frames))
+/// Returns the place of the last error that has one, for runtimes that print the innermost frame first.
+/// An error without a place may be the closing line of a handler for all exceptions.
+fn locate_after_error(lines: &[String]) -> Option<String> {
+    let mut end = lines.len();
+    while let Some(error) = find_error(&lines[..end]) {
+        // A trace that fills the tail has lost its middle, and may end with the frames of another thread.
+        let max_frames = if lines.len() - error < TAIL_LINES { TAIL_LINES } else { NEAR_FRAMES };
+        let frames = lines[error..end].iter().filter(|line| is_frame(line)).take(max_frames);
+        let trace: Vec<_> = std::iter::once(&lines[error]).chain(frames).collect();
+
+        // In Go, the frames above the call of `panic` belong to a function that has recovered it.
+        let start = trace.iter().rposition(|line| line.starts_with("panic(")).unwrap_or(0);
+        if let Some(place) = find_own_place(&PLACE, trace.into_iter().skip(start)) {
+            return Some(place);
+        }
+        end = error;
+    }
+    None
 }
 
 fn find_own_place<'a>(pattern: &Regex, lines: impl Iterator<Item = &'a String>) -> Option<String> {

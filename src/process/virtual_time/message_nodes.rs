@@ -332,7 +332,7 @@ impl MessageNodes {
         process.stderr_log.flush();
         let stderr = process.stderr_log.last_lines();
         let location =
-            if failure == ProcessFailure::Ended { process.stderr_log.locate_crash() } else { None };
+            if failure == ProcessFailure::Ended { process.stderr_log.locate_crash(end) } else { None };
         let last_input = process.last_input.to_text();
         if failure == ProcessFailure::Ended && self.restart_if_excused(end, ctx) {
             return;

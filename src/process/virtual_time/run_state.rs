@@ -193,6 +193,7 @@ impl RunState {
             self.log(LineKind::Received, message, ctx);
             process.last_input.set(message);
         }
+        process.stderr_log.begin_step(ctx.host_time() + self.boot_time.unwrap_or(Span::ZERO));
         process.stderr_log.assign_to(self.stderr_destination(ctx));
         let processor = self.processor.as_mut()?.cpu();
         (process.processor.replace(processor) != Some(processor)).then_some(processor)

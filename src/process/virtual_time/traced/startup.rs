@@ -362,8 +362,8 @@ impl TracedProcess {
 
         // A process that has only closed its pipes has no exit status.
         if has_ended && let Some(status) = self.process.handle.exit_status() {
-            let location = self.process.stderr_log.locate_crash();
-            Exited { text, end: to_process_end(Some(status)), location }
+            let end = to_process_end(Some(status));
+            Exited { text, end, location: self.process.stderr_log.locate_crash(end) }
         } else {
             Unready(text)
         }
