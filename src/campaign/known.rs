@@ -263,7 +263,6 @@ impl Sorting {
 
         if entries.iter().any(|(_, entry)| entry.needs_no_fault())
             && self.is_repeated(run, problem, part, &[])
-            && !has_other_place(self.run_control(&[]), &run.summary, &problem.kind)
         {
             return false;
         }
@@ -289,7 +288,10 @@ impl Sorting {
         match control {
             Control::WithKills(_) => true,
             Control::Without(faults) => {
-                if has_judged(self.run_control(&faults), &problem.kind) {
+                let control = self.run_control(&faults);
+                let has_crashed_earlier = has_other_place(control, &run.summary, &problem.kind)
+                    && control.ended < run.summary.ended;
+                if has_judged(control, &problem.kind) && !has_crashed_earlier {
                     self.count(index, run, position);
                 } else {
                     self.has_untested_needs = true;
@@ -314,7 +316,9 @@ impl Sorting {
                 control.programs.identity_of(&problem.kind) == run.summary.programs.identity_of(&problem.kind)
             }
         };
-        is_same && control.problems.iter().any(|other| other.kind == problem.kind)
+        is_same
+            && control.problems.iter().any(|other| other.kind == problem.kind)
+            && !has_other_place(control, &run.summary, &problem.kind)
     }
 
     /// Returns the summary of the run with these faults, which is made only once.

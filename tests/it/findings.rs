@@ -98,6 +98,8 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
             &format!("panic: x [recovered]\nmain.guard()\n\t/app/n.go:4\npanic(0x4a)\n{go_frame}"),
             Some("n.go:9"),
         ),
+        (&format!("panic: x [recovered]\n{}", go_frame.repeat(30)), None),
+        (&format!("{go_panic}{go_frame}goroutine 2 [sleep]:\npanic(0x4a)\n\t/app/n.go:4"), Some("n.go:9")),
         ("db: db.c:7: main: Assertion `n > 0' failed.", Some("db.c:7")),
         (&format!("{go_panic}{go_frame}"), Some("n.go:9")),
         (&format!("{go_panic}{}", go_frame.repeat(30)), None),
@@ -227,8 +229,13 @@ fn a_known_crash_that_needs_no_fault_does_not_hide_one_at_another_place() {
     let server =
         CRASHING_SERVER.replace("exec sleep 1000", "sleep 5.5 && echo db.c:7: fatal: full && exit 1");
     let known = "[[known]]\nfailure = 'server exited'\nneeds = []\nbecause = 'it is full'";
-    for (line, code, words) in [("7", 2, "known failures have left"), ("9", 1, "db.c:9")] {
-        let workspace = Workspace::with("rumormill.toml", server.replace("LINE", line) + known);
+    let both = format!("{known}\n{}", known.replace("[]\n", "['kill']\n"));
+    for (line, entries, code, words) in [
+        ("7", known, 2, "known failures have left"),
+        ("9", known, 1, "db.c:9"),
+        ("9", &both, 2, "needs kill · in 1 run"),
+    ] {
+        let workspace = Workspace::with("rumormill.toml", server.replace("LINE", line) + entries);
         let output = workspace.run("test --nemesis kill --nemesis-interval 1 --seed 1".split(' '));
         assert_says(&output, code, &[words]);
     }

@@ -48,7 +48,7 @@ pub(super) fn locate_crash(steps: &[Vec<String>]) -> Option<String> {
     let mut lines = Vec::new();
     for step in steps {
         lines.splice(..0, step.iter().cloned());
-        let place = locate_in_traceback(&lines).or_else(|| locate_after_error(&lines));
+        let place = locate_in_traceback(&lines).or_else(|| locate_after_error(&lines, step.len()));
         if place.is_some() || step.iter().any(|line| looks_like_error(line) || ERROR_LEVEL.is_match(line)) {
             return place;
         }
@@ -68,22 +68,34 @@ fn locate_in_traceback(lines: &[String]) -> Option<String> {
 
 /// Returns the place of the last error that has one, for runtimes that print the innermost frame first.
 /// An error without a place may be the closing line of a handler for all exceptions.
-fn locate_after_error(lines: &[String]) -> Option<String> {
+///
+/// The first `step_line_count` lines are those of the step with the errors.
+fn locate_after_error(lines: &[String], step_line_count: usize) -> Option<String> {
     let mut end = lines.len();
     while let Some(error) = find_error(&lines[..end]) {
         // A trace that fills the tail has lost its middle, and may end with the frames of another thread.
-        let max_frames = if lines.len() - error < TAIL_LINES { TAIL_LINES } else { NEAR_FRAMES };
+        let max_frames = if step_line_count < error + TAIL_LINES { TAIL_LINES } else { NEAR_FRAMES };
         let frames = lines[error..end].iter().filter(|line| is_frame(line)).take(max_frames);
         let trace: Vec<_> = std::iter::once(&lines[error]).chain(frames).collect();
-
-        // In Go, the frames above the call of `panic` belong to a function that has recovered it.
-        let start = trace.iter().rposition(|line| line.starts_with("panic(")).unwrap_or(0);
-        if let Some(place) = find_own_place(&PLACE, trace.into_iter().skip(start)) {
+        if let Some(place) = find_own_place(&PLACE, trim_go_trace(&trace).iter().copied()) {
             return Some(place);
         }
         end = error;
     }
     None
+}
+
+/// Returns an error and its frames without other goroutines, and without a function that has recovered it.
+fn trim_go_trace<'a>(trace: &'a [&'a String]) -> &'a [&'a String] {
+    let mut headers = (0..trace.len()).filter(|index| trace[*index].starts_with("goroutine "));
+    let trace = &trace[..headers.nth(1).unwrap_or(trace.len())];
+
+    // The frames of the recovering function stand above the call of `panic`. A long trace has only them left.
+    match trace.iter().rposition(|line| line.starts_with("panic(")) {
+        Some(call) => &trace[call..],
+        None if trace[0].contains("[recovered") => &[],
+        None => trace,
+    }
 }
 
 fn find_own_place<'a>(pattern: &Regex, lines: impl Iterator<Item = &'a String>) -> Option<String> {

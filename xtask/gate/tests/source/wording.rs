@@ -23,7 +23,10 @@ const EXCEPTIONS: &[(&str, &[&str])] = &[
     ("a plural in the sentence of a user's check", &["ies"]),
     ("the prefix of temporary files", &["tmp"]),
     ("the unit of --budget", &["runs", "run"]),
-    ("how other programs mark an error in their logs", &["error:", "panicked at ", "most recent call first"]),
+    (
+        "how other programs mark an error in their logs",
+        &["error:", "panicked at ", "most recent call first", "goroutine "],
+    ),
     ("layout of a text that is only shown", &["large"]),
     ("words of SQL and of Redis' protocol", &["select ", " from ", " join ", "subscribe", "message"]),
 ];
