@@ -20,7 +20,7 @@ pub enum MergeError {
     #[error(transparent)]
     Folder(#[from] FolderError),
     /// A folder does not hold a sweep.
-    #[error("{0}: there is no {MANIFEST} here; give folders that `sweep --out` wrote", MANIFEST = folder::MANIFEST)]
+    #[error("{0}: there is no {MANIFEST} here; give folders that `sweep --out` or `hunt --out` wrote", MANIFEST = folder::MANIFEST)]
     NoSweep(String),
     /// Two folders hold parts of different sweeps.
     #[error(
