@@ -268,6 +268,11 @@ impl Tracer {
     pub fn set_stall_pace(&mut self, pace: Option<StallPace>) {
         self.turns.stalls.set_pace(pace);
     }
+
+    /// Returns the deadline in nanoseconds of each thread that stalls, or waits after a change of a file.
+    pub fn list_stall_ends(&self) -> impl Iterator<Item = u64> {
+        self.node.scheduler.list_stall_ends()
+    }
 }
 
 /// Input and output.

@@ -14,10 +14,11 @@ use rumormill_core::internal::{
 
 use crate::base::id::NodeId;
 use crate::base::text::printable;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::report::error_lines::{NEAR_FRAMES, is_frame, looks_like_error};
 
 mod crash_place;
+mod logged_text;
 mod recent_steps;
 
 use recent_steps::RecentSteps;
@@ -84,7 +85,7 @@ pub(super) fn copy_stderr(
         if let Some(destination) = &mut stderr_log.destination {
             destination.now = clock();
         }
-        stderr_log.add(&chunk[..count]);
+        stderr_log.write(&chunk[..count]);
     }
 
     stderr_log.flush();
@@ -150,9 +151,11 @@ impl StderrLog {
     }
 
     /// Removes and returns what the process has written in a step, if it is not assigned to a node.
-    /// Such a process has no times for its lines, so they cannot give a later crash its place.
+    /// Such a process has no times for its lines, so a finished step cannot give a later crash its place.
     pub(super) fn take_unassigned_text(&mut self) -> Vec<u8> {
         self.step_lines = 0;
+        self.recent_steps.end_input(None);
+        self.recent_steps.drop_finished_steps();
         std::mem::take(&mut self.unassigned_text)
     }
 
@@ -164,6 +167,12 @@ impl StderrLog {
 
     /// Adds text that has been read from stderr.
     pub(super) fn add(&mut self, text: &[u8]) {
+        self.recent_steps.new_text.add_printed(text);
+        self.write(text);
+    }
+
+    /// Writes text to the destination and to the tail.
+    fn write(&mut self, text: &[u8]) {
         self.pass_on(text);
         for piece in text.split_inclusive(|byte| *byte == b'\n') {
             self.partial_line.extend_from_slice(piece);
@@ -175,14 +184,24 @@ impl StderrLog {
 
     /// Begins the handling of an input in virtual time. `now` counts from the start of the boot.
     pub(super) fn begin_step(&mut self, now: Time) {
-        self.recent_steps.begin_step(now);
+        self.recent_steps.begin_input(now);
     }
 
-    /// Ends the handling of an input in virtual time.
+    /// Notes the time of the program before it runs. Threads whose stalls are over continue their text.
+    pub(super) fn end_stalls(&mut self, now: Time) {
+        self.recent_steps.end_stalls(now);
+    }
+
+    /// Notes until which times of the program its threads stall, after it has run.
+    pub(super) fn set_stalls(&mut self, ends: impl Iterator<Item = Time>) {
+        self.recent_steps.set_stalls(ends);
+    }
+
+    /// Ends the handling of an input in virtual time. `wake_up` is the time to the next timer, if known.
     /// A line without its newline is passed on, because its rest would have a later time.
-    pub(super) fn end_step(&mut self) {
+    pub(super) fn end_step(&mut self, wake_up: Option<Span>) {
         self.end_line();
-        self.recent_steps.end_step(self.tail.last(self.step_lines));
+        self.recent_steps.end_input(wake_up);
         self.step_lines = 0;
         if let Some(destination) = &mut self.destination {
             // Observers get no line between two inputs, because its time would be in the past.
@@ -190,13 +209,14 @@ impl StderrLog {
         }
     }
 
-    /// Adds a whole line from another source. A line that has begun on stderr goes on afterwards.
+    /// Adds a whole line of a log file. A line that has begun on stderr goes on afterwards.
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub(super) fn insert_line(&mut self, line: &[u8]) {
         let open_line = std::mem::take(&mut self.open_line);
         let partial_line = std::mem::take(&mut self.partial_line);
         self.is_mid_line = false;
-        self.add(line);
+        self.recent_steps.new_text.add_from_file(line);
+        self.write(line);
         self.open_line = open_line;
         self.partial_line = partial_line;
     }
@@ -292,9 +312,7 @@ impl StderrLog {
 
     /// Returns the place of the crash with which the process has ended in the present step.
     pub(super) fn locate_crash(&self, end: ProcessEnd) -> Option<String> {
-        let mut steps = vec![self.lines_of_step()];
-        steps.extend(self.recent_steps.list_lines(end));
-        crash_place::locate_crash(&steps)
+        crash_place::locate_crash(&self.recent_steps.list_lines(end), end)
     }
 
     /// Returns the last non-empty lines of stderr.

@@ -52,16 +52,30 @@ const CRASHING_NODE: &str = r#"
     cat crash >&2
     exit 1"#;
 
+/// Returns the place of the crash of a node that gets requests at these times, or null.
+fn locate_crash(workspace: &Workspace, times: &[&str], faults: &Value, program: &str, script: &str) -> Value {
+    let request = json!({ "type": "echo", "echo": 1 });
+    let operations: Value =
+        times.iter().map(|at| json!({ "at": at, "node": "n0", "request": request })).collect();
+    let scenario = json!({
+        "name": "x", "nodes": 1, "workload": { "echo": { "time_limit": "40s" } },
+        "operations": operations, "faults": faults,
+    });
+    workspace.write("x.json", scenario.to_string());
+
+    let report =
+        workspace.run(["run", "x.json", "--json", "--bin", program, "--virtual", "--", script]).json();
+    assert_eq!(report["evidence"][0]["kind"], "ended", "{report}");
+    report["evidence"][0]["location"].clone()
+}
+
 #[test]
 fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
     if skip_without(&[TRACING]) {
         return;
     }
 
-    let request = json!({ "at": "2s", "node": "n0", "request": { "type": "echo", "echo": 1 } });
-    let scenario = json!({ "name": "x", "nodes": 1, "workload": { "echo": {} }, "operations": [request] });
-    let workspace = Workspace::with("x.json", scenario.to_string());
-    workspace.write("node.sh", CRASHING_NODE);
+    let workspace = Workspace::with("node.sh", CRASHING_NODE);
     workspace.write("survived", "Error: retrying\n    at send (/app/old.js:1:1)\n");
 
     let go_panic = "panic: x\n\ngoroutine 1 [running]:\npanic({0x4a})\n\t/go/src/runtime/panic.go:8 +0x1\n";
@@ -98,21 +112,35 @@ fn the_place_of_a_crash_is_the_innermost_one_of_the_program() {
             &format!("panic: x [recovered]\nmain.guard()\n\t/app/n.go:4\npanic(0x4a)\n{go_frame}"),
             Some("n.go:9"),
         ),
-        (&format!("panic: x [recovered]\n{}", go_frame.repeat(30)), None),
+        (&format!("panic: x [recovered]\n{}panic(0x4a)\n\t/app/n.go:4", go_frame.repeat(30)), Some("n.go:4")),
         (&format!("{go_panic}{go_frame}goroutine 2 [sleep]:\npanic(0x4a)\n\t/app/n.go:4"), Some("n.go:9")),
         ("db: db.c:7: main: Assertion `n > 0' failed.", Some("db.c:7")),
         (&format!("{go_panic}{go_frame}"), Some("n.go:9")),
-        (&format!("{go_panic}{}", go_frame.repeat(30)), None),
+        (&format!("{go_panic}{}", go_frame.repeat(3000)), Some("n.go:9")),
+        ("  File \"n.py\", line 3\nOSError: the peer said\ndb.c:7: error: full", Some("n.py:3")),
+        (
+            r#"  File "n.py", line 3
+KeyError: 1
+Task exception was never retrieved
+future: x
+  File "n.py", line 5
+KeyError: a message
+of two lines
+
+During handling of the above exception, another exception occurred:
+  File "n.py", line 7
+OSError"#,
+            Some("n.py:3"),
+        ),
+        ("  File \"n.py\", line 3\nOSError: db.c:7\nCRITICAL n.py:9 giving up", Some("n.py:3")),
+        ("Task exception was never retrieved\nfuture: x\n  File \"n.py\", line 3\nKeyError", Some("n.py:3")),
+        (&format!("{} db.c:7: fatal: torn", ".".repeat(8188)), Some("db.c:7")),
         ("fatal: no answer from db.local:5432", None),
         ("n.go:12: received apple", None),
         ("", None),
     ] {
         workspace.write("crash", log);
-        let report = workspace.run("run x.json --json --bin sh --virtual -- node.sh".split(' ')).json();
-        assert!(
-            report["verdict"] == "fail" && report["evidence"][0]["location"] == json!(place),
-            "{log}: {report}"
-        );
+        assert_eq!(locate_crash(&workspace, &["3s"], &json!([]), "sh", "node.sh"), json!(place), "{log}");
     }
 }
 
@@ -122,11 +150,7 @@ fn an_earlier_error_is_the_place_only_if_the_program_may_have_waited_to_exit() {
         return;
     }
 
-    let requests = ["10ms", "50ms"]
-        .map(|at| json!({ "at": at, "node": "n0", "request": { "type": "echo", "echo": 1 } }));
-    let scenario = json!({ "name": "x", "nodes": 1, "workload": { "echo": {} }, "operations": requests });
-    let workspace = Workspace::with("x.json", scenario.to_string());
-    workspace.write("survived", "");
+    let workspace = Workspace::with("survived", "");
     workspace.write("crash", "db.c:7: fatal: torn\n");
 
     for (ending, place) in [
@@ -135,8 +159,18 @@ fn an_earlier_error_is_the_place_only_if_the_program_may_have_waited_to_exit() {
         ("sleep 0.1; echo db.c:9: fatal: full >&2; exit 1", Some("db.c:9")),
         ("sleep 0.1; echo fatal: full >&2; exit 1", None),
         ("sleep 0.1; kill -SEGV $$", None),
-        ("sleep 2; exit 1", None),
+        ("sleep 3; exit 1", None),
+        ("printf 'db.c:9: fatal: full' >&2; sleep 0.1; exit 1", Some("db.c:9")),
+        ("printf 'db.c:9: fatal: full' >&2; sleep 3; echo bye >&2; exit 1", None),
+        ("printf 'db.c:9: fatal: full' >&2; sleep 0.1; kill -SEGV $$", None),
+        ("for i in $(seq 40); do sleep 0.01; echo closing >&2; done; exit 1", Some("db.c:7")),
         ("sleep 0.1; echo ERROR no lease >&2; exit 1", None),
+        (
+            r#"printf '  File "n.py", line 3\nKeyError\ndb.c:9: Assertion\n' >&2; kill -ABRT $$"#,
+            Some("db.c:9"),
+        ),
+        (r#"echo '  File "n.py", line 3' >&2; sleep 0.1; echo OSError: a.c:1 >&2; exit 1"#, Some("n.py:3")),
+        (r#"printf '  File "n.py", line 3\nKeyError\n' >&2; sleep 0.1; echo OSError >&2; exit 1"#, None),
         ("read -r line; exit 1", Some("db.c:7")),
         (
             "echo panicked at a.rs:3:1 >&2; sleep 0.1; seq 40 >&2; echo panicked at a.rs:9:1 >&2; exit 1",
@@ -144,12 +178,89 @@ fn an_earlier_error_is_the_place_only_if_the_program_may_have_waited_to_exit() {
         ),
     ] {
         workspace.write("node.sh", CRASHING_NODE.replace("exit 1", ending));
-        let report = workspace.run("run x.json --json --bin sh --virtual -- node.sh".split(' ')).json();
-        assert!(
-            report["verdict"] == "fail" && report["evidence"][0]["location"] == json!(place),
-            "{ending}: {report}"
+        assert_eq!(
+            locate_crash(&workspace, &["10ms", "50ms"], &json!([]), "sh", "node.sh"),
+            json!(place),
+            "{ending}"
         );
     }
+}
+
+#[test]
+fn faults_between_an_error_and_the_exit_do_not_change_its_place() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let trace = r#"{ printf '  File "n.py"'; echo , line 3; echo KeyError: 1; echo fatal: giving up; } >&2"#;
+    let script = CRASHING_NODE.replace("cat crash >&2", &format!("{trace}; sleep 0.5"));
+    let workspace = Workspace::with("node.sh", script);
+    let stall = json!({ "stall": { "nodes": ["n0"], "one_in": 1, "longest": "200ms" } });
+
+    for (at, fault) in [("500ms", stall), ("1200ms", json!({ "pause": ["n0"] }))] {
+        let faults = json!([{ "at": at, "for": "30s", "fault": fault }]);
+        assert_eq!(locate_crash(&workspace, &["1s"], &faults, "sh", "node.sh"), "n.py:3", "{fault}");
+    }
+}
+
+#[test]
+fn stalls_do_not_make_a_survived_error_the_place() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let workspace = Workspace::with("crash", "db.c:7: error: retrying\n");
+    let stall = json!({ "stall": { "nodes": ["n0"], "one_in": 3, "longest": "50ms" } });
+    let faults = json!([{ "at": "500ms", "for": "30s", "fault": stall }]);
+    let work = "for i in $(seq 1000); do echo busy; done";
+
+    for (ending, place) in [
+        ("for i in 1 2 3 4 5 6; do while sleep 0.01; do :; done & done; sleep 5", None),
+        (&format!("{work} > /dev/null; echo ERROR no lease >&2"), None),
+        (&format!("(echo panicked at a.rs:3; {work}; echo panicked at a.rs:9) >&2"), Some("a.rs:9")),
+        ("while echo busy >&2; do :; done & sleep 0.1; echo db.c:9: fatal >&2; sleep 0.1", Some("db.c:9")),
+    ] {
+        workspace.write("node.sh", CRASHING_NODE.replace("exit 1", &format!("{ending}; exit 1")));
+        assert_eq!(locate_crash(&workspace, &["1s"], &faults, "sh", "node.sh"), json!(place), "{ending}");
+    }
+}
+
+#[test]
+fn errors_of_the_cleanup_of_python_do_not_change_the_place() {
+    if skip_without(&[TRACING, "python3"]) {
+        return;
+    }
+
+    let program = r#"import json, sys, threading, time, weakref
+init = json.loads(input())
+body = {"type": "init_ok", "in_reply_to": init["body"]["msg_id"]}
+print(json.dumps({"src": "n0", "dest": init["src"], "body": body}), flush=True)
+input()
+SETUP
+raise KeyError(1)"#;
+    for setup in [
+        "threading.Thread(target=sys.stdin.buffer.read, daemon=True).start(); time.sleep(0.01)",
+        "store = type('Store', (), {'__del__': lambda self: 1 / 0})()",
+        "weakref.finalize(json, lambda: 1 / 0)",
+    ] {
+        let workspace = Workspace::with("n.py", program.replace("SETUP", setup));
+        assert_eq!(locate_crash(&workspace, &["1s"], &json!([]), "python3", "n.py"), "n.py:7", "{setup}");
+    }
+}
+
+#[test]
+fn a_printed_traceback_counts_as_later_than_the_lines_of_a_log_file() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let system = r#"
+        [roles.db]
+        run = """sleep 1; echo '  File "old.py", line 1' > server.log
+            seq -f '  File "db.py", line %g' 50 | tee -a server.log; exit 1"""
+        ready = 'true'"#;
+    let report = Workspace::with("rumormill.toml", system).run(["test", "--json"]).json();
+    assert_eq!(report["findings"][0]["identity"], "requests: server exited: db.py:50", "{report}");
 }
 
 #[test]
@@ -239,6 +350,24 @@ fn a_known_crash_that_needs_no_fault_does_not_hide_one_at_another_place() {
         let output = workspace.run("test --nemesis kill --nemesis-interval 1 --seed 1".split(' '));
         assert_says(&output, code, &[words]);
     }
+}
+
+#[test]
+fn a_run_that_crashes_earlier_without_the_fault_does_not_show_that_a_known_crash_needs_it() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let server = CRASHING_SERVER
+        .replace("exec sleep 1000", "sleep 5.5 && echo db.c:7: fatal: full && exit 1; sleep 2.2")
+        .replace("LINE", "9");
+    let known = "known = [
+        { failure = 'server exited', needs = ['kill'], because = 'it is torn' },
+        { failure = 'server exited', text = 'full', because = 'it is full' },
+    ]";
+    let workspace = Workspace::with("rumormill.toml", format!("{known}{server}"));
+    let output = workspace.run("test --nemesis kill --nemesis-interval 1 --seed 1".split(' '));
+    assert_says(&output, 2, &["ended before it could show that"]);
 }
 
 #[test]

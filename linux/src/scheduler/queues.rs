@@ -205,6 +205,11 @@ impl Scheduler {
         self.throttled.first().copied()
     }
 
+    pub(crate) fn list_stall_ends(&self) -> impl Iterator<Item = u64> {
+        let waits = self.threads.values().filter_map(|thread| thread.wait);
+        waits.filter(|(kind, _)| *kind == WaitKind::Stalled).filter_map(|(_, deadline)| deadline)
+    }
+
     pub(crate) fn has_ready(&self) -> bool {
         !self.ready.is_empty()
     }

@@ -6,9 +6,9 @@
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
+use rumormill_core::internal::{ProcessEnd, clean_log_line};
 
-use super::TAIL_LINES;
-use crate::report::error_lines::{NEAR_FRAMES, find_error, is_frame, looks_like_error};
+use crate::report::error_lines::{find_error, is_frame, looks_like_error};
 
 /// Matches a source file and a line. Only its extension tells `store.go:80` from a host and a port.
 static PLACE: LazyLock<Regex> = LazyLock::new(|| {
@@ -18,6 +18,21 @@ static PLACE: LazyLock<Regex> = LazyLock::new(|| {
 
 static PYTHON_FRAME: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"File "(?:[^"]*/)?([^"]+)", line (\d+)"#).expect("the expression is valid")
+});
+
+/// Matches the last line of a traceback.
+static PYTHON_EXCEPTION: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^([\w.]+Error|[\w.]*Exception)(:|$)").expect("the expression is valid"));
+
+/// Matches the whole report of an exception that Python ignores, as in a destructor, or of a failed shutdown.
+static PYTHON_CLEANUP_ERROR: LazyLock<Regex> = LazyLock::new(|| {
+    let heading =
+        r"Exception ignored .*|.* exception was never retrieved\nfuture: .*|  File .*, in _exitfunc";
+    let traceback = r"(Traceback .*\n)?( .*\n)*.*";
+    let chained = format!(r"(\n\S.*)*?\n(During handling of|The above exception) .*\n{traceback}");
+    let ignored = format!(r"({heading})\n{traceback}({chained})*");
+    let failed_shutdown = r"Fatal Python error: .*\nPython runtime state: finalizing(?s:.*)";
+    Regex::new(&format!("(?m)^({ignored}|{failed_shutdown})")).expect("the expression is valid")
 });
 
 /// Matches the level with which a program may log the reason for its exit.
@@ -35,25 +50,58 @@ static LIBRARY_FRAME: LazyLock<Regex> = LazyLock::new(|| {
 /// Returns the place of the crash that these lines report, such as `node.py:40`.
 /// It has no folder, because that may differ between nodes and between machines.
 ///
-/// `steps` has the lines of each step that may have logged the error, the latest step first.
-pub(super) fn locate_crash(steps: &[Vec<String>]) -> Option<String> {
+/// `steps` has the lines of each step that may have logged the error, in their order.
+pub(super) fn locate_crash(steps: &[Vec<String>], end: ProcessEnd) -> Option<String> {
     // In Rust, further panics and errors follow from the first panic, as through a poisoned lock.
-    let mut panics = steps.iter().rev().flatten().filter_map(|line| line.split_once("panicked at "));
+    let mut panics = steps.iter().flatten().filter_map(|line| line.split_once("panicked at "));
     if let Some(place) = panics.find_map(|(_, rest)| parse_place(&PLACE, rest)) {
         return Some(place);
     }
 
-    // The last step with an error decides, because the program has survived the errors before it.
-    // Its trace may continue in later steps.
-    let mut lines = Vec::new();
-    for step in steps {
-        lines.splice(..0, step.iter().cloned());
-        let place = locate_in_traceback(&lines).or_else(|| locate_after_error(&lines, step.len()));
-        if place.is_some() || step.iter().any(|line| looks_like_error(line) || ERROR_LEVEL.is_match(line)) {
-            return place;
-        }
+    // The errors of Python's cleanup follow different crashes alike, so any other error comes first.
+    let cleaned: Vec<_> = steps.iter().map(|step| remove_cleanup_errors(step)).collect();
+    let lines = list_from_last_error(&cleaned).or_else(|| list_from_last_error(steps))?;
+    if matches!(end, ProcessEnd::Signaled(_))
+        && let Some(place) = locate_in_extension(&lines)
+    {
+        return Some(place);
     }
-    None
+
+    locate_in_traceback(&lines).or_else(|| locate_after_error(&lines))
+}
+
+/// Returns the place of an error that follows Python's last exception, such as an assertion in C.
+fn locate_in_extension(lines: &[String]) -> Option<String> {
+    let last_frame = lines.iter().rposition(|line| PYTHON_FRAME.is_match(line))?;
+    let exception = (last_frame + 1..lines.len()).find(|index| !is_frame(&lines[*index]))?;
+
+    // A later place in Python is only that of a call to a logger.
+    locate_after_error(&lines[exception + 1..]).filter(|place| !place.contains(".py:"))
+}
+
+fn remove_cleanup_errors(lines: &[String]) -> Vec<String> {
+    PYTHON_CLEANUP_ERROR.replace_all(&lines.join("\n"), "").lines().map(str::to_owned).collect()
+}
+
+/// Returns the lines of the last step with an error, and those of later steps, which may continue its trace.
+/// The program has survived the errors before it.
+fn list_from_last_error(steps: &[Vec<String>]) -> Option<Vec<String>> {
+    let start = steps.iter().rposition(|step| has_error(step))?;
+    let lines = steps[start..].concat();
+    if !lines.iter().any(|line| PYTHON_EXCEPTION.is_match(line)) {
+        return Some(lines);
+    }
+
+    // The frames precede the exception, and their thread may have waited for the lock of stderr since.
+    let earlier = steps[..start].concat();
+    let unfinished = earlier.rsplit(|line| PYTHON_EXCEPTION.is_match(line)).next().unwrap_or_default();
+    let frames = unfinished.iter().filter(|line| PYTHON_FRAME.is_match(line));
+    Some(frames.cloned().chain(lines).collect())
+}
+
+fn has_error(lines: &[String]) -> bool {
+    lines.iter().any(|line| looks_like_error(line) || ERROR_LEVEL.is_match(line))
+        || locate_in_traceback(lines).is_some()
 }
 
 /// Returns the innermost place of Python's last traceback.
@@ -68,14 +116,10 @@ fn locate_in_traceback(lines: &[String]) -> Option<String> {
 
 /// Returns the place of the last error that has one, for runtimes that print the innermost frame first.
 /// An error without a place may be the closing line of a handler for all exceptions.
-///
-/// The first `step_line_count` lines are those of the step with the errors.
-fn locate_after_error(lines: &[String], step_line_count: usize) -> Option<String> {
+fn locate_after_error(lines: &[String]) -> Option<String> {
     let mut end = lines.len();
     while let Some(error) = find_error(&lines[..end]) {
-        // A trace that fills the tail has lost its middle, and may end with the frames of another thread.
-        let max_frames = if step_line_count < error + TAIL_LINES { TAIL_LINES } else { NEAR_FRAMES };
-        let frames = lines[error..end].iter().filter(|line| is_frame(line)).take(max_frames);
+        let frames = lines[error..end].iter().filter(|line| is_frame(line));
         let trace: Vec<_> = std::iter::once(&lines[error]).chain(frames).collect();
         if let Some(place) = find_own_place(&PLACE, trim_go_trace(&trace).iter().copied()) {
             return Some(place);
@@ -90,19 +134,16 @@ fn trim_go_trace<'a>(trace: &'a [&'a String]) -> &'a [&'a String] {
     let mut headers = (0..trace.len()).filter(|index| trace[*index].starts_with("goroutine "));
     let trace = &trace[..headers.nth(1).unwrap_or(trace.len())];
 
-    // The frames of the recovering function stand above the call of `panic`. A long trace has only them left.
-    match trace.iter().rposition(|line| line.starts_with("panic(")) {
-        Some(call) => &trace[call..],
-        None if trace[0].contains("[recovered") => &[],
-        None => trace,
-    }
+    // The frames of the recovering function stand above the call of `panic`.
+    &trace[trace.iter().rposition(|line| line.starts_with("panic(")).unwrap_or(0)..]
 }
 
-fn find_own_place<'a>(pattern: &Regex, lines: impl Iterator<Item = &'a String>) -> Option<String> {
-    lines.filter(|line| !LIBRARY_FRAME.is_match(line)).find_map(|line| parse_place(pattern, line))
+fn find_own_place<'a>(pattern: &Regex, mut lines: impl Iterator<Item = &'a String>) -> Option<String> {
+    let line = lines.find(|line| pattern.is_match(line) && !LIBRARY_FRAME.is_match(line))?;
+    parse_place(pattern, line)
 }
 
 fn parse_place(pattern: &Regex, line: &str) -> Option<String> {
     let parts = pattern.captures(line)?;
-    Some(format!("{}:{}", &parts[1], &parts[2]))
+    Some(format!("{}:{}", clean_log_line(&parts[1]), &parts[2]))
 }

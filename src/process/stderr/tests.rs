@@ -114,7 +114,7 @@ fn lines_reach_the_queue_whole_and_bounded() {
         log.add(chunk);
     }
 
-    log.end_step();
+    log.end_step(None);
     let cut = "x".repeat(MAX_LINE_BYTES - CUT_MARK.len()) + CUT_MARK;
     let texts: Vec<String> = queue.take().into_iter().map(|line| line.text).collect();
     assert_eq!(texts, ["in é parts", &cut, "no newline"]);
@@ -135,4 +135,38 @@ fn an_error_is_found_among_the_lines_of_one_step() {
     incidents.add_error(error(0, [lines.clone(), lines.clone()].concat()));
     incidents.add_error(error(1, lines.to_vec()));
     assert_eq!(incidents.errors, [error(0, lines.to_vec())]);
+}
+
+#[test]
+fn the_error_of_a_client_outlasts_a_stall_but_not_its_step() {
+    let aborted = ProcessEnd::Signaled(signal_hook::consts::SIGABRT);
+    let stall_end = Time::from_nanos(1_000);
+    let mut log = StderrLog::default();
+    log.add(b"panicked at c.rs");
+    log.set_stalls(std::iter::once(stall_end));
+    log.take_unassigned_text();
+
+    log.end_stalls(stall_end);
+    log.add(b":3:1\n");
+    assert_eq!(log.locate_crash(aborted).unwrap(), "c.rs:3");
+
+    log.set_stalls(std::iter::empty());
+    log.take_unassigned_text();
+    assert_eq!(log.locate_crash(aborted), None);
+}
+
+#[test]
+fn an_error_is_dropped_if_too_much_text_follows_it() {
+    for step_count in [1, 4] {
+        let mut log = StderrLog::default();
+        log.add(b"db.c:7: fatal: torn\n");
+        assert!(log.locate_crash(ProcessEnd::Exited(1)).is_some());
+
+        for _ in 0..step_count {
+            log.add(&vec![b' '; 2 * logged_text::MAX_BYTES / step_count]);
+            log.end_step(None);
+            log.begin_step(Time::ZERO);
+        }
+        assert_eq!(log.locate_crash(ProcessEnd::Exited(1)), None, "{step_count} steps");
+    }
 }

@@ -135,7 +135,7 @@ impl Lockstep {
     /// Sends a line, and collects the output up to the message `done`.
     fn step(&mut self, line: &[u8]) -> Result<StepOutput, ProcessFailure> {
         let (lines, timer_updates) = self.exchange(line, parse_done)?;
-        self.process.stderr_log.end_step();
+        self.process.stderr_log.end_step(None);
         self.timeout = STEP_TIMEOUT;
         Ok(StepOutput { lines, packets: Vec::new(), timer_updates })
     }

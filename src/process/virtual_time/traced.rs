@@ -168,6 +168,7 @@ impl TracedProcess {
         let timeout = &mut ProcessTimeout::start(self.step_timeout);
         self.tracer.set_wall_offset(clocks.wall_offset_nanos);
         self.tracer.advance_to(program_time);
+        self.process.stderr_log.end_stalls(Time::from_nanos(program_time));
         if std::mem::take(&mut self.has_backlog) {
             self.deliver_backlog(timeout)?;
         }
@@ -201,6 +202,7 @@ impl TracedProcess {
         let StepEvents { packets, caveats, child_exits, stalls, separation_count } =
             self.tracer.take_events();
         python_sources::note_compilation(&self.tracer);
+        self.process.stderr_log.set_stalls(self.tracer.list_stall_ends().map(Time::from_nanos));
 
         let lines = self.take_lines()?;
         if !lines.is_empty() || !packets.is_empty() {

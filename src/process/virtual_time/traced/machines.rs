@@ -192,7 +192,7 @@ impl TracedMachines {
             self.child_exits.add(exit, || ProgramError { node, at, stderr: log.lines_of_step() });
         }
 
-        log.end_step();
+        log.end_step(output.wake_up);
         self.record_caveats_and_stalls(&mut output, ctx);
         StepOutput {
             lines: output.lines,
