@@ -4,6 +4,7 @@
 //! Stderr is a pipe that is read in the same way whether or not anything is logged, so a program cannot tell
 //! the difference.
 
+use std::collections::BTreeSet;
 use std::io::Read;
 use std::sync::Arc;
 
@@ -308,6 +309,13 @@ impl StderrLog {
     /// Returns the last lines that the process has written in the present step.
     pub(super) fn lines_of_step(&self) -> Vec<String> {
         to_texts(self.tail.last(self.step_lines))
+    }
+
+    /// Returns the lines of the present step, also those for which the tail has no room.
+    pub(super) fn collect_lines_of_step(&self) -> BTreeSet<String> {
+        let lines = self.recent_steps.new_text.to_lines();
+        // Only the tail has the whole of a line that began in an earlier step.
+        lines.iter().map(|line| clean_log_line(line)).chain(self.lines_of_step()).collect()
     }
 
     /// Returns the place of the crash with which the process has ended in the present step.

@@ -259,8 +259,10 @@ fn a_printed_traceback_counts_as_later_than_the_lines_of_a_log_file() {
         run = """sleep 1; echo '  File "old.py", line 1' > server.log
             seq -f '  File "db.py", line %g' 50 | tee -a server.log; exit 1"""
         ready = 'true'"#;
-    let report = Workspace::with("rumormill.toml", system).run(["test", "--json"]).json();
+    let workspace = Workspace::with("rumormill.toml", system);
+    let report = workspace.run(["test", "--json", "--trace", "trace.jsonl"]).json();
     assert_eq!(report["findings"][0]["identity"], "requests: server exited: db.py:50", "{report}");
+    assert_eq!(workspace.read("trace.jsonl").matches("line 2\"").count(), 1, "a line in both counts once");
 }
 
 #[test]

@@ -24,7 +24,7 @@ pub(super) fn read_log_files(site: &mut Site, node: NodeId) {
     }
 
     let log = &mut shell.process.stderr_log;
-    let printed = log.lines_of_step();
+    let printed = log.collect_lines_of_step();
     let mut insert = || {
         for line in text.split_inclusive(|byte| *byte == b'\n') {
             if printed.is_empty() || !printed.contains(&clean_log_line(&decode_log_line(line))) {

@@ -1,6 +1,6 @@
 //! The end of what a process has printed and written to its log files.
 //!
-//! The text is kept as bytes, because only a crash or a stall needs its lines.
+//! The text is kept as bytes, because most steps never need its lines.
 
 use std::collections::VecDeque;
 
