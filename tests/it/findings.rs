@@ -266,6 +266,17 @@ fn a_printed_traceback_counts_as_later_than_the_lines_of_a_log_file() {
 }
 
 #[test]
+fn the_root_logger_of_python_brings_no_advice_on_users() {
+    if skip_without(&[TRACING]) {
+        return;
+    }
+
+    let system = "roles.db = { ready = 'true', run = 'sleep 1; echo ERROR:root:torn; exit 1' }";
+    let output = Workspace::with("rumormill.toml", system).run(["test"]);
+    assert!(output.code == 1 && !output.contains("setpriv"), "{output:?}");
+}
+
+#[test]
 fn an_error_of_the_boot_is_the_place_of_an_exit_only_if_it_is_recent() {
     if skip_without(&[TRACING]) {
         return;

@@ -632,14 +632,18 @@ pub(super) fn describe_listeners(listeners: &[SocketAddr]) -> String {
     }
 }
 
+/// Returns whether a line names root other than in a path, or as Python's logger in `ERROR:root:`.
+fn has_user_root(line: &str) -> bool {
+    let mut words = line.split(|c: char| !c.is_alphanumeric() && c != '/' && c != ':');
+    words.any(|word| word.trim_end_matches(':') == "root")
+}
+
 /// Returns advice for a program that has ended with this log, after a semicolon, or "".
 pub(super) fn advise_on_end(command: &str, end: ProcessEnd, log: &[String]) -> String {
-    let names_root =
-        |line: &String| line.split(|c: char| !c.is_alphanumeric() && c != '/').any(|word| word == "root");
     let ProcessEnd::Exited(status) = end else { return String::new() };
     match advise_on_shell_status(command, status) {
         Some(advice) => advice,
-        None if rustix::process::geteuid().is_root() && log.iter().rev().take(8).any(names_root) => {
+        None if rustix::process::geteuid().is_root() && log.iter().rev().take(8).any(|line| has_user_root(line)) => {
             "; if it refuses to run as root, run rumormill as another user, or drop root in the script: chown nobody \
              \"$RUMORMILL_DATA\"; exec setpriv --reuid=nobody --regid=nogroup --clear-groups PROGRAM"
                 .to_owned()
