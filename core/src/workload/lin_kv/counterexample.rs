@@ -4,7 +4,8 @@
 //! would allow a linearization. To help the reader, the writes of the values that these operations read are
 //! then added. This module creates no text.
 
-use super::register::{Certainty, Linearization, NULL, Op, search};
+use super::register::{Certainty, Linearization, NULL, Op, check};
+use crate::base::hash::IndexSet;
 
 /// Maximum number of steps of each search.
 /// If a search gives up, the result keeps an operation that might be unnecessary.
@@ -68,6 +69,7 @@ fn contradicting_prefix_len(ops: &[Op], failing_op: usize, candidates: &[usize],
 /// The other updates become optional, and the other reads are left out. Returns `false` if the search gives
 /// up.
 fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
+    let required: IndexSet<usize> = required.iter().copied().collect();
     let mut relaxed = Vec::new();
     for (index, op) in ops.iter().enumerate() {
         if required.contains(&index) {
@@ -77,7 +79,7 @@ fn is_contradictory(ops: &[Op], required: &[usize], end: u64) -> bool {
             relaxed.push(Op { ended, certainty: Certainty::Indeterminate, ..*op });
         }
     }
-    matches!(search(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
+    matches!(check(&relaxed, MAX_MINIMIZE_STEPS), Linearization::Invalid(_))
 }
 
 /// Extends `conflict` so that it has a possible writer of each non-null value that its operations read.

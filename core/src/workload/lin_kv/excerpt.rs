@@ -4,7 +4,7 @@
 //! value that was written before it. So it has an order if the history has one, and an excerpt without an
 //! order refutes the history.
 
-use super::register::{Certainty, Linearization, Op, RegisterAction, search};
+use super::register::{Certainty, Linearization, Op, RegisterAction, check};
 use crate::base::hash::IndexSet;
 
 /// The numbers of ends in the excerpts that are tried.
@@ -46,7 +46,7 @@ fn refute(
         let preceding_end = ends.len().checked_sub(end_count + 1)?;
         let excerpt = relax(excerpt(ops, ends[preceding_end], until));
         let excerpt_ops: Vec<Op> = excerpt.iter().map(|(_, op)| *op).collect();
-        match search(&excerpt_ops, max_steps) {
+        match check(&excerpt_ops, max_steps) {
             Linearization::Valid(_) => {}
             Linearization::Invalid(op) => return Some((excerpt, op)),
             Linearization::GaveUp(_) => return None,

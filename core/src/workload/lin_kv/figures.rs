@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::descriptions::describe_violation;
 use super::excerpt::find_contradiction;
 use super::keys::{KeyHistory, is_refused_cas};
-use super::register::{Certainty, Linearization, search, search_twice};
+use super::register::{Certainty, Linearization, check, check_twice};
 use super::{Request, Response};
 use crate::base::figure::Times;
 use crate::base::hash::{IndexMap, IndexSet};
@@ -140,7 +140,7 @@ fn check_key(
     max_steps: u64,
     run_context: &RunContext<'_>,
 ) -> (KeyCheck, Verdict, Option<Value>) {
-    let with_refusals = search_twice(&history.ops, max_steps);
+    let with_refusals = check_twice(&history.ops, max_steps);
     if let Linearization::Valid(value) = with_refusals {
         return (KeyCheck::Linearizable, Verdict::Pass, Some(history.value(value).clone()));
     }
@@ -149,7 +149,7 @@ fn check_key(
     // It also has fewer choices, and its counterexamples are easier to follow.
     let plain = history.without_refusals();
     let has_refusals = history.entries.iter().any(|entry| is_refused_cas(entry));
-    let without_refusals = if has_refusals { search_twice(&plain.ops, max_steps) } else { with_refusals };
+    let without_refusals = if has_refusals { check_twice(&plain.ops, max_steps) } else { with_refusals };
 
     // A short excerpt may decide a history that is too hard to search, or too long to explain.
     let contradiction = match without_refusals {
@@ -201,7 +201,7 @@ fn maelstrom_verdict(history: &KeyHistory<'_>, max_steps: u64) -> Verdict {
     if lenient_ops.len() == history.ops.len() {
         return Verdict::Fail;
     }
-    match search(&lenient_ops, max_steps) {
+    match check(&lenient_ops, max_steps) {
         Linearization::Valid(_) => Verdict::Pass,
         Linearization::Invalid(_) => Verdict::Fail,
         Linearization::GaveUp(_) => Verdict::Unknown,

@@ -1,6 +1,6 @@
 //! Judges a register that is read only once, after all writes. It knows neither keys nor requests.
 
-use super::register::{Certainty, Linearization, NULL, Op, RegisterAction, search};
+use super::register::{Certainty, Linearization, NULL, Op, RegisterAction, check};
 use crate::workload::HistoryIndex;
 
 /// Budget of the search, in steps.
@@ -46,7 +46,7 @@ pub fn can_be_last_value(writes: &[RegisterWrite], value: Option<u32>) -> bool {
         certainty: Certainty::Definite,
     });
 
-    !matches!(search(&ops, MAX_STEPS), Linearization::Invalid(_))
+    !matches!(check(&ops, MAX_STEPS), Linearization::Invalid(_))
 }
 
 /// Returns the id that the search uses for a value, or for the empty register.

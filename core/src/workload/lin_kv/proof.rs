@@ -2,7 +2,7 @@
 //! legal order.
 
 use super::keys::KeyHistory;
-use super::register::{Linearization, NULL, longest_order, search};
+use super::register::{Linearization, NULL, check, longest_order};
 use super::{Request, Response};
 use crate::workload::evidence::{LinearizabilityProof, OrderStep, Proof};
 use crate::workload::linearizability::select_shown;
@@ -81,7 +81,7 @@ fn is_legal_if_open(
     }
 
     let keys = KeyHistory::split_by_key(&entries);
-    keys.iter().all(|key| !matches!(search(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
+    keys.iter().all(|key| !matches!(check(&key.ops, MAX_RECHECK_STEPS), Linearization::Invalid(_)))
 }
 
 /// Returns the proof that `failing_op` fits nowhere, and the invocations of the operations that it shows.
@@ -93,7 +93,7 @@ fn prove(
     conflict: &[usize],
 ) -> (LinearizabilityProof, Vec<HistoryIndex>) {
     let ops = &history.ops;
-    let order = longest_order(&history.ops);
+    let order = longest_order(ops, failing_op);
     let shown = select_shown(ops, &order, failing_op, conflict);
 
     let mut steps = Vec::new();

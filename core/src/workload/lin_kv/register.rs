@@ -1,16 +1,21 @@
 //! A register as an object for the [linearizability checker](linearizability), with the rules that prune its
-//! search.
+//! search. A history with [unique values](blocks) needs no search.
 //!
 //! This module knows no client, no node and no JSON.
 
 use crate::workload::linearizability::{self, Choices, INITIAL, Object, SearchNode, UnendedOps};
 pub(super) use crate::workload::linearizability::{Certainty, Linearization};
 
+mod blocks;
 mod deadlines;
 mod unique_values;
 
+use blocks::UniqueWrites;
 use deadlines::{last_needs, with_deadlines_if_many};
 use unique_values::UniqueValues;
+
+/// Maximum number of steps of a search that only lengthens the order in a proof.
+const MAX_ORDER_STEPS: u64 = 50_000;
 
 /// An operation on the register.
 pub(super) type Op = linearizability::Op<RegisterAction>;
@@ -71,16 +76,24 @@ impl RegisterAction {
     }
 }
 
+/// Checks whether a history is linearizable. `max_steps` limits the search, if the history needs one.
+pub(super) fn check(ops: &[Op], max_steps: u64) -> Linearization {
+    match UniqueWrites::new(ops) {
+        Some(history) => history.decide(),
+        None => search(ops, max_steps),
+    }
+}
+
 /// Searches depth-first for a linearization, within a [budget](linearizability::search) of steps.
-pub(super) fn search(ops: &[Op], max_steps: u64) -> Linearization {
+fn search(ops: &[Op], max_steps: u64) -> Linearization {
     search_pruned(ops, max_steps, None)
 }
 
-/// Searches for a linearization like `search`, and tries once more if that gives up.
+/// Checks a history like `check`, and tries once more if that gives up.
 /// The second search is pruned by the values that are written only once. Its result counts only if it finds a
 /// valid order.
-pub(super) fn search_twice(ops: &[Op], max_steps: u64) -> Linearization {
-    let plain = search(ops, max_steps);
+pub(super) fn check_twice(ops: &[Op], max_steps: u64) -> Linearization {
+    let plain = check(ops, max_steps);
     let Linearization::GaveUp(_) = plain else { return plain };
     let Some(unique) = UniqueValues::find(ops) else { return plain };
 
@@ -96,7 +109,13 @@ fn search_pruned(ops: &[Op], max_steps: u64, unique: Option<&UniqueValues>) -> L
 }
 
 /// Returns the [longest legal order](linearizability::longest_order) of a history that is not linearizable.
-pub(super) fn longest_order(ops: &[Op]) -> Vec<usize> {
+/// If the history is too hard to search, the order lacks the open operations that it does not need.
+pub(super) fn longest_order(ops: &[Op], misfit: usize) -> Vec<usize> {
+    if let Some(history) = UniqueWrites::new(ops)
+        && let Linearization::GaveUp(_) = search(ops, MAX_ORDER_STEPS)
+    {
+        return history.find_order_before(misfit);
+    }
     linearizability::longest_order(&Register { unique: None }, &with_deadlines_if_many(ops))
 }
 

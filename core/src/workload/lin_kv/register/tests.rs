@@ -95,6 +95,7 @@ fn the_search_agrees_with_brute_force() {
         let expected = has_order(&ops, NULL, 0);
         let result = search(&ops, 100_000);
         assert_eq!(matches!(result, Linearization::Valid(_)), expected, "{seed}: {result:?} {ops:#?}");
+        assert_eq!(matches!(check(&ops, 100_000), Linearization::Valid(_)), expected, "{seed}: {ops:#?}");
         *if expected { &mut valid } else { &mut invalid } += 1;
     }
 
@@ -263,4 +264,67 @@ fn the_minimal_conflict_is_not_linearizable() {
     }
 
     assert!(total_len > 300, "{total_len}");
+}
+
+/// Creates a history in which each update writes a new value. About one operation reads a random value.
+fn history_with_unique_values(stream: &mut Stream, count: u64) -> Vec<Op> {
+    let length = 1 + stream.below(40);
+    let kind_count = 4 + stream.below(4);
+    let mut ops = random_history(stream, count as usize, 2, length);
+
+    let mut current = NULL;
+    for (new, op) in (1..).zip(&mut ops) {
+        let seen = if stream.below(count) == 0 { stream.below(u64::from(new) + 2) as u32 } else { current };
+        op.action = match stream.below(kind_count) {
+            0 | 1 => RegisterAction::Read(seen),
+            2 | 3 => RegisterAction::Write(new),
+            4 | 5 => RegisterAction::Cas(seen, new),
+            _ => RegisterAction::Cas(seen, seen),
+        };
+        if op.certainty == Certainty::Definite || stream.below(2) == 0 {
+            current = op.action.written_value().unwrap_or(current);
+        }
+    }
+    ops
+}
+
+#[test]
+fn unique_values_get_the_verdict_and_the_misfit_of_the_search_without_a_step() {
+    let mut valid = 0;
+    let mut invalid = 0;
+    for seed in 0..5_000 {
+        let mut ops = history_with_unique_values(&mut Key::new(seed, "unique").stream(), 1 + seed % 12);
+        match check(&ops, 0) {
+            Linearization::Valid(value) => {
+                // The search must also accept a read of the final value.
+                let action = RegisterAction::Read(value);
+                ops.push(Op { action, invoked: 9_000, ended: Some(9_001), certainty: Certainty::Definite });
+                assert_eq!(search(&ops, u64::MAX), Linearization::Valid(value), "{seed}: {ops:#?}");
+                valid += 1;
+            }
+            Linearization::Invalid(misfit) => {
+                assert_eq!(search(&ops, u64::MAX), Linearization::Invalid(misfit), "{seed}: {ops:#?}");
+                let conflict: Vec<Op> = minimal_conflict(&ops, misfit).iter().map(|op| ops[*op]).collect();
+                assert!(!has_order(&conflict, NULL, 0), "{seed}: {conflict:#?}");
+                invalid += 1;
+            }
+            Linearization::GaveUp(_) => panic!("{seed}: {ops:#?}"),
+        }
+    }
+
+    assert!(valid > 1_000 && invalid > 1_000, "{valid} with an order, {invalid} without");
+}
+
+#[test]
+fn a_wrong_read_after_many_concurrent_writes_is_explained_by_two_reads_and_their_writes() {
+    let op =
+        |action, invoked, ended| Op { action, invoked, ended: Some(ended), certainty: Certainty::Definite };
+    let mut ops: Vec<Op> = (1..=40).map(|i| op(RegisterAction::Write(i as u32), i, 100 + i)).collect();
+    ops.push(op(RegisterAction::Read(7), 200, 201));
+    assert_eq!(check(&ops, 0), Linearization::Valid(7));
+
+    ops.push(op(RegisterAction::Read(9), 202, 203));
+    assert_eq!(check(&ops, 0), Linearization::Invalid(41));
+    assert_eq!(minimal_conflict(&ops, 41), [6, 8, 40, 41]);
+    assert_eq!(longest_order(&ops, 41)[39..], [6, 40]);
 }
