@@ -77,14 +77,11 @@ enum LogOp {
 enum LogKvRequest {
     #[default]
     None,
-    Read,
+    /// A read for the first `op_count` waiting operations. Its answer may be too old for later ones.
+    Read { op_count: usize },
     /// A compare-and-set that stores `log`, serialized as `value`.
     /// It completes the first `op_count` waiting operations.
-    Cas {
-        log: StoredLog,
-        value: Value,
-        op_count: usize,
-    },
+    Cas { log: StoredLog, value: Value, op_count: usize },
 }
 
 impl Node for Log {
@@ -199,7 +196,7 @@ impl Log {
 
         let has_writes = log != topic.log;
         let kv_request = if topic.is_stale || !has_writes {
-            topic.in_flight = LogKvRequest::Read;
+            topic.in_flight = LogKvRequest::Read { op_count: topic.waiting.len() };
             Ask::Read { key: key.clone() }
         } else if let Ok(to) = Value::from_serialize(&log) {
             // To create the key, compare with 0: a stored log is never a number, so this fails if another
@@ -272,34 +269,39 @@ impl Topic {
     /// Handles a reply of `lin-kv`.
     /// Returns the operations that it completes, each as (client request id, offset of an appended message).
     fn handle_answer(&mut self, answer: Result<Answer, Rejection>) -> Vec<(u64, i64)> {
-        match (std::mem::take(&mut self.in_flight), answer) {
+        let op_count = match (std::mem::take(&mut self.in_flight), answer) {
             (LogKvRequest::Cas { log, value, op_count }, Ok(Answer::Swapped)) => {
                 // Replay the operations on the old log, to find the offset of each appended message.
                 let mut old_log = std::mem::replace(&mut self.log, log);
                 self.stored = Some(value);
                 return self.waiting.drain(..op_count).map(|(id, op)| (id, old_log.apply(&op))).collect();
             }
-            (LogKvRequest::Read, Ok(Answer::Value(value))) => {
+            (LogKvRequest::Read { op_count }, Ok(Answer::Value(value))) => {
                 // A value that is not a valid log was not written by this protocol, and is overwritten.
                 self.log = value.read().unwrap_or_default();
                 self.stored = Some(value);
+                op_count
             }
-            (LogKvRequest::Read, Err(Rejection { code: ErrorCode::KeyDoesNotExist, .. })) => {
+            (LogKvRequest::Read { op_count }, Err(Rejection { code: ErrorCode::KeyDoesNotExist, .. })) => {
                 self.log = StoredLog::default();
                 self.stored = None;
+                op_count
             }
             // Another node changed the log first, or the outcome is unknown. Read the log again.
             _ => {
                 self.is_stale = true;
                 return Vec::new();
             }
-        }
+        };
 
         self.is_stale = false;
         // Operations that would not change the fresh log are complete.
         // They append nothing, so their offset is unused.
         let log = &self.log;
-        self.waiting.extract_if(.., |(_, op)| log.is_unchanged_by(op)).map(|(id, _)| (id, 0)).collect()
+        self.waiting
+            .extract_if(..op_count, |(_, op)| log.is_unchanged_by(op))
+            .map(|(id, _)| (id, 0))
+            .collect()
     }
 }
 
@@ -395,20 +397,20 @@ mod tests {
     }
 
     #[test]
-    fn polls_that_come_while_a_log_is_read_share_the_answer() {
+    fn polls_that_come_while_a_log_is_read_share_the_next_read() {
         let mut node = node();
         let mut output = vec![render(&node.request(Request::Poll { offsets: Offsets::new() }))];
         output.push(render(&node.request(Request::Poll { offsets: offsets(0) })));
         output.push(render(&node.request(Request::Poll { offsets: offsets(1) })));
+        output.push(render(&node.request(Request::Poll { offsets: offsets(3) })));
         output.push(render(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
-        output.push(render(&node.request(Request::Poll { offsets: offsets(2) })));
-        output.push(render(&node.answer(0, value(r#"{ "messages": [7, 8], "committed": null }"#))));
+        output.push(render(&node.answer(0, value(r#"{ "messages": [7, 8, 9], "committed": null }"#))));
         expect![[r#"
             Reply(Call(0), PollOk { msgs: {} })
             Ask(LinKv, 0, Read { key: "k" })
             Reply(Call(1), PollOk { msgs: {"k": [(0, 7), (1, 8)]} })
-            Reply(Call(2), PollOk { msgs: {"k": [(1, 8)]} })
             Ask(LinKv, 0, Read { key: "k" })
+            Reply(Call(2), PollOk { msgs: {"k": [(1, 8), (2, 9)]} })
             Reply(Call(3), PollOk { msgs: {} })
         "#]]
         .assert_eq(&output.concat());
