@@ -32,7 +32,7 @@ use crate::workload::{Problem, Verdict};
 mod entries;
 mod excusing_protocol;
 
-pub(crate) use entries::{check_names, format_entry};
+pub(crate) use entries::{check_names, format_entry, list_warnings};
 pub(crate) use excusing_protocol::{excuse_known_failures, hide_known_failures};
 
 /// The reason why a run has no verdict if its control did not get far enough.

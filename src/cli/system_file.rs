@@ -132,6 +132,10 @@ pub(super) fn load(path: &Path, protocols: &Protocols) -> Result<Deployment, Fai
     }
 
     known::check_names(&deployment).map_err(|error| to_failure(&deployment, error))?;
+    for warning in known::list_warnings(&deployment) {
+        super::print_note(&format!("warning: {}", to_failure(&deployment, warning).text));
+    }
+
     let folder = deployment.to_absolute(".");
     let folder_name = folder.file_name().map(|name| sanitize_file_name(&name.to_string_lossy()));
     deployment.name.get_or_insert(folder_name.unwrap_or_else(|| "system".to_owned()));

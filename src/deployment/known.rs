@@ -10,7 +10,7 @@ use super::templates::{RequestTemplate, Values};
 use super::{Check, Clients, Pattern};
 use crate::base::hash::IndexSet;
 use crate::results::reach::FaultGroup;
-use crate::scenario::document::ScenarioError;
+use crate::scenario::document::{ScenarioError, nearest};
 
 /// A failure that is counted and shown, but does not fail `test`, `hunt` or `merge`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -51,12 +51,12 @@ impl KnownFailure {
         Ok(())
     }
 
-    /// Checks that each of `requests` is a type that clients send, and that `check` can blame one of them.
-    /// Any type is valid if a command prints the requests, because a run need not have all of its types.
-    pub(crate) fn validate_requests(&self, clients: &Clients, check: &Check) -> Result<(), ScenarioError> {
-        let Some(requests) = &self.requests else { return Ok(()) };
+    /// Returns a warning for each of `requests` that clients do not send, or else one if `check` can blame
+    /// none of them. There are none if a command prints the requests, whose types are then unknown.
+    pub(crate) fn list_request_warnings(&self, clients: &Clients, check: &Check) -> Vec<ScenarioError> {
+        let Some(requests) = &self.requests else { return Vec::new() };
         if clients.send.is_empty() {
-            return Ok(());
+            return Vec::new();
         }
 
         let mut sent = IndexSet::default();
@@ -71,20 +71,25 @@ impl KnownFailure {
         }
 
         let writes: Vec<&str> = writes.iter().map(String::as_str).collect();
-        if let Some(index) = requests.iter().position(|request| !sent.contains(request)) {
-            let error = ScenarioError::unknown_name("write", &requests[index], &writes);
-            return Err(error.under_key(&format!("requests.{index}")));
+        let mut warnings = Vec::new();
+        for (index, request) in requests.iter().enumerate().filter(|(_, request)| !sent.contains(*request)) {
+            let advice = match nearest(request, &writes) {
+                Some(write) => format!("did you mean `{write}`?"),
+                None => offer_writes(&writes),
+            };
+            let text = format!("clients do not send `{request}`, so this type accepts nothing; {advice}");
+            warnings.push(ScenarioError::at(format!("requests.{index}"), text));
         }
 
-        if !requests.iter().any(|request| writes.contains(&request.as_str())) {
+        if warnings.is_empty() && !requests.iter().any(|request| writes.contains(&request.as_str())) {
             let text = format!(
-                "`{}` is not a whole write of this check, so the entry can never match; name one of `{}`",
+                "`{}` is not a whole write of this check, so the entry can never match; {}",
                 requests[0],
-                writes.join("`, `")
+                offer_writes(&writes)
             );
-            return Err(ScenarioError::at("requests.0", text));
+            warnings.push(ScenarioError::at("requests.0", text));
         }
-        Ok(())
+        warnings
     }
 
     pub(crate) fn needs_no_fault(&self) -> bool {
@@ -94,5 +99,14 @@ impl KnownFailure {
     /// Returns the faults of `needs`.
     pub(crate) fn to_groups(&self) -> BTreeSet<FaultGroup> {
         self.needs.iter().flatten().filter_map(|name| FaultGroup::from_key(name)).collect()
+    }
+}
+
+/// Returns the advice for an entry whose check has these types of writes.
+fn offer_writes(writes: &[&str]) -> String {
+    if writes.is_empty() {
+        "remove the entry".to_owned()
+    } else {
+        format!("name one of `{}`", writes.join("`, `"))
     }
 }

@@ -1,4 +1,4 @@
-//! An entry of `[[known]]` that names something that does not exist is an error, with its line and a remedy.
+//! An entry of `[[known]]` that names something that does not exist is reported with its line and a remedy.
 
 use support::{CommandOutput, Workspace, assert_says};
 
@@ -19,8 +19,14 @@ fn check_entry(file: &str, failure: &str, key: &str) -> CommandOutput {
     workspace.run(["check", "rumormill.toml"])
 }
 
+#[track_caller]
+fn assert_is_valid(file: &str, key: &str) {
+    let output = check_entry(file, "all", key);
+    assert!(output.code == 0 && !output.contains("known.0"), "{output:?}");
+}
+
 #[test]
-fn a_mistyped_entry_is_an_error() {
+fn a_type_that_can_accept_nothing_is_a_warning() {
     let flow = "`PUT /drafts/$ID, POST /publish/$ID`";
     for (failure, key, words) in [
         ("all", "requests = ['POST /note/$ID']", "did you mean `POST /notes/$ID`?"),
@@ -29,6 +35,15 @@ fn a_mistyped_entry_is_an_error() {
         ("all", "requests = ['PUT /drafts/$ID']", flow),
         ("all", "requests = ['GET /drafts']", "can never match"),
         ("notes", "requests = ['POST /last/$ID']", "name one of `POST /notes/$ID`"),
+        ("all", "requests = ['first', 'second']", "`second`, so this type accepts nothing"),
+    ] {
+        assert_says(&check_entry(FILE, failure, key), 0, &["warning: rumormill.toml:11:", words]);
+    }
+}
+
+#[test]
+fn a_mistyped_entry_is_an_error() {
+    for (failure, key, words) in [
         ("all", "requests = 'POST /notes/$ID'", "list"),
         ("all", "requests = [1]", "known.0.requests.0"),
         ("all", "request = ['POST /notes/$ID']", "did you mean `requests`?"),
@@ -47,10 +62,10 @@ fn an_entry_that_can_match_is_valid() {
         "requests = ['POST /notes/$ID', 'POST /last/$ID']",
         "requests = ['PUT /drafts/$ID, POST /publish/$ID', 'DELETE /drafts/$ID']",
     ] {
-        assert_says(&check_entry(FILE, "all", key), 0, &[]);
+        assert_is_valid(FILE, key);
     }
 
     let lines: Vec<&str> = FILE.lines().filter(|line| !line.starts_with("send")).collect();
     let with_command = lines.join("\n").replace("[clients]", "[clients]\nrequests = './load'") + "\n";
-    assert_says(&check_entry(&with_command, "all", "requests = ['any type']"), 0, &[]);
+    assert_is_valid(&with_command, "requests = ['any type']");
 }

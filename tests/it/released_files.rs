@@ -280,9 +280,8 @@ fn a_known_failure_is_still_limited_to_its_role_and_its_requests() {
         let accepted = CommandOutput::new(release.run(&command)).json();
         assert_eq!(accepted["known_runs"], 1, "{accepted}");
 
-        // An entry may name only requests that the load has.
-        let changed = release.read(file).replace("send = [", r#"send = ["PUT /notes/$ID", "#);
-        std::fs::write(release.files.path().join(file), changed.replace(entry, other_entry)).unwrap();
+        let changed = release.read(file).replace(entry, other_entry);
+        std::fs::write(release.files.path().join(file), changed).unwrap();
         let new = CommandOutput::new(release.run(&command)).json();
         assert_eq!(new["verdict"], "fail", "{new}");
     }

@@ -35,8 +35,7 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
 
     for (index, entry) in deployment.known.iter().enumerate() {
         let KnownFailure { failure, requests, role, .. } = entry;
-        let check = deployment.checks.get(to_check_name(failure));
-        let is_check = check.is_some();
+        let is_check = deployment.checks.contains_key(to_check_name(failure));
         if is_check && role.is_some() {
             let text = "the failure of a check has no role; remove this key";
             return Err(ScenarioError::at(format!("known.{index}.role"), text));
@@ -47,10 +46,6 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
                 let text =
                     "only a check with `once_in` or `latest_in` knows its requests; use `text` instead";
                 return Err(ScenarioError::at(format!("known.{index}.requests"), text));
-            }
-            if let Some(check) = check {
-                let result = entry.validate_requests(&deployment.clients, check);
-                result.map_err(|error| error.under_key(&format!("known.{index}")))?;
             }
             continue;
         }
@@ -63,6 +58,18 @@ pub(crate) fn check_names(deployment: &Deployment) -> Result<(), ScenarioError> 
         return Err(ScenarioError::at(format!("known.{index}.failure"), text));
     }
     Ok(())
+}
+
+/// Returns the warnings about types in `requests` that can accept nothing.
+pub(crate) fn list_warnings(deployment: &Deployment) -> Vec<ScenarioError> {
+    let mut warnings = Vec::new();
+    for (index, entry) in deployment.known.iter().enumerate() {
+        let Some(check) = deployment.checks.get(to_check_name(&entry.failure)) else { continue };
+        for warning in entry.list_request_warnings(&deployment.clients, check) {
+            warnings.push(warning.under_key(&format!("known.{index}")));
+        }
+    }
+    warnings
 }
 
 /// Returns a name without the word that reports put before that of a check.
