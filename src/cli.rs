@@ -20,6 +20,7 @@ use crate::report::ci_log::escape_commands;
 use crate::report::commands::program_path;
 use crate::report::terminal::{DEFAULT_WIDTH, Detail, Terminal};
 use crate::report::{ColourMode, RawFields};
+use crate::results::traffic::describe_unfinished_traffic;
 
 mod builtin;
 mod check;
@@ -316,6 +317,11 @@ fn end_command(result: CliResult, out: &mut dyn Write) -> u8 {
             // An interrupt by the user is not an error.
             let prefix = if failure.exit == Exit::Interrupted { "" } else { "error: " };
             _ = writeln!(io::stderr(), "{prefix}{}", escape_commands(&lines.join("\n")));
+            if failure.exit == Exit::Interrupted
+                && let Some(text) = describe_unfinished_traffic()
+            {
+                print_note(&format!("note: {text}"));
+            }
             failure.exit as u8
         }
     }

@@ -8,3 +8,4 @@ pub(crate) mod progress;
 pub(crate) mod reach;
 pub(crate) mod step_coverage;
 pub(crate) mod tally;
+pub(crate) mod traffic;

@@ -16,10 +16,9 @@ use super::settings::Settings;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::thread_pool::core_count;
 use crate::base::time::{Offset, Span, Time};
-use crate::cancellation::has_cancelled;
 use crate::deployment::Deployment;
 use crate::failure::Failure;
-use crate::results::pace::{Cost, Pace, RequestLog};
+use crate::results::pace::{Cost, Pace};
 use crate::results::progress::StatusLine;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
@@ -107,13 +106,8 @@ struct Calibration<'a> {
 
 /// Returns the plan of a hunt, or `None` if the hunt ends here.
 ///
-/// `count_run` gets the trials that fail, or that keep the hunt from passing. `see_unfinished` gets the
-/// requests of those that are cut short.
-pub(super) fn calibrate(
-    hunt: &Hunt<'_>,
-    count_run: &dyn Fn(MeasuredRun),
-    see_unfinished: &(dyn Fn(&RequestLog) + Sync),
-) -> Result<Option<Plan>, Failure> {
+/// `count_run` gets the trials that fail, or that keep the hunt from passing.
+pub(super) fn calibrate(hunt: &Hunt<'_>, count_run: &dyn Fn(MeasuredRun)) -> Result<Option<Plan>, Failure> {
     let mut settings = hunt.settings.clone();
     let scenario = (hunt.load)(&settings)?;
 
@@ -131,15 +125,7 @@ pub(super) fn calibrate(
 
     // A run of nodes in Rust cannot be abandoned, so a wrong guess would cost time.
     let jobs = if hunt.subject.program.is_some() { hunt.batch.jobs.unwrap_or_else(core_count) } else { 1 };
-    let run = |trial: &Trial| {
-        let result = trial.run(hunt, &settings);
-        if has_cancelled()
-            && let Ok(Some((_, log))) = &result
-        {
-            see_unfinished(log);
-        }
-        result
-    };
+    let run = |trial: &Trial| trial.run(hunt, &settings);
 
     let measured =
         with_lookahead(jobs, &run, |lookahead| measure(&calibration, &mut Trials::new(hunt, lookahead)))?;

@@ -24,7 +24,6 @@ use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
 use crate::report::short::describe_progress;
 use crate::results::hunt_result::HuntResult;
-use crate::results::pace::RequestLog;
 use crate::results::progress::now;
 use crate::results::tally::Cause;
 use crate::scenario::Scenario;
@@ -86,8 +85,6 @@ pub(crate) struct EndedHunt {
     pub(crate) is_out_of_time: bool,
     /// When further runs of programs must end.
     pub(crate) deadline: Option<Instant>,
-    /// What the nodes were sending in a trial that was cut short.
-    pub(crate) unfinished_traffic: Option<String>,
     /// Remarks for the user, such as why a failure could not be shrunk.
     pub(crate) notes: Vec<String>,
     /// An error if a file could not be written.
@@ -153,15 +150,7 @@ impl Hunt<'_> {
         };
 
         let mut seeds = self.batch.runs.start..self.batch.runs.start;
-        let traffic = Mutex::new(None);
-        let see_unfinished = |log: &RequestLog| {
-            // Servers have a latency already.
-            if self.to_sorter().has_event_budget {
-                *lock(&traffic) = log.describe_traffic();
-            }
-        };
-
-        if let Some(plan) = calibrate(self, &count_trial, &see_unfinished)? {
+        if let Some(plan) = calibrate(self, &count_trial)? {
             plan.describe(&mut lock(journal).result);
 
             let mut batch = self.batch.clone();
@@ -170,8 +159,7 @@ impl Hunt<'_> {
             seeds = self.run_seeds(&plan, &batch, journal)?;
         }
 
-        let unfinished_traffic = lock(&traffic).take();
-        Ok(EndedHunt { unfinished_traffic, ..self.finish(journal, seeds, started_at) })
+        Ok(self.finish(journal, seeds, started_at))
     }
 
     /// Runs seeds until the batch ends, and returns them.
@@ -261,7 +249,6 @@ impl Hunt<'_> {
             first_result_at,
             is_out_of_time,
             deadline,
-            unfinished_traffic: None,
             notes: examined.notes,
             status,
         }

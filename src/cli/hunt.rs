@@ -41,6 +41,7 @@ use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::results::hunt_result::{HuntResult, Obstacle};
 use crate::results::progress::{StatusLine, now};
 use crate::results::tally::Cause;
+use crate::results::traffic::describe_unfinished_traffic;
 use crate::run::QuietPanics;
 use crate::sim::fault::NemesisKind;
 use crate::sweep::shard::Shard;
@@ -212,17 +213,8 @@ fn run_hunt(
         interrupt,
     };
 
-    let EndedHunt {
-        result,
-        first_failure,
-        seeds,
-        first_result_at,
-        is_out_of_time,
-        deadline,
-        unfinished_traffic,
-        notes,
-        status,
-    } = hunt.run(empty, || own_nodes.map_or(Ok(()), |loaded| loaded.check_durable()))?;
+    let EndedHunt { result, first_failure, seeds, first_result_at, is_out_of_time, deadline, notes, status } =
+        hunt.run(empty, || own_nodes.map_or(Ok(()), |loaded| loaded.check_durable()))?;
 
     for note in &notes {
         print_note(note);
@@ -252,7 +244,7 @@ fn run_hunt(
         }
 
         commands.push(Row::warning(&text));
-        commands.extend(unfinished_traffic.map(|text| Row::warning(&text)));
+        commands.extend(describe_unfinished_traffic().map(|text| Row::warning(&text)));
     }
 
     if is_maelstrom_node {

@@ -61,6 +61,7 @@ pub(super) mod stepped_process;
 mod storm;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub(super) mod traced;
+mod traffic;
 mod verdict;
 mod worker;
 

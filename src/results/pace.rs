@@ -8,11 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
-use crate::base::rounded::format_time;
-use crate::base::text::format_thousands;
 use crate::base::time::{Span, Time};
 use crate::sim::{Observer, TraceEvent};
-use crate::watch::descriptions::payload_type;
 
 /// The least unit of time. Systems that recover at once still have timeouts and retries.
 const MIN_UNIT: Span = Span::from_secs(1);
@@ -112,9 +109,6 @@ struct Request {
     served: Option<Time>,
 }
 
-/// The type of one message in so many is read, because that means parsing the message of a program.
-const MESSAGES_PER_SAMPLE: u64 = 500;
-
 /// The requests of a run.
 #[derive(Debug, Default)]
 pub(crate) struct RequestLog {
@@ -127,8 +121,6 @@ pub(crate) struct RequestLog {
     /// While no request is open, and while any is.
     idle: Activity,
     busy: Activity,
-    message_count: u64,
-    sampled_types: IndexMap<String, u64>,
     pub(crate) has_syncs: bool,
     pub(crate) has_children: bool,
     /// The usual steps of its requests and timers.
@@ -138,17 +130,6 @@ pub(crate) struct RequestLog {
 impl RequestLog {
     pub(crate) fn has_requests(&self) -> bool {
         !self.requests.is_empty()
-    }
-
-    /// Says in sentences what the nodes of an unfinished run were sending. Returns `None` if it was little.
-    pub(crate) fn describe_traffic(&self) -> Option<String> {
-        let (name, _) = self.sampled_types.iter().max_by_key(|(_, count)| **count)?;
-        Some(format!(
-            "when the time was over, the nodes of one run had sent {} messages in {} of virtual time, mostly \
-             `{name}`. If they pass it around without end, --latency makes that cheaper",
-            format_thousands(self.message_count),
-            format_time(self.latest_event),
-        ))
     }
 
     pub(crate) fn measure_cost(&self) -> Cost {
@@ -262,12 +243,6 @@ impl Observer for RequestLog {
             {
                 self.requests.entry(operation).and_modify(|request| request.served = Some(now));
             }
-            TraceEvent::Deliver(_, message) => {
-                self.message_count += 1;
-                if self.message_count.is_multiple_of(MESSAGES_PER_SAMPLE) {
-                    *self.sampled_types.entry(payload_type(message)).or_default() += 1;
-                }
-            }
             TraceEvent::Sync { .. } => self.has_syncs = true,
             _ => {}
         }
@@ -280,26 +255,6 @@ mod tests {
 
     fn at(second: usize) -> Time {
         Time::ZERO + Span::from_secs(second as u64)
-    }
-
-    #[test]
-    fn much_traffic_is_named_by_its_most_frequent_type() {
-        use crate::workload::broadcast::Request;
-
-        let envelope = crate::sim::Envelope { src: NodeId(0), dst: NodeId(1), sent: Time::ZERO };
-        let rare = Request::GossipStats;
-        let mut log = RequestLog::default();
-        log.see(at(1), &TraceEvent::Deliver(envelope, &rare));
-        assert_eq!(log.describe_traffic(), None);
-
-        for message in [&rare, &Request::Read, &Request::Read, &rare, &Request::Read] {
-            for _ in 0..1_000 {
-                log.see(at(2), &TraceEvent::Deliver(envelope, message));
-            }
-        }
-
-        let text = log.describe_traffic().unwrap();
-        assert!(text.contains("5,001 messages") && text.contains("mostly `read`"), "{text}");
     }
 
     /// Each text is a node, with a request in each second: `+` is served at once, and `~` after a second. n0

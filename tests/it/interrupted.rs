@@ -2,13 +2,13 @@
 //! (Stored sweeps: `sweep/interrupted.rs`.)
 #![cfg(target_os = "linux")]
 
-use std::io::Read as _;
+use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Child, Output, Stdio};
 use std::time::Duration;
 
 use rustix::process::Signal;
 use serde_json::Value;
-use support::{Workspace, fixed_command, program, send_signal};
+use support::{TRACING, Workspace, fixed_command, program, send_signal, skip_without};
 
 /// A run that takes minutes.
 const LONG: [&str; 3] = ["thousand-nodes", "--set", "workload.broadcast.time_limit=10000s"];
@@ -138,6 +138,28 @@ fn an_interrupted_run_is_not_judged_but_keeps_its_trace() {
         assert!(trace.ends_with('\n'));
         assert!(trace.lines().all(|line| serde_json::from_str::<Value>(line).is_ok()), "whole lines");
         assert_eq!(std::fs::read_dir(workspace.path("")).unwrap().count(), 1, "nothing else is left");
+    }
+}
+
+#[test]
+fn an_interrupted_test_names_the_message_that_programs_pass_around() {
+    if skip_without(&["python3", TRACING]) {
+        return;
+    }
+
+    let workspace = Workspace::with("node.py", include_str!("../fixtures/answers_errors.py"));
+    for seeds in ["--seed 0", "--seeds 0..2"] {
+        let test = format!(
+            "test -w echo --node-count 2 --rate 100 --time-limit 6000 --timeout 6000 {seeds} --log-stderr --virtual \
+             --bin python3 -- -S node.py"
+        );
+        let mut child = start(&workspace, test.split(' '));
+        let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
+        assert!(lines.any(|line| line.contains("busy")));
+
+        send_signal(&child, Signal::INT);
+        let rest: String = lines.collect();
+        assert!(child.wait().unwrap().code() == Some(130) && rest.contains("mostly `error`"), "{rest}");
     }
 }
 

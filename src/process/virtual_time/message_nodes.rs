@@ -271,6 +271,10 @@ impl MessageNodes {
         }
 
         run.sent_bytes += message_bytes(&body);
+        if !matches!(dest, Address::Client(_)) {
+            run.traffic.count(&body, ctx.host_time());
+        }
+
         let node = &mut self.nodes[me.index()];
         match dest {
             Address::Node(dst) => {

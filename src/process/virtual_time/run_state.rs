@@ -14,6 +14,7 @@ use super::nodes::Warnings;
 use super::processor::PinnedCpu;
 use super::secrets::Secrets;
 use super::stepped_process::{Process, StepInput};
+use super::traffic::TrafficSampler;
 use super::{PreparationError, SpawnMode, StartError};
 use crate::base::hash::IndexMap;
 use crate::base::id::{ClientId, Members, NodeId};
@@ -67,6 +68,7 @@ pub(crate) struct RunState {
     /// Number of bytes in all lines and packets that programs have sent so far, counted as for the limit on
     /// bytes in flight.
     pub(super) sent_bytes: usize,
+    pub(super) traffic: TrafficSampler,
     /// The processor that the simulator and its programs share until the end of the run.
     pub(crate) processor: Option<PinnedCpu>,
     pub(crate) inspection: Option<Inspection>,
@@ -138,6 +140,7 @@ impl RunState {
             shortage: (spawn_mode == SpawnMode::None).then(|| Errno::MFILE.into()),
             log_sink,
             sent_bytes: 0,
+            traffic: TrafficSampler::default(),
             processor: PinnedCpu::pin(),
             inspection: None,
         }
