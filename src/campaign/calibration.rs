@@ -102,6 +102,8 @@ struct Calibration<'a> {
     status: StatusLine,
     /// What the run without faults has cost, once it is known and if runs have a budget.
     cost: Cell<Option<Cost>>,
+    /// Whether the system has used TCP in a run with an outage.
+    has_tcp_in_outage: Cell<bool>,
 }
 
 /// Returns the plan of a hunt, or `None` if the hunt ends here.
@@ -121,6 +123,7 @@ pub(super) fn calibrate(hunt: &Hunt<'_>, count_run: &dyn Fn(MeasuredRun)) -> Res
         count_run,
         status,
         cost: Cell::new(None),
+        has_tcp_in_outage: Cell::new(false),
     };
 
     // A run of nodes in Rust cannot be abandoned, so a wrong guess would cost time.
@@ -189,7 +192,8 @@ fn measure(
         return Ok(None);
     };
     let Some(clock_tasks) = calibration.list_clock_reads(trials, &calm_trial)? else { return Ok(None) };
-    Ok(Some(Measurements { calm, clock_tasks, pace, opening }))
+    let has_tcp = calm.has_tcp || calibration.has_tcp_in_outage.get();
+    Ok(Some(Measurements { calm, has_tcp, clock_tasks, pace, opening }))
 }
 
 impl Calibration<'_> {
@@ -307,6 +311,9 @@ impl Calibration<'_> {
         let mut trial = OutageTrial::default();
         for (planned, period) in self.list_trials(node, fault) {
             let Some((run, log)) = trials.take(&planned, likely)? else { return Ok(None) };
+            if log.has_tcp {
+                self.has_tcp_in_outage.set(true);
+            }
 
             trial.pace = log.measure(node, &period);
             trial.is_noticed |= trial.pace.failover_ns.is_none() || log.has_disturbance(node, &period);

@@ -123,6 +123,7 @@ pub(crate) struct RequestLog {
     busy: Activity,
     pub(crate) has_syncs: bool,
     pub(crate) has_children: bool,
+    pub(crate) has_tcp: bool,
     /// The usual steps of its requests and timers.
     pub(crate) tasks: Vec<UsualTask>,
 }

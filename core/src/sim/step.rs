@@ -183,6 +183,7 @@ pub struct StepFinder {
     /// The repetition of each open request, and the latest one of each client.
     open_requests: IndexMap<usize, usize>,
     latest_of_client: IndexMap<ClientId, usize>,
+    has_tcp: bool,
     /// The name that is being written. It is kept for its memory.
     name: String,
 }
@@ -226,6 +227,7 @@ impl StepFinder {
             nodes: IndexMap::default(),
             open_requests: IndexMap::default(),
             latest_of_client: IndexMap::default(),
+            has_tcp: false,
             name: String::new(),
         }
     }
@@ -233,6 +235,11 @@ impl StepFinder {
     /// Returns the roles by which steps are named.
     pub fn roles(&self) -> &Roles {
         &self.roles
+    }
+
+    /// Returns whether nodes or clients have used TCP so far, even outside all tasks. Checks do not count.
+    pub fn has_tcp(&self) -> bool {
+        self.has_tcp
     }
 
     /// Returns the name of a step's task, such as "add" or "restart of db".
@@ -248,6 +255,11 @@ impl StepFinder {
     /// Returns the name of a step within its task, such as "db receives from app #2".
     pub fn name_of(&self, step: &Step) -> String {
         format!("{} #{}", self.kind_of(step), step.number)
+    }
+
+    fn see_packet_type(&mut self, hosts: [PacketHost; 2], name: &str) {
+        let is_tcp = name.starts_with("tcp:") || name.starts_with("tcp_open:");
+        self.has_tcp |= is_tcp && !hosts.contains(&PacketHost::Checks);
     }
 
     /// Follows an event of the run, and returns the step that this event is, if it is one.
@@ -274,6 +286,10 @@ impl StepFinder {
             // Packets at time 0 are those that servers have exchanged during their boot.
             TraceEvent::Packet { src, dst, sent, body } if now > Time::ZERO => {
                 self.see_arrival(now, [src, dst], sent, body)
+            }
+            TraceEvent::Packet { src, dst, body, .. } => {
+                self.see_packet_type([src, dst], &read_type(body));
+                None
             }
             TraceEvent::Timer(node, timer) if self.clients == Clients::Simulated => {
                 self.see_timer(now, node, timer)
@@ -391,6 +407,8 @@ impl StepFinder {
         body: &dyn Payload,
     ) -> Option<Step> {
         let name = read_type(body);
+        self.see_packet_type([src, dst], &name);
+
         // The type of a packet is "protocol:port". Any other type is that of a message.
         // `transport` is `None` for a packet that is not a step, but still passes its task on to the
         // receiver.

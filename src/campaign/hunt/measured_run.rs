@@ -147,6 +147,7 @@ impl MeasuredRun {
 
         let load = Time::ZERO + scenario.warmup..summary.storm_end;
         log.tasks = lock_driver(&driver).to_log().list_usual_tasks(&load);
+        log.has_tcp = lock_driver(&driver).to_log().finder.has_tcp();
         log.has_children = summary.programs.has_children;
         Ok((run, log))
     }

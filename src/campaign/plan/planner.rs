@@ -60,6 +60,8 @@ pub(crate) struct Measurements {
     /// The usual tasks with their reads of the wall clock, if the hunt steps clocks.
     pub(crate) clock_tasks: Vec<UsualTask>,
     pub(crate) pace: Pace,
+    /// Whether the system has used TCP at any time of these runs, such as at a start.
+    pub(crate) has_tcp: bool,
     /// The outage with which some runs begin, if the failover after it is slow.
     pub(crate) opening: Option<Fault>,
 }
@@ -113,7 +115,7 @@ impl<'a> Planner<'a> {
             }
         }
 
-        let needless_kinds = list_needless_kinds(hunt, &given, &measured.calm.tasks);
+        let needless_kinds = list_needless_kinds(hunt, &given, &measured);
         given.faults.excluded.extend(&needless_kinds);
 
         let unit = given.faults.interval.unwrap_or(measured.pace.to_unit());
@@ -260,7 +262,6 @@ impl<'a> Planner<'a> {
             tasks.iter().flat_map(|task| &task.steps).any(|(step, _)| events.contains(&step.event))
         };
 
-        let mut arrivals = list_arrivals(&calm.tasks);
         match kind {
             NemesisKind::ClockStep => has_step(&self.measured.clock_tasks, &[StepEvent::ClockRead]),
             NemesisKind::Disk => calm.has_syncs,
@@ -269,8 +270,8 @@ impl<'a> Planner<'a> {
                 &[FileCall::Create, FileCall::Write, FileCall::Extend].map(StepEvent::Change),
             ),
             NemesisKind::KillChild => calm.has_children,
-            NemesisKind::Lookups | NemesisKind::NewAddress => arrivals.next().is_some(),
-            _ if TCP_KINDS.contains(&kind) => arrivals.any(|arrival| arrival.transport == Transport::Segment),
+            NemesisKind::Lookups | NemesisKind::NewAddress => list_arrivals(&calm.tasks).next().is_some(),
+            _ if TCP_KINDS.contains(&kind) => self.measured.has_tcp,
             _ => true,
         }
     }
@@ -500,10 +501,11 @@ fn list_arrivals(tasks: &[UsualTask]) -> impl Iterator<Item = Arrival> {
 }
 
 /// Returns the kinds of TCP that the hunt would draw by default, if the system has used only UDP.
-fn list_needless_kinds(hunt: &Hunt<'_>, given: &Settings, tasks: &[UsualTask]) -> Vec<NemesisKind> {
-    let transports: Vec<_> = list_arrivals(tasks).map(|arrival| arrival.transport).collect();
-    let is_only_udp =
-        !transports.is_empty() && transports.iter().all(|transport| *transport == Transport::Datagram);
+fn list_needless_kinds(hunt: &Hunt<'_>, given: &Settings, measured: &Measurements) -> Vec<NemesisKind> {
+    let transports: Vec<_> = list_arrivals(&measured.calm.tasks).map(|arrival| arrival.transport).collect();
+    let is_only_udp = !measured.has_tcp
+        && !transports.is_empty()
+        && transports.iter().all(|transport| *transport == Transport::Datagram);
     let is_chosen = !hunt.named_kinds.iter().all(kinds::is_strategy)
         || kinds::has_all(given)
         || given.nodes.system_file().is_some_and(|file| !file.faults.kinds.is_empty());

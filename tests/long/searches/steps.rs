@@ -72,6 +72,18 @@ fn datagrams_are_duplicated_in_the_first_run_and_get_no_faults_of_tcp() {
 }
 
 #[test]
+fn a_single_connection_keeps_the_faults_of_tcp() {
+    let Some(workspace) = system(&["roles.peer = { run = 'exec python3 -S steps.py peer', count = 2 }"])
+    else {
+        return;
+    };
+    for seconds in [0, 2] {
+        let output = run(&workspace, &format!("{FIRST_RUN} --env GREETS_AFTER={seconds}"));
+        assert!(output.code == 0 && !output.contains("UDP"), "{output:?}");
+    }
+}
+
+#[test]
 fn with_all_kinds_some_runs_have_the_strict_disk_and_a_failure_says_that_it_needs_it() {
     let Some(workspace) = system(&[STORE, WRITER]) else { return };
     let others = "-partition,-pause,-kill,-stall,-stop,-reset,-split,-one-client,-skew,-clock-step,-disk,-full-disk,\
