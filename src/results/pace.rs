@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::sim::{Observer, TraceEvent};
 
@@ -32,11 +33,30 @@ const WARM_PERIOD: Span = Span::from_secs(1);
 pub(crate) struct Pace {
     /// From the loss of a node until the others serve without it. `None` if they do not.
     pub(crate) failover_ns: Option<u64>,
+    /// From that loss until the last sign that the others did not serve yet. `None` without such a sign,
+    /// because `failover_ns` may then be only the gap between two requests.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) min_failover_ns: Option<u64>,
     /// From its return until the next success. `None` after a failover, or without a success.
     pub(crate) restart_ns: Option<u64>,
 }
 
 impl Pace {
+    /// Says what the requests have shown. The text is empty if they have shown nothing.
+    pub(crate) fn describe(self) -> String {
+        let format = |nanos: u64| format_span(Span::from_nanos(nanos));
+        let Some(most) = self.failover_ns.map(format) else {
+            let Some(time) = self.restart_ns.map(format) else { return String::new() };
+            return format!("no failover, and a success came {time} after an outage");
+        };
+
+        match self.min_failover_ns.map(format) {
+            None => "the others served after a node's loss".to_owned(),
+            Some(least) if least == most => format!("the others served {most} after a node's loss"),
+            Some(least) => format!("the others served {least} to {most} after a node's loss"),
+        }
+    }
+
     /// Returns the unit of the rules, in whole tenths of a second.
     /// The longest faults then outlast a failover.
     pub(crate) fn to_unit(self) -> Span {
@@ -109,6 +129,21 @@ struct Request {
     served: Option<Time>,
 }
 
+impl Request {
+    /// Returns whether it was served, but took much longer than `usual`.
+    fn is_late(&self, usual: Span) -> bool {
+        self.served.is_some_and(|at| at > self.sent + usual + usual + LATENESS)
+    }
+}
+
+/// The bounds that requests put on the length of a failover.
+#[derive(Clone, Copy, Debug)]
+struct Failover {
+    /// `None` if no request has failed or was late meanwhile.
+    least: Option<Span>,
+    most: Span,
+}
+
 /// The requests of a run.
 #[derive(Debug, Default)]
 pub(crate) struct RequestLog {
@@ -156,7 +191,11 @@ impl RequestLog {
         let served =
             self.requests.values().filter_map(|request| request.served).filter(|at| *at >= outage.end);
         let restart = served.min().filter(|_| failover.is_none()).map(|at| at.since(outage.end));
-        Pace { failover_ns: failover.map(Span::as_nanos), restart_ns: restart.map(Span::as_nanos) }
+        Pace {
+            failover_ns: failover.map(|failover| failover.most.as_nanos()),
+            min_failover_ns: failover.and_then(|failover| failover.least).map(Span::as_nanos),
+            restart_ns: restart.map(Span::as_nanos),
+        }
     }
 
     /// Returns whether another node has behaved differently during an outage: it has failed a request or
@@ -178,13 +217,13 @@ impl RequestLog {
             // The failures of a node that has them anyway say nothing.
             None => !failing.contains(&request.node),
             Some(_) if failing.contains(&request.node) && !serving.contains(&request.node) => true,
-            Some(at) => at > request.sent + slowest + slowest + LATENESS,
+            Some(_) => request.is_late(slowest),
         })
     }
 
     /// A failover is over when each other node that serves at all has begun to serve several requests in a
     /// row.
-    fn find_failover(&self, absent: NodeId, outage: &Range<Time>) -> Option<Span> {
+    fn find_failover(&self, absent: NodeId, outage: &Range<Time>) -> Option<Failover> {
         let mut by_node: IndexMap<NodeId, Vec<Request>> = IndexMap::default();
         for request in
             self.requests.values().filter(|request| request.node != absent && request.sent < outage.end)
@@ -195,6 +234,7 @@ impl RequestLog {
 
         let is_served = |request: &Request| request.served.is_some();
         let mut end = None;
+        let mut last_wait = None;
         for requests in by_node.values() {
             let (before, during) =
                 requests.split_at(requests.partition_point(|request| request.sent < outage.start));
@@ -206,12 +246,27 @@ impl RequestLog {
                     1
                 };
                 let streak = during.windows(length).find(|streak| streak.iter().all(is_served))?;
-                end = end.max(streak.iter().filter_map(|request| request.served).min());
+                let first_success = streak.iter().filter_map(|request| request.served).min()?;
+                end = end.max(Some(first_success));
+                last_wait = last_wait.max(find_last_wait(requests, outage.start, first_success));
             }
         }
 
-        end.map(|end| end.since(outage.start))
+        Some(Failover { least: last_wait.map(|at| at.since(outage.start)), most: end?.since(outage.start) })
     }
+}
+
+/// Returns the last time from `loss` to `end` at which a node was sent a request in vain, or served one late.
+/// Its slowest response to a later request counts as usual.
+fn find_last_wait(requests: &[Request], loss: Time, end: Time) -> Option<Time> {
+    let later = requests.iter().filter(|request| request.sent >= end);
+    let usual = later.filter_map(|request| Some(request.served?.since(request.sent))).max();
+
+    let unusual = requests
+        .iter()
+        .filter(|request| request.served.is_none() || usual.is_some_and(|usual| request.is_late(usual)));
+    let times = unusual.map(|request| request.served.unwrap_or(request.sent));
+    times.filter(|at| (loss..=end).contains(at)).max()
 }
 
 impl Observer for RequestLog {
@@ -253,6 +308,9 @@ impl Observer for RequestLog {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::id::ClientId;
+    use crate::base::rng::{Key, Stream};
+    use crate::workload::{ReadOrWrite, broadcast};
 
     fn at(second: usize) -> Time {
         Time::ZERO + Span::from_secs(second as u64)
@@ -283,6 +341,69 @@ mod tests {
             |node| to_log(&["++.........++", node]).has_disturbance(NodeId(0), &(at(2)..at(11)));
         assert_eq!(["+++.+++++++++", "~++~+++++++++", ".....++++++++"].map(is_disturbed), [true; 3]);
         assert_eq!(["+++++++++++.+", "+.++.+++.++++", "............."].map(is_disturbed), [false; 3]);
+    }
+
+    /// Returns the trace of two nodes that cannot serve during `stop`. They drop its requests, or queue them.
+    fn draw_trace(
+        stream: &mut Stream,
+        stop: &Range<Time>,
+        latency: Span,
+    ) -> Vec<(Time, TraceEvent<'static>)> {
+        let max_gap = 20 + stream.below(1_000);
+        let has_queue = stream.below(2) == 0;
+        let body = &broadcast::Request::Read;
+
+        let mut trace = Vec::new();
+        let mut now = Time::ZERO;
+        while now < at(20) {
+            now = now + Span::from_millis(1 + stream.below(max_gap));
+            let node = NodeId(1 + stream.below(2) as u32);
+            let operation = trace.len();
+            trace.push((now, TraceEvent::Invoke(operation, ClientId(0), node, body, ReadOrWrite::Changes)));
+
+            let response = TraceEvent::Response(operation, ClientId(0), node, Ok(body));
+            if !stop.contains(&now) {
+                trace.push((now + latency, response));
+            } else if has_queue {
+                trace.push((stop.end + latency, response));
+            }
+        }
+
+        trace.sort_by_key(|(time, _)| *time);
+        trace
+    }
+
+    #[test]
+    fn a_claimed_time_of_waiting_is_in_the_trace() {
+        let mut claim_count = 0;
+        for seed in 0..300 {
+            let stream = &mut Key::new(seed, "failover").stream();
+            let stop = at(3)..at(3) + Span::from_millis(seed % 3 * stream.below(2_000));
+            let latency = Span::from_millis(stream.below(300));
+            let trace = draw_trace(stream, &stop, latency);
+            let mut log = RequestLog::default();
+            for (time, event) in &trace {
+                log.see(*time, event);
+            }
+
+            let pace = log.measure(NodeId(0), &(at(3)..at(20)));
+            let text = pace.describe();
+            let Some(least) = pace.min_failover_ns.map(Span::from_nanos) else {
+                assert!(!text.contains(char::is_numeric), "{seed}: {text}");
+                continue;
+            };
+
+            let most = Span::from_nanos(pace.failover_ns.unwrap());
+            for claimed in [least, most] {
+                assert!(text.contains(&format_span(claimed)), "{seed}: {text}");
+                assert!(trace.iter().any(|(time, _)| *time == stop.start + claimed), "{seed}: {text}");
+            }
+            let real = (stop.end + latency).since(stop.start);
+            assert!(!stop.is_empty() && (least..=most).contains(&real), "{seed}: {text}, but {real:?}");
+            claim_count += 1;
+        }
+
+        assert!(claim_count > 100, "{claim_count}");
     }
 
     #[test]

@@ -406,11 +406,7 @@ fn describe_settings(settings: &Calibrated, reach: &Reach) -> String {
     let Calibrated { pace, unit_ns, time_limit_ns, time_limits_ns, rate, stress, .. } = settings;
     let load = if reach.requests > 0 { format!(", {rate} requests/s") } else { String::new() };
     let format = |nanos: u64| format_span(Span::from_nanos(nanos));
-    let cause = match (pace.failover_ns, pace.restart_ns) {
-        (Some(time), _) => format!("the others served {} after a node's loss", format(time)),
-        (None, Some(time)) => format!("no failover, and a success came {} after a restart", format(time)),
-        (None, None) => String::new(),
-    };
+    let cause = pace.describe();
 
     let length = match *time_limits_ns {
         Some([short, long]) if short < long => format!("{} to {}", format(short), format(long)),

@@ -213,7 +213,7 @@ fn a_hunt_alone_finds_the_missing_sync_of_the_first_system() {
     );
 
     let output = run(&workspace, "hunt --fail-fast --budget 0s --rate 4");
-    assert_says(&output, 1, &["check: nothing-lost", "crashes", "not fully shrunk", "after a restart"]);
+    assert_says(&output, 1, &["check: nothing-lost", "crashes", "not fully shrunk", "after an outage"]);
     assert_says(&workspace.shell(output.row("next")), 1, &["was acknowledged, but is not in"]);
 }
 
