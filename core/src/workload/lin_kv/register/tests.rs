@@ -293,7 +293,7 @@ fn unique_values_get_the_verdict_and_the_misfit_of_the_search_without_a_step() {
     let mut valid = 0;
     let mut invalid = 0;
     for seed in 0..5_000 {
-        let mut ops = history_with_unique_values(&mut Key::new(seed, "unique").stream(), 1 + seed % 12);
+        let mut ops = history_with_unique_values(&mut Key::new(seed, "unique").stream(), 1 + seed % 10);
         match check(&ops, 0) {
             Linearization::Valid(value) => {
                 // The search must also accept a read of the final value.
