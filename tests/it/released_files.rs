@@ -241,6 +241,22 @@ fn saved_failures_of_a_log_and_of_a_channel_still_fail() {
 }
 
 #[test]
+fn saved_failures_still_depend_on_tolerates_and_on_their_late_messages() {
+    let release = release_named("421ee4ee");
+    for (file, key) in [("saved/tolerates.json", "tolerates"), ("saved/late-messages.json", "deviations")] {
+        let mut saved: serde_json::Value = serde_json::from_str(&release.read(file)).unwrap();
+        saved.as_object_mut().unwrap().remove(key).unwrap();
+        std::fs::write(release.files.path().join("without.json"), saved.to_string()).unwrap();
+
+        for (file, must_fail) in [(file, true), ("without.json", false)] {
+            let output = release.run_program(&example("odd_nodes"), &format!("run {file} --json"));
+            let report = CommandOutput::new(output).json();
+            assert_eq!(report["verdict"] == "fail", must_fail, "{key}: {report}");
+        }
+    }
+}
+
+#[test]
 fn merged_hunts_keep_their_walks_their_known_failures_and_a_thin_pass() {
     let release = release_named("ce66251f");
     let merge = |parts: &str, out: &str| {

@@ -1,8 +1,8 @@
-"""Writes a Rust file that uses every public item of the library, so that the compiler names those that a change breaks.
+"""Writes Rust files that use every public item of the libraries, so that the compiler names those that a change breaks.
 
-    python3 tests/released/api.py tests/released/VERSION/api.rs
+    python3 tests/released/api.py tests/released/VERSION
 
-Run it at a release, and add the file to tests/released/4655519/crate/tests/released.rs. It holds only what the files of
+`add.sh` runs it. It writes api.rs for rumormill, and tokio_api.rs for rumormill-tokio. Each holds only what the files of
 earlier releases lack. It prints how many items it uses in which way, and those that it leaves out.
 
 Each enum gets an exhaustive `match`, and each struct and variant that a program can build gets a literal. Left alone is
@@ -24,8 +24,10 @@ import sys
 LIBRARY = "rumormill"
 CORE = "rumormill_core"
 NODE = "rumormill_node"
+TOKIO = "rumormill_tokio"
 # Keys of rustdoc's JSON whose numbers refer to items.
 REFERENCES = {"id", "root", "items", "impls", "implementations", "variants", "fields", "tuple"}
+PATH = rf"\b(?:{LIBRARY}|{NODE}|{TOKIO})(?:::\w+)+"
 FORMATS = range(50, 58)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -74,25 +76,40 @@ class Unreachable(Exception):
     """No public path leads to a type."""
 
 
-def main(file):
-    older = [path.read_text() for path in (ROOT / "tests/released").glob("*/api*.rs") if path.resolve() != file]
-    library = Library(merged(document(LIBRARY), merged(document(CORE), document(NODE))), "\n".join(older))
+def main(folder):
+    node = document(NODE)
+    found = merged(document(LIBRARY), merged(document(CORE), node))
+    older = read_older("api*.rs", folder)
+    library = Library(found, "\n".join(older), {LIBRARY: found["root"]})
     kinds = {path: library.item(number) for number, paths in library.paths.items() for path in paths}
     if not kinds.get(f"{LIBRARY}::node::Node"):
         sys.exit(f"{LIBRARY}::node::Node was not found, so the list would lack the items of {NODE}")
-    uses = Uses(library, older)
+    write(folder / "api.rs", Uses(library, older, LIBRARY))
+
+    found = merged(document(TOKIO, ROOT / "tokio"), node)
+    older = read_older("tokio_api.rs", folder)
+    library = Library(found, "\n".join(older), {TOKIO: found["root"], NODE: node["root"]})
+    write(folder / "tokio_api.rs", Uses(library, older, TOKIO, node["index"]))
+
+
+def read_older(pattern: str, folder: pathlib.Path) -> list[str]:
+    """The texts of the matching files of all releases but the one in `folder`."""
+    return [path.read_text() for path in (ROOT / "tests/released").glob(f"*/{pattern}") if path.parent != folder]
+
+
+def write(file: pathlib.Path, uses: "Uses") -> None:
     file.parent.mkdir(exist_ok=True)
     file.write_text(HEADER + uses.text())
     print(*(f"{count:5} {what}" for what, count in uses.counts.items()), *uses.unnamed, sep="\n")
 
 
-def document(crate: str) -> dict:
+def document(crate: str, workspace: pathlib.Path = ROOT) -> dict:
     """Rustdoc's JSON of one package with all features."""
     target = ROOT / "target/api"
     package = crate.replace("_", "-")
     command = ["cargo", "rustdoc", "--quiet", "--package", package, "--lib", "--all-features", "--target-dir", target]
     command += ["--", "-Z", "unstable-options", "--output-format", "json", "--document-hidden-items", "--cap-lints", "allow"]
-    subprocess.run(command, cwd=ROOT, check=True, env={**os.environ, "RUSTC_BOOTSTRAP": "1"})
+    subprocess.run(command, cwd=workspace, check=True, env={**os.environ, "RUSTC_BOOTSTRAP": "1"})
     found = json.loads((target / f"doc/{crate}.json").read_text())
     if found["format_version"] not in FORMATS:
         sys.exit(f"rustdoc writes format {found['format_version']}, and this script reads {FORMATS}")
@@ -161,6 +178,11 @@ def is_exhaustive(item: dict) -> bool:
     return "non_exhaustive" not in json.dumps(item["attrs"])
 
 
+def qualifier(function: dict) -> str:
+    """The keyword before `fn`, with a space, if there is one."""
+    return "".join(f"{word} " for word in ("const", "async") if function["header"][f"is_{word}"])
+
+
 def unnumbered(piece):
     return re.sub(r"\bfn f\d+", "fn f", piece)
 
@@ -168,10 +190,11 @@ def unnumbered(piece):
 class Library:
     """The items of the library, their paths, and types as Rust writes them."""
 
-    def __init__(self, found, older):
+    def __init__(self, found, older, roots):
         self.index, self.summaries = found["index"], found["paths"]
         paths = collections.defaultdict(dict)
-        self.visit(self.item(found["root"]), LIBRARY, VISIBLE, (), paths)
+        for crate, root in roots.items():
+            self.visit(self.item(root), crate, VISIBLE, (), paths)
         # A type can be called by an alias that is only another name for it.
         for number in list(paths):
             renamed = self.renamed(self.item(number))
@@ -179,7 +202,7 @@ class Library:
                 aliases = {path: max(seen, ALIAS) for path, seen in paths[number].items()}
                 paths[renamed] = {**aliases, **paths[renamed]}
         # Older files have an item most often by the path that was its first. By another, all would be said again.
-        older = collections.Counter(re.findall(rf"\b{LIBRARY}(?:::\w+)+", older))
+        older = collections.Counter(re.findall(PATH, older))
         rank = lambda path: (-older[path[0]], path[1], path[0].count(":"), path[0])
         self.paths = {number: [path for path, _ in sorted(of.items(), key=rank)] for number, of in paths.items()}
 
@@ -351,17 +374,19 @@ class Library:
 class Uses:
     """The pieces of the file. Each uses an item in one way, and begins in the first column."""
 
-    def __init__(self, library, older):
+    def __init__(self, library, older, crate, foreign=()):
+        """Uses the items of a crate. Of those whose numbers are in `foreign`, it uses only the paths."""
         self.library, self.pieces, self.unnamed, self.counts = library, [], [], collections.Counter()
         self.known = {unnumbered(piece) for text in older for piece in re.split(r"\n(?=[^\s}])", text.rstrip())}
         for number, (path, *_) in sorted(library.paths.items(), key=lambda item: item[1]):
             item = library.item(number)
             use = item and getattr(self, f"use_{opened(item)[0]}", None)
-            if use:
+            if use and str(number) not in foreign:
                 with self.names(path):
                     use(item, path)
-        self.use_impls([item for item in library.index.values() if "impl" in item["inner"] and item["crate_id"] == 0])
-        self.use_other_paths()
+        items = [item for number, item in library.index.items() if number not in foreign]
+        self.use_impls([item for item in items if "impl" in item["inner"] and item["crate_id"] == 0])
+        self.use_other_paths(crate)
 
     def text(self):
         numbers = iter(range(len(self.pieces)))
@@ -380,10 +405,10 @@ class Uses:
         if piece not in self.known:
             self.pieces.append(piece)
 
-    def function(self, what, scope, inputs, output, body, const=""):
+    def function(self, what, scope, inputs, output, body, keyword=""):
         parameters, conditions = scope
         inputs = joined(f"a{place}: {of}" for place, of in enumerate(inputs))
-        head = f"{const}fn f{joined(parameters, '<{}>')}({inputs}){joined([output], ' -> {}')}"
+        head = f"{keyword}fn f{joined(parameters, '<{}>')}({inputs}){joined([output], ' -> {}')}"
         self.add(what, f"{head}{joined(conditions, ' where {}')} {{ {body} }}")
 
     def same(self, what, scope, one, other, value="a0"):
@@ -517,7 +542,8 @@ class Uses:
                 inputs, output = inner["sig"]["inputs"], inner["sig"]["output"]
                 inputs = [f"{'self' if name == 'self' else '_'}: {self.library.type(of)}" for name, of in inputs]
                 output = output and self.library.type(output)
-                head = f"fn {child['name']}{joined(parameters, '<{}>')}({joined(inputs)}){joined([output], ' -> {}')}"
+                head = f"{qualifier(inner)}fn {child['name']}{joined(parameters, '<{}>')}({joined(inputs)})"
+                head += joined([output], " -> {}")
                 body = "()" if output == "impl serde::ser::Serialize" else "loop {}"
                 items.append(f"{head}{joined(conditions, ' where {}')} {{ {body} }}")
         for kind, bound in map(opened, opened(trait)[1]["bounds"]):
@@ -605,9 +631,8 @@ class Uses:
             lifetime = inputs[0][1:].split(" ")[0]
             output = re.sub(r"&(?!')", f"&{lifetime} ", output).replace("'_", lifetime)
         text = lambda part: re.sub(r"\bSelf\b", own, part)
-        call = f"{path}{joined(chosen, '::<{}>')}({arguments}){end}"
-        const = "const " if inner["header"]["is_const"] else ""
-        self.function(what, (parameters, map(text, conditions)), map(text, inputs), text(output), call, const)
+        call = f"{path}{joined(chosen, '::<{}>')}({arguments}){'.await' * inner['header']['is_async']}{end}"
+        self.function(what, (parameters, map(text, conditions)), map(text, inputs), text(output), call, qualifier(inner))
 
     def constant(self, what, of, path, scope=((), ())):
         # A list may become longer.
@@ -620,14 +645,14 @@ class Uses:
         else:
             self.add(what, f"const _: {of} = {path};")
 
-    def use_other_paths(self):
-        """Uses each path that nothing else names."""
+    def use_other_paths(self, crate):
+        """Uses each path of the crate that nothing else names."""
         text = "\n".join([*self.pieces, *self.known])
-        paths = set(re.findall(rf"\b{LIBRARY}(?:::\w+)+", text))
+        paths = set(re.findall(PATH, text))
         named = {path[: end.start()] for path in paths for end in re.finditer("::|$", path)}
         for number, paths in self.library.paths.items():
             item = self.library.item(number)
-            for path in sorted(set(paths) - named):
+            for path in sorted(path for path in set(paths) - named if path.startswith(f"{crate}::")):
                 if item and opened(item)[0] in ("enum", "struct"):
                     first = self.library.paths[number][0]
                     self.same("other paths", self.library.scope(item), own(item, path), own(item, first))

@@ -151,6 +151,13 @@ run $walk --budget 0s
 mv failures/*.json saved/walk.json
 run $walk --budget 50runs --out walk-hunt
 grep -q '"strategy": "walks"' walk-hunt/hunt.json
+# A failure that needs a late message, as a walk has saved it.
+program=$examples/odd_nodes save_of_hunt late-messages -w channel -p datagrams --nemesis slow --latency 5 --latency-dist constant \
+  --set workload.channel.max_size=100
+grep -q '"delay":' saved/late-messages.json
+# A cluster that fails only because it must tolerate a node that is gone.
+save_of_hunt tolerates -w lin-kv --node-count 2 --nemesis crash --set tolerates=1
+grep -q '"tolerates": 1' saved/tolerates.json
 cat > saved/named-roles.json << 'END'
 {
   "format": 1, "name": "named-roles", "seed": 1, "nodes": 4,
@@ -282,6 +289,7 @@ open run saved/sockets.json $sockets
 for name in server disk command stall log check set transactions http flow system-anchors faults; do open run saved/$name.json ${options[$name]}; done
 open run saved/anchors.json
 open run saved/walk.json
+open run saved/tolerates.json
 open merge walk-hunt --out walk-hunt-again
 for file in walk-hunt/failures/*.json; do open regress "$file"; done
 for file in system/*.toml; do open check "$file"; done

@@ -1,4 +1,5 @@
-//! Lists what users of `rumormill` can reach, and compares it with `tests/public-interface.txt`.
+//! Lists what users of `rumormill` and `rumormill-tokio` can reach, and compares it with
+//! `tests/public-interface.txt`.
 //!
 //! The list has names, not signatures: `tests/released/` checks that those stay.
 
@@ -51,16 +52,19 @@ fn is_hidden_in(library: &Library, module: &Item, owner: &str, binding: &Binding
 
 fn find_interface(library: &Library) -> Interface {
     let mut interface = Interface::default();
-    let start = Route {
-        is_unnamed: false,
-        is_in_prelude: false,
-        is_hidden: false,
-        is_renamed: false,
-        depth: 0,
-        path: "rumormill".to_owned(),
-    };
+    let mut queue = BTreeSet::new();
+    for package in ["rumormill", "rumormill_tokio"] {
+        let start = Route {
+            is_unnamed: false,
+            is_in_prelude: false,
+            is_hidden: false,
+            is_renamed: false,
+            depth: 0,
+            path: package.to_owned(),
+        };
+        queue.insert((start, library.items_at("main", &[package.to_owned()])[0]));
+    }
 
-    let mut queue = BTreeSet::from([(start, library.items_at("main", &["rumormill".to_owned()])[0])]);
     while let Some((route, id)) = queue.pop_first() {
         if interface.items.contains_key(&id) {
             if !route.is_unnamed {
@@ -76,7 +80,7 @@ fn find_interface(library: &Library) -> Interface {
             let is_hidden = route.is_hidden || is_hidden_in(library, item, module, binding);
             let mut next = Route {
                 is_unnamed: false,
-                is_in_prelude: route.path == "rumormill::prelude",
+                is_in_prelude: route.path.ends_with("::prelude"),
                 is_hidden,
                 is_renamed: false,
                 depth: route.depth + 1,
@@ -306,6 +310,7 @@ fn the_list_has_all_that_users_can_reach_and_nothing_else() {
 (no path) shapes::kinds::Kind::Round  variant  (hidden)
 (no path) shapes::kinds::Kind::Round::radius  field  (hidden)
 rumormill  mod
+rumormill_tokio  mod
 shapes  mod
 shapes::Draw  trait
 shapes::Draw::draw  required fn

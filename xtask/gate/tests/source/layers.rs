@@ -52,7 +52,8 @@ fn part_of<'a>(parts: &'a [Part], file: &str) -> &'a Part {
 /// Each `lib.rs` only re-exports, and is in no layer. Only paths between files in `folder` count.
 fn violations(library: &Library, parts: &[Part], folder: &str) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
-    for mention in &library.mentions {
+    // The package for async nodes is in no layer. Its manifest lets it use only the interface of a node.
+    for mention in library.mentions.iter().filter(|it| !it.file.starts_with("tokio/")) {
         let file = &mention.file;
         let path = mention.path.join("::");
         let targets = library.resolve(&mention.module, &mention.path);

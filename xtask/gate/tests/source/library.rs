@@ -86,9 +86,12 @@ impl Library {
         let (first, rest) = path.split_first().unwrap();
         let start = match first.as_str() {
             "crate" => module.split("::").next().unwrap(),
-            "rumormill" | "rumormill_core" | "rumormill_linux" | "rumormill_node" | "rumormill_protocols" => {
-                first
-            }
+            "rumormill"
+            | "rumormill_core"
+            | "rumormill_linux"
+            | "rumormill_node"
+            | "rumormill_protocols"
+            | "rumormill_tokio" => first,
             "self" | "super" => return self.resolve_within(module, path),
             _ if self.has_name(module, first) => return self.resolve_within(module, path),
             _ => return vec![Target::Outside],

@@ -53,6 +53,9 @@ mod without_path_e698f39e;
 mod api_ce66251f;
 #[path = "../../../ce66251f/without_path.rs"]
 mod without_path_ce66251f;
+#[cfg(target_os = "linux")]
+#[path = "../../../421ee4ee/api.rs"]
+mod api_421ee4ee;
 mod node;
 mod own_workload;
 
