@@ -20,7 +20,7 @@ use crate::node::{
 
 mod timers;
 
-use timers::{HandlerTime, Timers};
+use timers::{Due, HandlerTime, Timers};
 
 /// Maximum time for which the effects of a held start wait for the first input.
 const MAX_START_DELAY: Span = Span::from_secs(1);
@@ -70,13 +70,24 @@ pub struct Driver<N: Node> {
     timers: Timers<N::Timer>,
     /// The timers of background syncs.
     /// Unlike other timers, they cannot be cancelled, and equal ones do not replace each other.
-    sync_timers: VecDeque<(Time, N::Timer)>,
-    /// The messages that the node has sent to itself, with their times.
-    own_messages: VecDeque<(Time, N::Message)>,
+    sync_timers: VecDeque<(Due, N::Timer)>,
+    /// The messages that the node has sent to itself.
+    own_messages: VecDeque<(Due, N::Message)>,
     actions: VecDeque<Action<N>>,
     /// Whether a node that does not sync has run a handler since its last [`Action::Store`].
     needs_store: bool,
+    stores: StoreCounts,
     log: LogQueue,
+}
+
+/// How many stores of syncs have reached each stage.
+#[derive(Default)]
+struct StoreCounts {
+    queued: u64,
+    /// The event loop has got these.
+    begun: u64,
+    /// The event loop has asked for another action after these, so they are on disk.
+    finished: u64,
 }
 
 /// What handlers can read besides the state of their node.
@@ -152,6 +163,7 @@ impl<N: Node> Driver<N> {
             own_messages: VecDeque::new(),
             actions: VecDeque::new(),
             needs_store: false,
+            stores: StoreCounts::default(),
             log,
         }
     }
@@ -216,24 +228,28 @@ impl<N: Node> Driver<N> {
         }
         // Timers of syncs and messages to the node itself are due at once, so other timers need no comparison
         // with them.
-        let sync_due = self.sync_timers.front().map(|(due, _)| *due);
-        let message_due = self.own_messages.front().map(|(sent, _)| *sent);
+        let sync_due = self.sync_timers.front().map(|(due, _)| due.at);
+        let message_due = self.own_messages.front().map(|(due, _)| due.at);
         sync_due.or(message_due).or_else(|| self.timers.next_due())
     }
 
     /// Fires the timers that are due, and delivers the messages that the node has sent to itself.
     /// Also releases the effects of a held start, if its deadline has come.
+    ///
+    /// The timer of a sync stays due until [`next_action`](Driver::next_action) has returned its store and
+    /// has been called again. So do timers and messages that follow a sync. Perform the actions between
+    /// two calls of this method.
     pub fn fire_timers(&mut self, now: Time) {
         if self.held_start.as_ref().is_some_and(|(deadline, _)| *deadline <= now) {
             self.release_start(now);
         }
 
         let me = self.env.me;
-        for (_, message) in std::mem::take(&mut self.own_messages) {
+        for (_, message) in take_stored(&mut self.own_messages, self.stores.finished) {
             self.handle(Input::Message(me, message), Source::Peer(me), HandlerTime::on_time(now));
         }
 
-        for (_, timer) in std::mem::take(&mut self.sync_timers) {
+        for (_, timer) in take_stored(&mut self.sync_timers, self.stores.finished) {
             // As in the simulator, the timer of a sync replaces an equal timer that is pending.
             self.timers.cancel(timer);
             self.handle(Input::Timer(timer), Source::timer(&timer), HandlerTime::on_time(now));
@@ -242,7 +258,7 @@ impl<N: Node> Driver<N> {
         // Fire at most as many timers as are pending now.
         // Otherwise a node that keeps setting timers without delay would starve the input.
         for _ in 0..self.timers.len() {
-            let Some((due, timer)) = self.timers.take_due(now) else { return };
+            let Some((due, timer)) = self.timers.take_due(now, self.stores.finished) else { return };
             self.handle(Input::Timer(timer), Source::timer(&timer), HandlerTime { due, now });
         }
     }
@@ -250,12 +266,19 @@ impl<N: Node> Driver<N> {
     /// Removes and returns the next action.
     /// Call it until it returns `None`, after the start and after each input or batch of inputs.
     pub fn next_action(&mut self) -> Option<Action<N>> {
+        self.stores.finished = self.stores.begun;
+
         // The store goes first, so that no effect leaves before the state behind it is on disk.
         if std::mem::take(&mut self.needs_store) {
             let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
             return Some(Action::Store(self.node.to_durable()));
         }
-        self.actions.pop_front()
+
+        let action = self.actions.pop_front()?;
+        if matches!(action, Action::Store(_)) {
+            self.stores.begun += 1;
+        }
+        Some(action)
     }
 
     /// Drops the pending stores, for a host without a disk. This saves a copy of the state for each input.
@@ -263,6 +286,7 @@ impl<N: Node> Driver<N> {
         self.needs_store = false;
         if const { N::DURABILITY.needs_sync() } {
             self.actions.retain(|action| !matches!(action, Action::Store(_)));
+            self.stores.begun = self.stores.queued;
         }
     }
 
@@ -297,9 +321,6 @@ impl<N: Node> Driver<N> {
 
     /// Queues the effects of a handler in the simulator's order: those up to a blocking sync, then the sync,
     /// then those that it held back.
-    ///
-    /// The timer of a background sync is due at once.
-    /// That is safe, because the effects of its handler are queued behind the store.
     fn queue_actions(&mut self, outbox: Outbox<N>, time: HandlerTime) {
         // A node that never syncs is stored after each handler, unless it has no durable state.
         self.needs_store = !N::DURABILITY.needs_sync() && size_of::<N::Durable>() > 0;
@@ -316,7 +337,8 @@ impl<N: Node> Driver<N> {
             let mut synced = None;
             for sync in part.syncs.drain(..) {
                 if let Some(timer) = sync.timer {
-                    self.sync_timers.push_back((time.now, timer));
+                    let due = Due { at: time.now, store_count: self.stores.queued + 1 };
+                    self.sync_timers.push_back((due, timer));
                 }
                 synced = Some(sync.state);
             }
@@ -324,6 +346,7 @@ impl<N: Node> Driver<N> {
             self.queue_effects(*part, time);
             if let Some(state) = synced {
                 self.actions.push_back(Action::Store(state));
+                self.stores.queued += 1;
             }
         }
     }
@@ -331,10 +354,11 @@ impl<N: Node> Driver<N> {
     /// Turns the effects in an outbox into actions, except for timers and messages to the node itself, which
     /// the driver keeps for `fire_timers`.
     fn queue_effects(&mut self, outbox: Outbox<N>, time: HandlerTime) {
+        let store_count = self.stores.queued;
         for effect in outbox.effects() {
             match effect {
                 Effect::Send(to, message) if to == self.env.me => {
-                    self.own_messages.push_back((time.now, message))
+                    self.own_messages.push_back((Due { at: time.now, store_count }, message))
                 }
                 Effect::Send(to, message) => self.actions.push_back(Action::Send(to, message)),
                 Effect::Reply(call, response) => {
@@ -345,11 +369,17 @@ impl<N: Node> Driver<N> {
                 }
                 Effect::Ask(service, id, ask) => self.actions.push_back(Action::Ask(service, id, ask)),
                 Effect::Emit(event) => self.actions.push_back(Action::Emit(event)),
-                Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time),
+                Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time, store_count),
                 Effect::CancelTimer(timer) => self.timers.cancel(timer),
             }
         }
     }
+}
+
+/// Removes and returns the inputs that wait for no more than `finished_stores`.
+fn take_stored<T>(inputs: &mut VecDeque<(Due, T)>, finished_stores: u64) -> Vec<(Due, T)> {
+    let count = inputs.partition_point(|(due, _)| due.store_count <= finished_stores);
+    inputs.drain(..count).collect()
 }
 
 #[cfg(test)]

@@ -86,9 +86,10 @@ fn start_from(count: i64) -> Driver<Syncing> {
 fn only_the_effects_that_follow_a_sync_wait_for_its_store() {
     let mut driver = start_from(10);
     driver.request(7, Request::Generate, Time::ZERO);
+    let mut actions: Vec<_> = std::iter::from_fn(|| driver.next_action()).collect();
     driver.fire_timers(Time::ZERO);
+    actions.extend(driver.next_action());
 
-    let actions: Vec<_> = std::iter::from_fn(|| driver.next_action()).collect();
     let is_in_order = matches!(
         actions[..],
         [
@@ -110,9 +111,57 @@ fn each_background_sync_fires_its_timer() {
     for call in 0..2 {
         driver.request(call, Request::Generate, Time::ZERO);
     }
+    while driver.next_action().is_some() {}
+
     driver.fire_timers(driver.next_timer().unwrap());
     let actions = std::iter::from_fn(|| driver.next_action());
     assert_eq!(actions.filter(|action| matches!(action, Action::Send(_, Message::Synced))).count(), 2);
+}
+
+/// A node that counts the three inputs from which it can tell that a sync has ended.
+struct Waiting(u32);
+
+impl Node for Waiting {
+    const DURABILITY: Durability = Durability::OnSync;
+    type Workload = UniqueIds;
+    type Config = ();
+    type Message = Message;
+    type Timer = u64;
+    type Durable = i64;
+
+    fn start((): &(), _: i64, _: &mut Context<'_, Self>) -> Self {
+        Waiting(0)
+    }
+
+    fn on_request(&mut self, _: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        ctx.start_sync(&1, u64::MAX);
+        ctx.sync(&1);
+        ctx.send(ctx.me(), Message::Synced);
+        ctx.set_timer(call.number(), Span::ZERO);
+    }
+
+    fn on_message(&mut self, _: NodeId, _: Message, _: &mut Context<'_, Self>) {
+        self.0 += 1;
+    }
+
+    fn on_timer(&mut self, _: u64, _: &mut Context<'_, Self>) {
+        self.0 += 1;
+    }
+}
+
+#[test]
+fn a_sync_ends_after_its_own_store_and_does_not_wait_for_later_ones() {
+    let mut driver = Driver::<Waiting>::start((), 0, NodeId(0), Members::all(1), 1, Time::ZERO);
+    driver.request(0, Request::Generate, Time::ZERO);
+    driver.fire_timers(Time::ZERO);
+    assert!(matches!(driver.next_action(), Some(Action::Store(1))));
+    driver.fire_timers(Time::ZERO);
+    assert_eq!(driver.node().0, 0);
+
+    assert!(driver.next_action().is_none());
+    driver.request(1, Request::Generate, Time::ZERO);
+    driver.fire_timers(Time::ZERO);
+    assert_eq!(driver.node().0, 3);
 }
 
 #[test]

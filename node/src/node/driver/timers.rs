@@ -5,7 +5,16 @@ use crate::base::time::{Span, Time};
 /// The pending timers with their deadlines, in the order in which they will fire.
 /// Each timer occurs at most once.
 #[derive(Debug)]
-pub(super) struct Timers<T>(Vec<(Time, T)>);
+pub(super) struct Timers<T>(Vec<(Due, T)>);
+
+/// When a node may get an input that it has caused itself.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Due {
+    pub(super) at: Time,
+    /// The number of stores that must be on disk first. Holding back the actions of the handler would not
+    /// be enough, because a real node may also use sockets, files and threads.
+    pub(super) store_count: u64,
+}
 
 /// When a handler was due, and when it ran. In real time, a handler runs a little later than it is due.
 #[derive(Clone, Copy, Debug)]
@@ -40,11 +49,11 @@ impl<T: Copy + Eq> Timers<T> {
     }
 
     /// Sets a timer. If the timer is already pending, it fires only at the new time.
-    pub(super) fn set(&mut self, timer: T, delay: Span, time: HandlerTime) {
+    pub(super) fn set(&mut self, timer: T, delay: Span, time: HandlerTime, store_count: u64) {
         self.cancel(timer);
         let deadline = time.deadline(delay);
-        let index = self.0.partition_point(|(due, _)| *due <= deadline);
-        self.0.insert(index, (deadline, timer));
+        let index = self.0.partition_point(|(due, _)| due.at <= deadline);
+        self.0.insert(index, (Due { at: deadline, store_count }, timer));
     }
 
     pub(super) fn cancel(&mut self, timer: T) {
@@ -53,11 +62,17 @@ impl<T: Copy + Eq> Timers<T> {
 
     /// Returns when the next timer is due.
     pub(super) fn next_due(&self) -> Option<Time> {
-        self.0.first().map(|(due, _)| *due)
+        self.0.first().map(|(due, _)| due.at)
     }
 
-    /// Removes and returns the timer that has been due for the longest time.
-    pub(super) fn take_due(&mut self, now: Time) -> Option<(Time, T)> {
-        if self.next_due()? <= now { Some(self.0.remove(0)) } else { None }
+    /// Removes and returns the timer that has been due for the longest time, unless it waits for a store.
+    pub(super) fn take_due(&mut self, now: Time, finished_stores: u64) -> Option<(Time, T)> {
+        let &(due, timer) = self.0.first()?;
+        if due.at > now || due.store_count > finished_stores {
+            return None;
+        }
+
+        self.0.remove(0);
+        Some((due.at, timer))
     }
 }

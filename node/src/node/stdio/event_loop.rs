@@ -4,6 +4,7 @@
 //! This module does not parse the lines.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
+use std::ops::ControlFlow;
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::time::Instant;
 
@@ -97,20 +98,32 @@ pub fn serve(
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
         }
 
-        host.fire(clock.now());
-        let out = host.take_output();
-        write_log(&out, log);
-        match store_and_write(&mut host, &out.lines, output) {
-            Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
-            result => result?,
-        }
-
-        if let Some(error) = host.serialization_error() {
-            return Err(error.clone().into());
-        }
-        if !is_input_open {
+        // The driver takes a store for finished once the host has it, so no timer may fire before this.
+        if flush(&mut host, output, log)?.is_break() {
             return Ok(());
         }
+
+        host.fire(clock.now());
+        if flush(&mut host, output, log)?.is_break() || !is_input_open {
+            return Ok(());
+        }
+    }
+}
+
+/// Performs the pending stores, and writes all output. Returns `Break` if `output` is closed.
+fn flush(host: &mut Stdio, output: &mut dyn Write, log: &mut dyn Write) -> Result<ControlFlow<()>, Failure> {
+    let out = host.take_output();
+    write_log(&out, log);
+    match store_and_write(host, &out.lines, output) {
+        Err(Failure::Io(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
+            return Ok(ControlFlow::Break(()));
+        }
+        result => result?,
+    }
+
+    match host.serialization_error() {
+        Some(error) => Err(error.clone().into()),
+        None => Ok(ControlFlow::Continue(())),
     }
 }
 
