@@ -25,9 +25,12 @@ for protocol in tokio handlers; do
 done
 
 for seed in 0 100000 200000 300000 400000; do
-  for bug in no_write_back early_ack unsynced_tag; do
+  for bug in no_write_back early_ack unsynced_tag unsynced_query; do
     measure "$bug-turmoil" 1 abd-turmoil "$bug" "$seed"
     for protocol in tokio handlers; do
+      if [ "$bug-$protocol" = unsynced_query-handlers ]; then
+        continue
+      fi
       measure "$bug-$protocol" 1 abd hunt "$protocol.json" --set "protocol.$protocol.$bug=true" \
         --seed "$seed" --for 1h --fail-fast --budget 0s --jobs 1
     done

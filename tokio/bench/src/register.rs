@@ -9,6 +9,8 @@ pub struct Bugs {
     pub no_write_back: bool,
     pub early_ack: bool,
     pub unsynced_tag: bool,
+    /// A query shows a version that its writer is still syncing. Handlers with blocking syncs cannot do that.
+    pub unsynced_query: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize)]

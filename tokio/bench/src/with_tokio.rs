@@ -51,7 +51,14 @@ impl AsyncNode for Abd {
     }
 
     async fn on_message(&self, _: NodeId, message: Message) -> Option<Message> {
-        let Message::Store(version) = message else { return Some(Message::Has(self.0.disk(|disk| *disk))) };
+        let Message::Store(version) = message else {
+            let version = self.0.disk(|disk| *disk);
+            if !self.0.config().unsynced_query {
+                self.0.sync().await;
+            }
+            return Some(Message::Has(version));
+        };
+
         self.0.disk(|disk| *disk = max_by_key(version, *disk, |version| version.tag));
         let synced = self.0.sync();
         if !self.0.config().early_ack {

@@ -68,7 +68,13 @@ impl Abd {
                 }
                 Some(Message::Done { value: version.value })
             }
-            Message::Query => Some(Message::Has { version: self.memory.get() }),
+            Message::Query => {
+                let version = self.memory.get();
+                if self.bug != "unsynced_query" {
+                    self.sync().await;
+                }
+                Some(Message::Has { version })
+            }
             Message::Store { version } => {
                 self.memory.set(max_by_key(version, self.memory.get(), |version| version.tag));
                 let sync = spawn_local(self.clone().sync());
