@@ -1,6 +1,9 @@
 //! Panics, endless loops, and what cannot be simulated.
 
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::process::Command;
+use std::task::Poll;
 
 use rumormill_core::cluster::ms;
 use rumormill_tokio::prelude::*;
@@ -26,6 +29,73 @@ fn the_panic_of_a_blocking_task_has_its_own_text_and_line() {
 #[test]
 fn a_caught_panic_is_no_failure() {
     assert!(run(0, async |_| std::panic::catch_unwind(|| panic!("caught")).is_err()));
+    let in_task =
+        async |_| tokio::spawn(async { std::panic::catch_unwind(|| panic!("caught")).is_err() }).await;
+    assert!(run(0, in_task).unwrap());
+}
+
+const PLANTED_LINE: u32 = line!() + 2;
+async fn panic_as_planted() {
+    panic!("the planted bug")
+}
+
+#[track_caller]
+fn assert_planted(text: &str) {
+    assert_says(text, &[&format!("n0 panicked at {}:{PLANTED_LINE}:", file!()), "the planted bug", "seed 0"]);
+}
+
+/// Spawns idle tasks, each of which wakes all others when it is dropped.
+async fn spawn_entangled(count: usize) {
+    let mut senders: Vec<Vec<oneshot::Sender<()>>> = (0..count).map(|_| Vec::new()).collect();
+    let mut all_receivers = Vec::new();
+    for _ in 0..count {
+        let mut receivers = Vec::new();
+        for of_task in &mut senders {
+            let (sender, receiver) = oneshot::channel();
+            of_task.push(sender);
+            receivers.push(receiver);
+        }
+        all_receivers.push(receivers);
+    }
+
+    for (senders, mut receivers) in senders.into_iter().zip(all_receivers) {
+        tokio::spawn(poll_fn(move |cx| {
+            let _owned = &senders;
+            receivers.retain_mut(|receiver| Pin::new(receiver).poll(cx).is_pending());
+            Poll::<()>::Pending
+        }));
+    }
+    sleep_ms(10).await;
+}
+
+#[test]
+fn tasks_that_wake_each_other_do_not_hide_a_panic() {
+    assert_planted(&report(async |_| {
+        spawn_entangled(3).await;
+        panic_as_planted().await;
+    }));
+    assert_planted(&report(async |_| {
+        spawn_entangled(2).await;
+        tokio::spawn(panic_as_planted());
+    }));
+}
+
+/// The watchdog ends the process, so this test starts itself again.
+#[cfg(target_os = "linux")]
+#[test]
+fn an_abort_inside_tokio_does_not_hide_a_panic() {
+    if std::env::var_os("ABORT_INSIDE").is_some() {
+        let text = report(async |_| {
+            spawn_entangled(3).await;
+            tokio::spawn(panic_as_planted());
+        });
+        panic!("{text}");
+    }
+
+    let folder = tempfile::tempdir().unwrap();
+    let mut test = Command::new(std::env::current_exe().unwrap());
+    test.args(["an_abort_inside", "--nocapture"]).env("ABORT_INSIDE", "1").current_dir(&folder);
+    assert_planted(&String::from_utf8_lossy(&test.output().unwrap().stderr));
 }
 
 #[test]
