@@ -34,6 +34,7 @@ mod pending;
 mod prefetch;
 pub mod queue;
 mod setup;
+pub(crate) mod teardown;
 mod timers;
 
 // Messages between nodes, and requests to services.
@@ -115,6 +116,7 @@ use observer::AttachedObserver;
 use pending::{Alarm, PackedEvent, ScheduledEvent, Slab};
 use queue::Queue;
 use services::ServiceQueue;
+use teardown::Hosts;
 
 // Names in earlier releases.
 #[doc(hidden)]
@@ -140,7 +142,7 @@ pub struct Sim<'a, N: Node, W = ()> {
     has_started: bool,
 
     // The nodes, and what their handlers use.
-    hosts: Vec<Host<N>>,
+    hosts: Hosts<N>,
     config: N::Config,
     env: NodeEnvironment,
     disks: Disks,
@@ -257,7 +259,7 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             // A new host creates the node's default durable state. That is node code, which may read the
             // ambient clock or random numbers.
             let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed, start_date));
-            (0..node_count).map(|_| Host::new()).collect()
+            Hosts::new((0..node_count).map(|_| Host::new()).collect())
         };
 
         let pipes = Pipes::new(setup.profile, &setup.members, setup.seed, setup.reseed);

@@ -39,6 +39,7 @@ pub(crate) mod machine_settings;
 pub(crate) mod missing_durable;
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub mod notes;
+mod owned_node;
 #[doc(hidden)]
 pub mod program_disks;
 pub(crate) mod rare_paths;

@@ -37,6 +37,7 @@ mod explore;
 mod fault_effects;
 mod fault_tolerance;
 mod findings;
+mod first_panic;
 #[path = "../fixtures/first_tries.rs"]
 mod first_tries;
 mod flood;

@@ -11,6 +11,7 @@ use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::log::{LogLine, LogQueue};
+use crate::node::owned_node::OwnedNode;
 use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Ask, Service};
 use crate::node::{
@@ -62,7 +63,7 @@ pub enum InvalidMessage {
 /// A running node with its timers, and the actions that it waits for.
 #[non_exhaustive]
 pub struct Driver<N: Node> {
-    node: N,
+    node: OwnedNode<N>,
     config: N::Config,
     env: Environment,
     /// The effects of the start until they are released, with the deadline for that.
@@ -154,7 +155,7 @@ impl<N: Node> Driver<N> {
         let mut outbox = Outbox::of_real_host(&log);
         let node = node::start(&config, stored, env.for_handler(Source::Start, now), &mut outbox);
         Driver {
-            node,
+            node: OwnedNode::new(node),
             config,
             env,
             held_start: Some((now + MAX_START_DELAY, outbox)),
@@ -309,7 +310,7 @@ impl<N: Node> Driver<N> {
         self.release_start(time.now);
         let mut outbox = Outbox::of_real_host(&self.log);
         node::dispatch(
-            &mut self.node,
+            &mut *self.node,
             &self.config,
             input,
             self.env.for_handler(source, time.now),

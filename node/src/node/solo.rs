@@ -10,6 +10,7 @@ use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
 use crate::node::log::{LogLine, LogQueue};
+use crate::node::owned_node::OwnedNode;
 use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Service};
 use crate::node::{
@@ -20,7 +21,7 @@ use crate::node::{
 /// A node that a test drives step by step.
 #[derive(Debug)]
 pub struct Solo<N: Node> {
-    node: N,
+    node: OwnedNode<N>,
     config: N::Config,
     host: SoloHost,
     timers: Vec<(Time, N::Timer)>,
@@ -76,7 +77,7 @@ impl<N: Node> Solo<N> {
         let _names = show_role_names::<N>(&config, nodes);
         let node = node::start(&config, N::Durable::default(), host.env(Source::Start, 0), &mut outbox);
         let mut solo = Solo {
-            node,
+            node: OwnedNode::new(node),
             config,
             host,
             timers: Vec::new(),
@@ -183,7 +184,7 @@ impl<N: Node> Solo<N> {
         let mut outbox = Outbox::with_log(&self.log);
         let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(Source::Start, 0);
-        self.node = node::start(&self.config, disk, env, &mut outbox);
+        *self.node = node::start(&self.config, disk, env, &mut outbox);
         self.start_effects = self.take_effects(outbox);
         &self.start_effects
     }
@@ -201,7 +202,7 @@ impl<N: Node> Solo<N> {
         let mut outbox = Outbox::with_log(&self.log);
         let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(source, earlier);
-        node::dispatch(&mut self.node, &self.config, input, env, &mut outbox);
+        node::dispatch(&mut *self.node, &self.config, input, env, &mut outbox);
         self.take_effects(outbox)
     }
 

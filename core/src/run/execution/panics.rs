@@ -3,10 +3,11 @@
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::marker::PhantomData;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Once;
+use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Once, Weak};
 
 use rumormill_node::internal::{PANIC_FILTER, locate_panic};
 
@@ -14,11 +15,18 @@ use crate::base::hash::IndexMap;
 use crate::base::rounded::format_time;
 use crate::base::time::Time;
 use crate::node::wire::Payload;
-use crate::sim::handler_status::HandlerStatus;
+use crate::sim::handler_status::{HandlerStatus, SeenPanic};
+use crate::sim::teardown::is_discarding_nodes;
 use crate::sim::{Envelope, RunOutcome};
 use crate::watch::descriptions::payload_type;
 use crate::workload::Problem;
 use crate::workload::problem_kind::ProblemKind;
+
+/// Maximum number of panics among which the location of a caught one is looked up.
+const MAX_RECENT_PANICS: usize = 64;
+
+/// The text of a panic whose payload is not a string.
+const NO_MESSAGE: &str = "without a message";
 
 /// How a run ended, and the details that are needed to report an abnormal end.
 pub(crate) struct RunEnd<'a> {
@@ -77,7 +85,7 @@ pub(super) fn describe_panic(
     now: Time,
 ) -> Problem {
     let message = panic_message(panic);
-    let location = PANICKED_AT.take();
+    let location = take_location(message);
     DESCRIBED_AT.set(location.clone());
     let (at, detail) = match location {
         Some(location) => (format!(" at {location}"), format!("{message}, at {location}")),
@@ -93,8 +101,20 @@ pub(super) fn describe_panic(
         }
         (None, None) => format!("there was a panic{at}, outside the handlers, at {time}"),
     };
+    Problem::new(kind, format!("{event}: {}", join_lines(message)))
+}
+
+pub(super) fn join_lines(message: &str) -> String {
     let lines: Vec<&str> = message.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-    Problem::new(kind, format!("{event}: {}", lines.join(", ")))
+    lines.join(", ")
+}
+
+/// Returns the location of the panic that was caught with this message. That need not be the last panic,
+/// because a destructor may catch one of its own. If an adapter has changed the text, the last one counts.
+fn take_location(message: &str) -> Option<String> {
+    let panics = RECENT_PANICS.take();
+    let panic = panics.iter().rfind(|panic| panic.message == message).or(panics.back())?;
+    Some(panic.location.clone())
 }
 
 /// Returns the source location of the panic for which this thread has last made a problem.
@@ -131,15 +151,17 @@ fn without_numbers(message: &str) -> String {
 /// Returns the text of a caught panic.
 fn panic_message(panic: &(dyn Any + Send)) -> &str {
     let text = panic.downcast_ref::<&str>().copied();
-    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("without a message")
+    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or(NO_MESSAGE)
 }
 
 thread_local! {
     /// Whether this thread is running a node, so that panics are caught.
     static RUNS_A_NODE: Cell<bool> = const { Cell::new(false) };
-    /// Location of the last caught panic of this thread.
-    static PANICKED_AT: RefCell<Option<String>> = const { RefCell::new(None) };
-    /// Location of the last panic that has become a problem. Unlike `PANICKED_AT`, it outlasts the judge.
+    /// The last panics inside [`catch_node_panic`].
+    static RECENT_PANICS: RefCell<VecDeque<SeenPanic>> = const { RefCell::new(VecDeque::new()) };
+    /// The statuses of this thread's supervised runs.
+    static STATUSES: RefCell<Vec<Weak<HandlerStatus>>> = const { RefCell::new(Vec::new()) };
+    /// Location of the last panic that has become a problem. Unlike `RECENT_PANICS`, it outlasts the judge.
     static DESCRIBED_AT: RefCell<Option<String>> = const { RefCell::new(None) };
     /// Number of live [`QuietThread`] guards of this thread.
     static THREAD_GUARDS: Cell<usize> = const { Cell::new(0) };
@@ -150,11 +172,50 @@ static PROCESS_GUARDS: AtomicUsize = AtomicUsize::new(0);
 
 /// Runs code that calls nodes, and catches their panics.
 pub fn catch_node_panic<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
-    PANICKED_AT.set(None);
+    RECENT_PANICS.with_borrow_mut(VecDeque::clear);
     let ran_a_node = RUNS_A_NODE.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));
     RUNS_A_NODE.set(ran_a_node);
     result
+}
+
+/// Records the panics of this thread in a status, for the report if the thread aborts or hangs.
+pub(super) fn record_panics_in(status: &Arc<HandlerStatus>) {
+    install_hook();
+    STATUSES.with_borrow_mut(|statuses| {
+        statuses.retain(|status| status.strong_count() > 0);
+        statuses.push(Arc::downgrade(status));
+    });
+}
+
+/// Records a panic, and returns whether it is kept off stderr.
+fn record_panic(info: &PanicHookInfo<'_>) -> bool {
+    let panic = SeenPanic {
+        location: locate_panic(info).unwrap_or_default(),
+        message: info.payload_as_str().unwrap_or(NO_MESSAGE).to_owned(),
+    };
+    // A thread may panic while its thread-local variables are dropped.
+    _ = STATUSES.try_with(|statuses| {
+        for status in statuses.borrow().iter().filter_map(Weak::upgrade) {
+            status.record_panic(&panic);
+        }
+    });
+    if is_discarding_nodes() {
+        return true;
+    }
+
+    let is_quiet = THREAD_GUARDS.get() > 0 || PROCESS_GUARDS.load(Ordering::Relaxed) > 0;
+    if !is_quiet || !RUNS_A_NODE.get() {
+        return false;
+    }
+
+    RECENT_PANICS.with_borrow_mut(|panics| {
+        if panics.len() == MAX_RECENT_PANICS {
+            panics.pop_front();
+        }
+        panics.push_back(panic);
+    });
+    true
 }
 
 /// Wraps the panic hook of the process, once.
@@ -170,14 +231,8 @@ fn install_hook() {
     INSTALLED.call_once(|| {
         let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
-            if PANIC_FILTER.get().is_some_and(|is_ignored| is_ignored(info)) {
-                return;
-            }
-
-            let is_quiet = THREAD_GUARDS.get() > 0 || PROCESS_GUARDS.load(Ordering::Relaxed) > 0;
-            if is_quiet && RUNS_A_NODE.get() {
-                PANICKED_AT.set(locate_panic(info));
-            } else {
+            let is_ignored = PANIC_FILTER.get().is_some_and(|is_ignored| is_ignored(info));
+            if !is_ignored && !record_panic(info) {
                 previous_hook(info);
             }
         }));

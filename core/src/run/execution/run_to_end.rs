@@ -146,6 +146,18 @@ pub(crate) fn find_unmet_invariant<N: Node, W: EventCollector<EventOf<N>>>(
     Some(Violation { name, text, reason: String::new() })
 }
 
+/// Drops the nodes after their run. Returns the problem and its evidence if a destructor panics.
+pub(crate) fn find_destructor_panic<N: Node, W: EventCollector<EventOf<N>>>(
+    sim: &mut Sim<'_, N, W>,
+) -> Option<(Problem, Evidence)> {
+    let panic = catch_node_panic(|| sim.drop_nodes()).err()?;
+    let problem = describe_panic(&*panic, sim.handler_status(), None, sim.now());
+
+    let mut evidence = Evidence::at(sim.now(), vec![sim.handler_status().latest_call().node]);
+    evidence.location = locate_described_panic();
+    Some((problem, evidence))
+}
+
 /// Returns the problem if an invariant, a panic or a limit has stopped the simulation.
 fn find_abnormal_end<N: Node, W: EventCollector<EventOf<N>>>(
     sim: &Sim<'_, N, W>,

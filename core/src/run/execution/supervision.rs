@@ -9,6 +9,7 @@ use std::thread::{Builder, Thread};
 
 use rumormill_node::internal::label_of;
 
+use super::panics::record_panics_in;
 use crate::base::id::NodeId;
 use crate::base::rng::Reseed;
 use crate::base::thread_pool::lock;
@@ -92,6 +93,7 @@ impl Supervision {
             delay: Mutex::default(),
         });
 
+        record_panics_in(&run.status);
         lock(&RUNS).push(Arc::clone(&run));
         Supervision(run)
     }

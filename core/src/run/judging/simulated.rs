@@ -10,7 +10,7 @@ use super::Summary;
 use super::patience::Limit;
 use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
-use super::pipeline::{Entries, Run, SettledCluster};
+use super::pipeline::{self, Entries, Need, Run, SettledCluster};
 use super::recovery::{EndedCluster, EndedSim, PastFaults, Recovery, check_recovery};
 use super::summary::{
     FinalAnswers, has_result, list_nodes_without_clients, screen_history, summarize_excusing,
@@ -20,7 +20,9 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{Node, SettingsReview, Violation};
 use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
-use crate::run::execution::run_to_end::{Ending, find_unmet_invariant, run_to_end, stop_evidence};
+use crate::run::execution::run_to_end::{
+    Ending, find_destructor_panic, find_unmet_invariant, run_to_end, stop_evidence,
+};
 use crate::scenario::Scenario;
 use crate::scenario::draw::read_or_write;
 use crate::scenario::gone_nodes::JudgedFaults;
@@ -89,6 +91,29 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
             ending: Ending::default(),
             load_limit: None,
         }
+    }
+
+    /// Takes the cluster through the pipeline. Unless it fails there, its destructors must not panic either.
+    pub(crate) fn judge(&mut self, need: Need<'_>) -> pipeline::Outcome {
+        let scenario = self.scenario;
+        let mut outcome = pipeline::judge(self, scenario, need);
+        match &mut outcome {
+            pipeline::Outcome::Verdict(verdict) => *verdict = self.check_destructors(*verdict),
+            pipeline::Outcome::Summary(summary, _) => {
+                if summary.verdict != Verdict::Fail
+                    && let Some((problem, evidence)) = find_destructor_panic(&mut self.sim)
+                {
+                    summary.fail_by_stop(problem, evidence);
+                }
+            }
+        }
+        outcome
+    }
+
+    /// Drops the nodes of a run that has not failed, and returns its final verdict.
+    pub(crate) fn check_destructors(&mut self, verdict: Verdict) -> Verdict {
+        let has_failed = verdict == Verdict::Fail || find_destructor_panic(&mut self.sim).is_some();
+        if has_failed { Verdict::Fail } else { verdict }
     }
 
     pub(crate) fn judged_faults(&self) -> JudgedFaults<'_> {

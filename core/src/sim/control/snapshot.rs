@@ -8,6 +8,7 @@ use rumormill_node::internal::{RarePathSwitch, with_rare_paths};
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::node::{EventOf, Node, Outbox};
+use crate::sim::teardown::Hosts;
 use crate::sim::{RunOutcome, Sim};
 use crate::workload::EventCollector;
 
@@ -18,7 +19,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Sim { now, bounds, livelock, adjusts_deliveries, timeout, .. } = *self;
         let Sim { timer_generation, counters, has_started, .. } = *self;
         let mut hosts = Vec::with_capacity(self.hosts.len());
-        for host in &self.hosts {
+        for host in self.hosts.iter() {
             hosts.push(host.snapshot()?);
         }
 
@@ -33,7 +34,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             faults: self.faults.clone(),
             config: self.config.clone(),
             env: self.env.clone(),
-            hosts,
+            hosts: Hosts::new(hosts),
             network: self.network.clone(),
             disks: self.disks.clone(),
             deliverers: self.deliverers.clone(),

@@ -2,11 +2,12 @@
 //!
 //! The simulator only writes it: a few plain stores for each handler, and no lock or clock.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU8, AtomicU64};
+use std::sync::{Arc, Mutex};
 
 use crate::base::id::NodeId;
+use crate::base::thread_pool::lock;
 use crate::base::time::Time;
 use crate::node::{Input, Node};
 use crate::sim::Sim;
@@ -20,16 +21,19 @@ pub(crate) enum InputKind {
     Topology,
     Answer,
     Start,
+    /// The node is dropped, because its run has ended.
+    End,
 }
 
 impl InputKind {
-    const ALL: [InputKind; 6] = [
+    const ALL: [InputKind; 7] = [
         InputKind::Message,
         InputKind::Request,
         InputKind::Timer,
         InputKind::Topology,
         InputKind::Answer,
         InputKind::Start,
+        InputKind::End,
     ];
 
     pub(in crate::sim) const fn of<R, M, T>(input: &Input<R, M, T>) -> InputKind {
@@ -51,12 +55,13 @@ impl InputKind {
             InputKind::Topology => "the topology",
             InputKind::Answer => "a service's answer",
             InputKind::Start => "its start",
+            InputKind::End => "the end of the run",
         }
     }
 }
 
 /// One call of a handler.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct HandlerCall {
     pub(crate) node: NodeId,
     pub(crate) input: InputKind,
@@ -64,6 +69,17 @@ pub(crate) struct HandlerCall {
     /// The number of events of the run so far, including the input.
     pub(crate) events: u64,
 }
+
+/// A panic, as the panic hook has seen it.
+#[derive(Clone, Debug)]
+pub(crate) struct SeenPanic {
+    /// The file, the line and the column.
+    pub(crate) location: String,
+    pub(crate) message: String,
+}
+
+/// Maximum number of panics that are kept for one call of a handler.
+const MAX_PANICS: usize = 4;
 
 const RETURNED: u8 = 0;
 const RUNNING: u8 = 1;
@@ -79,6 +95,8 @@ pub(crate) struct HandlerStatus {
     input_and_node: AtomicU64,
     nanos: AtomicU64,
     events: AtomicU64,
+    /// The first panics in or after one call, for the report if the process cannot go on.
+    panics: Mutex<Vec<(HandlerCall, SeenPanic)>>,
 }
 
 /// A guard that is dropped only if its handler panics.
@@ -117,6 +135,31 @@ impl HandlerStatus {
         RunningHandler(self)
     }
 
+    /// If the latest handler has panicked, counts it as running again until the result is dropped.
+    pub(in crate::sim) fn resume_panicked(&self) -> Option<RunningHandler<'_>> {
+        self.state.compare_exchange(PANICKED, RUNNING, Relaxed, Relaxed).ok()?;
+        Some(RunningHandler(self))
+    }
+
+    pub(crate) fn record_panic(&self, panic: &SeenPanic) {
+        let latest = self.latest_call();
+        let mut panics = lock(&self.panics);
+        panics.retain(|(call, _)| *call == latest);
+        if panics.len() < MAX_PANICS {
+            panics.push((latest, panic.clone()));
+        }
+    }
+
+    /// Returns the first panics since the latest handler has begun, including those that it has caught.
+    pub(crate) fn list_panics(&self) -> Vec<SeenPanic> {
+        let latest = self.latest_call();
+        lock(&self.panics)
+            .iter()
+            .filter(|(call, _)| *call == latest)
+            .map(|(_, panic)| panic.clone())
+            .collect()
+    }
+
     pub(crate) fn latest_call(&self) -> HandlerCall {
         let input_and_node = self.input_and_node.load(Relaxed);
         HandlerCall {
@@ -148,7 +191,9 @@ impl<N: Node, W> Sim<'_, N, W> {
     /// Makes the simulation write to this status, which an earlier one may have used.
     pub(crate) fn report_handlers_to(&mut self, status: &Arc<HandlerStatus>) {
         status.state.store(RETURNED, Relaxed);
+        lock(&status.panics).clear();
         self.handler = Arc::clone(status);
+        self.hosts.handler = Some(Arc::clone(status));
     }
 
     pub(crate) fn handler_status(&self) -> &HandlerStatus {

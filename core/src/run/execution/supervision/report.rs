@@ -13,9 +13,10 @@ use super::watchdog::LIMIT_VARIABLE;
 use crate::base::rounded::format_time;
 use crate::base::text::shell_word;
 use crate::base::thread_pool::lock;
+use crate::run::execution::panics::join_lines;
 use crate::scenario::Scenario;
 use crate::scenario::failure_text::{RUN, ScenarioText};
-use crate::sim::handler_status::HandlerCall;
+use crate::sim::handler_status::{HandlerCall, SeenPanic};
 
 /// The exit code of a test program with a failed test.
 const TEST_FAILED: u8 = 101;
@@ -72,9 +73,30 @@ impl Symptom {
 
         format!("{} was handling {input} at {}, and {outcome}.", call.node, format_time(call.at))
     }
+
+    /// Describes a call that has panicked before it showed this symptom. Returns `None` without a panic.
+    fn describe_after(self, panics: &[SeenPanic], call: HandlerCall, input: &str) -> Option<String> {
+        let (first, later) = panics.split_first()?;
+        let time = format_time(call.at);
+        let message = join_lines(&first.message);
+        let mut text =
+            format!("{} panicked at {}, handling {input} at {time}: {message}. ", call.node, first.location);
+        for panic in later {
+            text += &format!("A later panic was at {}: {}. ", panic.location, join_lines(&panic.message));
+        }
+
+        text += match self {
+            Symptom::Abort => "Then the process aborted, as it does if a destructor panics during a panic.",
+            Symptom::StackOverflow => "Then the handler or a destructor overflowed the stack.",
+            Symptom::CpuTime(_) | Symptom::RealTime(_) | Symptom::Memory | Symptom::Waits => {
+                "Then the handler or a destructor did not return."
+            }
+        };
+        Some(text)
+    }
 }
 
-/// A handler that loops or has overflowed its stack.
+/// A handler that loops, aborts or has overflowed its stack.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct StuckHandler {
@@ -112,9 +134,14 @@ pub(super) fn end_process(
     let timeout = if symptom == Symptom::Memory { URGENT_INPUT_TIMEOUT } else { INPUT_TIMEOUT };
     let input = recipe.clone().and_then(|recipe| repeater.describe_input(recipe, call, timeout));
 
+    let input = input.as_deref().unwrap_or(call.input.describe());
+    let (title, message) = match symptom.describe_after(&run.status.list_panics(), call, input) {
+        Some(message) => ("panic", message),
+        None => (symptom.to_title(), symptom.describe(call, input)),
+    };
     let stuck = StuckHandler {
-        title: symptom.to_title(),
-        message: symptom.describe(call, input.as_deref().unwrap_or(call.input.describe())),
+        title,
+        message,
         seed: run.seed,
         // The scenario alone does not repeat a run that was reseeded.
         scenario: recipe.filter(|recipe| recipe.reseed.is_none()).map(|recipe| recipe.scenario),

@@ -192,7 +192,7 @@ fn poll_runs(limit: Duration) -> Vec<StuckCall> {
     stuck
 }
 
-/// Prints the seed of each run that aborts outside a handler, as in an invariant or a `Drop`.
+/// Prints the seed and the panics of each run that aborts outside a handler, as in an invariant or a `Drop`.
 fn name_aborting_runs() {
     for run in lock(&RUNS).iter() {
         if run.thread.measure().is_some_and(|usage| usage.is_aborting) {
@@ -200,6 +200,12 @@ fn name_aborting_runs() {
                 "note: this happened in the run of seed {}, outside the handlers\n",
                 run.seed
             ));
+            for panic in run.status.list_panics() {
+                report::write_to_stderr(&format!(
+                    "note: there was a panic at {}: {}\n",
+                    panic.location, panic.message
+                ));
+            }
         }
     }
 }

@@ -23,7 +23,7 @@ use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::supervision::Supervision;
 use crate::run::judging::Summary;
 use crate::run::judging::figures::METRICS;
-use crate::run::judging::pipeline::{self, Need, Outcome};
+use crate::run::judging::pipeline::{Need, Outcome};
 use crate::run::judging::recovery::HeldEvents;
 use crate::run::judging::simulated::{RunPlan, SimulatedCluster};
 use crate::run::search::explicit::explicit;
@@ -185,7 +185,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     let load = scenario.workload_config::<N::Workload>();
     let mut cluster = SimulatedCluster::new(scenario, &load, plan, sim);
     cluster.next_observer = held.as_observer();
-    let outcome = pipeline::judge(&mut cluster, scenario, Need::Summary(detail.figures()));
+    let outcome = cluster.judge(Need::Summary(detail.figures()));
     drop(cluster);
     let Outcome::Summary(summary, recovery) = outcome else { unreachable!("a summary was asked for") };
 
@@ -239,7 +239,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
 
         let plan = RunPlan::from_setup(&setup);
         let mut cluster = SimulatedCluster::new(&self.scenario, &self.load, plan, self.start(setup));
-        let outcome = pipeline::judge(&mut cluster, &self.scenario, Need::Verdict);
+        let outcome = cluster.judge(Need::Verdict);
         self.serialization_check = cluster.serialization_check.clone();
         match outcome {
             Outcome::Verdict(Verdict::Pass) => {
@@ -294,7 +294,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         sim.reseed(reseed);
 
         let mut cluster = SimulatedCluster::new(scenario, load, RunPlan::from_setup(setup), sim);
-        let outcome = pipeline::judge(&mut cluster, scenario, Need::Verdict);
+        let outcome = cluster.judge(Need::Verdict);
         Ok(match outcome {
             Outcome::Verdict(Verdict::Pass) => None,
             // A bare verdict has no fingerprint, so the run is repeated from its start for a summary.

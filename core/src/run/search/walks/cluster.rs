@@ -164,6 +164,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             Err(_) => Verdict::Fail,
         };
         lock(&run.stepped.walk).late_places = run.stepped.cluster.sim.list_late_places();
+        let verdict = run.stepped.cluster.check_destructors(verdict);
         Screening { verdict, event_count: run.stepped.cluster.sim.counters().events }
     }
 }

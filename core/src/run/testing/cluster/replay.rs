@@ -70,6 +70,9 @@ impl<N: Node<Workload: Workload>> Drop for Cluster<N> {
     fn drop(&mut self) {
         if !std::thread::panicking() {
             self.assert_deterministic();
+            if !self.has_stopped() {
+                self.sim.drop_nodes();
+            }
             return;
         }
 

@@ -1,0 +1,84 @@
+//! Drops the nodes of a simulation, whose destructors may panic.
+//!
+//! A run that has not failed calls [`Sim::drop_nodes`], so that such a panic is its failure. Any other
+//! simulation has a failure already or gets no verdict, and ignores the panics of destructors.
+
+use std::cell::Cell;
+use std::ops::{Deref, DerefMut};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use super::Sim;
+use super::handler_status::{HandlerStatus, InputKind};
+use super::host::Host;
+use crate::base::id::NodeId;
+use crate::node::Node;
+
+thread_local! {
+    static IS_DISCARDING: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Returns whether this thread is running destructors whose panics are ignored.
+pub(crate) fn is_discarding_nodes() -> bool {
+    IS_DISCARDING.get()
+}
+
+/// The hosts of a simulation, indexed by [`NodeId`]. Dropping them does not panic.
+pub(super) struct Hosts<N: Node> {
+    list: Vec<Host<N>>,
+    /// `None` if the simulation is not supervised.
+    pub(super) handler: Option<Arc<HandlerStatus>>,
+}
+
+impl<N: Node> Hosts<N> {
+    pub(super) fn new(list: Vec<Host<N>>) -> Hosts<N> {
+        Hosts { list, handler: None }
+    }
+}
+
+impl<N: Node> Deref for Hosts<N> {
+    type Target = Vec<Host<N>>;
+
+    #[inline(always)]
+    fn deref(&self) -> &Vec<Host<N>> {
+        &self.list
+    }
+}
+
+impl<N: Node> DerefMut for Hosts<N> {
+    #[inline(always)]
+    fn deref_mut(&mut self) -> &mut Vec<Host<N>> {
+        &mut self.list
+    }
+}
+
+impl<N: Node> Drop for Hosts<N> {
+    fn drop(&mut self) {
+        // If a destructor aborts or hangs, the watchdog reports the handler that has panicked.
+        let _running = self.handler.as_deref().and_then(HandlerStatus::resume_panicked);
+
+        let was_discarding = IS_DISCARDING.replace(true);
+        for host in self.list.drain(..) {
+            _ = catch_unwind(AssertUnwindSafe(|| drop(host)));
+        }
+        IS_DISCARDING.set(was_discarding);
+    }
+}
+
+impl<N: Node, W> Sim<'_, N, W> {
+    /// Runs the destructor of each node as its last handler, unless a handler has panicked.
+    /// The simulation has no hosts afterwards.
+    pub(crate) fn drop_nodes(&mut self) {
+        if self.handler.describe_unfinished().is_some() {
+            return;
+        }
+
+        // The other hosts stay in the list, so that a panic does not drop them while it unwinds.
+        while let Some(host) = self.hosts.pop() {
+            let node = NodeId(self.hosts.len() as u32);
+            let running = self.handler.begin(node, InputKind::End, self.now, self.counters.events);
+            drop(host);
+            running.end();
+        }
+    }
+}
