@@ -10,7 +10,7 @@ use crate::node::file_operation::FileOperation;
 pub use crate::node::invariants::checks::{
     check_changes, check_eventually, find_unfinished_invariant, note_outage, view_of,
 };
-pub use crate::node::invariants::history::StateLoss;
+pub use crate::node::invariants::history::{Exposure, StateLoss};
 pub use crate::node::invariants::{ChangedNodes, HostedNodes};
 use crate::node::kernel::ThreadStall;
 pub use crate::node::library::wrappers::has_opaque_parts;

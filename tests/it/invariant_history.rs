@@ -27,6 +27,11 @@ enum Step {
     Commit(usize),
     Lead,
     Sync,
+    /// Starts a background sync, after which the node answers this many waiting requests.
+    StartSync(usize),
+    /// Lets the request wait for its response.
+    Wait,
+    TellItself,
     /// Sends these steps to n1.
     Tell(Vec<Step>),
 }
@@ -36,13 +41,14 @@ enum Message {
     Follow { steps: Vec<Step> },
 }
 
-use Step::{Commit, Lead, Log, Sync, Tell, Term};
+use Step::{Commit, Lead, Log, StartSync, Sync, Tell, TellItself, Term, Wait};
 
 /// Has the state of a Raft node, and changes it as it is told. It restarts from the term 9 with the term 8.
 struct Puppet<const ROLE: usize = 0> {
     disk: Disk,
     commit: usize,
     leads: bool,
+    waiting: Vec<(Call, Value)>,
 }
 
 impl<const ROLE: usize> Role for Puppet<ROLE> {
@@ -58,6 +64,9 @@ impl<const ROLE: usize> Puppet<ROLE> {
                 Commit(commit) => self.commit = commit,
                 Lead => self.leads = true,
                 Sync => ctx.sync(&self.disk),
+                StartSync(count) => ctx.start_sync(&self.disk, count),
+                Wait => {}
+                TellItself => ctx.send(ctx.me(), Message::Follow { steps: Vec::new() }),
                 Tell(steps) => ctx.send(NodeId(1), Message::Follow { steps }),
             }
         }
@@ -69,26 +78,36 @@ impl<const ROLE: usize> Node for Puppet<ROLE> {
     type Workload = Echo;
     type Config = ();
     type Message = Message;
-    type Timer = ();
+    type Timer = usize;
     type Durable = Disk;
 
     fn start((): &(), mut disk: Disk, _: &mut Context<'_, Self>) -> Self {
         if disk.term == 9 {
             disk.term = 8;
         }
-        Puppet { disk, commit: 0, leads: false }
+        Puppet { disk, commit: 0, leads: false, waiting: Vec::new() }
     }
 
     fn on_request(&mut self, Request::Echo { echo }: Request, call: Call, ctx: &mut Context<'_, Self>) {
-        self.follow(echo.read().unwrap(), ctx);
-        ctx.reply(call, Response::EchoOk { echo });
+        let steps: Vec<Step> = echo.read().unwrap();
+        let must_wait = matches!(steps.last(), Some(Wait));
+        self.follow(steps, ctx);
+        if must_wait {
+            self.waiting.push((call, echo));
+        } else {
+            ctx.reply(call, Response::EchoOk { echo });
+        }
     }
 
     fn on_message(&mut self, _: NodeId, Message::Follow { steps }: Message, ctx: &mut Context<'_, Self>) {
         self.follow(steps, ctx);
     }
 
-    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+    fn on_timer(&mut self, count: usize, ctx: &mut Context<'_, Self>) {
+        for (call, echo) in self.waiting.drain(..count) {
+            ctx.reply(call, Response::EchoOk { echo });
+        }
+    }
 
     fn durable(&self) -> &Disk {
         &self.disk
@@ -223,6 +242,34 @@ fn a_fact_outlasts_the_crash_of_its_node() {
         let text = expect_violation(cluster, |cluster| tell(cluster, 1, &[Term(3), Lead, Sync]));
         assert!(text.contains("for 3, n0 had n0 at 0.0") && text.ends_with("and n1 now has n1"), "{text}");
     }
+}
+
+/// Gives n0 a request every 6 ms, and then crashes it. Returns whether n1 may no longer lead the term 0.
+fn is_leader_final(requests: &[&[Step]]) -> bool {
+    let mut cluster = start::<Puppet>(0);
+    for steps in requests {
+        cluster.send(0, to_request(steps));
+        cluster.run_for(ms(6));
+    }
+    cluster.crash(0);
+    catch_unwind(AssertUnwindSafe(move || tell(&mut cluster, 1, &[Lead]))).is_err()
+}
+
+#[test]
+fn a_fact_is_final_once_it_could_have_left_its_node() {
+    assert!(is_leader_final(&[&[Lead, Tell(vec![]), Sync]]));
+    assert!(is_leader_final(&[&[Lead, StartSync(0)]]));
+    assert!(is_leader_final(&[&[Lead, StartSync(0), Wait], &[Tell(vec![]), Wait]]));
+    assert!(is_leader_final(&[&[Lead, StartSync(1), Wait], &[StartSync(1), Wait]]));
+    assert!(is_leader_final(&[&[StartSync(2), Wait], &[Lead, StartSync(0), Wait]]));
+}
+
+#[test]
+fn a_node_may_lose_a_fact_that_it_has_kept_to_itself() {
+    assert!(!is_leader_final(&[&[], &[Lead, Wait]]));
+    assert!(!is_leader_final(&[&[Lead, TellItself, Wait]]));
+    assert!(!is_leader_final(&[&[Lead, Wait], &[Sync, Tell(vec![])]]));
+    assert!(!is_leader_final(&[&[StartSync(1), Wait], &[Lead, StartSync(1), Wait]]));
 }
 
 #[test]

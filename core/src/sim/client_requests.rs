@@ -177,6 +177,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         let operation = call.number() as usize;
+        if const { N::DURABILITY.needs_sync() }
+            && let Some(checks) = &mut self.invariant_checks
+            && let Some(entry) = self.clients.find(operation)
+        {
+            checks.outputs.note_response(entry.invoked.at);
+        }
+
         let (client, node) = self.endpoints_of(operation);
         if let Some(observer) = &mut self.observer {
             let payload = answer.as_ref().map(|body| body as &dyn Payload);

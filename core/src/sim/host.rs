@@ -196,11 +196,6 @@ impl<N: Node> Host<N> {
         if const { N::DURABILITY.needs_sync() } { self.disk().is_some_and(Disk::blocks_node) } else { false }
     }
 
-    /// Returns whether a sync has begun and not ended.
-    pub(crate) fn is_syncing(&self) -> bool {
-        if const { N::DURABILITY.needs_sync() } { self.disk().is_some_and(Disk::is_syncing) } else { false }
-    }
-
     /// Returns whether inputs go to the inbox: the node is paused or waits for a sync, but is not down.
     pub(crate) fn queues_inputs(&self) -> bool {
         (self.pause_faults > 0 || self.waits_for_sync()) && self.down_faults == 0

@@ -8,8 +8,8 @@ use std::any::{Any, TypeId};
 use std::cell::{Cell, OnceCell, RefCell};
 
 use rumormill_node::internal::{
-    ChangedNodes, HostedNodes, RoleLayout, StateLoss, ambient_values_at, begin_ambient, check_changes,
-    check_eventually, find_role_disk, find_unfinished_invariant, note_outage, view_of,
+    ChangedNodes, Exposure, HostedNodes, RoleLayout, StateLoss, ambient_values_at, begin_ambient,
+    check_changes, check_eventually, find_role_disk, find_unfinished_invariant, note_outage, view_of,
 };
 
 use super::Sim;
@@ -19,12 +19,17 @@ use crate::base::time::Time;
 use crate::node::{ClusterState, EventOf, Invariants, Node, View, Violation};
 use crate::workload::EventCollector;
 
+mod outputs;
+
+use outputs::Outputs;
+
 /// The invariants of a simulation. Its fields are cells, because a check borrows the whole simulator.
-pub(super) struct InvariantChecks<N> {
+pub(super) struct InvariantChecks<N: Node> {
     invariants: RefCell<Invariants<N>>,
     /// The number of events at the last check. `None` before the first one.
     checked_events: Cell<Option<u64>>,
     violation: OnceCell<Violation>,
+    pub(super) outputs: Outputs<N::Timer>,
 }
 
 /// A cluster without the nodes that are gone forever. One that is cut off still runs, but cannot converge.
@@ -59,12 +64,8 @@ impl<N: Node, W> HostedNodes for Sim<'_, N, W> {
         find_role_disk(&RoleLayout::of::<N>(&self.config)?, node, role, disk)
     }
 
-    fn is_blocked(&self, node: NodeId) -> bool {
-        self.hosts[node.index()].waits_for_sync()
-    }
-
-    fn is_syncing(&self, node: NodeId) -> bool {
-        self.hosts[node.index()].is_syncing()
+    fn exposure(&self) -> Exposure {
+        self.invariant_checks.as_ref().map(|checks| checks.outputs.exposure).unwrap_or_default()
     }
 }
 
@@ -77,7 +78,24 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 invariants: RefCell::new(invariants),
                 checked_events: Cell::new(None),
                 violation: OnceCell::new(),
+                outputs: Outputs::new(),
             }));
+        }
+    }
+
+    /// Continues the checks of another simulation, whose handlers this one has repeated.
+    pub(crate) fn take_invariants_from(&mut self, other: &mut Sim<'_, N, W>) {
+        self.invariant_checks = other.invariant_checks.take();
+        if let Some(checks) = &mut self.invariant_checks {
+            checks.checked_events.set(None);
+            checks.violation.take();
+        }
+    }
+
+    /// Tells the invariants that the message which was just counted has not left any node.
+    pub(super) fn exclude_from_outputs(&mut self) {
+        if let Some(checks) = &mut self.invariant_checks {
+            checks.outputs.exclude_message();
         }
     }
 
@@ -152,6 +170,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     #[inline(never)]
     fn check_invariants(&mut self, changed: ChangedNodes) {
+        if let Some(checks) = &mut self.invariant_checks {
+            checks.outputs.end_handler(&self.counters);
+        }
+
         let Some(checks) = &self.invariant_checks else { return };
         if self.is_stopped() {
             return;
@@ -173,6 +195,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Tells the invariants about history that a node has gone down, or has been wiped while it was down.
     pub(super) fn report_outage(&mut self, id: NodeId, loss: StateLoss) {
         if let Some(checks) = &mut self.invariant_checks {
+            checks.outputs.note_outage(id);
             note_outage(checks.invariants.get_mut(), id, loss);
         }
     }

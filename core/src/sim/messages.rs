@@ -42,6 +42,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     pub(super) fn send_to_itself(&mut self, node: NodeId, message: N::Message) {
         self.counters.sent += 1;
+        self.exclude_from_outputs();
         if let Some(observer) = &mut self.observer {
             observer.report_send(self.now, node, &node, &message);
         }

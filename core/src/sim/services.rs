@@ -145,6 +145,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let Some(answer) = self.service_queue.answer(origin, &request, self.now) else { return };
         self.counters.sent += 1;
         self.counters.services += 1;
+        self.exclude_from_outputs();
 
         let slot = self.service_queue.responses.insert((origin, Box::new(answer)));
         let due = self.network.service_due(service, node, RpcDirection::Response, self.now);

@@ -68,6 +68,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         // A timer whose handler sets a short timer may be part of a timer storm.
         self.livelock.timers.last_short_delay = None;
+        if const { N::DURABILITY.needs_sync() }
+            && let Some(checks) = &mut self.invariant_checks
+        {
+            checks.outputs.note_timer(id, timer, self.now);
+        }
         self.dispatch_input(id, Input::Timer(timer), Source::timer(&timer));
         if let Some(delay) = self.livelock.timers.last_short_delay {
             self.count_short_timer(id, delay);

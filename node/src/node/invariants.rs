@@ -15,7 +15,7 @@ use crate::base::time::Time;
 pub(crate) mod checks;
 pub(crate) mod history;
 
-use history::{Agreement, AtRestart, History, Monotonic, Observation, RoleHistory, StateLoss};
+use history::{Agreement, AtRestart, Exposure, History, Monotonic, Observation, RoleHistory, StateLoss};
 
 /// The state of a cluster between two events.
 pub trait ClusterState<N> {
@@ -36,10 +36,8 @@ pub trait ClusterState<N> {
 pub trait HostedNodes {
     /// Returns the durable state of a member that is down, if `role` is its type or that of its role.
     fn find_disk(&self, node: NodeId, role: TypeId) -> Option<&dyn Any>;
-    /// Returns whether a node waits for a blocking sync.
-    fn is_blocked(&self, node: NodeId) -> bool;
-    /// Returns whether a sync of a node has begun and not ended.
-    fn is_syncing(&self, node: NodeId) -> bool;
+    /// Returns what the output of the latest handler may have shown.
+    fn exposure(&self) -> Exposure;
 }
 
 /// The nodes that may have changed since the last check.
@@ -276,9 +274,8 @@ impl<N> Check<N> {
 /// Shows a node to a history, if the node is up.
 fn observe<N>(history: &mut dyn History<N>, view: View<'_, N>, id: NodeId) -> Result<(), String> {
     let Some(node) = view.node(id) else { return Ok(()) };
-    let is_blocked = view.hosts.is_some_and(|hosts| hosts.is_blocked(id));
-    let is_syncing = view.hosts.is_some_and(|hosts| hosts.is_syncing(id));
-    history.observe(node, Observation { id, at: view.now(), is_blocked, is_syncing })
+    let exposure = view.hosts.map(HostedNodes::exposure).unwrap_or_default();
+    history.observe(node, Observation { id, at: view.now(), exposure })
 }
 
 impl<N> fmt::Debug for Invariant<N> {
@@ -393,9 +390,9 @@ impl<N> Invariants<N> {
     ///     .agreed("a slot has one entry", |_, node| (0..).zip(node.log[..node.commit].to_vec()));
     /// ```
     ///
-    /// A fact outlasts restarts and lost writes. It is forgotten only when all nodes that had it have been
-    /// wiped. If a handler blocks in a [sync](super::Context::sync), its new facts count from the end of the
-    /// sync.
+    /// A fact is final once it could have left its node, in any message or response. It then outlasts
+    /// restarts and lost writes, until all nodes that had it have been wiped. Before that, the node may lose
+    /// it by going down.
     #[must_use]
     pub fn agreed<K, V, I>(self, name: &'static str, list_facts: impl Fn(NodeId, &N) -> I + 'static) -> Self
     where

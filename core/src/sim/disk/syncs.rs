@@ -56,10 +56,6 @@ impl<N: Node> Disk<N> {
         self.blocked_effects.is_some()
     }
 
-    pub(crate) fn is_syncing(&self) -> bool {
-        !self.pending.is_empty()
-    }
-
     /// Returns a copy, or `None` during a sync, because the effects that wait for a sync cannot be copied.
     pub(crate) fn snapshot(&self) -> Option<Box<Disk<N>>> {
         if !self.pending.is_empty() || self.blocks_node() {
@@ -124,6 +120,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let disk = self.hosts[id.index()].cold_state_mut().disk.as_mut().expect("a running node has a disk");
         let start = disk.pending.back().map_or(self.now, |(due, _)| *due);
         let due = start + self.disks.draw_sync_time(id, self.now, disk.pending.len());
+        if let (Some(checks), Some(timer)) = (&mut self.invariant_checks, sync.timer) {
+            checks.outputs.note_background_sync(id, timer, self.now..due);
+        }
         disk.pending.push_back((due, sync));
         self.queue.push(due, ScheduledEvent::FinishSync(id).into());
         self.aim_at(id, Activity::Sync, due);

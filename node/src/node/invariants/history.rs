@@ -5,7 +5,6 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use crate::base::bit_set::BitSet;
 use crate::base::hash::IndexMap;
 use crate::base::id::NodeId;
 use crate::base::rounded::format_time;
@@ -29,16 +28,22 @@ pub enum StateLoss {
     Everything,
 }
 
+/// How much of a node's past its latest handler may have shown to others.
+/// Handlers have ascending numbers. With the default, every fact counts as shown.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Exposure {
+    /// The number of that handler.
+    pub handler: u64,
+    /// The number of the last handler whose changes its output may contain, or 0 if it has no output.
+    pub exposed_handler: u64,
+}
+
 /// A look at a running node.
 #[derive(Clone, Copy)]
 pub(super) struct Observation {
     pub(super) id: NodeId,
     pub(super) at: Time,
-    /// Whether the node waits for a blocking sync. Its state then includes what its handler does after the
-    /// sync, which a real program would not have done yet.
-    pub(super) is_blocked: bool,
-    /// Whether a sync of the node has begun and not ended.
-    pub(super) is_syncing: bool,
+    pub(super) exposure: Exposure,
 }
 
 /// The memory of an invariant.
@@ -149,22 +154,21 @@ impl<N, V: Debug, F: Fn(&N) -> V, O: Fn(&V, &V) -> bool> History<N> for Monotoni
 pub(super) struct Agreement<K, V, F> {
     list_facts: F,
     facts: IndexMap<K, Fact<V>>,
+    /// For each node, the number of the last handler whose facts could have left it.
+    exposed_handlers: IndexMap<NodeId, u64>,
 }
 
 struct Fact<V> {
     value: V,
     /// The first look at a node that had this value.
     source: Observation,
-    /// The nodes that have had the value, and have not been wiped since.
-    holders: BitSet,
-    holder_count: u32,
-    /// The holders that have had the value only during syncs, and so have not yet relied on it.
-    tentative: BitSet,
+    /// The nodes that have had the value, each with the number of the first such handler.
+    holders: IndexMap<NodeId, u64>,
 }
 
 impl<K, V, F> Agreement<K, V, F> {
     pub(super) fn new(list_facts: F) -> Self {
-        Agreement { list_facts, facts: IndexMap::default() }
+        Agreement { list_facts, facts: IndexMap::default(), exposed_handlers: IndexMap::default() }
     }
 }
 
@@ -176,6 +180,9 @@ where
     F: Fn(NodeId, &N) -> I,
 {
     fn observe(&mut self, node: &N, now: Observation) -> Result<(), String> {
+        let exposed_handler = self.exposed_handlers.entry(now.id).or_default();
+        *exposed_handler = now.exposure.exposed_handler.max(*exposed_handler);
+
         for (key, value) in (self.list_facts)(now.id, node) {
             let known = self.facts.get_mut(&key);
             if let Some(fact) = &known
@@ -187,47 +194,27 @@ where
                 return Err(format!("for {key:?}, {first} had {old} at {at}, and {} now has {new}", now.id));
             }
 
-            // A crash can still undo the handler. The node is observed again when its sync has finished.
-            if now.is_blocked {
-                continue;
-            }
-
             let fact = match known {
                 Some(fact) => fact,
                 None => {
-                    let fact = Fact {
-                        value,
-                        source: now,
-                        holders: BitSet::default(),
-                        holder_count: 0,
-                        tentative: BitSet::default(),
-                    };
-                    self.facts.entry(key).or_insert(fact)
+                    self.facts.entry(key).or_insert(Fact { value, source: now, holders: IndexMap::default() })
                 }
             };
-            if fact.holders.insert(now.id.index()) {
-                fact.holder_count += 1;
-                fact.tentative.insert(now.id.index());
-            }
-            if !now.is_syncing {
-                fact.tentative.remove(now.id.index());
-            }
+            fact.holders.entry(now.id).or_insert(now.exposure.handler);
         }
         Ok(())
     }
 
+    /// Forgets the facts that cannot have left the node. Those on its disk are observed again at its start.
     fn note_outage(&mut self, id: NodeId, loss: StateLoss) {
-        if loss == StateLoss::Nothing {
-            return;
-        }
-
+        let Some(&exposed_handler) = self.exposed_handlers.get(&id) else { return };
         for fact in self.facts.values_mut() {
-            let is_lost = fact.tentative.remove(id.index()) || loss == StateLoss::Everything;
-            if is_lost && fact.holders.remove(id.index()) {
-                fact.holder_count -= 1;
+            let is_private = fact.holders.get(&id).is_some_and(|handler| *handler > exposed_handler);
+            if is_private || loss == StateLoss::Everything {
+                fact.holders.swap_remove(&id);
             }
         }
-        self.facts.retain(|_, fact| fact.holder_count > 0);
+        self.facts.retain(|_, fact| !fact.holders.is_empty());
     }
 }
 

@@ -127,7 +127,7 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
 
     /// Continues in a simulator from `rebuild_sim`. The invariants keep what they remember.
     pub(super) fn replace_sim(&mut self, mut sim: Simulation<'static, N>, log: LogQueue) {
-        sim.attach_invariants(self.sim.detach_invariants());
+        sim.take_invariants_from(&mut self.sim);
         self.sim = sim;
         self.log = log;
     }
