@@ -103,9 +103,11 @@ fn distance(a: Time, b: Time) -> u64 {
 }
 
 /// Lets the fault with this index begin at another time. An aimed fault becomes its outage.
-/// Faults that take no node down end no earlier.
+/// Faults that take no node down end no earlier. No fault moves into the warm-up, which a correct node may
+/// need.
 pub(super) fn move_fault(scenario: &mut Scenario, index: usize, at: Time) {
     let fault = &mut scenario.faults[index];
+    let at = at.max(fault.at.min(Time::ZERO + scenario.warmup));
     if let FaultKind::Aimed(aimed) = &fault.fault {
         let nodes = aimed.nodes.clone();
         let lasts = Some(aimed.down);
@@ -182,5 +184,19 @@ fn move_deviation(deviation: Deviation, InjectionPointId { at, what, nth }: Inje
         Deviation::Crash(outage) => Deviation::Crash(move_outage(outage)),
         Deviation::Wipe(outage) => Deviation::Wipe(move_outage(outage)),
         Deviation::Pause(outage) => Deviation::Pause(move_outage(outage)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_fault_moves_into_the_warm_up() {
+        let text = r#"{ "name": "x", "nodes": 1, "protocol": { "echo": {} }, "workload": { "echo": {} },
+            "warmup": "5s", "faults": [{ "at": "6s", "for": "1s", "fault": { "crash": ["n0"] } }] }"#;
+        let mut scenario: Scenario = serde_json::from_str(text).unwrap();
+        move_fault(&mut scenario, 0, Time::ZERO);
+        assert_eq!(scenario.faults[0].at, Time::ZERO + scenario.warmup);
     }
 }

@@ -29,6 +29,7 @@ mod cuts;
 mod earlier;
 mod episode;
 mod flows;
+mod guarantees;
 mod lists;
 pub(crate) mod load;
 mod plan;

@@ -4,6 +4,7 @@
 //! Faults, deviations and links that name it are adjusted or removed.
 
 use super::clues::Clues;
+use super::guarantees::keeps_shape;
 use super::solvable::is_connected;
 use super::{request_count, with_total_topology};
 use crate::base::id::{NodeId, NodeSet};
@@ -101,7 +102,7 @@ impl List {
 }
 
 /// Removes the members at these positions, and switches to a full mesh if that splits the topology.
-/// Returns `None` if no node with clients is left.
+/// Returns `None` if no node with clients is left, or if the mesh would add cycles to a tree.
 fn without_members(scenario: &Scenario, positions: &[usize]) -> Option<Scenario> {
     let present: Vec<NodeId> = scenario.members().iter().collect();
     let remaining_count = present.len() - positions.len();
@@ -118,7 +119,7 @@ fn without_members(scenario: &Scenario, positions: &[usize]) -> Option<Scenario>
     // No node can be expected to pass in a split topology.
     // A full mesh stays connected whichever nodes are removed.
     if !is_connected(&smaller) && is_connected(scenario) {
-        return Some(with_total_topology(&smaller));
+        return Some(with_total_topology(&smaller)).filter(|mesh| keeps_shape(scenario, mesh));
     }
     Some(smaller)
 }

@@ -5,6 +5,7 @@
 
 use super::costly_times::{is_worth_a_run, without_idle_time};
 use super::flows::list_shorter_flows;
+use super::guarantees::keeps_guarantees;
 use super::lists::{targets_mut, without_references};
 use super::request_count;
 use super::times::{
@@ -19,12 +20,12 @@ use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::DiskConfig;
 use crate::sim::bandwidth::Bandwidth;
 use crate::sim::fault::{AimedFault, Fault, FaultKind};
-use crate::sim::network::{Latency, NetworkConfig, Order, Profile};
+use crate::sim::network::{Latency, NetworkConfig, Profile};
 
 /// A value, or a group of values, that can be simplified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Setting {
-    /// The network: loss, duplicates, latencies, link overrides and order.
+    /// The network: loss, duplicates, latencies and link overrides.
     Network,
     /// The duration of syncs.
     Disk,
@@ -120,7 +121,8 @@ impl Setting {
     /// Returns one scenario for each simpler value of this setting that is worth a run, the simplest first.
     pub(super) fn candidates(self, scenario: &Scenario) -> Vec<Scenario> {
         let mut candidates = self.list_simpler(scenario);
-        candidates.retain(|candidate| is_worth_a_run(scenario, candidate));
+        candidates
+            .retain(|candidate| is_worth_a_run(scenario, candidate) && keeps_guarantees(scenario, candidate));
         candidates
     }
 
@@ -301,14 +303,13 @@ fn shrink_operation(scenario: &Scenario, index: usize) -> Vec<Scenario> {
 fn shrink_network(network: &NetworkConfig) -> Vec<NetworkConfig> {
     let unshared = network.bandwidth.clone().map(|limits| Bandwidth { share: false, ..limits });
     let mut candidates = vec![
-        NetworkConfig::default(),
+        NetworkConfig { order: network.order, ..NetworkConfig::default() },
         NetworkConfig { loss: Chance::NEVER, ..network.clone() },
         NetworkConfig { duplicate: Chance::NEVER, ..network.clone() },
         NetworkConfig { links: Vec::new(), ..network.clone() },
         NetworkConfig { bandwidth: None, ..network.clone() },
         NetworkConfig { bandwidth: unshared, ..network.clone() },
         NetworkConfig { longest: None, ..network.clone() },
-        NetworkConfig { order: Order::Any, ..network.clone() },
         NetworkConfig { client_latency: Latency::ZERO, ..network.clone() },
     ];
     for latency in shrink_latency(network.latency) {
