@@ -187,7 +187,6 @@ mod tests {
         }
 
         assert_eq!(verdicts(2, &story("[1 2]", ["[1 2]", "[1 2]"])), (Verdict::Pass, Verdict::Pass, vec![]));
-        let reason = "a value that was shown must not vanish, even if it was never acknowledged";
         for (values, finals, lacking, reader, verdict) in [
             ("[1 2]", ["[1]", "[1]"], "n0, n1", "n0 at 6.00 s", Verdict::Fail),
             ("[1 2]", ["[1 2]", "[1]"], "n1", "n0 at 6.00 s", Verdict::Fail),
@@ -195,8 +194,13 @@ mod tests {
             // Maelstrom's verdict depends on which node is read last.
             ("[1]", ["[1]", "[1 2]"], "n0", "n1 at 30.10 s", Verdict::Pass),
         ] {
+            let reason = if finals == ["[1]", "[1]"] {
+                "had shown it; a value that was shown must not vanish"
+            } else {
+                "shows it; a value that was shown must reach all nodes"
+            };
             let text = format!(
-                "value 2 is not in the final read of {lacking}, but a read of {reader} had shown it; {reason}"
+                "value 2 is not in the final read of {lacking}, but a read of {reader} {reason}, even if it was never acknowledged"
             );
             assert_eq!(verdicts(2, &story(values, finals)), (verdict, Verdict::Fail, vec![text]));
         }

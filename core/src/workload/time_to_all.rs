@@ -181,6 +181,11 @@ impl Arrivals {
 
     crate::former_name!(reach => record_arrival(self: &mut Self, time: Time, live_since: Time));
 
+    /// Returns the time of the latest arrival.
+    pub(super) fn latest(&self) -> Time {
+        self.after_resume.iter().map(|(arrived, _)| *arrived).fold(self.last, Time::max)
+    }
+
     /// Returns the longest time that any node waited for the value.
     /// A wait starts at `from`, or when the node resumed if that is later.
     ///

@@ -10,7 +10,7 @@ use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
 use crate::base::value::Value;
 use crate::scenario::{DEFAULT_SETTLE, Scenario};
-use crate::workload::{Problem, Verdict};
+use crate::workload::{EntryOf, Outcome, Phase, Problem, Verdict, Workload};
 
 pub(crate) mod load;
 pub(crate) mod wait;
@@ -51,6 +51,41 @@ pub fn describe_delay(storm_end: Time, wrong_at: Time, right_at: Time) -> String
     let shortest = format_span(round_span_down(wrong_at.since(storm_end)));
     let longest = format_span(round_span_up(right_at.since(storm_end)));
     format!("between {shortest} and {longest} after the load")
+}
+
+/// What was still going on when the final requests of a run had been sent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Backlog {
+    /// The final answers show the nodes as they were at the end of the run.
+    #[default]
+    None,
+    /// Some requests ended later, so nodes may have changed since their final answers.
+    Requests,
+    /// A write of the load was acknowledged only later, so it has had no time to settle.
+    Writes,
+}
+
+impl Backlog {
+    pub(crate) fn from_history<W: Workload>(history: &[EntryOf<W>]) -> Backlog {
+        let Some(first_final) = history.iter().find(|entry| entry.phase == Phase::Final) else {
+            return Backlog::None;
+        };
+
+        let mut backlog = Backlog::None;
+        for entry in history {
+            if entry.completed.at <= first_final.invoked.at.max(entry.invoked.at) {
+                continue;
+            }
+            if entry.phase == Phase::Storm
+                && matches!(entry.outcome, Outcome::Ok(_))
+                && !W::is_read(&entry.request)
+            {
+                return Backlog::Writes;
+            }
+            backlog = Backlog::Requests;
+        }
+        backlog
+    }
 }
 
 /// The limit at which a run has stopped waiting.
@@ -118,13 +153,24 @@ impl Summary {
         self.evidence_table.after_wait = Some(late.problems.clone());
     }
 
-    /// Moves a problem to the front that is of the first one's kind, and that a later summary still has.
-    /// The first one itself may have been removed by the wait.
-    fn prefer_lasting_problem(&mut self, late: &Summary) {
+    /// Returns whether a later summary has another kind of problem than this one, or says something else
+    /// about each of its missing values.
+    fn is_outdated_by(&self, late: &Summary) -> bool {
+        let first = &self.problems[0];
+        first.kind != late.problems[0].kind
+            || (first.value.is_some() && self.find_lasting_problem(late).is_none())
+    }
+
+    /// Returns the position of a problem that is of the first one's kind, and that a later summary still has.
+    fn find_lasting_problem(&self, late: &Summary) -> Option<usize> {
         let lasting: IndexSet<&Problem> = late.problems.iter().collect();
-        let Some(first) = self.problems.first() else { return };
-        let is_lasting = |problem: &Problem| problem.kind == first.kind && lasting.contains(problem);
-        if let Some(position) = self.problems.iter().position(is_lasting) {
+        let first = self.problems.first()?;
+        self.problems.iter().position(|problem| problem.kind == first.kind && lasting.contains(problem))
+    }
+
+    /// Moves a lasting problem to the front, because the wait may have removed the first one.
+    fn prefer_lasting_problem(&mut self, late: &Summary) {
+        if let Some(position) = self.find_lasting_problem(late) {
             self.problems[..=position].rotate_right(1);
         }
     }

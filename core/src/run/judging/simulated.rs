@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use rumormill_node::internal::AmbientKind;
 
 use super::Summary;
-use super::patience::Limit;
 use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
+use super::patience::{Backlog, Limit};
 use super::pipeline::{self, Entries, Need, Run, SettledCluster};
 use super::recovery::{EndedCluster, EndedSim, PastFaults, Recovery, check_recovery};
 use super::summary::{
@@ -241,6 +241,10 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         if let Some(problem) = problem {
             let evidence = stop_evidence(sim, &problem);
             summary.fail_by_stop(problem, evidence);
+        }
+
+        if summary.verdict == Verdict::Fail && N::Workload::final_request().is_some() {
+            summary.evidence_table.backlog = Backlog::from_history::<N::Workload>(sim.history());
         }
 
         let ListedFaults { faults, cut_by, untouched } = list_faults(sim, fault_count);

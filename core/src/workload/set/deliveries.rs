@@ -441,6 +441,15 @@ impl Track {
         FirstTwo { first: (self.origin, self.first_arrival), second: self.second_arrival }
     }
 
+    /// Returns a time by which the node had the value, or `None` if it never had it.
+    /// Times are not kept for each node, so it may have had the value sooner.
+    pub(super) fn find_arrival_bound(&self, node: NodeId) -> Option<Time> {
+        if !self.has_reached(node) {
+            return None;
+        }
+        Some(if node == self.origin { self.first_arrival } else { self.arrivals.latest() })
+    }
+
     /// Returns whether the node has ever had the value.
     pub fn has_reached(&self, node: NodeId) -> bool {
         let holders = match node.index() / 64 {

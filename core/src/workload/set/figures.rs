@@ -124,12 +124,7 @@ pub(super) fn judge(
     let mut strict = set.strict(run_context, first_two);
     strict.kept = set.survived_only_on_disk(&strict, run_context.crashes, first_two);
 
-    // `grace` is set if and only if the nodes are external programs.
-    let holdings = match run_context.grace {
-        None if log.is_unknown() => Holdings::NativeReads(reads),
-        None => Holdings::Events(log),
-        Some(_) => Holdings::ExternalReads(reads),
-    };
+    let holdings = Holdings::new(log, run_context);
     let problems = problems::describe(&set, (adds, reads), &strict, &holdings, run_context);
 
     // For the figures, mark the values whose times of arrival are unknown because only a read showed them.

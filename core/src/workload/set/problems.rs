@@ -6,44 +6,91 @@ use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, abbreviate_nodes};
 use crate::base::value::{Value, ValueList};
 use crate::workload::problem_kind::ProblemKind;
-use crate::workload::{Citation, Problem, RunContext, node_slot};
+use crate::workload::{Citation, HistoryIndex, Problem, RunContext, node_slot};
 
 /// Number of a node's first and last reads that are searched for a value that it has lost.
 /// Searching all could take quadratic time.
 const MAX_SEARCHED_READS: usize = 16;
 
-/// What the judge uses to tell whether a node ever had a value.
+/// What the judge uses, besides reads, to tell whether a node ever had a value.
 pub(super) enum Holdings<'a> {
     /// The events that nodes emit when they receive a value.
     Events(&'a PropagationLog),
-    /// Client reads, used when nodes could have emitted events but did not.
-    NativeReads(&'a [Read<'a>]),
-    /// Client reads, used when nodes are external programs, which emit no events.
-    ExternalReads(&'a [Read<'a>]),
+    /// Nothing, although nodes could have emitted events.
+    NativeReads,
+    /// Nothing, because nodes are external programs, which emit no events.
+    ExternalReads,
 }
 
-impl Holdings<'_> {
-    /// Returns for each lost value how many of the nodes that lack it never had it.
-    /// `lost` pairs each value with the nodes whose final reads lack it.
-    fn count_never_held(&self, lost: &[(Value, Vec<NodeId>)]) -> Vec<usize> {
+/// What is known about a value at a node whose final read lacks it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Possession {
+    /// Nothing shows that the node ever had the value.
+    Never,
+    /// The node has had the value, but perhaps only after it had answered the final read.
+    Late,
+    /// The node reported the value before the final read. It may hide the value until it is on disk.
+    Reported,
+    /// A read that ended before the final read began has shown the value.
+    Shown,
+}
+
+impl<'a> Holdings<'a> {
+    pub(super) fn new(log: &'a PropagationLog, run_context: &RunContext<'_>) -> Holdings<'a> {
+        // `grace` is set if and only if the nodes are external programs.
+        match run_context.grace {
+            None if log.is_unknown() => Holdings::NativeReads,
+            None => Holdings::Events(log),
+            Some(_) => Holdings::ExternalReads,
+        }
+    }
+
+    /// Returns the kind of problem for a value that has not reached a node in time.
+    ///
+    /// Shrinking must preserve the kind, and may turn a run with events into one without.
+    pub(super) fn kind_of_absence(&self) -> ProblemKind {
         match self {
-            Holdings::Events(log) => count_never_reached(lost, log),
-            Holdings::NativeReads(reads) | Holdings::ExternalReads(reads) => count_never_shown(lost, reads),
+            Holdings::Events(_) | Holdings::NativeReads => ProblemKind::NeverArrived,
+            Holdings::ExternalReads => ProblemKind::NeverShown,
+        }
+    }
+
+    /// Classifies a value that a final read lacks. `shown` is the end of the node's first read that has it.
+    fn find_possession(
+        &self,
+        value: &Value,
+        final_read: &Read<'_>,
+        shown: Option<HistoryIndex>,
+    ) -> Possession {
+        let reported_by = match self {
+            Holdings::Events(log) => {
+                log.track(value).and_then(|track| track.find_arrival_bound(final_read.node))
+            }
+            Holdings::NativeReads | Holdings::ExternalReads => None,
+        };
+
+        match (shown, reported_by) {
+            (Some(shown), _) if shown < final_read.invoked => Possession::Shown,
+            (_, Some(time)) if time < final_read.invoked.at => Possession::Reported,
+            (Some(_), _) | (_, Some(_)) => Possession::Late,
+            (None, None) => Possession::Never,
         }
     }
 
     /// Returns the kind of problem for a lost value, and a clause such as "n1 never got it".
-    /// `lacking` are the nodes whose final reads lack the value, and `never_held_count` of them never had it.
-    fn explain_loss(&self, never_held_count: usize, lacking: &[NodeId]) -> (ProblemKind, String) {
+    /// `lacking` are the nodes whose final reads lack the value, and `possessions` has an entry for each.
+    fn explain_loss(&self, possessions: &[Possession], lacking: &[NodeId]) -> (ProblemKind, String) {
         let nodes = abbreviate_nodes(lacking);
+        let never_held_count =
+            possessions.iter().filter(|possession| **possession == Possession::Never).count();
         let none_held_it = never_held_count == lacking.len();
 
-        // Shrinking must preserve the kind, and may turn a run with events into one without.
-        // So `Events` and `NativeReads` share a kind.
-        let is_external = matches!(self, Holdings::ExternalReads(_));
-        let kind = if is_external { ProblemKind::NeverShown } else { ProblemKind::NeverArrived };
+        let kind = self.kind_of_absence();
         let missing = format!("it is not in the final read of {nodes}");
         match (self, never_held_count) {
+            (_, 0) if possessions.contains(&Possession::Late) => {
+                (kind, format!("{missing}; it was still spreading then"))
+            }
             (_, 0) => (ProblemKind::Vanished, format!("{nodes} had it and then lost it")),
             (Holdings::Events(_), _) if none_held_it => (kind, format!("{nodes} never got it")),
             (Holdings::Events(_), count) => (kind, format!("{missing}; {count} of them never got it")),
@@ -53,45 +100,43 @@ impl Holdings<'_> {
     }
 }
 
-/// Returns for each lost value how many of the nodes that lack it never emitted an event for it.
-fn count_never_reached(lost: &[(Value, Vec<NodeId>)], log: &PropagationLog) -> Vec<usize> {
-    let mut counts = Vec::new();
-    for (value, lacking) in lost {
-        counts.push(match log.track(value) {
-            Some(track) => lacking.iter().filter(|node| !track.has_reached(**node)).count(),
-            None => lacking.len(),
-        });
-    }
-    counts
+/// Returns for each lost value and each node that lacks it the end of the first read that has shown it.
+fn find_first_showings<'a>(
+    lost: &'a [(Value, Vec<NodeId>)],
+    reads: &'a [Read<'a>],
+) -> IndexMap<(&'a Value, NodeId), HistoryIndex> {
+    let lost: IndexMap<&Value, &[NodeId]> =
+        lost.iter().map(|(value, lacking)| (value, &lacking[..])).collect();
+    let mut showings = IndexMap::default();
+    scan_new_values(reads, |read, value| {
+        if lost.get(value).is_some_and(|lacking| lacking.binary_search(&read.node).is_ok()) {
+            showings.entry((value, read.node)).or_insert(read.completed);
+        }
+    });
+    showings
 }
 
-/// Returns for each lost value how many of the nodes that lack it never showed it in a read.
-fn count_never_shown(lost: &[(Value, Vec<NodeId>)], reads: &[Read<'_>]) -> Vec<usize> {
-    // The pairs of a lost value and a lacking node that no read has shown yet, each with its index in `lost`.
-    let mut never_shown: IndexMap<(&Value, NodeId), usize> = IndexMap::default();
-    for (index, (value, lacking)) in lost.iter().enumerate() {
-        for node in lacking {
-            never_shown.insert((value, *node), index);
-        }
-    }
+/// Visits the values of reads, in the order in which the reads have ended.
+/// It skips most values that the previous read of the same node has shown.
+pub(super) fn scan_new_values<'a>(reads: &'a [Read<'a>], mut visit: impl FnMut(&'a Read<'a>, &'a Value)) {
+    let mut reads: Vec<&Read<'_>> = reads.iter().collect();
+    reads.sort_by_key(|read| read.completed);
 
-    // Start with all lacking nodes, and subtract each node when one of its reads first shows the value.
-    let mut counts: Vec<usize> = lost.iter().map(|(_, lacking)| lacking.len()).collect();
     let mut last_reads: Vec<Option<&ValueList>> = Vec::new();
     for read in reads {
-        // Most reads extend the node's previous read, so look up only the values that differ.
-        let previous_read = node_slot(&mut last_reads, read.node).replace(read.values);
-        let mut previous_values = previous_read.map(ValueList::iter);
-        for value in read.values.iter() {
-            let previous_value = previous_values.as_mut().and_then(Iterator::next);
-            if previous_value != Some(value)
-                && let Some(index) = never_shown.swap_remove(&(value, read.node))
-            {
-                counts[index] -= 1;
+        let previous = node_slot(&mut last_reads, read.node).replace(read.values);
+        let mut previous_blocks = previous.into_iter().flat_map(ValueList::blocks);
+        for block in read.values.blocks() {
+            // Successive reads usually share their full blocks, and extend the last one.
+            let scanned = previous_blocks.next().unwrap_or_default();
+            if std::ptr::eq(scanned, block) {
+                continue;
+            }
+            for value in block.strip_prefix(scanned).unwrap_or(block) {
+                visit(read, value);
             }
         }
     }
-    counts
 }
 
 /// Returns a problem for each lost value, silent node, duplicated value and invented value, in this order.
@@ -152,10 +197,16 @@ fn describe_losses(
     let acknowledged: IndexMap<&Value, &Add<'_>> =
         adds.iter().rev().filter(|add| add.acknowledged.is_some()).map(|add| (add.value, add)).collect();
     let final_reads = last_final_reads(reads);
-    let never_held_counts = holdings.count_never_held(&strict.lost);
+    let showings = find_first_showings(&strict.lost, reads);
 
-    for ((value, lacking), never_held_count) in strict.lost.iter().zip(never_held_counts) {
-        let (kind, loss) = holdings.explain_loss(never_held_count, lacking);
+    for (value, lacking) in &strict.lost {
+        let mut possessions = Vec::new();
+        for read in lacking.iter().filter_map(|node| final_reads[node.index()]) {
+            let shown = showings.get(&(value, read.node)).copied();
+            possessions.push(holdings.find_possession(value, read, shown));
+        }
+
+        let (kind, loss) = holdings.explain_loss(&possessions, lacking);
         let hint = match value.number().and_then(|number| invented_by_number.get(&number)) {
             Some(invented) => lookalike_hint(value, lacking, invented),
             None => String::new(),
@@ -164,9 +215,9 @@ fn describe_losses(
         let add = acknowledged[value];
         let text = format!("{} acknowledged value {}, but {loss}{hint}", add.node, value.to_short_text());
         let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
-        // A value may still arrive. But a node that has had it may lack it only after a restart.
+        // A value may still arrive. But a node that has shown it may lack it only after a restart.
         let problem = run_context.mark_eventual_if(problem, || {
-            never_held_count > 0 || run_context.may_have_restarted_since(add.invoked.at)
+            !possessions.contains(&Possession::Shown) || run_context.may_have_restarted_since(add.invoked.at)
         });
         problems.push(run_context.cite(problem, || cite_loss(add, kind, lacking, &final_reads, reads)));
     }

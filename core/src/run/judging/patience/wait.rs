@@ -1,6 +1,6 @@
 //! Lets a simulation of Rust nodes go on while its judge or an invariant still waits for something.
 
-use super::{DEFAULT_PATIENCE, Limit, Retries, describe_delay, find_chosen_settle, is_only_late};
+use super::{Backlog, DEFAULT_PATIENCE, Limit, Retries, describe_delay, find_chosen_settle, is_only_late};
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
@@ -83,15 +83,23 @@ impl Wait<'_> {
     /// Gives a failed run more time to settle, and replaces `summary` if the run then no longer fails.
     /// `unmet` is the `eventually` invariant that does not hold yet, if there is one.
     ///
-    /// A run gets no more time if its nodes are at rest, or if the user has chosen `settle`. If a limit ends
-    /// the wait, the first problem names that limit. The result has findings only if the wait has revealed
-    /// another failure than the original one.
+    /// A run gets no more time if its nodes were at rest when they gave their final answers, or if the user
+    /// has chosen `settle` and no write was acknowledged after it. If a limit ends the wait, the first
+    /// problem names that limit. The result has findings only if the wait has revealed another failure than
+    /// the original one.
     pub(crate) fn extend_settling(&mut self, summary: &mut Summary, unmet: Option<Violation>) -> Recovery {
-        if self.cluster.is_at_rest() {
-            return Recovery::default();
-        }
-        if find_chosen_settle(self.scenario).is_some() {
-            summary.name_limit(Limit::Settle, self.scenario);
+        let backlog = summary.evidence_table.backlog;
+        let is_at_rest = self.cluster.is_at_rest();
+        let has_deadline = find_chosen_settle(self.scenario).is_some();
+        let may_wait = match backlog {
+            Backlog::None => !has_deadline && !is_at_rest,
+            Backlog::Requests => !has_deadline,
+            Backlog::Writes => true,
+        };
+        if !may_wait {
+            if !is_at_rest {
+                summary.name_limit(Limit::Settle, self.scenario);
+            }
             return Recovery::default();
         }
 
@@ -101,14 +109,16 @@ impl Wait<'_> {
                 let needed = describe_delay(late.storm_end, wrong_at, late.ended);
                 // The digest and Maelstrom's verdict stay those of the run without the wait.
                 *summary = Summary { digest: summary.digest, maelstrom: summary.maelstrom, ..late };
-                let text = format!(
-                    "the nodes were right only after a wait: they needed {needed}; to demand that sooner, set \
-                     `settle`"
-                );
+                let remark = if backlog == Backlog::Writes {
+                    "they were still acknowledging writes when `settle` had passed"
+                } else {
+                    "to demand that sooner, set `settle`"
+                };
+                let text = format!("the nodes were right only after a wait: they needed {needed}; {remark}");
                 add_warnings(summary, [(text, WarningKind::of(&"late"))]);
             }
             // What was missing at first has come, but something else has not.
-            WaitEnd::Expired(mut late, limit) if late.problems[0].kind != summary.problems[0].kind => {
+            WaitEnd::Expired(mut late, limit) if summary.is_outdated_by(&late) => {
                 summary.record_lasting_problems(&late);
                 late.name_limit(limit, self.scenario);
                 return self.to_failure(&late);
@@ -116,7 +126,9 @@ impl Wait<'_> {
             WaitEnd::Expired(late, limit) => {
                 summary.record_lasting_problems(&late);
                 summary.prefer_lasting_problem(&late);
-                summary.name_limit(limit, self.scenario);
+                if !is_at_rest {
+                    summary.name_limit(limit, self.scenario);
+                }
             }
             WaitEnd::Stopped(recovery) => return recovery,
         }

@@ -15,6 +15,7 @@ use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::wire::Payload;
 use crate::node::{ErrorCode, Rejection};
+use crate::run::judging::patience::Backlog;
 use crate::scenario::roles::RoleMembers;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::citation::{Reference, Role};
@@ -39,6 +40,8 @@ pub struct EvidenceTable {
     pub(crate) eventual: IndexSet<Problem>,
     /// The problems that were left when a wait expired. The summary shows those from before the wait.
     pub(crate) after_wait: Option<Vec<Problem>>,
+    /// What has overlapped the final requests. It is known only if Rust nodes have failed.
+    pub(crate) backlog: Backlog,
     /// The unanswered final requests. Whether they are problems is decided when the history is gone.
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
     /// The rare paths about which the nodes have asked.

@@ -13,10 +13,8 @@ use crate::node::Rejection;
 use crate::workload::deliveries::PropagationLog;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::set::SetWorkload;
-use crate::workload::set::problems::first_final_read;
-use crate::workload::{
-    Citation, DowntimeIndex, EntryOf, HistoryIndex, Outcome, Problem, Reason, RunContext, node_slot,
-};
+use crate::workload::set::problems::{Holdings, first_final_read, scan_new_values};
+use crate::workload::{Citation, DowntimeIndex, EntryOf, HistoryIndex, Outcome, Problem, Reason, RunContext};
 
 /// A value that was never acknowledged, and what reads show about it.
 #[derive(Debug, Default)]
@@ -103,16 +101,24 @@ pub(crate) fn problems<'a>(
     for (&value, state) in &values {
         // A value that no read shows is no problem.
         let Some(first_read) = state.first_reads.values().min_by_key(|read| read.completed) else { continue };
+        let undone_reads = state.list_undone_reads(&final_reads);
         let (kind, text) = match state.rejection {
             Some((node, error)) => {
                 (ProblemKind::RejectedButAdded, describe_rejected(value, first_read, node, error))
             }
             None if state.is_loss_forgiven(log.first_two(value), &wipes, run_context) => continue,
+            None if undone_reads.is_empty() => {
+                let kind = Holdings::new(log, run_context).kind_of_absence();
+                (kind, describe_missing(value, first_read, &state.lacking))
+            }
             None => (ProblemKind::Vanished, describe_vanished(value, first_read, &state.lacking)),
         };
 
         let problem = Problem { kind: kind.into(), text, value: Some(value.clone()) };
-        let problem = run_context.mark_eventual_if(problem, || state.may_still_arrive(run_context));
+        let problem = run_context.mark_eventual_if(problem, || {
+            state.rejection.is_none()
+                && undone_reads.iter().all(|read| run_context.may_have_restarted_since(read.invoked.at))
+        });
         problems.push(run_context.cite(problem, || state.cite(value, first_read, &final_reads)));
     }
     problems
@@ -139,12 +145,12 @@ impl Unacknowledged<'_> {
             || self.holders().all(|(node, time)| run_context.is_in_grace(wipes, node, time))
     }
 
-    /// Returns whether the value may only be late: it was not rejected, and the nodes that lack it have
-    /// never shown it, or may have lost it in a restart.
-    fn may_still_arrive(&self, run_context: &RunContext<'_>) -> bool {
-        let mut earlier_reads = self.lacking.iter().filter_map(|node| self.first_reads.get(node));
-        self.rejection.is_none()
-            && earlier_reads.all(|read| run_context.may_have_restarted_since(read.invoked.at))
+    /// Returns the reads that had shown the value before a final read of the same node lacked it.
+    fn list_undone_reads(&self, final_reads: &[Option<&Read<'_>>]) -> Vec<&Read<'_>> {
+        let mut reads: Vec<_> =
+            self.lacking.iter().filter_map(|node| self.first_reads.get(node).copied()).collect();
+        reads.retain(|read| final_reads[read.node.index()].is_some_and(|last| read.completed < last.invoked));
+        reads
     }
 
     /// Cites the add and the first read that shows the value. For a value that vanished, also cites a final
@@ -191,40 +197,11 @@ fn record_first_reads<'a>(reads: &'a [Read<'a>], values: &mut UnacknowledgedValu
         return;
     }
 
-    // A read stores its values in blocks, and successive reads of a node usually share the full ones. Keep
-    // each node's last scanned blocks with the completion of their read, and skip those that recur.
-    let mut last_blocks: Vec<Vec<(&[Value], HistoryIndex)>> = Vec::new();
-    for read in reads {
-        let previous = node_slot(&mut last_blocks, read.node);
-        for (index, block) in read.values.blocks().enumerate() {
-            if previous.get(index).is_some_and(|(scanned, _)| std::ptr::eq(*scanned, block)) {
-                continue;
-            }
-
-            // A block that is not full is copied for each read. If it begins with the block last scanned at
-            // this index, skip those values, unless this read completed earlier and may thus be the first to
-            // show them.
-            let new_values = match previous.get(index) {
-                Some((scanned, completed)) if *completed <= read.completed => {
-                    block.strip_prefix(*scanned).unwrap_or(block)
-                }
-                Some(_) | None => block,
-            };
-
-            // Remember this block in place of the old one, and forget the blocks after it.
-            previous.truncate(index);
-            previous.push((block, read.completed));
-
-            for value in new_values {
-                if let Some(state) = values.get_mut(value) {
-                    let first = state.first_reads.entry(read.node).or_insert(read);
-                    if read.completed < first.completed {
-                        *first = read;
-                    }
-                }
-            }
+    scan_new_values(reads, |read, value| {
+        if let Some(state) = values.get_mut(value) {
+            state.first_reads.entry(read.node).or_insert(read);
         }
-    }
+    });
 }
 
 /// Says that `read` shows a value although `node` had rejected its add with a definite error.
@@ -236,6 +213,18 @@ fn describe_rejected(value: &Value, read: &Read<'_>, node: NodeId, error: &Rejec
         "a read of {reader} at {time} shows value {value}, but {node} had rejected it with error {}, which means that the value was \
          not and will not be added; answer with error 13 if that is unknown",
         error.code.number(),
+    )
+}
+
+/// Says that `read` shows a value that has not reached the nodes `lacking`.
+fn describe_missing(value: &Value, read: &Read<'_>, lacking: &[NodeId]) -> String {
+    let reader = read.node;
+    let time = format_time(read.invoked.at);
+    let value = value.to_short_text();
+    format!(
+        "value {value} is not in the final read of {}, but a read of {reader} at {time} shows it; a value that was shown must \
+         reach all nodes, even if it was never acknowledged",
+        abbreviate_nodes(lacking)
     )
 }
 
