@@ -51,11 +51,11 @@ pub use crate::run::judging::summary::programs::{
     ProgramIncidents, WrongWrites, format_stderr_tail, list_wrong_writes, set_ignored_output,
     set_wrong_writes,
 };
+pub use crate::run::judging::summary::{count_forgiven, list_nodes_without_clients, summarize_excusing};
 pub use crate::run::judging::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
 };
 pub use crate::run::judging::summary::{find_unmasked, identify_failure, mask_summary};
-pub use crate::run::judging::summary::{list_nodes_without_clients, summarize_excusing};
 pub use crate::run::judging::warnings::{
     DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_few_results,
 };
@@ -132,6 +132,7 @@ pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_di
 pub use crate::watch::states::{LastStates, StateComparison};
 pub use crate::watch::trace_reader::comparison::is_annotation;
 use crate::watch::transcript::Transcript;
+pub use crate::workload::forgiven::{Forgivable, Forgiven, forgive};
 pub use crate::workload::lin_kv::last_write::{RegisterWrite, can_be_last_value};
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 pub use crate::workload::problem_titles::list_problem_kinds;

@@ -37,6 +37,7 @@ mod event_lists;
 pub mod evidence;
 mod fault_class;
 pub mod fault_period;
+pub(crate) mod forgiven;
 pub mod g_set;
 mod history;
 pub mod kafka;

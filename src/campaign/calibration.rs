@@ -180,7 +180,8 @@ fn measure(
         Verdict::Unknown => false,
     };
 
-    if run.has_failed || !goes_on {
+    // No fault explains what this run was forgiven, so the report needs its warnings.
+    if run.has_failed || !goes_on || !run.outcome.forgiven.is_empty() {
         count_run(run);
     }
     if !goes_on {

@@ -11,8 +11,8 @@ use rumormill_core::internal::script::{
     Clients, Interruptions, ListedLoad, RequestOrder, Rest, Script, scale,
 };
 use rumormill_core::internal::{
-    FailingWalk, FaultScope, SMALL_BATCH_COUNT, SharedDriver, is_lost_to_wipes, to_driver,
-    with_random_rare_paths,
+    FailingWalk, FaultScope, Forgivable, Forgiven, SMALL_BATCH_COUNT, SharedDriver, is_lost_to_wipes,
+    to_driver, with_random_rare_paths,
 };
 
 use super::hunt::Hunt;
@@ -113,6 +113,8 @@ pub(super) struct PlannedRun {
     pub(super) trials: Vec<Trial>,
     /// The number of walks that it stands for.
     pub(super) walk_count: u64,
+    /// What was forgiven in those walks, and in the runs that it replaces.
+    pub(super) forgiven: Forgiven,
     pub(super) failing_walk: Option<Arc<FailingWalk>>,
     /// What its strategy has noticed in another run. It counts only if this one passes.
     pub(super) warning: Option<WarningGroup>,
@@ -144,6 +146,7 @@ impl PlannedRun {
             judges_only_at_end: false,
             trials: Vec::new(),
             walk_count: 0,
+            forgiven: Forgiven::default(),
             failing_walk: None,
             warning: None,
         }
@@ -369,10 +372,13 @@ impl Plan {
             return None;
         }
 
+        let mut forgiven = planned.forgiven;
+        forgiven.add(Forgivable::TotalLoss, 1);
         Some(PlannedRun {
             strategy: planned.strategy,
             drawn_count: scenario.faults.len() - listed_count,
             walk_count: planned.walk_count,
+            forgiven,
             ..PlannedRun::new(scenario, planned.nodes)
         })
     }
@@ -385,6 +391,7 @@ impl Plan {
         (!small.scripts.is_empty() || small.request_count < larger.request_count).then_some(PlannedRun {
             strategy: nemesis::NAME,
             walk_count: small.walk_count,
+            forgiven: small.forgiven,
             ..larger
         })
     }

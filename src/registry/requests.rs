@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use rumormill_core::internal::{ProblemKind, RecoveryPlan, describe_payload};
+use rumormill_core::internal::{Forgivable, ProblemKind, RecoveryPlan, describe_payload, forgive};
 use serde::de::{EnumAccess, IgnoredAny, VariantAccess as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -137,6 +137,13 @@ impl Workload for Requests {
             );
             run_context.cite(Problem::new(ProblemKind::Silent, text), || Citation::of(entry.invoked))
         });
+
+        // The checks of a system do not demand the effects of these requests.
+        let in_grace = history
+            .iter()
+            .filter(is_ok)
+            .filter(|entry| run_context.fault_log.forgives_loss(entry.completed.at));
+        forgive(run_context, Forgivable::RequestInGrace, in_grace.count());
 
         let mut judged = Judged::new(problem.into_iter().collect::<Vec<_>>());
         let ok_count = history.iter().filter(is_ok).count();

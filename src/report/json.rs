@@ -1,6 +1,6 @@
 //! The report as one JSON object. docs/reference/formats.md describes its keys.
 
-use rumormill_core::internal::link_latencies;
+use rumormill_core::internal::{Forgiven, count_forgiven, link_latencies};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -32,6 +32,7 @@ impl Report<'_> {
             as_expected: self.exit_code() == 0,
             unmet: &self.unmet,
             warnings: &self.summary.warnings,
+            forgiven: count_forgiven(self.summary),
             notes: &self.notes,
             problems: self.summary.problems.iter().map(|problem| problem.text.as_str()).collect(),
             findings: self.list_findings(),
@@ -103,6 +104,8 @@ struct JsonReport<'a> {
     as_expected: bool,
     unmet: &'a [String],
     warnings: &'a [String],
+    #[serde(skip_serializing_if = "Forgiven::is_empty")]
+    forgiven: Forgiven,
     notes: &'a [String],
     problems: Vec<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]

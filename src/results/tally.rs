@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use rumormill_core::internal::FaultCoverage;
+use rumormill_core::internal::{FaultCoverage, Forgiven};
 use serde::{Deserialize, Serialize};
 
 use crate::base::hash::{IndexMap, hash_of};
@@ -39,6 +39,8 @@ pub(crate) struct Tally {
     /// One of each kind, the most important first.
     #[serde(default)]
     pub(crate) warnings: Vec<CountedWarning>,
+    #[serde(default, skip_serializing_if = "Forgiven::is_empty")]
+    pub(crate) forgiven: Forgiven,
     /// The failures by their identity, in the order of their first seeds.
     #[serde(skip)]
     pub(crate) failures: IndexMap<String, CountedFailure>,
@@ -123,6 +125,7 @@ impl Tally {
             self.known.judged_faults.extend(outcome.fault_groups.difference(&outcome.known.unjudged_faults));
         }
 
+        self.forgiven.merge(outcome.forgiven);
         self.warned += u64::from(!outcome.warnings.is_empty());
         for warning in &outcome.warnings {
             let kind = format!("{}-{:016x}", warning.kind.topic as u8, hash_of(&warning.kind));
@@ -173,6 +176,7 @@ impl Tally {
         }
 
         self.known.merge(&other.known);
+        self.forgiven.merge(other.forgiven);
         self.warned += other.warned;
         for warning in other.warnings {
             self.add_warning(warning);
@@ -209,6 +213,7 @@ mod tests {
             further_causes: Vec::new(),
             known: KnownTally::default(),
             warnings: Vec::new(),
+            forgiven: Forgiven::default(),
             fault_kinds: IndexMap::default(),
             fault_groups: Default::default(),
             coverage: FaultCoverage::SomeTookEffect,

@@ -4,6 +4,9 @@
 //! A node passes [`Message::to_bytes`] to its library, and what the library delivers to an [`Inbox`]. The
 //! judge demands nothing across connections. `docs/reference/workloads.md` has the rules.
 
+use std::collections::BTreeSet;
+
+use super::forgiven::{Forgivable, forgive};
 use super::load::{Load, config_with_load};
 use super::problem_kind::ProblemKind;
 use super::{
@@ -131,6 +134,10 @@ impl Workload for Channel {
             problems.extend(flows.iter().filter_map(|flow| flow.describe_undelivered()));
         }
 
+        if problems.is_empty() {
+            count_forgiven(config, history, events, context);
+        }
+
         let mut judged = Judged::new(problems);
         // Only runs of external programs have a grace period.
         let is_external = context.grace.is_some();
@@ -150,12 +157,31 @@ impl Workload for Channel {
     }
 }
 
+/// Counts the connections that have ended, and the messages that a run without problems has not delivered.
+fn count_forgiven(config: &Config, history: &[Sending], events: &Events, context: &RunContext<'_>) {
+    let connections = list_connections(events, context);
+    let ended = connections.iter().filter(|connection| connection.end.is_some());
+    forgive(context, Forgivable::EndedConnection, ended.count());
+    if !config.complete {
+        return;
+    }
+
+    let accepted = history.iter().filter(|entry| is_accepted(entry));
+    let mut missing: BTreeSet<u32> = accepted.map(|entry| message_of(entry).id).collect();
+    for (.., event) in events {
+        if let Event::Received { message } = event {
+            missing.remove(&message.id);
+        }
+    }
+    forgive(context, Forgivable::UndeliveredMessage, missing.len());
+}
+
 /// Returns what the judge could not check in this run, in words that continue "not checked:".
 /// Only the first such gap is named. Returns `None` if there is none.
 fn describe_omission(history: &[Sending], events: &Events, context: &RunContext<'_>) -> Option<String> {
     let disconnection = events.iter().find(|(.., event)| *event == Event::Disconnected);
-    if let Some((_, node, _)) = disconnection
-        && context.faults().is_empty()
+    if let Some((at, node, _)) = disconnection
+        && context.faults().iter().all(|fault| *at < fault.from)
     {
         return Some(format!("the messages of a connection that {node} gave up without a fault"));
     }

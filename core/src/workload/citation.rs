@@ -13,6 +13,7 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
+use crate::workload::forgiven::{Forgivable, Forgiven};
 
 /// Maximum number of problems of one kind that get evidence in a run.
 /// It bounds the work for a run in which every response is wrong.
@@ -122,7 +123,7 @@ impl Citation {
     }
 }
 
-/// What a judge has said about its problems in a run: their citations, and which of them are eventual.
+/// What a judge has said about a run: its citations, which problems are eventual, and what it forgives.
 #[derive(Debug, Default)]
 pub struct CitationLog(Mutex<Citations>);
 
@@ -131,10 +132,25 @@ pub(crate) struct Citations {
     pub(crate) by_problem: IndexMap<Problem, Citation>,
     /// The problems that more time may remove.
     pub(crate) eventual: IndexSet<Problem>,
+    pub(crate) forgiven: Forgiven,
+    is_screening: bool,
     count_by_kind: IndexMap<Cow<'static, str>, usize>,
 }
 
 impl CitationLog {
+    /// Returns a log that only counts what is forgiven.
+    pub(crate) fn for_screening() -> CitationLog {
+        CitationLog(Mutex::new(Citations { is_screening: true, ..Citations::default() }))
+    }
+
+    pub(crate) fn wants_evidence(&self) -> bool {
+        !self.lock().is_screening
+    }
+
+    pub(crate) fn forgive(&self, kind: Forgivable, count: usize) {
+        self.lock().forgiven.add(kind, count);
+    }
+
     /// Records the citation of a problem. `cite` is not called if enough problems of this kind have one.
     /// If an equal problem has a citation already, the earlier citation stays.
     pub(crate) fn record(&self, problem: &Problem, cite: impl FnOnce() -> Citation) {

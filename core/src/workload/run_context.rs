@@ -2,6 +2,7 @@
 
 use crate::base::id::{Members, NodeId, NodeSet};
 use crate::base::time::{Span, Time};
+use crate::workload::citation::CitationLog;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Citation, FaultLog, FaultPeriod, Problem};
 
@@ -51,7 +52,7 @@ impl<'a> RunContext<'a> {
     /// `citation` is called only if the evidence is needed.
     /// If the problem is changed afterwards, it loses its evidence.
     pub fn cite(&self, problem: Problem, citation: impl FnOnce() -> Citation) -> Problem {
-        if let Some(citations) = self.fault_log.citations() {
+        if let Some(citations) = self.evidence_log() {
             citations.record(&problem, citation);
         }
         problem
@@ -64,7 +65,7 @@ impl<'a> RunContext<'a> {
     /// that is wrong at any time, because a later answer would replace it.
     /// If the problem is changed afterwards, it loses its mark.
     pub fn mark_eventual(&self, problem: Problem) -> Problem {
-        if let Some(citations) = self.fault_log.citations() {
+        if let Some(citations) = self.evidence_log() {
             citations.mark_eventual(&problem);
         }
         problem
@@ -72,11 +73,11 @@ impl<'a> RunContext<'a> {
 
     /// Like [`mark_eventual`](RunContext::mark_eventual), if the condition holds.
     pub(super) fn mark_eventual_if(&self, problem: Problem, condition: impl FnOnce() -> bool) -> Problem {
-        if self.fault_log.citations().is_some() && condition() {
-            self.mark_eventual(problem)
-        } else {
-            problem
-        }
+        if self.evidence_log().is_some() && condition() { self.mark_eventual(problem) } else { problem }
+    }
+
+    fn evidence_log(&self) -> Option<&CitationLog> {
+        self.fault_log.citations().filter(|log| log.wants_evidence())
     }
 
     /// Returns whether a correct node may have forgotten what it had at this time, and get it back later.

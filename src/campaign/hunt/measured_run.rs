@@ -189,6 +189,7 @@ impl MeasuredRun {
         }
 
         reach.walks = planned.walk_count;
+        outcome.forgiven.merge(planned.forgiven);
         if strategy == walks::NAME {
             // A walk is meant to leave most of its few requests without a result.
             outcome.warnings.retain(|warning| warning.kind.topic == WarningTopic::Nodes);

@@ -110,13 +110,14 @@ impl Strategy for WalkBatches {
         let run = basis.begin_variant(&self.timed, turn.seed, Size::Short);
         let chosen =
             self.to_walks(run.scenario.clone(), turn.in_cycle).and_then(|walks| walks.search(protocol));
-        let Some(ChosenWalk { scenario, walk_count, failing }) = chosen else {
+        let Some(ChosenWalk { scenario, walk_count, forgiven, failing }) = chosen else {
             return nemesis::to_largest_run(basis, protocol, turn.seed);
         };
 
         let mut walk = PlannedRun::new(scenario, run.nodes);
         walk.drawn_count = walk.scenario.faults.len() - run.scenario.faults.len();
         walk.walk_count = walk_count;
+        walk.forgiven = forgiven;
         walk.failing_walk = failing.map(Arc::new);
         walk
     }

@@ -362,6 +362,7 @@ fn format_json(report: SeedsReport<'_>, seeds: &Range<u64>) -> String {
         "unknown_seeds": report.results.unknown_seeds,
         "verdict": report.verdict(),
         "warnings": report.results.tally.warnings,
+        "forgiven": report.results.tally.forgiven,
         "runs": stats.runs,
         "complete": stats.runs == requested_runs,
         "failures": stats.failures,

@@ -1,7 +1,7 @@
 //! The figures in the short report of a pass.
 //! The workload names its own, and each is shown only if its value says something.
 
-use rumormill_core::internal::{FaultEffect, count_refusals, fault_effects, synopsis};
+use rumormill_core::internal::{FaultEffect, count_forgiven, count_refusals, fault_effects, synopsis};
 
 use super::format_figure;
 use crate::base::figure::Unit;
@@ -18,15 +18,11 @@ use crate::workload::{Metric, Synopsis};
 impl Report<'_> {
     /// Returns the rows with figures, the most important first.
     pub(super) fn figure_rows(&self) -> Vec<Row> {
-        let Synopsis { rows: own_rows, durations, maelstrom_goal, message_rate, forgiven, .. } =
-            synopsis(self.summary);
+        let Synopsis { rows: own_rows, durations, maelstrom_goal, message_rate, .. } = synopsis(self.summary);
         let durations_row = |(label, name)| (label, self.describe_durations(name));
         let shortfall = AchievedLoad::new(self.scenario, self.summary).and_then(|load| load.shortfall());
         let mut rows = vec![
-            (
-                "forgiven",
-                join_counts([(forgiven, "acknowledged, but lost with the only node that had them")]),
-            ),
+            ("forgiven", join_facts(count_forgiven(self.summary).describe())),
             ("load", shortfall.unwrap_or_default()),
             ("bytes", self.describe_bytes()),
         ];

@@ -6,6 +6,7 @@ use rumormill_core::internal::{AmbientKind, advise_on_nondeterminism};
 
 use super::failure::list_quote_rows;
 use super::known::{NOTHING_TO_JUDGE, add_entry};
+use super::pass::forgiven_row;
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
 use crate::base::text::file_names::from_os;
@@ -74,6 +75,7 @@ pub(crate) fn format_hunt(
     screen.blank();
     screen.add_rows(known.to_rows());
     screen.add_rows(list_warnings(result));
+    screen.add_rows(forgiven_row(result.tally.forgiven));
     screen.add_rows(list_rows(result));
     screen.add_rows(commands);
     screen.add_rows(result.failures.first().map(|finding| Row::command("next", &finding.rerun)));

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use rumormill_core::internal::Forgiven;
+
 use super::{describe_cost, describe_subject};
 use crate::report::sentence::NO_FAULT_TOOK_EFFECT;
 use crate::report::terminal::{Row, Screen, Terminal, join_facts};
@@ -34,6 +36,10 @@ impl Pass {
 
 pub(super) fn warning_rows(warnings: &[String]) -> Vec<Row> {
     warnings.iter().map(|warning| Row::warning(warning)).collect()
+}
+
+pub(super) fn forgiven_row(forgiven: Forgiven) -> Option<Row> {
+    (!forgiven.is_empty()).then(|| Row::text("forgiven", &join_facts(forgiven.describe())))
 }
 
 impl Report<'_> {

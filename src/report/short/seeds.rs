@@ -6,7 +6,7 @@ use std::time::Duration;
 use rumormill_core::internal::{describe_untried_paths, round_up};
 
 use super::known::NOTHING_TO_JUDGE;
-use super::pass::Pass;
+use super::pass::{Pass, forgiven_row};
 use super::{describe_cost, describe_subject, format_figure};
 use crate::base::text::format_count;
 use crate::report::network;
@@ -151,6 +151,7 @@ impl SeedsReport<'_> {
             .into_iter()
             .collect();
 
+        rows.extend(forgiven_row(self.results.tally.forgiven));
         rows.extend(network::short_rows(self.scenario));
         rows.extend(self.faults_row());
         let untried = describe_untried_paths(self.results.tally.untried_paths.iter().copied());

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use rumormill_core::internal::{
-    FaultCoverage, FaultEffect, WarningKind, WrongWrites, fault_coverage, fault_effects, identify_failure,
-    list_untried_paths, list_wrong_writes,
+    FaultCoverage, FaultEffect, Forgivable, Forgiven, WarningKind, WrongWrites, count_forgiven,
+    fault_coverage, fault_effects, identify_failure, list_untried_paths, list_wrong_writes,
 };
 
 use super::KnownTally;
@@ -31,6 +31,7 @@ pub(crate) struct RunOutcome {
     pub(crate) further_causes: Vec<Cause>,
     pub(crate) known: KnownTally,
     pub(crate) warnings: Vec<WarningGroup>,
+    pub(crate) forgiven: Forgiven,
     /// The names of the kinds of faults, each with whether a fault of that kind took effect.
     pub(crate) fault_kinds: IndexMap<&'static str, bool>,
     /// The faults that took effect.
@@ -114,6 +115,9 @@ impl RunOutcome {
             }
         }
 
+        let mut forgiven = count_forgiven(summary);
+        forgiven.add(Forgivable::Exit, summary.programs.excused_exits.len());
+
         RunOutcome {
             seed: scenario.seed,
             verdict,
@@ -121,6 +125,7 @@ impl RunOutcome {
             further_causes: Vec::new(),
             known: KnownTally::default(),
             warnings,
+            forgiven,
             fault_kinds,
             fault_groups,
             coverage: fault_coverage(summary, scenario),

@@ -19,6 +19,7 @@ use crate::sim::fault::Fault;
 use crate::sim::{Counters, Digest, DiskCounters};
 use crate::watch::descriptions::payload_type;
 use crate::workload::citation::{CitationLog, Citations, WithCitations};
+use crate::workload::forgiven::{Forgivable, Forgiven, forgive};
 use crate::workload::problem_kind::{Fingerprint, ProblemKind};
 use crate::workload::remarks::Remark;
 use crate::workload::time_to_all::Idle;
@@ -395,13 +396,39 @@ pub fn summarize_excusing<W: Workload>(
         summary.stats.final_answers.excuse_unused(run_context);
     }
 
-    let Citations { by_problem: citations, eventual, .. } = citations.into_citations();
+    // If the run passes all the same, a later stage has forgiven these.
+    if W::final_request().is_some() {
+        forgive(run_context, Forgivable::MissingAnswer, count_missing_answers(history, run_context));
+    }
+
+    let Citations { by_problem: citations, eventual, forgiven, .. } = citations.into_citations();
     summary.evidence_table.eventual = eventual;
+    summary.evidence_table.forgiven = forgiven;
     if !citations.is_empty() || !summary.stats.final_answers.is_complete() {
         let entry_at = |position: usize| ErasedEntry::new::<W>(&history[position]);
         summary.resolve_citations(citations, CitationResolver::new(history, &entry_at, ended));
     }
     summary
+}
+
+/// Returns the number of survivors that have got a final request, and served none.
+fn count_missing_answers<Q, A>(history: &[Entry<Q, A>], run_context: &RunContext<'_>) -> usize {
+    let finals = history.iter().filter(|entry| entry.phase == Phase::Final);
+    let mut silent: BTreeSet<_> =
+        finals.clone().filter(|entry| !has_result(entry)).map(|entry| entry.node).collect();
+    if silent.is_empty() {
+        return 0;
+    }
+
+    for entry in finals.filter(|entry| has_result(entry)) {
+        silent.remove(&entry.node);
+    }
+    run_context.survivors().iter().filter(|node| silent.contains(node)).count()
+}
+
+/// Returns what the judge has forgiven, if the run passes.
+pub fn count_forgiven(summary: &Summary) -> Forgiven {
+    if summary.verdict == Verdict::Pass { summary.evidence_table.forgiven } else { Forgiven::default() }
 }
 
 /// A response of the wrong type, with the names of the two types.

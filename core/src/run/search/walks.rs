@@ -12,12 +12,14 @@ use super::shrink::times::{set_storm_end, storm_end};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
+use crate::run::judging::summary::count_forgiven;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Fault, NemesisKind};
 use crate::sim::late_messages::{Lateness, MessagePlace};
 use crate::sim::script::scale;
 use crate::workload::Verdict;
+use crate::workload::forgiven::Forgiven;
 
 pub(crate) mod cluster;
 mod moves;
@@ -98,6 +100,7 @@ pub(crate) struct Walk {
 pub struct Screening {
     verdict: Verdict,
     event_count: u64,
+    forgiven: Forgiven,
 }
 
 /// The walk that stands for a batch: the first that fails, or else the last with a verdict.
@@ -107,6 +110,8 @@ pub struct ChosenWalk {
     pub scenario: Scenario,
     /// The number of walks that the batch has made.
     pub walk_count: u64,
+    /// What was forgiven in the other walks of the batch.
+    pub forgiven: Forgiven,
     /// `None` if it passes.
     pub failing: Option<FailingWalk>,
 }
@@ -172,6 +177,9 @@ impl Walks {
         let mut runs = protocol.trials(&self.scenario);
         let mut rarity = Rarity::default();
         let mut passing = None;
+        // The walk in `passing` is counted apart, because it may become a run.
+        let mut forgiven_in_passing = Forgiven::default();
+        let mut forgiven = Forgiven::default();
         let mut event_count = 0;
         let mut walk_count = 0;
         while event_count < self.size.batch_events() {
@@ -184,24 +192,31 @@ impl Walks {
 
             let (walk, recipe) = walker.finish();
             match screening.verdict {
-                Verdict::Pass if walk.count_faults() > 0 => passing = Some(walk),
-                Verdict::Pass | Verdict::Unknown => {}
+                Verdict::Pass if walk.count_faults() > 0 => {
+                    passing = Some(walk);
+                    forgiven.merge(forgiven_in_passing);
+                    forgiven_in_passing = screening.forgiven;
+                }
+                Verdict::Pass => forgiven.merge(screening.forgiven),
+                Verdict::Unknown => {}
                 // The screening settles only briefly, so a whole run must confirm the failure.
                 Verdict::Fail => {
                     let scenario = walk.to_scenario(protocol, &self.scenario);
                     let summary = protocol.run_for(&scenario, &[]);
                     event_count += summary.counters.events;
+                    forgiven.merge(count_forgiven(&summary));
                     if summary.verdict == Verdict::Fail {
+                        forgiven.merge(forgiven_in_passing);
                         let failing =
                             FailingWalk::new(self, recipe, walk.count_faults(), &scenario, &summary);
-                        return Some(ChosenWalk { scenario, walk_count, failing });
+                        return Some(ChosenWalk { scenario, walk_count, forgiven, failing });
                     }
                 }
             }
         }
 
         let scenario = passing?.to_scenario(protocol, &self.scenario);
-        Some(ChosenWalk { scenario, walk_count, failing: None })
+        Some(ChosenWalk { scenario, walk_count, forgiven, failing: None })
     }
 }
 

@@ -18,6 +18,7 @@ use super::{Request, Response};
 use crate::base::figure::concat;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
 use crate::base::time::{Span, Time};
+use crate::workload::forgiven::{Forgivable, forgive};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::time_to_all::{self, PropagationTimes, header_line};
 use crate::workload::validity::{Validity, strict_verdict};
@@ -243,6 +244,7 @@ pub(super) fn judge(
     run_context: &RunContext<'_>,
 ) -> Judged<Figures> {
     let adds = Adds::from_history(history, ledger, run_context);
+    forgive(run_context, Forgivable::of_lost_writes(run_context), adds.forgiven.len());
     let reads = FinalReads::from_history(history, &run_context.survivors());
     let maelstrom_sums = adds.maelstrom_sums();
     let strict_sums = adds.strict_sums();

@@ -13,6 +13,7 @@ use super::rules::{Finding, LogAnomaly, find_violations, missing_messages};
 use super::{Entry, Request, committed, polled_messages};
 use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
+use crate::workload::forgiven::{Forgivable, forgive};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::validity::strict_verdict;
 use crate::workload::{Figure, Judged, Metric, Outcome, Phase, Problem, RunContext, Times, Verdict};
@@ -78,6 +79,7 @@ impl<'a> StrictFindings<'a> {
             } else if finding.kind == LogAnomaly::Unseen {
                 // Each `LostWrite` also has an `Unseen` finding, so this counts each message once.
                 strict.forgiven_count += 1;
+                forgive(run_context, Forgivable::of_lost_writes(run_context), 1);
             }
         }
         strict

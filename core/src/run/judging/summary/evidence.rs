@@ -20,6 +20,7 @@ use crate::scenario::roles::RoleMembers;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::citation::{Reference, Role};
 use crate::workload::evidence::{CitedOperation, OutcomeKind};
+use crate::workload::forgiven::Forgiven;
 use crate::workload::{
     Citation, Entry, EntryOf, Evidence, HistoryIndex, Outcome, Phase, Problem, Reason, Workload,
 };
@@ -44,6 +45,8 @@ pub struct EvidenceTable {
     pub(crate) backlog: Backlog,
     /// The unanswered final requests. Whether they are problems is decided when the history is gone.
     pub(super) unanswered: IndexMap<NodeId, Evidence>,
+    /// What the judge has forgiven.
+    pub(crate) forgiven: Forgiven,
     /// The rare paths about which the nodes have asked.
     pub(crate) rare_paths: Vec<RarePathUse>,
     /// The members of each role. A node may need them to answer its final request.

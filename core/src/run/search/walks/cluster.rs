@@ -24,6 +24,8 @@ use crate::sim::network::Profile;
 use crate::sim::script::scale;
 use crate::sim::stepping::{HandledStep, Stepper};
 use crate::sim::{Setup, WhenBusy};
+use crate::workload::citation::{CitationLog, WithCitations};
+use crate::workload::forgiven::Forgiven;
 use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, RunContext, Verdict, Workload};
 
 /// The time before the first final reads, in units. It grows by the factor for as long as they look wrong.
@@ -102,6 +104,8 @@ struct WalkRun<'a, 'w, N: Node<Workload: Workload>> {
     /// The operations that have followed it, and the length of the history before them.
     reads: Range<usize>,
     first_entry: usize,
+    /// What the latest screening has forgiven.
+    forgiven: Forgiven,
 }
 
 impl<N: Node<Workload: Workload>> WalkSetup<N> {
@@ -156,6 +160,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             read_at: Time::ZERO,
             reads: 0..0,
             first_entry: 0,
+            forgiven: Forgiven::default(),
         };
 
         let verdict = match catch_node_panic(|| pipeline::judge(&mut run, scenario, Need::Screening)) {
@@ -165,7 +170,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
         };
         lock(&run.stepped.walk).late_places = run.stepped.cluster.sim.list_late_places();
         let verdict = run.stepped.cluster.check_destructors(verdict);
-        Screening { verdict, event_count: run.stepped.cluster.sim.counters().events }
+        Screening { verdict, event_count: run.stepped.cluster.sim.counters().events, forgiven: run.forgiven }
     }
 }
 
@@ -217,8 +222,12 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
         }
 
         let faults = cluster.judged_faults();
-        let context = RunContext { storm_end: self.faults_end, ..to_run_context(sim, &faults) };
+        let log = CitationLog::for_screening();
+        let fault_log = &WithCitations { faults: &faults, citations: &log, excused: &BTreeSet::new() };
+        let context = RunContext { storm_end: self.faults_end, fault_log, ..to_run_context(sim, &faults) };
         let verdict = screen_history::<N::Workload>(cluster.load, &history, sim.collector(), &context);
+        self.forgiven = log.into_citations().forgiven;
+
         // Without a drawn load the judge may have nothing to check, and the invariants decide.
         let has_drawn_load = !self.stepped.shared.drawn.is_empty();
         if verdict == Verdict::Unknown && !has_drawn_load && N::invariants().can_fail() {

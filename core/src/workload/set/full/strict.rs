@@ -6,6 +6,7 @@ use crate::base::hash::IndexSet;
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::base::value::Value;
+use crate::workload::forgiven::{Forgivable, forgive};
 use crate::workload::run_context::Departures;
 use crate::workload::validity::strict_verdict;
 use crate::workload::{DowntimeIndex, Phase, RunContext, Verdict, node_slot};
@@ -71,6 +72,8 @@ impl SetHistory<'_> {
             let losses = if is_forgiven { &mut strict.forgiven } else { &mut strict.lost };
             losses.push((element.value.clone(), lacking));
         }
+
+        forgive(run_context, Forgivable::of_lost_writes(run_context), strict.forgiven.len());
         strict
     }
 

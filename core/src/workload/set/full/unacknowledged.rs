@@ -11,6 +11,7 @@ use crate::base::time::Time;
 use crate::base::value::Value;
 use crate::node::Rejection;
 use crate::workload::deliveries::PropagationLog;
+use crate::workload::forgiven::{Forgivable, forgive};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::set::SetWorkload;
 use crate::workload::set::problems::{Holdings, first_final_read, scan_new_values};
@@ -106,7 +107,10 @@ pub(crate) fn problems<'a>(
             Some((node, error)) => {
                 (ProblemKind::RejectedButAdded, describe_rejected(value, first_read, node, error))
             }
-            None if state.is_loss_forgiven(log.first_two(value), &wipes, run_context) => continue,
+            None if state.is_loss_forgiven(log.first_two(value), &wipes, run_context) => {
+                forgive(run_context, Forgivable::of_lost_writes(run_context), 1);
+                continue;
+            }
             None if undone_reads.is_empty() => {
                 let kind = Holdings::new(log, run_context).kind_of_absence();
                 (kind, describe_missing(value, first_read, &state.lacking))
