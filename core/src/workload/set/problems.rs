@@ -286,3 +286,41 @@ pub(super) fn first_final_read<'a>(lacking: &[NodeId], final_reads: &[Option<&'a
     let reads = lacking.iter().filter_map(|node| final_reads[node.index()]);
     reads.min_by_key(|read| read.completed).expect("a value is lost only if a final read lacks it")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::rng::Key;
+    use crate::base::time::Time;
+    use crate::base::value::ValueSet;
+    use crate::workload::Phase;
+
+    #[test]
+    fn a_value_is_first_visited_with_the_first_read_that_ended_with_it() {
+        for seed in 0..20 {
+            let mut stream = Key::new(seed, "reads").stream();
+            let mut set = ValueSet::default();
+            let mut lists = Vec::new();
+            for number in 0..150 {
+                set.insert(Value::from(number));
+                if stream.below(20) == 0 {
+                    lists.push(set.list());
+                }
+            }
+
+            let mut reads = Vec::new();
+            for (index, values) in (0..).zip(&lists) {
+                let invoked = HistoryIndex { index, at: Time::ZERO };
+                let completed = HistoryIndex { index: 150 + stream.below(1_000), at: Time::ZERO };
+                reads.push(Read { node: NodeId(0), phase: Phase::Storm, invoked, completed, values });
+            }
+
+            let mut first_ends = IndexMap::default();
+            scan_new_values(&reads, |read, value| _ = first_ends.entry(value).or_insert(read.completed));
+            for value in set.iter() {
+                let ends = reads.iter().filter(|read| read.values.contains(value)).map(|read| read.completed);
+                assert_eq!(first_ends.get(value).copied(), ends.min(), "seed {seed}");
+            }
+        }
+    }
+}

@@ -166,7 +166,8 @@ impl Wait<'_> {
         let chosen_settle = find_chosen_settle(self.scenario);
         let mut retries = Retries::new(DEFAULT_PATIENCE, chosen_settle, self.cluster.end());
         let mut earlier_state = None;
-        let mut wrong_at = latest.asked_at;
+        let first_asked_at = latest.asked_at;
+        let mut wrong_at = first_asked_at;
         while is_only_late(&latest.summary) {
             wrong_at = latest.asked_at;
 
@@ -178,8 +179,8 @@ impl Wait<'_> {
                 Some(_) => retries.note_other_answer(self.cluster.end()),
             }
 
-            // The wait includes the latency of requests, so it is rounded down to seconds for the report.
-            let waited = Span::from_secs(retries.waited().as_millis() / 1000);
+            // Nodes have had only the time until the last request, however late its response came.
+            let waited = Span::from_secs(wrong_at.since(first_asked_at).as_millis() / 1000);
             let Some(until) = retries.next_time() else {
                 let limit =
                     if retries.is_changing() { Limit::Changing(waited) } else { Limit::Quiet(waited) };
