@@ -107,6 +107,12 @@ impl Report<'_> {
         let facts =
             [network::verbose_rows(self.scenario), super::system::list_facts(self.scenario, self.summary)];
         text.extend(facts.iter().flatten().map(|(label, value)| row(label, value)));
+
+        let forgiven = rumormill_core::internal::count_forgiven(self.summary);
+        if !forgiven.is_empty() {
+            text += &row("forgiven", &forgiven.describe().join(", "));
+        }
+
         let seconds = ended.as_nanos() as f64 / 1e9;
 
         // Runs with real processes count no events.

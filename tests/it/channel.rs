@@ -28,18 +28,18 @@ enum Flaw {
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 #[serde(default)]
-struct Config {
+pub(crate) struct Config {
     flaw: Flaw,
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-enum Wire {
+pub(crate) enum Wire {
     Data { offset: usize, bytes: Vec<u8> },
     Ack { offset: usize },
 }
 
 /// One end of a stream with go-back-N. After a restart it has no connection.
-struct Stream {
+pub(crate) struct Stream {
     sent: Vec<u8>,
     acknowledged: usize,
     received: usize,

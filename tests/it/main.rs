@@ -43,6 +43,7 @@ mod first_tries;
 mod flood;
 #[cfg(unix)]
 mod foreign_texts;
+mod forgiven;
 mod generated_files;
 #[cfg(unix)]
 mod growth;
@@ -52,6 +53,7 @@ mod interrupted;
 mod invariant_history;
 mod invariants;
 mod known_entries;
+mod laws;
 mod liars;
 mod libraries;
 mod library_types;

@@ -27,12 +27,12 @@ enum Flaw {
 
 #[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
 #[serde(default)]
-struct Config {
+pub(crate) struct Config {
     flaw: Flaw,
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
-enum Wire {
+pub(crate) enum Wire {
     Forward { value: u64 },
     Fetch { from: usize },
     Entries { from: usize, entries: Vec<Option<u64>> },
@@ -40,7 +40,7 @@ enum Wire {
 
 /// A log with a fixed leader, which appends a no-op at each start. n1 forwards proposals, and the other
 /// followers refuse them. They keep nothing on disk, so they report all entries again after a restart.
-struct Replica {
+pub(crate) struct Replica {
     log: Vec<Option<u64>>,
     proposals: Proposals,
     has_restarted: bool,

@@ -1,6 +1,7 @@
 //! Measures the CPU time until a hunt, a property test and a hand-written harness find each bug.
 //!
-//! `bugs measure` prints the table. Any other command is that of rumormill, with these protocols added.
+//! `bugs measure` prints the table, and `bugs scenarios` prints a line with the scenario of each bug.
+//! Any other command is that of rumormill, with these protocols added.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
@@ -52,6 +53,15 @@ struct Search<'a> {
 }
 
 fn main() -> Result<ExitCode> {
+    if std::env::args_os().nth(1).is_some_and(|command| command == "scenarios") {
+        for subject in list_subjects() {
+            for bug in &subject.bugs {
+                println!("{}", subject.to_scenario_text(bug)?);
+            }
+        }
+        return Ok(ExitCode::SUCCESS);
+    }
+
     if std::env::args_os().nth(1).is_none_or(|command| command != "measure") {
         return Ok(rumormill::cli::main(list_protocols()));
     }

@@ -322,6 +322,11 @@ fn format_in_full(subject: Subject, report: SeedsReport<'_>, saved_path: Option<
         text += &(paragraph(&format!("WARN in {count} of {} seeds, first: {warning}", stats.runs), 5) + "\n");
     }
 
+    let forgiven = report.results.tally.forgiven;
+    if !forgiven.is_empty() {
+        text += &row("forgiven", &forgiven.describe().join(", "));
+    }
+
     text += &row("failure rate", &stats.failure_rate().to_string());
     text.extend(scenario.shares_random_graph().then(|| row("", SHARED_GRAPH)));
     if !scenario.faults.is_empty() || scenario.nemesis.is_some() {

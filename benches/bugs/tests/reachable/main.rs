@@ -8,6 +8,7 @@ use serde_json::Value;
 use support::{CommandOutput, Workspace};
 
 mod held_out;
+mod shrinking;
 mod unseen;
 
 /// The files in failures/ are shrunk finds, one for each bug on which the search was tuned.
