@@ -27,6 +27,7 @@ use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
 
 mod anchored;
+mod later_load;
 mod lengths;
 mod moves;
 mod pauses;
@@ -192,6 +193,7 @@ impl<'a> Search<'a> {
         }
 
         search.try_neighbours(saved);
+        search.try_later_load();
         search.progress = None;
         search
     }
@@ -280,6 +282,21 @@ impl<'a> Search<'a> {
             }
 
             self.try_all(batch);
+        }
+    }
+
+    /// Gives the judge of Rust nodes more requests, if no run so far has had a verdict.
+    fn try_later_load(&mut self) {
+        let Trial { scenario, summary, .. } = &self.best;
+        if summary.verdict != Verdict::Unknown || scenario.program.is_some() || self.max_runs == 0 {
+            return;
+        }
+        let Some(longer) = later_load::append(self.protocol, scenario) else { return };
+
+        // A drawn request may repeat a value that must be unique, so a failure would prove nothing.
+        let trial = Trial::run(self.protocol, longer);
+        if trial.summary.verdict == Verdict::Pass {
+            self.count(&trial);
         }
     }
 

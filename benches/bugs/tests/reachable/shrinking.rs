@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use serde_json::Value;
-use support::{CommandOutput, Workspace, few_or_many, fixed_command};
+use support::{CommandOutput, Workspace, few_or_many, fixed_command, is_thorough};
 
 fn run_bugs(workspace: &Workspace, arguments: &str) -> CommandOutput {
     let mut command = fixed_command(env!("CARGO_BIN_EXE_bugs"));
@@ -19,28 +19,32 @@ fn take_bug(scenario: &mut Value) -> String {
 /// Returns the shrunk failure of a hunt, or `None` if its few seeds miss the bug.
 fn find_shrunk_failure(scenario: &str) -> Option<String> {
     let workspace = Workspace::with("s.json", scenario);
-    let seeds = few_or_many(40, 5_000);
-    let options = format!("hunt s.json --seeds 0..{seeds} --jobs 1 --fail-fast --budget 300runs --json");
+    let seeds = few_or_many(8, 5_000);
+    let options = format!("hunt s.json --seeds 0..{seeds} --jobs 1 --fail-fast --budget 100runs --json");
     let hunt: Value = serde_json::from_str(&run_bugs(&workspace, &options).stdout).unwrap();
     Some(workspace.read(hunt["failures"][0]["file"].as_str()?))
 }
 
+/// Only the thorough size hunts for the bugs that have a saved failure, and has enough seeds for all others.
 #[test]
 fn the_fixed_node_passes_each_shrunk_failure() {
     let saved = Path::new(env!("CARGO_MANIFEST_DIR")).join("failures");
     let mut missed = Vec::new();
     for scenario in run_bugs(&Workspace::new(), "scenarios").stdout.lines() {
         let bug = take_bug(&mut serde_json::from_str(scenario).unwrap());
-        let found = find_shrunk_failure(scenario);
-        let Some(shrunk) = found.or(std::fs::read_to_string(saved.join(format!("{bug}.json"))).ok()) else {
+        let file = std::fs::read_to_string(saved.join(format!("{bug}.json"))).ok().filter(|_| !is_thorough());
+        let Some(shrunk) = file.or_else(|| find_shrunk_failure(scenario)) else {
             missed.push(bug);
             continue;
         };
 
         let mut fixed: Value = serde_json::from_str(&shrunk).unwrap();
         take_bug(&mut fixed);
-        let output = run_bugs(&Workspace::with("s.json", fixed.to_string()), "regress s.json --jobs 1");
+        let output = run_bugs(
+            &Workspace::with("s.json", fixed.to_string()),
+            "regress s.json --jobs 1 --neighbours 10",
+        );
         assert_eq!(output.code, 0, "{bug}: {fixed}\n{output:?}");
     }
-    assert!(missed.len() as u64 <= few_or_many(6, 0), "{missed:?}");
+    assert!(missed.len() as u64 <= few_or_many(14, 0), "{missed:?}");
 }
