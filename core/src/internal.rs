@@ -41,8 +41,8 @@ pub use crate::run::judging::rare_paths::{
     describe_untried_paths, describe_variation, list_untried_paths, rare_path_uses,
 };
 pub use crate::run::judging::recovery::{
-    EndedCluster, HeldEvents, PastFaults, RECOVERY_TIME, Recovery, RecoveryLimit, check_recovery,
-    check_simulation,
+    ClusterAction, EndedCluster, HeldEvents, PastFaults, Question, RECOVERY_TIME, Recovery, RecoveryLimit,
+    check_recovery, check_simulation, to_idle_setup,
 };
 pub use crate::run::judging::stats::count_refusals;
 pub use crate::run::judging::summary::hang::{Hang, StackDump, Wait};
@@ -228,6 +228,19 @@ pub fn describe_fault(fault: &crate::sim::fault::Fault) -> String {
 /// Lets a network lose no more messages at random, for the check of recovery.
 pub fn end_random_loss(network: &mut crate::sim::network::Network) {
     network.set_random_loss(crate::sim::network::RandomLoss::Off);
+}
+
+/// Returns when a node has last served or refused a request after its timeout.
+pub fn last_late_answer<Q: crate::node::Data, A: crate::node::Data>(
+    clients: &crate::sim::client::Clients<Q, A>,
+    node: NodeId,
+) -> Option<crate::base::time::Time> {
+    clients.last_late_answer(node)
+}
+
+/// Returns whether the limits of the network may keep a correct cluster from serving.
+pub fn is_congested<N: crate::node::Node>(sim: &crate::sim::Sim<'_, N>) -> bool {
+    sim.is_congested()
 }
 
 /// Returns the indices of the faults that change links, but have applied to no message.

@@ -174,9 +174,9 @@ pub trait Workload: Interface {
     #[doc(hidden)]
     fn recovery_plan(
         _config: &Self::Config,
-        _history: &[EntryOf<Self>],
+        history: &[EntryOf<Self>],
     ) -> Option<RecoveryPlan<Self::Request, Self::Response>> {
-        None
+        recovery::plan_duplicates::<Self>(history)
     }
 
     /// Returns whether the request only reads. An unanswered read counts as failed.

@@ -141,17 +141,14 @@ pub(crate) struct FullRun {
     pub(crate) held: HeldEvents,
 }
 
-/// Like [`run`], but logs to `log_sink`.
-/// With the scenario of the setup, it also checks that the nodes have recovered.
-pub(crate) fn run_in_full<'a>(
+/// Returns a runner whose nodes have not started.
+fn build_runner<'a>(
     setup: Setup<ExternalNode>,
-    scenario: Option<&Scenario>,
     judge: &'a dyn ErasedWorkload,
     program: &'a Program,
     log_sink: Option<Arc<dyn LogSink>>,
-    interrupt: &AtomicBool,
     observer: Option<&'a mut dyn Observer>,
-) -> io::Result<FullRun> {
+) -> Runner<'a> {
     let (output_sender, output_receiver) = sync_channel(MAX_UNREAD_OUTPUTS);
     let node_count = setup.members.id_count();
 
@@ -162,7 +159,7 @@ pub(crate) fn run_in_full<'a>(
         policy => policy,
     };
 
-    let mut runner = Runner {
+    Runner {
         judge,
         topology: topology_fields(&setup.members, setup.topology, setup.neighbours.as_deref()),
         network: Network::new(&setup.network, setup.profile, &setup.members, setup.seed, setup.reseed),
@@ -202,8 +199,22 @@ pub(crate) fn run_in_full<'a>(
         crashes: Vec::new(),
         backlogs: Backlogs::default(),
         observer: RealTimeObserver::new(observer),
-    };
+    }
+}
 
+/// Like [`run`], but logs to `log_sink`.
+/// With the scenario of the setup, it also checks that the nodes have recovered.
+pub(crate) fn run_in_full<'a>(
+    setup: Setup<ExternalNode>,
+    scenario: Option<&Scenario>,
+    judge: &'a dyn ErasedWorkload,
+    program: &'a Program,
+    log_sink: Option<Arc<dyn LogSink>>,
+    interrupt: &AtomicBool,
+    observer: Option<&'a mut dyn Observer>,
+) -> io::Result<FullRun> {
+    let storm_end = setup.storm_end;
+    let mut runner = build_runner(setup, judge, program, log_sink, observer);
     runner.start_nodes(interrupt)?;
     // If no node has started, the run fails with the problems reported so far.
     // Clients' requests would add no information.
@@ -215,7 +226,7 @@ pub(crate) fn run_in_full<'a>(
     let operation_indices = runner.clients.operation_indices();
     let untouched_faults = rumormill_core::internal::unused_link_faults(&runner.network, &runner.faults);
     let (recovery, held) = match scenario.filter(|_| runner.violations.problems().is_empty()) {
-        Some(scenario) => runner.check_recovery(scenario, setup.storm_end, interrupt)?,
+        Some(scenario) => runner.check_recovery(scenario, storm_end, interrupt)?,
         None => Default::default(),
     };
 

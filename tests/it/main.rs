@@ -18,6 +18,7 @@ mod advice;
 mod ambient;
 mod bank;
 mod bridge;
+mod broken_clusters;
 mod built_ins;
 mod by_hand;
 mod channel;
@@ -41,6 +42,7 @@ mod first_panic;
 #[path = "../fixtures/first_tries.rs"]
 mod first_tries;
 mod flood;
+mod followers;
 #[cfg(unix)]
 mod foreign_texts;
 mod forgiven;
@@ -92,6 +94,8 @@ mod report_warnings;
 #[cfg(unix)]
 mod reports;
 mod roles;
+#[path = "../fixtures/sabotage/mod.rs"]
+mod sabotage;
 mod saved;
 mod scenario;
 mod scenarios;

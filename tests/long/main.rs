@@ -16,11 +16,14 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
+mod broken_clusters;
 mod commands;
 mod examples;
 mod manual;
 mod planted;
 mod real_time;
+#[path = "../fixtures/sabotage/mod.rs"]
+mod sabotage;
 mod searches;
 mod seed_search;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

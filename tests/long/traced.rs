@@ -1,5 +1,6 @@
 //! Traced programs and whole systems: verdicts, faults and saved failures. They need Linux on x86-64.
 
+mod broken_programs;
 mod broken_systems;
 mod ci;
 mod client_programs;

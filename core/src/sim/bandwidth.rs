@@ -246,6 +246,11 @@ impl SendQueues {
         }
     }
 
+    /// Returns whether the messages that were sent so far keep a link busy at this time.
+    pub(super) fn is_busy_at(&self, time: Time) -> bool {
+        self.links.values().any(|link| link.is_busy_at(time))
+    }
+
     fn rates_of(&self, node: NodeId) -> NodeRates {
         self.rates.get(node.index()).copied().unwrap_or_default()
     }

@@ -8,6 +8,7 @@
 //! A *worker* is a slot for one client at a time, like a thread in Jepsen. A client that never learns the
 //! outcome of its request is retired, and its worker gets a new client. This module does not know the nodes.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::client_sessions::{ClientSessions, SessionAction};
@@ -57,6 +58,8 @@ pub struct Clients<Q, A> {
     pub stand_ins: u64,
     /// Number of responses that arrived after their timeout.
     pub late: u64,
+    /// When each node has last served or refused a request after its timeout.
+    late_answers: BTreeMap<NodeId, Time>,
 }
 
 /// A slot for one client at a time.
@@ -91,6 +94,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             nodes: Vec::new(),
             stand_ins: 0,
             late: 0,
+            late_answers: BTreeMap::new(),
         }
     }
 
@@ -402,6 +406,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// request then replaces the one in the schedule.
     pub fn answer(&mut self, operation: usize, answer: ClientResponse<A>, now: Time) -> bool {
         let is_read = self.schedule[operation].effect == ReadOrWrite::Reads;
+        let is_definite = answer.as_ref().err().is_none_or(|rejection| rejection.code.is_definite());
         let outcome = match answer {
             Ok(response) => match self.pass_to_session(operation, response) {
                 ResponseAction::Ends(response) => Outcome::Ok(response),
@@ -411,17 +416,23 @@ impl<Q: Data, A: Data> Clients<Q, A> {
                 }
             },
             // A read changes nothing, so even an indefinite error is a plain failure.
-            Err(rejection) if is_read || rejection.code.is_definite() => {
-                Outcome::Fail(Reason::Rejected(rejection))
-            }
+            Err(rejection) if is_read || is_definite => Outcome::Fail(Reason::Rejected(rejection)),
             Err(rejection) => Outcome::Info(Reason::Rejected(rejection)),
         };
 
         let in_time = self.complete(operation, outcome, now);
         if !in_time {
             self.late += 1;
+            if is_definite {
+                self.late_answers.insert(self.schedule[operation].node, now);
+            }
         }
         in_time
+    }
+
+    /// Returns when a node has last served or refused a request after its timeout.
+    pub(crate) fn last_late_answer(&self, node: NodeId) -> Option<Time> {
+        self.late_answers.get(&node).copied()
     }
 
     /// Ends an operation with an unknown outcome after an invalid response.

@@ -285,7 +285,7 @@ impl Fault {
 
     /// Returns the affected [`hosts`](Fault::hosts) that are members of the cluster, in the order of the
     /// scenario file.
-    pub(super) fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
+    pub(crate) fn hosts_among(&self, members: &Members) -> Vec<NodeId> {
         let Some(hosts) = self.hosts() else { return Vec::new() };
         hosts.iter().filter(|node| members.contains(*node)).collect()
     }

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use super::forgiven::{Forgivable, forgive};
 use super::load::{Load, config_with_load};
 use super::problem_kind::ProblemKind;
+use super::recovery::RecoveryPlan;
 use super::{
     EntryOf, FaultClass, Figure, Judged, LoadExtension, Metric, Operation, Outcome, Phase, Problem,
     ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
@@ -96,6 +97,14 @@ impl Workload for Channel {
             let message = Message::new(id, Message::MIN_SIZE.max((uniform_size / divisor) as u32));
             (Request::Send { message }, ReadOrWrite::Changes)
         })
+    }
+
+    /// Plans one more short message, which a node without a connection may refuse.
+    fn recovery_plan(_: &Config, history: &[Sending]) -> Option<RecoveryPlan<Request, Response>> {
+        let highest = history.iter().map(|entry| message_of(entry).id).max()?;
+        Some(RecoveryPlan::offering(move |attempt| Request::Send {
+            message: Message::new(highest.wrapping_add(1 + attempt as u32), Message::MIN_SIZE),
+        }))
     }
 
     fn describe_request(Request::Send { message }: &Request) -> Option<String> {

@@ -6,6 +6,7 @@
 
 use super::load::Load;
 use super::problem_kind::ProblemKind;
+use super::recovery::RecoveryPlan;
 use super::{
     Citation, Entry, EntryOf, Figure, HistoryIndex, Judged, Metric, Operation, Outcome, Phase, Problem,
     ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
@@ -67,6 +68,13 @@ impl<U: Update, S: Data + Eq> Workload for Convergence<U, S> {
 
     fn final_request() -> Option<Request<U>> {
         Some(Request::Read)
+    }
+
+    /// Plans one more update, which the state of a replica may rule out.
+    fn recovery_plan(_: &Load, _: &[EntryOf<Self>]) -> Option<RecoveryPlan<Request<U>, Response<S>>> {
+        Some(RecoveryPlan::offering(|attempt| Request::Update {
+            update: U::draw(&mut Key::new(attempt as u64, "sample").stream()),
+        }))
     }
 
     fn synopsis(run: &RunFigures<'_>) -> Synopsis {

@@ -2,8 +2,12 @@
 //!
 //! This module does not know when they are sent, to which nodes, or how often.
 
-use super::{Citation, Entry, Problem};
+use super::{Citation, Entry, EntryOf, Outcome, Problem, Workload};
+use crate::base::hash::IndexMap;
 use crate::base::value::Value;
+
+/// Maximum number of types of requests that are repeated.
+const MAX_DUPLICATES: usize = 8;
 
 /// The requests that check a cluster after a run.
 /// The default has none, so only the readiness of servers is checked.
@@ -17,11 +21,14 @@ pub struct RecoveryPlan<Q, A> {
     pub(crate) write: Option<Box<dyn Fn(i64) -> Q>>,
     /// The request that reads what `write` has written.
     pub(crate) read_back: Option<Q>,
+    /// Requests of the load, for a workload that can make no others. A node must answer one of them.
+    pub(crate) duplicates: Vec<Q>,
+    /// Whether all nodes of a correct cluster may refuse these requests, so that only silence is a failure.
+    pub(crate) may_be_refused: bool,
     /// Only for a judge that accepts stale reads.
     /// The reads are repeated for as long as this finds a write that they lack.
     pub(crate) find_lost_write: Option<LossFinder<Q, A>>,
-    /// Whether the verdict rests on these requests. They are then sent after a run without faults, too, and
-    /// the run has no verdict if the judge gives up on them.
+    /// Whether the verdict rests on these requests, so that the run has none if the judge gives up on them.
     pub(crate) needs_verdict: bool,
     /// Whether the events that follow the write are judged, if the nodes emit any.
     /// The write is repeated for as long as the judge waits for an event.
@@ -37,6 +44,8 @@ impl<Q, A> Default for RecoveryPlan<Q, A> {
             reads: Vec::new(),
             write: None,
             read_back: None,
+            duplicates: Vec::new(),
+            may_be_refused: false,
             find_lost_write: None,
             needs_verdict: false,
             is_judged_by_events: false,
@@ -50,6 +59,11 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
         RecoveryPlan { reads: vec![request], ..RecoveryPlan::default() }
     }
 
+    /// Returns a plan with a write that all nodes may refuse.
+    pub(super) fn offering(write: impl Fn(i64) -> Q + 'static) -> RecoveryPlan<Q, A> {
+        RecoveryPlan { write: Some(Box::new(write)), may_be_refused: true, ..RecoveryPlan::default() }
+    }
+
     /// Returns a plan that writes a new number in each attempt, starting above all `written` values.
     /// `to_request` makes the request that writes a value. If `written` is empty, the plan has no write
     /// either.
@@ -61,6 +75,26 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
         let write = move |attempt| to_request(Value::from(i64::from(highest) + 1 + attempt));
         RecoveryPlan { write: Some(Box::new(write)), ..RecoveryPlan::default() }
     }
+}
+
+/// Plans to repeat the first successful request of each type, beginning with the reads.
+/// Returns `None` if a final request has shown which nodes are alive, or if nodes may have left on request.
+pub(super) fn plan_duplicates<W: Workload + ?Sized>(
+    history: &[EntryOf<W>],
+) -> Option<RecoveryPlan<W::Request, W::Response>> {
+    if W::final_request().is_some() || history.iter().any(|entry| W::is_about_its_node(&entry.request)) {
+        return None;
+    }
+
+    let mut by_type = IndexMap::default();
+    for entry in history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_))) {
+        by_type.entry(W::function(&entry.request)).or_insert(&entry.request);
+    }
+
+    let mut duplicates: Vec<_> = by_type.into_values().cloned().collect();
+    duplicates.sort_by_key(|request| !W::is_read(request));
+    duplicates.truncate(MAX_DUPLICATES);
+    Some(RecoveryPlan { duplicates, may_be_refused: true, ..RecoveryPlan::default() })
 }
 
 /// Returns the number with which a value begins, or 0 if there is none that fits into a `u32`.

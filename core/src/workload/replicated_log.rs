@@ -50,7 +50,6 @@ impl Workload for ReplicatedLog {
         let write = move |attempt| Request::Propose { value: highest.wrapping_add(1 + attempt as u64) };
         Some(RecoveryPlan {
             write: Some(Box::new(write)),
-            needs_verdict: true,
             is_judged_by_events: true,
             ..RecoveryPlan::default()
         })

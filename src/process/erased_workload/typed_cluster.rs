@@ -3,14 +3,14 @@
 
 use std::borrow::Cow;
 
-use rumormill_core::internal::EndedCluster;
+use rumormill_core::internal::{ClusterAction, EndedCluster, Question};
 
 use super::{Body, parse_entry, to_sized_body};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::base::typed::Typed;
 use crate::base::value::ValueSizes;
-use crate::workload::{EntryOf, ReadOrWrite, Workload};
+use crate::workload::{EntryOf, Workload};
 
 pub(super) struct TypedCluster<'a, W> {
     pub(super) cluster: &'a mut dyn EndedCluster<Body, Body>,
@@ -35,15 +35,27 @@ impl<W: Workload> EndedCluster<W::Request, W::Response> for TypedCluster<'_, W> 
         self.cluster.await_nodes()
     }
 
-    fn ask(
+    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
+        self.cluster.last_late_answer(node)
+    }
+
+    fn with_new_cluster(&mut self, action: ClusterAction<'_, W::Request, W::Response>) {
+        let TypedCluster { value_sizes, _workload, .. } = *self;
+        self.cluster
+            .with_new_cluster(&mut |cluster| action(&mut TypedCluster { cluster, value_sizes, _workload }));
+    }
+
+    fn ask_each(
         &mut self,
-        request: &W::Request,
-        effect: ReadOrWrite,
-        targets: &[(Time, NodeId)],
+        questions: Vec<Question<'_, W::Request>>,
         timeout: Span,
     ) -> Option<Vec<EntryOf<W>>> {
-        let request = to_sized_body::<W>(request.clone(), self.value_sizes.as_ref());
-        let entries = self.cluster.ask(&request, effect, targets, timeout)?;
+        let mut in_json = Vec::new();
+        for Question { request, effect, targets } in questions {
+            let request = to_sized_body::<W>(request, self.value_sizes.as_ref());
+            in_json.push(Question { request, effect, targets });
+        }
+        let entries = self.cluster.ask_each(in_json, timeout)?;
         Some(entries.into_iter().map(parse_entry::<W>).collect())
     }
 }

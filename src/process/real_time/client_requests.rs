@@ -140,7 +140,10 @@ impl Runner<'_> {
     fn handle_late_response(&mut self, node: NodeId, operation: usize, sent_at: Time, body: &str) {
         let now = self.now();
         let client = self.clients.entry(operation).client;
-        self.clients.late += 1;
+        match parse_response(self.judge, body) {
+            Ok(answer) => _ = self.clients.answer(operation, answer, now),
+            Err(_) => self.clients.late += 1,
+        }
         self.observer.see(now, &TraceEvent::Late(operation, client, node));
 
         // The node is not to blame if the request was delayed on its way, or if the node was paused or had to

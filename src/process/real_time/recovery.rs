@@ -5,15 +5,16 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill_core::internal::{
-    EndedCluster, HeldEvents, PastFaults, Recovery, RoleMembers, end_random_loss,
+    ClusterAction, EndedCluster, HeldEvents, PastFaults, Question, Recovery, RoleMembers, end_random_loss,
+    last_late_answer, to_idle_setup,
 };
 
-use super::{Runner, RunnerEvent};
+use super::{Runner, RunnerEvent, build_runner};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::process::Body;
 use crate::scenario::Scenario;
-use crate::workload::{Entry, ReadOrWrite};
+use crate::workload::Entry;
 
 impl Runner<'_> {
     /// Checks whether the nodes have recovered from the faults of a run that has ended.
@@ -34,6 +35,8 @@ impl Runner<'_> {
             wipes: self.wipes.clone(),
             storm_end,
             has_deviations: false,
+            is_in_real_time: true,
+            is_congested: false,
             has_client_programs: false,
             limit: None,
         };
@@ -45,7 +48,7 @@ impl Runner<'_> {
         // The warnings of a run describe what Maelstrom would see.
         let of_run = std::mem::take(&mut self.violations);
         let judge = self.judge;
-        let mut cluster = EndedRunner { runner: self, interrupt, result: Ok(()) };
+        let mut cluster = EndedRunner { runner: self, scenario, interrupt, result: Ok(()) };
         let mut recovery = judge.check_recovery(scenario, &past, &mut cluster);
         cluster.result?;
         recovery.stop_at(self.now(), std::mem::replace(&mut self.violations, of_run).evidence());
@@ -55,6 +58,7 @@ impl Runner<'_> {
 
 struct EndedRunner<'r, 'a> {
     runner: &'r mut Runner<'a>,
+    scenario: &'r Scenario,
     interrupt: &'r AtomicBool,
     result: io::Result<()>,
 }
@@ -77,17 +81,36 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
         self.result.is_ok().then(Vec::new)
     }
 
-    fn ask(
+    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
+        last_late_answer(&self.runner.clients, node)
+    }
+
+    fn with_new_cluster(&mut self, action: ClusterAction<'_, Body, Body>) {
+        let EndedRunner { scenario, interrupt, .. } = *self;
+        let Runner { judge, program, .. } = *self.runner;
+        let mut runner = build_runner(to_idle_setup(judge.setup(scenario)), judge, program, None, None);
+        runner.is_checking = true;
+        end_random_loss(&mut runner.network);
+
+        if runner.start_nodes(interrupt).is_ok() && runner.violations.problems().is_empty() {
+            action(&mut EndedRunner { runner: &mut runner, scenario, interrupt, result: Ok(()) });
+        }
+        runner.kill_nodes(runner.now());
+    }
+
+    fn ask_each(
         &mut self,
-        request: &Body,
-        effect: ReadOrWrite,
-        targets: &[(Time, NodeId)],
+        questions: Vec<Question<'_, Body>>,
         timeout: Span,
     ) -> Option<Vec<Entry<Body, Body>>> {
         let runner = &mut *self.runner;
-        let operations = runner.clients.add_for_new_clients(request, effect, targets);
-        for (operation, (at, _)) in operations.clone().zip(targets) {
-            runner.schedule(*at, RunnerEvent::Invoke(operation));
+        let mut operations = Vec::new();
+        for Question { request, effect, targets } in questions {
+            let added = runner.clients.add_for_new_clients(&request, effect, targets);
+            for (operation, (at, _)) in added.zip(targets) {
+                runner.schedule(*at, RunnerEvent::Invoke(operation));
+                operations.push(operation);
+            }
         }
 
         runner.timeout = timeout;
@@ -99,6 +122,6 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
             return None;
         }
 
-        Some(operations.map(|operation| runner.clients.entry(operation).clone()).collect())
+        Some(operations.into_iter().map(|operation| runner.clients.entry(operation).clone()).collect())
     }
 }

@@ -44,7 +44,7 @@ pub(super) fn finish(
     let at = state.lock().run().inspection.as_ref()?.at;
     let mut ended = sim.now();
     if find_stop(sim).is_none() && at <= ended + MAX_COMMAND_TIME {
-        let outcome = check_simulation(sim, Some(&mut |sim| find_stop(sim)), &|cluster| {
+        let outcome = check_simulation(sim, Some(&mut |sim| find_stop(sim)), &|_| {}, &|cluster| {
             _ = cluster.run_until(at + MAX_COMMAND_TIME);
             Recovery::default()
         });

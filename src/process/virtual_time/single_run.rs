@@ -3,18 +3,18 @@
 //!
 //! The steps only collect findings. The module `verdict` decides what they mean together.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
 use rumormill_core::internal::{
-    Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery, RecoveryLimit,
-    RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
-    check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver, move_requests, run_with_guard,
-    set_disk_counters, set_ignored_output, stop_evidence, to_driver, with_driver, with_next_observer,
-    with_reactor,
+    ClusterAction, Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery,
+    RecoveryLimit, RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
+    check_simulation, excuse_refusals, is_congested, is_only_late, list_faults, lock_driver, move_requests,
+    run_with_guard, set_disk_counters, set_ignored_output, stop_evidence, to_driver, to_idle_setup,
+    with_driver, with_next_observer, with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -37,6 +37,7 @@ use crate::base::rng::Reseed;
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::deployment::REQUESTS;
+use crate::process::Body;
 use crate::process::erased_workload::{EngineEvidence, Grace, with_stories};
 use crate::process::forwarding::find_forwarding;
 use crate::process::line::type_tag;
@@ -75,6 +76,8 @@ pub(super) struct Extras<'a> {
     pub(super) log: Option<&'a Arc<dyn LogSink>>,
     pub(super) steering: Option<&'a Steering>,
     pub(super) baseline: Option<&'a Baseline>,
+    /// Whether the run only starts its nodes, as the control of a check of recovery.
+    pub(super) is_idle: bool,
 }
 
 /// The inputs of a run.
@@ -222,17 +225,35 @@ impl SingleRun<'_> {
         action: &dyn Fn(&dyn Examine, &EndedRun<'_>, &mut Cluster<'_>) -> T,
     ) -> Option<T> {
         let extras = Extras { baseline: self.extras.baseline, ..Extras::default() };
-        let other = SingleRun { scenario, extras, ..*self };
-        let (mut sim, mut run) = other.simulate(other.begin(), None, None);
+        let mut result = None;
+        SingleRun { scenario, extras, ..*self }.run_second(own_state, &mut |ended, cluster| {
+            if let Some(examiner) = &ended.state.examiner
+                && cluster.await_nodes().is_some()
+            {
+                result = Some(action(&**examiner, ended, cluster));
+            }
+        });
+        result
+    }
 
-        let result = Cell::new(None);
-        if other.is_complete(&run) {
-            other.continue_run(&mut sim, &mut run, Verdict::Pass, &|ended, cluster| {
-                if let Some(examiner) = &ended.state.examiner
-                    && cluster.await_nodes().is_some()
-                {
-                    result.set(Some(action(&**examiner, ended, cluster)));
-                }
+    /// Starts the same nodes without load and faults while this run waits, and passes them to `action`.
+    fn start_anew(&self, own_state: &SharedRunState, action: ClusterAction<'_, Body, Body>) {
+        let scenario = &self.to_scenario_without_faults(Vec::new());
+        let extras = Extras { baseline: self.extras.baseline, is_idle: true, ..Extras::default() };
+        SingleRun { scenario, extras, ..*self }.run_second(own_state, &mut |_, cluster| action(cluster));
+    }
+
+    /// Makes this run for another one, which has `own_state`, and calls `action` unless it ends early.
+    fn run_second(
+        &self,
+        own_state: &SharedRunState,
+        action: &mut dyn FnMut(&EndedRun<'_>, &mut Cluster<'_>),
+    ) {
+        let (mut sim, mut run) = self.simulate(self.begin(), None, None);
+        if self.is_complete(&run) {
+            let action = RefCell::new(action);
+            self.continue_run(&mut sim, &mut run, Verdict::Pass, &|ended, cluster| {
+                action.borrow_mut()(ended, cluster);
                 Recovery::default()
             });
         }
@@ -249,7 +270,6 @@ impl SingleRun<'_> {
 
         // This run may quote the other.
         own_state.lock().run().secrets.merge(&run.state.lock().run().secrets);
-        result.into_inner()
     }
 
     pub(super) fn system(&self) -> &'static System {
@@ -274,6 +294,9 @@ impl SingleRun<'_> {
             aim_final_requests(&mut setup, deployment, resolved);
             // The digest tells n0..n1 from n0 and n1, but a saved scenario has a name for each.
             setup.faults = setup.faults.into_iter().map(|fault| fault.map_nodes(|node| node)).collect();
+        }
+        if self.extras.is_idle {
+            setup = to_idle_setup(setup);
         }
 
         let scope = system.file().map(|deployment| deployment.to_scope(&setup.members));
@@ -566,6 +589,8 @@ impl SingleRun<'_> {
             wipes: run.list_wipes(sim),
             storm_end: run.storm_end,
             has_deviations: run.has_deviations,
+            is_in_real_time: false,
+            is_congested: is_congested(sim),
             has_client_programs: self.system().has_client_programs(),
             limit,
         };
@@ -583,8 +608,14 @@ impl SingleRun<'_> {
 
         let mut find_stop =
             |sim: &Simulation<'_>| run.state.first_violation().or_else(|| run.guard.find_reason_to_stop(sim));
-        run.state
-            .check_recovery(|| check_simulation(sim, Some(&mut find_stop), &|cluster| check(&ended, cluster)))
+        run.state.check_recovery(|| {
+            check_simulation(
+                sim,
+                Some(&mut find_stop),
+                &|action| self.start_anew(&run.state, action),
+                &|cluster| check(&ended, cluster),
+            )
+        })
     }
 
     /// Lets the command of `--exec` end, if there is one, and hands its results to the pool.

@@ -140,8 +140,9 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
         }
     }
 
-    // The write of the check must not make a `sometimes` condition hold.
+    // The write of the check must not make a `sometimes` condition hold, nor start endless messages.
     let reached = cluster.list_reached();
+    let was_at_rest = cluster.is_at_rest();
     if summary.verdict != Verdict::Fail {
         recovery = check_recovery(cluster, scenario);
     }
@@ -150,7 +151,7 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
     add_warnings(&mut summary, recovery.warning.take());
     let summary = summary
         .with_reached(reached)
-        .check_endless_messages(|| !recovery.has_failed() && cluster.sends_forever())
+        .check_endless_messages(|| !was_at_rest && !recovery.has_failed() && cluster.sends_forever())
         .with_setting_warnings(scenario, &cluster.review_settings())
         .with_date_warning(scenario, cluster.ambient_kind())
         .with_run_warnings(scenario);

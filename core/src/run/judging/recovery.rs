@@ -1,9 +1,7 @@
-//! The check that a cluster has recovered: after a run, clients read what they wrote, asking every node, and
-//! write once more.
+//! The check that what has served once serves in the end: after every run, clients read what they wrote, and
+//! write once more. Some node must [serve](service), and [each node](each_node) must answer.
 //!
-//! The check begins when all results of the run have been taken, so it changes no figure. The network loses
-//! no message at random meanwhile, so loss excuses nothing.
-//! Only if it finds a
+//! The check begins when all results of the run have been taken, so it changes no figure. Only if it finds a
 //! problem do its events count as part of the run, for the digest and for observers. This module knows no
 //! engine and no particular workload.
 
@@ -15,30 +13,51 @@ use super::progress::Progress;
 use super::summary::Finding;
 use super::warnings::WarningKind;
 use crate::base::id::{Members, NodeId, abbreviate_nodes};
-use crate::base::ratio::Chance;
 use crate::base::rounded::format_span;
 use crate::base::time::{Span, Time};
+use crate::node::Node;
 use crate::scenario::Scenario;
 use crate::scenario::roles::RoleMembers;
 use crate::sim::fault::Fault;
-use crate::sim::{Digest, Observer};
+use crate::sim::{Digest, Observer, Setup};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::remarks::Remark;
 use crate::workload::{Citation, Entry, Evidence, Phase, Problem, ReadOrWrite, Verdict, Workload};
 
+mod control;
+mod course;
+mod each_node;
 mod erased;
 mod held_events;
 mod rounds;
+mod service;
 mod simulated;
 
-use erased::{CheckedCluster, Outline, PlanShape, PlannedRequest, TypedCluster};
+use course::Course;
+use each_node::{EachNode, Spared};
+use erased::{CheckedCluster, Outline, PlanShape, PlannedRequest, Probe, Reply, TypedCluster};
 pub use held_events::HeldEvents;
-use rounds::{CheckError, LostWrites, Rounds};
+use rounds::{CheckError, Rounds};
+use service::{LostWrites, Service};
 pub(crate) use simulated::EndedSim;
 pub use simulated::check_simulation;
 
 /// Time that a cluster has to recover in addition to `settle`, unless it has a [`RecoveryLimit`].
 pub const RECOVERY_TIME: Span = Span::from_secs(60);
+
+/// A request that new clients send after the end of a run.
+#[derive(Debug)]
+pub struct Question<'a, Q> {
+    /// The request.
+    pub request: Q,
+    /// Whether it only reads.
+    pub effect: ReadOrWrite,
+    /// When it is sent to each node.
+    pub targets: &'a [(Time, NodeId)],
+}
+
+/// What the check does with a new cluster.
+pub type ClusterAction<'a, Q, A> = &'a mut dyn FnMut(&mut dyn EndedCluster<Q, A>);
 
 /// A cluster whose run has ended, and which takes further requests.
 /// A method returns `None` if the cluster cannot run on.
@@ -66,15 +85,39 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
         None
     }
 
-    /// Sends a request at each of these times and to each of these nodes, each from a new client.
-    /// Returns the ended operations in that order.
+    /// Returns when a node has last served or refused a request whose client had stopped waiting.
+    fn last_late_answer(&self, node: NodeId) -> Option<Time>;
+
+    /// Starts the same nodes once more, [without load and faults](to_idle_setup), and passes them to
+    /// `action`. No observer sees them. If they cannot be started, `action` is not called.
+    fn with_new_cluster(&mut self, action: ClusterAction<'_, Q, A>);
+
+    /// Sends the requests, which go to different nodes, and returns the ended operations in that order.
+    fn ask_each(&mut self, questions: Vec<Question<'_, Q>>, timeout: Span) -> Option<Vec<Entry<Q, A>>>;
+
+    /// Sends the same request at each of these times and to each of these nodes.
     fn ask(
         &mut self,
         request: &Q,
         effect: ReadOrWrite,
         targets: &[(Time, NodeId)],
         timeout: Span,
-    ) -> Option<Vec<Entry<Q, A>>>;
+    ) -> Option<Vec<Entry<Q, A>>> {
+        self.ask_each(vec![Question { request: request.clone(), effect, targets }], timeout)
+    }
+}
+
+/// Returns the setup of a run without requests and faults, which ends with its warm-up.
+pub fn to_idle_setup<N: Node>(setup: Setup<N>) -> Setup<N> {
+    Setup {
+        operations: Vec::new(),
+        faults: Vec::new(),
+        deviations: Vec::new(),
+        reseed: None,
+        storm_end: setup.load_start,
+        end: setup.load_start,
+        ..setup
+    }
 }
 
 /// What has happened to a cluster in its run.
@@ -92,8 +135,12 @@ pub struct PastFaults {
     pub storm_end: Time,
     /// Whether the run had deviations.
     pub has_deviations: bool,
+    /// Whether the limits of the network have dropped a message, or still hold one back for long.
+    pub is_congested: bool,
     /// Whether client programs send the requests.
     pub has_client_programs: bool,
+    /// Whether the user has to wait for as long as the nodes do.
+    pub is_in_real_time: bool,
     /// The limit of a system. Other clusters have [`RECOVERY_TIME`].
     pub limit: Option<RecoveryLimit>,
 }
@@ -108,14 +155,9 @@ pub struct RecoveryLimit {
 }
 
 impl PastFaults {
-    /// Returns whether the load may have missed something: the damage of a fault or of a lost message, or a
-    /// node that no client has asked.
-    fn needs_check(&self, scenario: &Scenario) -> bool {
-        !self.faults.is_empty()
-            || is_lossy(scenario)
-            || self.has_deviations
-            || self.has_client_programs
-            || scenario.client_count() < self.members.present_count()
+    /// Returns whether the run had faults or deviations.
+    fn has_faults(&self) -> bool {
+        !self.faults.is_empty() || self.has_deviations
     }
 
     /// Returns whether a correct cluster may never serve again.
@@ -140,7 +182,7 @@ impl PastFaults {
         if quorums.any(|nodes| self.has_lost_half_of_disks(nodes, &progress)) {
             return Some("Half of the disks are lost, which may be the cause".to_owned());
         }
-        if scenario.network.has_send_limits() {
+        if self.is_congested {
             return Some("The limits of the network may be the cause".to_owned());
         }
         None
@@ -187,17 +229,6 @@ impl PastFaults {
     }
 }
 
-/// Returns whether some link of the scenario's network loses messages.
-fn is_lossy(scenario: &Scenario) -> bool {
-    let mut losses = vec![Some(scenario.network.loss)];
-    losses.extend(scenario.network.links.iter().map(|link| link.loss));
-    if let Some(regions) = &scenario.regions {
-        losses.push(regions.loss);
-        losses.extend(regions.pairs.iter().map(|pair| pair.loss));
-    }
-    losses.into_iter().flatten().any(|loss| loss != Chance::NEVER)
-}
-
 /// The result of the check. The default is that of a check that was not needed.
 #[derive(Debug, Default)]
 pub struct Recovery {
@@ -212,6 +243,8 @@ pub struct Recovery {
     has_succeeded: bool,
     /// Whether the cluster has served the check, and the judge must see the events that this has caused.
     pub(crate) awaits_events: bool,
+    /// Whether the check has repeated requests of the load, which a correct node need not survive.
+    has_duplicates: bool,
     /// Says what the check could not confirm, although that is no failure.
     pub warning: Option<(String, WarningKind)>,
     ended: Time,
@@ -255,10 +288,20 @@ impl Recovery {
 
     /// Adds the problems that have stopped the check at `ended`, if there are any.
     /// Earlier findings may be their consequence, so only those from `add_certain` are kept. After an
-    /// interruption, none is kept.
+    /// interruption, none is kept. What may be the consequence of a duplicate is only a warning.
     pub fn stop_at(&mut self, ended: Time, problems: Vec<(Problem, Evidence)>) {
         let Some((first, _)) = problems.first() else { return };
         let is_interrupted = ProblemKind::of(first) == Some(ProblemKind::Interrupted);
+        if self.has_duplicates && !is_interrupted {
+            let text = format!(
+                "not checked: whether the nodes answer in the end. The workload has no final request, so \
+                 earlier ones were repeated, and then: {}",
+                first.text
+            );
+            self.warning = Some((text, WarningKind::of(&"failure after a duplicate")));
+            return;
+        }
+
         self.findings.truncate(if is_interrupted { 0 } else { self.certain_count });
         self.add_certain(problems, ended, None);
     }
@@ -312,7 +355,6 @@ impl Recovery {
 
 /// Checks that a cluster has kept its data, and serves again.
 /// Does nothing if the workload has no plan for that.
-/// Also does nothing if the load cannot have missed anything, unless the verdict rests on the plan.
 pub fn check_recovery<W: Workload>(
     scenario: &Scenario,
     config: &W::Config,
@@ -320,20 +362,17 @@ pub fn check_recovery<W: Workload>(
     cluster: &mut dyn EndedCluster<W::Request, W::Response>,
 ) -> Recovery {
     let Some(plan) = W::recovery_plan(config, &cluster.history()) else { return Recovery::default() };
-    if !plan.needs_verdict && !past.needs_check(scenario) {
-        return Recovery::default();
-    }
-    check_cluster(scenario, past, &mut TypedCluster::<W> { config, plan, cluster })
+    check_cluster(scenario, past, &mut TypedCluster::<W> { config, plan: &plan, write_count: 0, cluster })
 }
 
-/// Returns whether the run shows that the cluster could serve at all, so that recovery can be checked.
-/// A cluster that failed all its final requests, or did not serve even before its faults, is reported for
-/// that instead.
+/// Returns whether the check is worth its cost. A cluster that has failed all its final requests is reported
+/// for that instead. So are servers and processes in real time that did not serve even before their faults.
 fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> bool {
     if shape.has_final_request {
-        return history.iter().any(|entry| entry.phase == Phase::Final && entry.has_result);
+        return history.iter().any(|entry| entry.phase == Phase::Final && entry.reply == Reply::Service);
     }
-    if history.iter().any(|entry| entry.has_result) {
+    let is_cheap = !past.is_in_real_time && !past.has_client_programs;
+    if history.iter().any(|entry| is_cheap || entry.reply == Reply::Service) {
         return true;
     }
 
@@ -349,17 +388,19 @@ fn is_checkable(shape: PlanShape, past: &PastFaults, history: &[Outline]) -> boo
 /// Findings replace everything else: a result that has some is neither a success, undecided nor a warning.
 fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn CheckedCluster) -> Recovery {
     let shape = cluster.shape();
-    if !is_checkable(shape, past, &cluster.list_outlines()) {
+    let history = cluster.list_outlines();
+    if !is_checkable(shape, past, &history) {
         return Recovery::default();
     }
 
-    let mut rounds = Rounds::new(scenario, past, cluster);
-    let setback = follow_plan(shape, past, scenario, &mut rounds).err();
+    let course = Course::new(scenario, past, history);
+    let mut spared = Spared::default();
+    let setback = follow_plan(&course, &mut Rounds::new(scenario, past, cluster), &mut spared).err();
 
     // Warnings are alike if the check has ended in the same way.
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
-    let mut recovery = Recovery::default();
-    let mut warning = rounds.describe_silence();
+    let mut recovery = Recovery { has_duplicates: shape.duplicate_count > 0, ..Recovery::default() };
+    let mut warning = spared.describe(&course);
 
     // Judge the history again only if the plan has reads. It has none if a final request has read everything,
     // and the judge of such a workload does not expect the plan's write after that request.
@@ -383,11 +424,15 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
             }
         }
         Some(CheckError::Stopped) => {
-            warning = Some("not checked: recovery from the faults, which takes too many events".to_owned());
+            warning = Some("not checked: the recovery, which takes too many events".to_owned());
         }
+        Some(CheckError::Inconclusive(text)) if course.find_last_server().is_some() => warning = Some(text),
+        // The report says already that nothing was served.
+        Some(CheckError::Inconclusive(_)) => {}
         None if recovery.undecided.is_some() => {}
         None => {
-            recovery.has_succeeded = !past.faults.is_empty() && !past.survivors(scenario).is_empty();
+            recovery.has_succeeded =
+                !past.faults.is_empty() && !course.survivors.is_empty() && !shape.may_be_refused;
             recovery.awaits_events = shape.is_judged_by_events;
         }
     }
@@ -405,28 +450,59 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
     Recovery { findings, ended: cluster.now(), ..Recovery::default() }
 }
 
-/// Waits for the nodes, reads, writes, and reads back, as far as the plan has these requests.
-fn follow_plan(
-    shape: PlanShape,
-    past: &PastFaults,
-    scenario: &Scenario,
-    rounds: &mut Rounds<'_>,
-) -> Result<(), CheckError> {
+/// Waits for the nodes, requires the cluster to serve, and then each node to answer.
+fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared) -> Result<(), CheckError> {
+    let Course { scenario, past, .. } = course;
     let unready = rounds.cluster.await_nodes().ok_or(CheckError::Stopped)?;
+    let control_from = rounds.cluster.now() + scenario.timeout;
+
+    // It is not worth minutes to wait for a write that has never succeeded, although nothing was in its way.
+    let mut shape = rounds.cluster.shape();
+    if shape.has_write && past.is_in_real_time && !past.has_faults() {
+        let best = rounds.cluster.best_reply_of_run(PlannedRequest::Write);
+        shape.has_write = best.is_none_or(|reply| reply == Reply::Service);
+    }
+    if !shape.may_be_refused {
+        require_service(course, rounds, shape, &unready)?;
+    }
+
+    // The probes of a system send each type of request to each node, but the judge does not see them.
+    let probes: &[Probe] = if past.has_client_programs {
+        &[Probe::Read]
+    } else {
+        &[Probe::Read, Probe::Write, Probe::Duplicate]
+    };
+    for &probe in probes {
+        if !shape.list_requests(probe).is_empty() {
+            EachNode::new(course, rounds, probe).require_answers(spared, control_from)?;
+        }
+    }
+    Ok(())
+}
+
+/// Reads, writes, and reads back, as far as the plan has these requests.
+fn require_service(
+    course: &Course<'_>,
+    rounds: &mut Rounds<'_>,
+    shape: PlanShape,
+    unready: &[NodeId],
+) -> Result<(), CheckError> {
+    let Course { scenario, past, .. } = course;
+    let mut service = Service::new(course, rounds);
+
     // A store that accepts stale reads need not copy a write before it acknowledges it.
     let may_lose_writes =
         !past.wipes.is_empty() || !scenario.list_gone_nodes().is_empty() || past.excuses_outage(scenario);
-    let reads: Vec<_> = (0..shape.read_count).map(PlannedRequest::Read).collect();
-    rounds.read(&reads, if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
+    service.read(&shape.list_reads(), if may_lose_writes { LostWrites::Ignore } else { LostWrites::Fail })?;
     // This follows the reads, because a server that has served one of them counts as ready.
     if !unready.is_empty() {
-        require_ready(&unready, &rounds.cluster.list_outlines())?;
+        require_ready(unready, &service.rounds().cluster.list_outlines())?;
     }
 
     if shape.has_write {
-        rounds.write()?;
+        service.write()?;
         if shape.has_read_back {
-            rounds.read(&[PlannedRequest::ReadBack], LostWrites::Ignore)?;
+            service.read(&[PlannedRequest::ReadBack], LostWrites::Ignore)?;
         }
     }
     Ok(())
@@ -435,7 +511,9 @@ fn follow_plan(
 /// Fails if a server that is not ready has not served a final request either.
 fn require_ready(unready: &[NodeId], history: &[Outline]) -> Result<(), CheckError> {
     let has_served = |node: NodeId| {
-        history.iter().any(|entry| entry.node == node && entry.phase == Phase::Final && entry.has_result)
+        history
+            .iter()
+            .any(|entry| entry.node == node && entry.phase == Phase::Final && entry.reply == Reply::Service)
     };
     let dead: Vec<NodeId> = unready.iter().copied().filter(|node| !has_served(*node)).collect();
     let Some(&first) = dead.first() else { return Ok(()) };

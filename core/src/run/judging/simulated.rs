@@ -11,18 +11,21 @@ use super::patience::load::LoadExtender;
 use super::patience::wait::{Round, WaitError};
 use super::patience::{Backlog, Limit};
 use super::pipeline::{self, Entries, Need, Run, SettledCluster};
-use super::recovery::{EndedCluster, EndedSim, PastFaults, Recovery, check_recovery};
+use super::recovery::{
+    ClusterAction, EndedCluster, EndedSim, PastFaults, Recovery, check_recovery, to_idle_setup,
+};
 use super::summary::{
     FinalAnswers, has_result, list_nodes_without_clients, screen_history, summarize_excusing,
 };
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::node::{Node, SettingsReview, Violation};
-use crate::run::execution::build::{ConfigOf, JudgedSim, to_run_context};
+use crate::node::{Node, RequestOf, ResponseOf, SettingsReview, Violation};
+use crate::run::execution::build::{ConfigOf, JudgedSim, build_sim, to_run_context};
 use crate::run::execution::run_to_end::{
     Ending, find_destructor_panic, find_unmet_invariant, run_to_end, stop_evidence,
 };
+use crate::run::execution::supervision::Supervision;
 use crate::scenario::Scenario;
 use crate::scenario::draw::read_or_write;
 use crate::scenario::gone_nodes::JudgedFaults;
@@ -67,6 +70,7 @@ pub(crate) struct SimulatedCluster<'s, 'a, N: Node<Workload: Workload>> {
     /// The state of the check when the run ended. A later payload must not affect the next run.
     pub(crate) serialization_check: SerializationCheck,
     scenario: &'s Scenario,
+    supervision: &'s Supervision,
     plan: RunPlan,
     ending: Ending,
     load_limit: Option<Limit>,
@@ -78,6 +82,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
         load: &'s ConfigOf<N>,
         plan: RunPlan,
         mut sim: JudgedSim<'a, N>,
+        supervision: &'s Supervision,
     ) -> Self {
         sim.attach_invariants(N::invariants());
         SimulatedCluster {
@@ -87,6 +92,7 @@ impl<'s, 'a, N: Node<Workload: Workload>> SimulatedCluster<'s, 'a, N> {
             missed_count: 0,
             serialization_check: SerializationCheck::default(),
             scenario,
+            supervision,
             plan,
             ending: Ending::default(),
             load_limit: None,
@@ -337,6 +343,8 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
             wipes: self.sim.wipes().to_vec(),
             storm_end: history.storm_end,
             has_deviations: self.plan.has_deviations,
+            is_in_real_time: false,
+            is_congested: self.sim.is_congested(),
             has_client_programs: false,
             limit: None,
         }
@@ -344,7 +352,9 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
 
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery {
         self.sim.set_random_loss(RandomLoss::Off);
-        let mut cluster = EndedSim::new(&mut self.sim, None);
+        let start_anew =
+            |action: ClusterAction<'_, _, _>| start_anew::<N>(self.scenario, self.supervision, action);
+        let mut cluster = EndedSim::new(&mut self.sim, None).with_control(&start_anew);
         let recovery = check_recovery::<N::Workload>(self.scenario, self.load, past, &mut cluster);
         cluster.finish(recovery)
     }
@@ -361,6 +371,17 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
     fn ambient_kind(&self) -> AmbientKind {
         AmbientKind::of::<N>()
     }
+}
+
+/// Passes a new cluster of the scenario's nodes to `action`. It has no load, no faults and no invariants.
+fn start_anew<N: Node<Workload: Workload>>(
+    scenario: &Scenario,
+    supervision: &Supervision,
+    action: ClusterAction<'_, RequestOf<N>, ResponseOf<N>>,
+) {
+    let mut sim = build_sim(scenario, to_idle_setup(scenario.setup::<N>()), supervision).without_digest();
+    sim.set_random_loss(RandomLoss::Off);
+    action(&mut EndedSim::new(&mut sim, None));
 }
 
 /// Sends `write` to the round's writers, and runs until the round's pause ends.

@@ -27,6 +27,10 @@ pub(super) struct Transmission {
 }
 
 impl LinkQueue {
+    pub(super) fn is_busy_at(&self, time: Time) -> bool {
+        self.idle_at > time
+    }
+
     /// Appends a transmission, however long it has to wait.
     pub(super) fn append(&mut self, now: Time, duration: Span) -> Transmission {
         self.idle_at = now.max(self.idle_at) + duration;

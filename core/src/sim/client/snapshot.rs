@@ -27,6 +27,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
             pacing: self.pacing.clone(),
             stand_ins,
             late,
+            late_answers: self.late_answers.clone(),
         })
     }
 }

@@ -69,6 +69,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.network.set_random_loss(random_loss);
     }
 
+    pub(crate) fn last_late_answer(&self, node: NodeId) -> Option<Time> {
+        self.clients.last_late_answer(node)
+    }
+
+    /// Returns whether the limits of the network have dropped a message, or keep a link busy for longer than a
+    /// client waits.
+    pub(crate) fn is_congested(&self) -> bool {
+        let Some(queues) = &self.send_queues else { return false };
+        self.counters.overflows + self.counters.too_long > 0 || queues.is_busy_at(self.end() + self.timeout)
+    }
+
     /// Returns the time up to which a run that has ended has processed all events.
     pub(crate) fn end(&self) -> Time {
         self.bounds.end.max(self.now)

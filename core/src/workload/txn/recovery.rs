@@ -81,7 +81,7 @@ fn find_lost_write<S: Store>(history: &[TxnEntry<S>]) -> Option<(Problem, Citati
             let is_shown = reads.iter().any(|(_, seen)| seen.is_some_and(|held| S::may_follow(held, value)));
             if !is_shown {
                 let text = format!(
-                    "{} acknowledged a transaction that {} {value} to key {key}, but after the faults no node shows that write",
+                    "{} acknowledged a transaction that {} {value} to key {key}, but in the end no node shows that write",
                     entry.node,
                     S::WROTE
                 );

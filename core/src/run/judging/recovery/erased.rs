@@ -3,8 +3,7 @@
 //! This module is compiled again for each workload, so it only converts. The rules of the check are compiled
 //! once.
 
-use super::rounds::MAX_QUOTED_CHARS;
-use super::{EndedCluster, PastFaults};
+use super::{EndedCluster, PastFaults, Question};
 use crate::base::id::NodeId;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
@@ -13,8 +12,12 @@ use crate::sim::Counters;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::recovery::RecoveryPlan;
 use crate::workload::{
-    Citation, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, RunContext, Verdict, Workload,
+    Citation, Entry, Evidence, HistoryIndex, Outcome, Phase, Problem, ReadOrWrite, Reason, RunContext,
+    Verdict, Workload,
 };
+
+/// Maximum length of a request or an error in the text of a problem, in characters.
+const MAX_QUOTED_CHARS: usize = 80;
 
 /// Which requests a workload has for the time after its load.
 #[derive(Clone, Copy)]
@@ -23,15 +26,72 @@ pub(super) struct PlanShape {
     pub(super) read_count: usize,
     pub(super) has_write: bool,
     pub(super) has_read_back: bool,
+    pub(super) duplicate_count: usize,
+    pub(super) may_be_refused: bool,
     pub(super) is_judged_by_events: bool,
+}
+
+impl PlanShape {
+    pub(super) fn list_reads(self) -> Vec<PlannedRequest> {
+        (0..self.read_count).map(PlannedRequest::Read).collect()
+    }
+
+    /// Returns the requests of which a node must answer one. There are none if the plan lacks this probe.
+    pub(super) fn list_requests(self, probe: Probe) -> Vec<PlannedRequest> {
+        match probe {
+            Probe::Read if self.read_count > 0 => vec![PlannedRequest::Read(0)],
+            Probe::Write if self.has_write => vec![PlannedRequest::Write],
+            Probe::Read | Probe::Write => Vec::new(),
+            Probe::Duplicate => (0..self.duplicate_count).map(PlannedRequest::Duplicate).collect(),
+        }
+    }
+}
+
+/// A kind of request in a plan. A node may serve one kind, and be a follower for another.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Probe {
+    Read,
+    Write,
+    Duplicate,
 }
 
 /// A request of a [`RecoveryPlan`].
 #[derive(Clone, Copy)]
 pub(super) enum PlannedRequest {
     Read(usize),
-    Write { attempt: i64 },
+    /// It has a new value each time that it is sent.
+    Write,
     ReadBack,
+    Duplicate(usize),
+}
+
+impl PlannedRequest {
+    pub(super) fn probe(self) -> Probe {
+        match self {
+            PlannedRequest::Read(_) | PlannedRequest::ReadBack => Probe::Read,
+            PlannedRequest::Write => Probe::Write,
+            PlannedRequest::Duplicate(_) => Probe::Duplicate,
+        }
+    }
+}
+
+/// What a node has done with a request, the worst first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Reply {
+    /// A timeout, or an error that leaves the outcome open. Such an error may come from a client alone.
+    Silence,
+    Refusal,
+    Service,
+}
+
+impl Reply {
+    fn of<Q, A>(entry: &Entry<Q, A>) -> Reply {
+        match &entry.outcome {
+            _ if has_result(entry) => Reply::Service,
+            Outcome::Fail(Reason::Rejected(error)) if error.code.is_definite() => Reply::Refusal,
+            Outcome::Open | Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) => Reply::Silence,
+        }
+    }
 }
 
 /// An operation of the history, without its request and its response.
@@ -42,17 +102,40 @@ pub(super) struct Outline {
     pub(super) invoked: HistoryIndex,
     pub(super) completed: HistoryIndex,
     pub(super) is_ok: bool,
-    pub(super) has_result: bool,
+    pub(super) reply: Reply,
 }
 
 /// An operation of the check.
+#[derive(Clone)]
 pub(super) struct Attempt {
     pub(super) request: PlannedRequest,
     pub(super) node: NodeId,
     pub(super) invoked: HistoryIndex,
     pub(super) outcome: Outcome<()>,
-    /// Whether the response fits the request, or the error of a read tells the state.
-    pub(super) is_served: bool,
+    pub(super) reply: Reply,
+}
+
+impl Attempt {
+    pub(super) fn has_timed_out(&self) -> bool {
+        matches!(self.outcome, Outcome::Fail(Reason::TimedOut) | Outcome::Info(Reason::TimedOut))
+    }
+
+    pub(super) fn is_rejected(&self) -> bool {
+        matches!(self.outcome, Outcome::Fail(Reason::Rejected(_)) | Outcome::Info(Reason::Rejected(_)))
+    }
+
+    /// Returns what the node has done instead of serving, in words that follow its name.
+    pub(super) fn describe_outcome(&self) -> String {
+        match &self.outcome {
+            Outcome::Fail(Reason::Rejected(error)) | Outcome::Info(Reason::Rejected(error)) => {
+                let text = printable(&truncate_chars(error.words(), MAX_QUOTED_CHARS));
+                let text = if text.is_empty() { text } else { format!(" ({text})") };
+                format!("answered with error {}{text}", error.code.number())
+            }
+            Outcome::Ok(()) => "sent a response of the wrong type".to_owned(),
+            Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => "gave no answer".to_owned(),
+        }
+    }
 }
 
 /// An [`EndedCluster`] with its plan and its judge.
@@ -76,7 +159,15 @@ pub(super) trait CheckedCluster {
         timeout: Span,
     ) -> Option<Vec<Attempt>>;
 
-    fn describe(&self, request: PlannedRequest) -> String;
+    fn last_late_answer(&self, node: NodeId) -> Option<Time>;
+
+    fn with_new_cluster(&mut self, action: &mut dyn FnMut(&mut dyn CheckedCluster));
+
+    /// Returns the best reply that the load has got to a request of this type, or `None` if it has sent none.
+    fn best_reply_of_run(&self, request: PlannedRequest) -> Option<Reply>;
+
+    /// Describes the request of an attempt.
+    fn describe(&self, attempt: &Attempt) -> String;
 
     /// Returns an acknowledged write that the reads lack, if the plan can look for one.
     fn find_lost_write(&self) -> Option<(Problem, Citation)>;
@@ -90,7 +181,9 @@ pub(super) trait CheckedCluster {
 
 pub(super) struct TypedCluster<'a, W: Workload> {
     pub(super) config: &'a W::Config,
-    pub(super) plan: RecoveryPlan<W::Request, W::Response>,
+    pub(super) plan: &'a RecoveryPlan<W::Request, W::Response>,
+    /// The number of writes that were sent.
+    pub(super) write_count: i64,
     pub(super) cluster: &'a mut dyn EndedCluster<W::Request, W::Response>,
 }
 
@@ -99,7 +192,8 @@ impl<W: Workload> TypedCluster<'_, W> {
         const IN_SHAPE: &str = "the check sends only the requests that the plan has";
         match request {
             PlannedRequest::Read(index) => self.plan.reads[index].clone(),
-            PlannedRequest::Write { attempt } => self.plan.write.as_ref().expect(IN_SHAPE)(attempt),
+            PlannedRequest::Write => self.plan.write.as_ref().expect(IN_SHAPE)(self.write_count),
+            PlannedRequest::Duplicate(index) => self.plan.duplicates[index].clone(),
             PlannedRequest::ReadBack => self.plan.read_back.clone().expect(IN_SHAPE),
         }
     }
@@ -112,6 +206,8 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
             read_count: self.plan.reads.len(),
             has_write: self.plan.write.is_some(),
             has_read_back: self.plan.read_back.is_some(),
+            duplicate_count: self.plan.duplicates.len(),
+            may_be_refused: self.plan.may_be_refused,
             is_judged_by_events: self.plan.is_judged_by_events,
         }
     }
@@ -131,7 +227,7 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
                 invoked: entry.invoked,
                 completed: entry.completed,
                 is_ok: matches!(entry.outcome, Outcome::Ok(_)),
-                has_result: has_result(entry),
+                reply: Reply::of(entry),
             });
         }
         outlines
@@ -151,15 +247,24 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         targets: &[(Time, NodeId)],
         timeout: Span,
     ) -> Option<Vec<Attempt>> {
-        let typed = self.to_request(request);
+        let is_write = request.probe() == Probe::Write;
+        let mut questions = Vec::new();
+        for targets in targets.chunks(if is_write { 1 } else { targets.len() }) {
+            let request = self.to_request(request);
+            questions.push(Question { effect: to_effect::<W>(&request), request, targets });
+            self.write_count += i64::from(is_write);
+        }
+
         let mut attempts = Vec::new();
-        for entry in &self.cluster.ask(&typed, to_effect::<W>(&typed), targets, timeout)? {
-            let is_served = match &entry.outcome {
+        for entry in &self.cluster.ask_each(questions, timeout)? {
+            // An error that tells the state serves a read, but is no acknowledgement of a write.
+            let can_serve = match &entry.outcome {
                 Outcome::Ok(response) => W::answers(&entry.request, response),
                 Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => {
-                    W::is_read(&entry.request) && has_result(entry)
+                    W::is_read(&entry.request) || self.plan.may_be_refused
                 }
             };
+            let reply = if can_serve { Reply::of(entry) } else { Reply::of(entry).min(Reply::Refusal) };
 
             let outcome = match &entry.outcome {
                 Outcome::Ok(_) => Outcome::Ok(()),
@@ -168,15 +273,37 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
                 Outcome::Info(reason) => Outcome::Info(reason.clone()),
             };
 
-            attempts.push(Attempt { request, node: entry.node, invoked: entry.invoked, outcome, is_served });
+            attempts.push(Attempt { request, node: entry.node, invoked: entry.invoked, outcome, reply });
         }
         Some(attempts)
     }
 
-    fn describe(&self, request: PlannedRequest) -> String {
+    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
+        self.cluster.last_late_answer(node)
+    }
+
+    fn with_new_cluster(&mut self, action: &mut dyn FnMut(&mut dyn CheckedCluster)) {
+        let TypedCluster { config, plan, .. } = *self;
+        self.cluster.with_new_cluster(&mut |cluster| {
+            action(&mut TypedCluster::<W> { config, plan, write_count: 0, cluster });
+        });
+    }
+
+    fn best_reply_of_run(&self, request: PlannedRequest) -> Option<Reply> {
+        let to_type = |request| (W::function(request), W::is_read(request));
+        let history = self.cluster.history();
         let request = self.to_request(request);
+        let wanted = to_type(&request);
+        let load = history.iter().filter(|entry| entry.phase == Phase::Storm);
+        load.filter(|entry| to_type(&entry.request) == wanted).map(Reply::of).max()
+    }
+
+    fn describe(&self, attempt: &Attempt) -> String {
+        let history = self.cluster.history();
+        let entry = history.iter().rfind(|entry| entry.invoked == attempt.invoked);
+        let request = &entry.expect("each attempt is in the history").request;
         let text =
-            W::describe_request(&request).unwrap_or_else(|| describe_payload(&request, MAX_QUOTED_CHARS));
+            W::describe_request(request).unwrap_or_else(|| describe_payload(request, MAX_QUOTED_CHARS));
         printable(&truncate_chars(&text, MAX_QUOTED_CHARS))
     }
 

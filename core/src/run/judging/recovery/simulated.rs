@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::{EndedCluster, Recovery};
+use super::{ClusterAction, EndedCluster, Question, Recovery};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node, RequestOf, ResponseOf};
@@ -21,14 +21,18 @@ const READINESS_INTERVAL: Span = Span::from_millis(100);
 /// A check of a cluster of these nodes.
 type Check<'c, N> = &'c dyn Fn(&mut dyn EndedCluster<RequestOf<N>, ResponseOf<N>>) -> Recovery;
 
+/// An implementation of [`EndedCluster::with_new_cluster`].
+type StartAnew<'c, N> = &'c dyn Fn(ClusterAction<'_, RequestOf<N>, ResponseOf<N>>);
+
 /// Runs a check on a simulation that has ended, without random loss. `abort` may stop it after any event.
 pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
     sim: &mut Sim<'a, N, W>,
     abort: Option<Guard<'_, 'a, N, W>>,
+    start_anew: StartAnew<'_, N>,
     check: Check<'_, N>,
 ) -> Recovery {
     sim.set_random_loss(RandomLoss::Off);
-    let mut cluster = EndedSim::new(sim, abort);
+    let mut cluster = EndedSim::new(sim, abort).with_control(start_anew);
     let recovery = check(&mut cluster);
     let recovery = cluster.finish(recovery);
     sim.set_random_loss(RandomLoss::On);
@@ -39,13 +43,19 @@ pub fn check_simulation<'a, N: Node, W: EventCollector<EventOf<N>>>(
 pub(crate) struct EndedSim<'s, 'g, 'a, N: Node, W> {
     sim: &'s mut Sim<'a, N, W>,
     abort: Option<Guard<'g, 'a, N, W>>,
+    start_anew: Option<StartAnew<'s, N>>,
     /// The problem that has stopped the simulation.
     problem: Option<Problem>,
 }
 
 impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N, W> {
     pub(crate) fn new(sim: &'s mut Sim<'a, N, W>, abort: Option<Guard<'g, 'a, N, W>>) -> Self {
-        EndedSim { sim, abort, problem: None }
+        EndedSim { sim, abort, start_anew: None, problem: None }
+    }
+
+    /// Lets the check compare this cluster with a new one.
+    pub(crate) fn with_control(self, start_anew: StartAnew<'s, N>) -> Self {
+        EndedSim { start_anew: Some(start_anew), ..self }
     }
 
     /// Completes the result of a check with the problem that has stopped the simulation, and its digest.
@@ -75,7 +85,7 @@ impl<'s, 'g, 'a, N: Node, W: EventCollector<EventOf<N>>> EndedSim<'s, 'g, 'a, N,
     /// Returns `None` if the simulation stops before that.
     /// Then `problem` says why, unless the events are used up.
     fn advance_to(&mut self, end: Time) -> Option<()> {
-        let EndedSim { sim, abort, problem } = self;
+        let EndedSim { sim, abort, problem, .. } = self;
         sim.postpone_end(end);
         let outcome = catch_node_panic(|| match abort {
             None => sim.run(),
@@ -149,16 +159,28 @@ impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, Response
         Some(self.sim.final_digest())
     }
 
-    fn ask(
+    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
+        self.sim.last_late_answer(node)
+    }
+
+    fn with_new_cluster(&mut self, action: ClusterAction<'_, RequestOf<N>, ResponseOf<N>>) {
+        if let Some(start_anew) = self.start_anew {
+            start_anew(action);
+        }
+    }
+
+    fn ask_each(
         &mut self,
-        request: &RequestOf<N>,
-        effect: ReadOrWrite,
-        targets: &[(Time, NodeId)],
+        questions: Vec<Question<'_, RequestOf<N>>>,
         timeout: Span,
     ) -> Option<Vec<Entry<RequestOf<N>, ResponseOf<N>>>> {
-        let operations = self.sim.add_final_requests(request, effect, targets, timeout);
+        let mut operations = Vec::new();
+        for Question { request, effect, targets } in questions {
+            operations.extend(self.sim.add_final_requests(&request, effect, targets, timeout));
+        }
+
         // Even with the present as its end, the run goes on until the new operations have ended.
         self.advance_to(self.now())?;
-        operations.map(|operation| self.sim.operation(operation).cloned()).collect()
+        operations.into_iter().map(|operation| self.sim.operation(operation).cloned()).collect()
     }
 }

@@ -183,7 +183,7 @@ fn run_and_judge<N: Node<Workload: Workload>>(
     }
 
     let load = scenario.workload_config::<N::Workload>();
-    let mut cluster = SimulatedCluster::new(scenario, &load, plan, sim);
+    let mut cluster = SimulatedCluster::new(scenario, &load, plan, sim, &supervision);
     cluster.next_observer = held.as_observer();
     let outcome = cluster.judge(Need::Summary(detail.figures()));
     drop(cluster);
@@ -238,7 +238,8 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         }
 
         let plan = RunPlan::from_setup(&setup);
-        let mut cluster = SimulatedCluster::new(&self.scenario, &self.load, plan, self.start(setup));
+        let mut cluster =
+            SimulatedCluster::new(&self.scenario, &self.load, plan, self.start(setup), &self.supervision);
         let outcome = cluster.judge(Need::Verdict);
         self.serialization_check = cluster.serialization_check.clone();
         match outcome {
@@ -272,7 +273,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         let setup = shared.to_setup(walker.storm_end());
         let plan = RunPlan::from_setup(&setup);
         let sim = build_sim(scenario, setup, supervision).without_digest();
-        let cluster = SimulatedCluster::new(scenario, load, plan, sim);
+        let cluster = SimulatedCluster::new(scenario, load, plan, sim, supervision);
         Some(shared.screen(scenario, cluster, walker))
     }
 
@@ -293,7 +294,7 @@ impl<N: Node<Workload: Workload>> RepeatedRuns for TypedRuns<'_, N> {
         sim.report_handlers_to(supervision.status());
         sim.reseed(reseed);
 
-        let mut cluster = SimulatedCluster::new(scenario, load, RunPlan::from_setup(setup), sim);
+        let mut cluster = SimulatedCluster::new(scenario, load, RunPlan::from_setup(setup), sim, supervision);
         let outcome = cluster.judge(Need::Verdict);
         Ok(match outcome {
             Outcome::Verdict(Verdict::Pass) => None,

@@ -1,0 +1,147 @@
+//! Finds out how many nodes are silent or refuse by design, by asking a new cluster without load and faults.
+//!
+//! The history of a run cannot tell: a node that has served and is then silent may be dead, or a former
+//! leader. A new cluster also gives the same result whichever faults and requests the shrinker removes.
+
+use super::course::Course;
+use super::erased::{CheckedCluster, Probe, Reply};
+use super::rounds::spread_targets;
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::NodeId;
+use crate::base::time::{Span, Time};
+
+/// Maximum number of nodes that are asked, because each write may reach all others.
+const MAX_NODES: usize = 32;
+/// Length of the first round. It is short, so that the cluster is still new when it serves.
+const FIRST_ROUND: Span = Span::from_millis(100);
+
+/// What a new cluster does with one kind of request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Control {
+    /// It could not be started, or a node has failed.
+    Stopped,
+    Unserved,
+    Served(Followers),
+}
+
+/// The nodes that do not serve while another one does. Leaders change, so only their number counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Followers {
+    pub(super) count: usize,
+    /// The number of those that do not even refuse.
+    pub(super) silent_count: usize,
+}
+
+/// Starts a new cluster, and asks its nodes. In a large one, it asks the `suspects` and some others.
+pub(super) fn run_control(
+    course: &Course<'_>,
+    cluster: &mut dyn CheckedCluster,
+    probe: Probe,
+    suspects: &[NodeId],
+) -> Control {
+    let preferred = suspects.iter().take(MAX_NODES / 2).copied().chain(course.find_last_server());
+    let distinct: IndexSet<NodeId> = preferred.chain(course.members.iter().copied()).collect();
+    let mut nodes: Vec<NodeId> = distinct.into_iter().take(MAX_NODES).collect();
+    nodes.sort_unstable();
+
+    let mut control = None;
+    cluster.with_new_cluster(&mut |cluster| {
+        control = NewCluster { course, cluster, probe, timeout: FIRST_ROUND }.measure(&nodes);
+    });
+    control.unwrap_or(Control::Stopped)
+}
+
+/// The cluster of a control. A method returns `None` if it cannot run on.
+struct NewCluster<'a> {
+    course: &'a Course<'a>,
+    cluster: &'a mut dyn CheckedCluster,
+    probe: Probe,
+    timeout: Span,
+}
+
+impl NewCluster<'_> {
+    fn measure(&mut self, nodes: &[NodeId]) -> Option<Control> {
+        self.cluster.await_nodes()?;
+        let mut replies = self.await_service(nodes)?;
+        replies.sort_by(|_, one, _, other| other.cmp(one));
+        if replies[0] != Reply::Service {
+            return Some(Control::Unserved);
+        }
+
+        // A node may serve a request, and yet ignore its duplicate.
+        if self.probe == Probe::Duplicate || replies.values().any(|reply| *reply != Reply::Service) {
+            replies = self.confirm(&replies.into_keys().collect::<Vec<_>>())?;
+        }
+
+        // The nodes that were not asked may be followers if any other one is.
+        let count_below = |least: Reply| {
+            let others = replies.values().filter(|reply| **reply >= least).count();
+            if others == nodes.len() { 0 } else { self.course.members.len() - others }
+        };
+        let count = count_below(Reply::Service);
+        Some(Control::Served(Followers { count, silent_count: count_below(Reply::Refusal) }))
+    }
+
+    /// Asks all nodes in longer and longer rounds, until one serves or the time for a recovery has passed.
+    /// Returns the replies of the last round.
+    fn await_service(&mut self, nodes: &[NodeId]) -> Option<IndexMap<NodeId, Reply>> {
+        let Course { scenario, past, .. } = self.course;
+        let mut start = self.cluster.now();
+        let deadline = start + past.find_deadline(scenario).since(past.storm_end);
+        loop {
+            let replies = self.ask(nodes, start)?;
+            if replies.values().any(|reply| *reply == Reply::Service) || start + self.timeout >= deadline {
+                return Some(replies);
+            }
+
+            // Requests that arrive together may obstruct each other, so one node is also asked alone.
+            let alone = self.course.find_last_server().unwrap_or(nodes[0]);
+            if self.ask_one(alone)? == Reply::Service {
+                return Some(replies.into_iter().chain([(alone, Reply::Service)]).collect());
+            }
+            start = (start + self.timeout).max(self.cluster.now());
+            self.timeout = self.timeout + self.timeout;
+        }
+    }
+
+    /// Asks one node after the other, up to the first that is silent. The first of the nodes has just served.
+    ///
+    /// A reply counts only if the node gives it before and after one of that leader that is as good.
+    /// Otherwise a change of the leader could look like two nodes that answer at once.
+    fn confirm(&mut self, nodes: &[NodeId]) -> Option<IndexMap<NodeId, Reply>> {
+        self.timeout = self.timeout.max(self.course.scenario.timeout);
+        let leader = nodes[0];
+        let mut replies = IndexMap::default();
+        for &node in nodes {
+            let mut turns = vec![node, leader, node];
+            turns.dedup();
+
+            let mut worst = Reply::Service;
+            for asked in turns {
+                worst = worst.min(self.ask_one(asked)?);
+                if worst == Reply::Silence {
+                    return Some(replies);
+                }
+            }
+            replies.insert(node, worst);
+        }
+        Some(replies)
+    }
+
+    fn ask_one(&mut self, node: NodeId) -> Option<Reply> {
+        Some(self.ask(&[node], self.cluster.now())?[0])
+    }
+
+    /// Sends each request of the probe to all these nodes at once, and returns the best reply of each.
+    fn ask(&mut self, nodes: &[NodeId], start: Time) -> Option<IndexMap<NodeId, Reply>> {
+        let mut replies = IndexMap::default();
+        for request in self.cluster.shape().list_requests(self.probe) {
+            let targets = spread_targets(nodes, start.max(self.cluster.now()), Span::ZERO);
+            for attempt in self.cluster.ask(request, &targets, self.timeout)? {
+                let best = replies.entry(attempt.node).or_insert(Reply::Silence);
+                *best = attempt.reply.max(*best);
+            }
+        }
+        Some(replies)
+    }
+}

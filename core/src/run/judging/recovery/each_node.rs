@@ -1,0 +1,199 @@
+//! The second half of the rule: no more nodes may be silent in the end than in a [new cluster](super::control).
+//!
+//! A node may refuse, as a follower or a retired replica does. That gives a warning at most.
+
+use super::control::{Control, run_control};
+use super::course::{Course, NodeRecord};
+use super::erased::{Probe, Reply};
+use super::rounds::{CheckError, Rounds};
+use crate::base::hash::{IndexMap, IndexSet};
+use crate::base::id::{NodeId, abbreviate_nodes};
+use crate::base::text::format_count;
+use crate::base::time::Time;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Citation, Problem};
+
+/// Maximum number of nodes that get a write or a duplicate, because each write may reach all others.
+const MAX_WRITERS: usize = 16;
+
+/// The nodes that have not served in the end, although the run passes.
+#[derive(Default)]
+pub(super) struct Spared {
+    silent: IndexSet<NodeId>,
+    refusing: IndexSet<NodeId>,
+}
+
+impl Spared {
+    /// Returns the warning about these nodes, if there are any.
+    pub(super) fn describe(&self, course: &Course<'_>) -> Option<String> {
+        let mut parts = Vec::new();
+        for (nodes, words) in [(&self.silent, "did not answer"), (&self.refusing, "refused to serve again")] {
+            let mut nodes: Vec<NodeId> = nodes.iter().copied().collect();
+            nodes.sort_unstable();
+            if !nodes.is_empty() {
+                parts.push(format!("{} {words}", abbreviate_nodes(&nodes)));
+            }
+        }
+        if parts.is_empty() {
+            return None;
+        }
+
+        let moment = course.name_moment();
+        Some(format!(
+            "{moment}, {}. The verdict covers only the answers that were given",
+            parts.join(", and ")
+        ))
+    }
+}
+
+/// The step in which each node must answer one kind of request.
+pub(super) struct EachNode<'a, 'c> {
+    course: &'a Course<'a>,
+    rounds: &'a mut Rounds<'c>,
+    probe: Probe,
+    records: IndexMap<NodeId, NodeRecord>,
+}
+
+impl<'a, 'c> EachNode<'a, 'c> {
+    pub(super) fn new(course: &'a Course<'a>, rounds: &'a mut Rounds<'c>, probe: Probe) -> Self {
+        EachNode { course, rounds, probe, records: course.list_records(probe) }
+    }
+
+    /// Asks the nodes until the design explains all that do not serve, and adds those to `spared`.
+    ///
+    /// A control starts every node again, so it runs only if a node has not served by `control_from`.
+    pub(super) fn require_answers(
+        &mut self,
+        spared: &mut Spared,
+        control_from: Time,
+    ) -> Result<(), CheckError> {
+        let nodes = self.choose_nodes(spared);
+        self.rounds.begin_step();
+        self.ask(self.select(&nodes, None))?;
+
+        let mut control = None;
+        loop {
+            let silent = self.select(&nodes, Some(Reply::Silence));
+            let refusing = self.select(&nodes, Some(Reply::Refusal));
+            let follower_count = spared.silent.len() + silent.len() + refusing.len();
+            let mut dead: Vec<_> =
+                silent.iter().copied().filter(|node| !self.rounds.is_overloaded(*node)).collect();
+            let mut retired: Vec<_> =
+                refusing.into_iter().filter(|node| self.was_no_follower(*node)).collect();
+
+            let suspects = [dead.as_slice(), &retired].concat();
+            let is_over = self.rounds.is_over(&dead);
+            if control.is_none()
+                && !suspects.is_empty()
+                && (is_over || self.rounds.cluster.now() >= control_from)
+            {
+                control = Some(run_control(self.course, self.rounds.cluster, self.probe, &suspects));
+            }
+
+            match control {
+                None => {}
+                Some(Control::Stopped | Control::Unserved) => {
+                    dead.clear();
+                    retired.clear();
+                }
+                Some(Control::Served(followers)) => {
+                    if spared.silent.len() + dead.len() <= followers.silent_count {
+                        dead.clear();
+                    }
+                    if follower_count <= followers.count {
+                        retired.clear();
+                    }
+                    if is_over && !dead.is_empty() {
+                        return Err(self.describe_dead(&dead, followers.silent_count));
+                    }
+                }
+            }
+
+            if is_over || (dead.is_empty() && retired.is_empty()) {
+                spared.silent.extend(silent);
+                spared.refusing.extend(retired);
+                return Ok(());
+            }
+            self.rounds.back_off();
+            self.ask([dead, retired].concat())?;
+        }
+    }
+
+    /// Returns the nodes that must answer. All get a read. Other requests go to the nodes that the load has
+    /// sent such a request, or to all if nothing else would show that they are alive.
+    fn choose_nodes(&self, spared: &Spared) -> Vec<NodeId> {
+        let impaired = self.course.list_impaired(self.rounds.cluster.now());
+        let mut nodes = self.course.survivors.clone();
+        nodes.retain(|node| !impaired.contains(node) && !spared.silent.contains(node));
+        if self.probe == Probe::Read {
+            return nodes;
+        }
+
+        let shape = self.rounds.cluster.shape();
+        let is_only_request = self.probe == Probe::Write && shape.read_count == 0 && !shape.has_final_request;
+        nodes.retain(|node| is_only_request || self.records.contains_key(node));
+        nodes.sort_by_key(|node| self.records.get(node).map_or(Reply::Service, |record| record.last_reply));
+        nodes.truncate(MAX_WRITERS);
+        nodes.sort_unstable();
+        nodes
+    }
+
+    /// Returns whether the run suggests that a node should serve, whichever node leads.
+    /// Any node may refuse a duplicate.
+    fn was_no_follower(&self, node: NodeId) -> bool {
+        self.probe != Probe::Duplicate
+            && self.records.get(&node).is_some_and(|record| record.has_served_with_others)
+    }
+
+    /// Returns the nodes with this best reply so far. `None` selects those that were not asked.
+    fn select(&self, nodes: &[NodeId], reply: Option<Reply>) -> Vec<NodeId> {
+        let reply_of = |node| self.rounds.best_attempt(self.probe, node).map(|attempt| attempt.reply);
+        nodes.iter().copied().filter(|node| reply_of(*node) == reply).collect()
+    }
+
+    /// Sends the requests of the probe to each node, until it has answered one of them.
+    /// A node that serves a read also gets the other reads, so that the judge sees all its data.
+    fn ask(&mut self, nodes: Vec<NodeId>) -> Result<(), CheckError> {
+        let shape = self.rounds.cluster.shape();
+        let mut silent = nodes.clone();
+        for request in shape.list_requests(self.probe) {
+            self.rounds.ask(request, &silent)?;
+            silent = self.select(&silent, Some(Reply::Silence));
+        }
+
+        if self.probe == Probe::Read {
+            let mut serving = self.select(&nodes, Some(Reply::Service));
+            for request in shape.list_reads().into_iter().skip(1) {
+                let attempts = self.rounds.ask(request, &serving)?;
+                serving =
+                    attempts.iter().filter(|next| !next.has_timed_out()).map(|next| next.node).collect();
+            }
+        }
+        Ok(())
+    }
+
+    /// Describes the silent nodes, and cites the one that has served last.
+    fn describe_dead(&self, dead: &[NodeId], allowed_count: usize) -> CheckError {
+        let last_success = |node: NodeId| self.records.get(&node).and_then(|record| record.last_success);
+        let node = dead.iter().copied().max_by_key(|node| last_success(*node)).expect("a node is silent");
+        let attempt = self.rounds.best_attempt(self.probe, node).expect("a silent node was asked");
+
+        let comparison = match allowed_count {
+            0 => "every node of a new cluster does".to_owned(),
+            count => format!("a new cluster has only {}", format_count(count as u64, "silent node")),
+        };
+        let mut text = format!(
+            "{}, {} did not answer `{}`, although {comparison}",
+            self.course.name_moment(),
+            abbreviate_nodes(dead),
+            self.rounds.cluster.describe(attempt)
+        );
+        if attempt.is_rejected() {
+            text += &format!(". {node} only {}, which leaves the outcome open", attempt.describe_outcome());
+        }
+
+        let citation =
+            Citation::of_silence(node).with_all(last_success(node)).with_all(self.course.find_last_write());
+        CheckError::Failed(Problem::new(ProblemKind::Silent, text), Box::new(citation))
+    }
+}

@@ -1,0 +1,169 @@
+//! The first half of the rule: some node must serve each request of the check.
+//! What the other nodes do meanwhile is the subject of [`each_node`](super::each_node).
+
+use super::control::{Control, run_control};
+use super::course::Course;
+use super::erased::{Attempt, PlannedRequest, Reply};
+use super::rounds::{CheckError, Rounds};
+use crate::base::id::{NodeId, abbreviate_nodes};
+use crate::base::rounded::format_time;
+use crate::base::text::format_count;
+use crate::workload::problem_kind::ProblemKind;
+use crate::workload::{Citation, Problem};
+
+/// What it means if reads lack an acknowledged write.
+#[derive(Clone, Copy)]
+pub(super) enum LostWrites {
+    Fail,
+    Ignore,
+}
+
+/// The steps in which the cluster as a whole must serve.
+pub(super) struct Service<'a, 'c> {
+    course: &'a Course<'a>,
+    rounds: &'a mut Rounds<'c>,
+    last_server: Option<NodeId>,
+}
+
+impl<'a, 'c> Service<'a, 'c> {
+    pub(super) fn new(course: &'a Course<'a>, rounds: &'a mut Rounds<'c>) -> Self {
+        Service { course, rounds, last_server: course.find_last_server() }
+    }
+
+    pub(super) fn rounds(&self) -> &Rounds<'c> {
+        self.rounds
+    }
+
+    /// Sends each request to every node, in rounds, until some node has served each of them.
+    /// With `LostWrites::Fail`, the rounds also go on while the reads lack an acknowledged write.
+    pub(super) fn read(
+        &mut self,
+        requests: &[PlannedRequest],
+        lost_writes: LostWrites,
+    ) -> Result<(), CheckError> {
+        if requests.is_empty() || self.course.survivors.is_empty() {
+            return Ok(());
+        }
+
+        self.rounds.begin_step();
+        let mut pending = requests;
+        while let Some((served_count, attempts)) = self.read_until_outage(pending)? {
+            pending = &pending[served_count..];
+            if served_count > 0 {
+                self.rounds.note_progress();
+            } else {
+                self.wait_after_outage(ProblemKind::Silent, &attempts)?;
+            }
+        }
+
+        while matches!(lost_writes, LostWrites::Fail)
+            && let Some((problem, citation)) = self.rounds.cluster.find_lost_write()
+        {
+            if self.rounds.is_over(&self.course.survivors) {
+                return Err(self
+                    .excuse_overload()
+                    .unwrap_or(CheckError::Failed(problem, Box::new(citation))));
+            }
+            self.rounds.back_off();
+            self.read_until_outage(requests)?;
+        }
+        Ok(())
+    }
+
+    /// Sends one read after the other. If no node serves one, returns its index and its attempts.
+    fn read_until_outage(
+        &mut self,
+        requests: &[PlannedRequest],
+    ) -> Result<Option<(usize, Vec<Attempt>)>, CheckError> {
+        let mut nodes = self.course.survivors.clone();
+        for (index, request) in requests.iter().enumerate() {
+            let attempts = self.rounds.ask(*request, &nodes)?;
+            let Some(served) = attempts.iter().find(|attempt| attempt.reply == Reply::Service) else {
+                return Ok(Some((index, attempts)));
+            };
+            self.last_server = Some(served.node);
+
+            // Leave out the nodes that timed out, because waiting for them at each read would take long.
+            nodes = attempts.iter().filter(|next| !next.has_timed_out()).map(|next| next.node).collect();
+        }
+        Ok(None)
+    }
+
+    /// Sends a write to one node after the other until one acknowledges it.
+    /// Each round begins with the node that served last.
+    pub(super) fn write(&mut self) -> Result<(), CheckError> {
+        let others = self.course.survivors.iter().copied().filter(|node| Some(*node) != self.last_server);
+        let nodes: Vec<NodeId> = self.last_server.into_iter().chain(others).collect();
+        if nodes.is_empty() {
+            return Ok(());
+        }
+
+        self.rounds.begin_step();
+        loop {
+            let mut attempts = Vec::new();
+            for node in &nodes {
+                attempts.extend(self.rounds.ask(PlannedRequest::Write, &[*node])?);
+                if attempts.last().is_some_and(|attempt| attempt.reply == Reply::Service) {
+                    self.last_server = Some(*node);
+                    return Ok(());
+                }
+            }
+            self.wait_after_outage(ProblemKind::NoFinalWrite, &attempts)?;
+        }
+    }
+
+    /// Schedules the next round after one in which no node has served, or ends the check if that was the last.
+    fn wait_after_outage(&mut self, kind: ProblemKind, attempts: &[Attempt]) -> Result<(), CheckError> {
+        if let Some(excuse) = self.excuse_overload() {
+            return Err(excuse);
+        }
+        if !self.rounds.is_over(&self.course.survivors) {
+            self.rounds.back_off();
+            return Ok(());
+        }
+
+        let (text, citation) = self.describe_outage(attempts);
+        let request = attempts[0].request;
+        if self.rounds.cluster.best_reply_of_run(request) != Some(Reply::Service)
+            && run_control(self.course, self.rounds.cluster, request.probe(), &[]) == Control::Unserved
+        {
+            return Err(CheckError::Inconclusive(format!("{text}. A new cluster does not serve it either")));
+        }
+        Err(CheckError::Failed(Problem::new(kind, text), Box::new(citation)))
+    }
+
+    fn excuse_overload(&self) -> Option<CheckError> {
+        let node = self.course.survivors.iter().find(|node| self.rounds.is_overloaded(**node))?;
+        Some(CheckError::Inconclusive(format!(
+            "not checked: whether the cluster serves in the end, because {node} still answers requests after \
+             their timeout. Lower the rate, or raise --settle"
+        )))
+    }
+
+    /// Describes a round in which no node has served, with up to two different outcomes.
+    /// Silence comes first, because the nodes that refuse may only be the followers of a stuck leader.
+    fn describe_outage(&self, attempts: &[Attempt]) -> (String, Citation) {
+        let mut ranked: Vec<&Attempt> = attempts.iter().collect();
+        ranked.sort_by_key(|attempt| (attempt.reply, Some(attempt.node) != self.last_server));
+        let first = ranked[0];
+
+        let mut text = format!(
+            "{}, no node served `{}` in {}: at {}, {} still {}",
+            self.course.name_moment(),
+            self.rounds.cluster.describe(first),
+            format_count(self.rounds.round_number(), "round"),
+            format_time(first.invoked.at),
+            first.node,
+            first.describe_outcome()
+        );
+        if let Some(other) = ranked.iter().find(|attempt| attempt.outcome != first.outcome) {
+            let alike = attempts.iter().filter(|attempt| attempt.outcome == other.outcome);
+            let mut nodes: Vec<NodeId> = alike.map(|attempt| attempt.node).collect();
+            nodes.sort_unstable();
+            text += &format!(", while {} {}", abbreviate_nodes(&nodes), other.describe_outcome());
+        }
+
+        let citation = Citation::of(first.invoked).with_all(self.course.find_last_write());
+        (text, citation.with_nodes(attempts.iter().map(|attempt| attempt.node)))
+    }
+}
