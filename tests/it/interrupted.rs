@@ -150,7 +150,7 @@ fn an_interrupted_test_names_the_message_that_programs_pass_around() {
     let workspace = Workspace::with("node.py", include_str!("../fixtures/answers_errors.py"));
     for seeds in ["--seed 0", "--seeds 0..2"] {
         let test = format!(
-            "test -w echo --node-count 2 --rate 100 --time-limit 6000 --timeout 6000 {seeds} --log-stderr --virtual \
+            "test -w echo --node-count 2 --rate 5 --time-limit 600 --timeout 600 {seeds} --log-stderr --virtual \
              --bin python3 -- -S node.py"
         );
         let mut child = start(&workspace, test.split(' '));
