@@ -490,7 +490,12 @@ impl ClientHosts<ExternalNode> for Mutex<Servers> {
     }
 
     fn take_packets(&self) -> Vec<HostedPacket<Body>> {
-        std::mem::take(&mut lock(self).clients.links.arrived.list)
+        let servers = &mut *lock(self);
+        // The simulation of the boot has no observer, so its packets wait for that of the scenario.
+        if servers.site.run.boot_time.is_none() {
+            return Vec::new();
+        }
+        std::mem::take(&mut servers.clients.links.arrived.list)
     }
 
     fn unready_servers(&self) -> Vec<NodeId> {
