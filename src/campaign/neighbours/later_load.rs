@@ -8,6 +8,7 @@ use crate::base::time::Span;
 use crate::run::shrink::without_faults;
 use crate::run::{Protocol, explicit};
 use crate::scenario::Scenario;
+use crate::sim::fault::FaultKind;
 
 /// How long the added load lasts.
 const LENGTH: Span = Span::from_secs(5);
@@ -16,7 +17,9 @@ const LENGTH: Span = Span::from_secs(5);
 pub(super) fn append(protocol: &dyn Protocol, saved: &Scenario) -> Option<Scenario> {
     let end = find_storm_end(saved)?;
     let mut longer = saved.clone();
-    for fault in longer.faults.iter_mut().filter(|fault| fault.at < end) {
+    for fault in
+        longer.faults.iter_mut().filter(|fault| fault.at < end && !matches!(fault.fault, FaultKind::Join(_)))
+    {
         fault.lasts.get_or_insert(end.since(fault.at));
     }
     extend_storm(&mut longer, |end| end + LENGTH);

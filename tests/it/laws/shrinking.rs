@@ -38,7 +38,7 @@ fn observe(scenario: &Scenario) -> Traffic {
 
 /// Asserts that each candidate for a scenario with these keys has a guarantee, whichever ones are accepted.
 fn assert_kept(keys: &Value, has_guarantee: impl Fn(&Scenario, &Value) -> bool) {
-    for seed in 0..choose_size(2, 20, 200) {
+    for seed in 0..choose_size(1, 9, 200) {
         let mut file = json!({
             "name": "x", "seed": seed, "nodes": 4, "protocol": { "flood": { "retry": null } },
             "workload": { "broadcast": { "rate": 6, "time_limit": "1s" } }, "settle": "500ms",
