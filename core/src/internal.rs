@@ -112,6 +112,7 @@ pub use crate::sim::fault::table::{Drawn, KindRow};
 pub use crate::sim::fault::tcp::{ResetMoment, TcpFault};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
+pub use crate::sim::outcomes::LateAnswers;
 pub use crate::sim::reactive::busiest::BusiestFinder;
 pub use crate::sim::reactive::cues::{Cue, CueFinder, CueKind};
 pub use crate::sim::reactive::reactor::Reactor;
@@ -231,11 +232,11 @@ pub fn end_random_loss(network: &mut crate::sim::network::Network) {
 }
 
 /// Returns when a node has last served or refused a request after its timeout.
-pub fn last_late_answer<Q: crate::node::Data, A: crate::node::Data>(
+pub fn late_answers_of<Q: crate::node::Data, A: crate::node::Data>(
     clients: &crate::sim::client::Clients<Q, A>,
     node: NodeId,
-) -> Option<crate::base::time::Time> {
-    clients.last_late_answer(node)
+) -> LateAnswers {
+    clients.late_answers_of(node)
 }
 
 /// Returns whether the limits of the network may keep a correct cluster from serving.

@@ -225,12 +225,14 @@ pub(crate) fn run_in_full<'a>(
     let (seen, too_busy) = runner.end_run();
     let operation_indices = runner.clients.operation_indices();
     let untouched_faults = rumormill_core::internal::unused_link_faults(&runner.network, &runner.faults);
-    let (recovery, held) = match scenario.filter(|_| runner.violations.problems().is_empty()) {
+    let recovery = match scenario.filter(|_| runner.violations.problems().is_empty()) {
         Some(scenario) => runner.check_recovery(scenario, storm_end, interrupt)?,
-        None => Default::default(),
+        None => Recovery::default(),
     };
 
+    // The last log lines of the check arrive only when the processes end.
     runner.kill_nodes(seen.ended);
+    let held = runner.observer.held.take().unwrap_or_default();
     let Runner { violations, mut incidents, .. } = runner;
     set_ignored_output(&mut incidents, violations.find_ignored_output());
     let result = RealTimeResult {

@@ -20,12 +20,21 @@ struct Config {
     /// The nodes that stop, and when they do.
     dead: Vec<u32>,
     death: Span,
+    /// If this is set, they refuse each request after so much time, instead of ignoring it.
+    refusal_time: Option<Span>,
 }
 
 struct Server(VecDeque<(Request, Call)>);
 
 fn is_dead(ctx: &Context<'_, Server>) -> bool {
     ctx.config().dead.contains(&ctx.me().0) && ctx.now() >= Time::ZERO + ctx.config().death
+}
+
+fn find_delay(ctx: &Context<'_, Server>) -> Span {
+    match ctx.config().refusal_time {
+        Some(time) if is_dead(ctx) => time,
+        _ => ctx.config().time_per_request,
+    }
 }
 
 impl Node for Server {
@@ -44,7 +53,7 @@ impl Node for Server {
         let leader = config.term.map(|term| ctx.now().as_nanos() / term.as_nanos() % 3);
         if leader.is_none_or(|leader| leader == u64::from(ctx.me().0)) {
             if self.0.is_empty() {
-                ctx.set_timer((), config.time_per_request);
+                ctx.set_timer((), find_delay(ctx));
             }
             self.0.push_back((request, call));
         } else if config.do_followers_refuse && !is_dead(ctx) {
@@ -58,9 +67,11 @@ impl Node for Server {
         let (Request::Echo { echo }, call) = self.0.pop_front().unwrap();
         if !is_dead(ctx) {
             ctx.reply(call, Response::EchoOk { echo });
+        } else if ctx.config().refusal_time.is_some() {
+            ctx.reject(call, ErrorCode::TemporarilyUnavailable, "no leader");
         }
         if !self.0.is_empty() {
-            ctx.set_timer((), ctx.config().time_per_request);
+            ctx.set_timer((), find_delay(ctx));
         }
     }
 }
@@ -118,8 +129,9 @@ fn an_outage_names_the_silent_leader_before_its_followers() {
 }
 
 #[test]
-fn a_node_that_has_never_answered_gets_a_warning() {
-    assert_warns(&run(json!({ "dead": [1] }), 0), "n1 did not answer");
+fn a_node_that_has_never_answered_is_counted_as_forgiven() {
+    let summary = run(json!({ "dead": [1] }), 0);
+    assert_eq!(rumormill_core::internal::count_forgiven(&summary).describe(), ["1 missing final answer"]);
 }
 
 #[test]
@@ -128,4 +140,10 @@ fn an_overloaded_node_passes_for_as_long_as_it_works_off_its_queue() {
 
     let dying = json!({ "time_per_request": "4s", "dead": [0, 1, 2], "death": "80s" });
     assert_fails(&run(dying, 0), "no node served");
+}
+
+#[test]
+fn slow_refusals_are_no_sign_of_overload() {
+    let config = json!({ "dead": [0, 1, 2], "death": "25s", "refusal_time": "35s" });
+    assert_fails(&run(config, 0), "no node served");
 }

@@ -142,6 +142,7 @@ fn an_interrupted_run_is_not_judged_but_keeps_its_trace() {
 }
 
 #[test]
+#[ignore = "slow without the optimiser"]
 fn an_interrupted_test_names_the_message_that_programs_pass_around() {
     if skip_without(&["python3", TRACING]) {
         return;

@@ -126,7 +126,8 @@ fn notes_are_formatted_only_if_they_are_read_and_are_no_events() {
     assert_eq!(FORMATTED_NOTES.get(), 0);
     let mut transcript = Transcript::new(Vec::new(), Window::ALL);
     let observed = run_talker(&["a", "b"], Some(&mut transcript));
-    assert_eq!(FORMATTED_NOTES.get(), 2);
+    // The check of recovery asks both nodes once more.
+    assert_eq!(FORMATTED_NOTES.get(), 4);
     assert_eq!((observed.digest, observed.counters), (unobserved.digest, unobserved.counters));
     assert_eq!(transcript.finish().unwrap().1, observed.counters.events);
 }

@@ -437,7 +437,7 @@ fn a_report_says_why_maelstrom_differs() {
                       { "at": "1s", "node": "n0", "request": { "type": "generate" } }]"#;
     let first_is = |first: &str, reply: &str| {
         format!(
-            "values.append(0)\nvalue = {first} if len(values) == 1 else 0\nnode.reply(msg, {reply}=value)"
+            "values.append(0)\nvalue = {first} if len(values) == 1 else len(values) - 2\nnode.reply(msg, {reply}=value)"
         )
     };
     let read = first_is("-7", "type='read_ok', value");

@@ -17,7 +17,7 @@ use super::script::look::MovedRequest;
 use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::rng::Key;
 use crate::base::time::Time;
-use crate::node::{Data, Rejection};
+use crate::node::{Data, ErrorCode, Rejection};
 use crate::workload::{
     ClientSession, Entry, HistoryIndex, Operation, Outcome, Phase, ReadOrWrite, Reason, ResponseAction,
 };
@@ -27,6 +27,7 @@ pub(super) mod pacing;
 mod snapshot;
 pub(super) mod when_busy;
 
+use outcomes::{LateAnswers, describes_state};
 use pacing::{DueOperation, Pace, Pacing};
 use when_busy::WhenBusy;
 
@@ -58,8 +59,7 @@ pub struct Clients<Q, A> {
     pub stand_ins: u64,
     /// Number of responses that arrived after their timeout.
     pub late: u64,
-    /// When each node has last served or refused a request after its timeout.
-    late_answers: BTreeMap<NodeId, Time>,
+    late_answers: BTreeMap<NodeId, LateAnswers>,
 }
 
 /// A slot for one client at a time.
@@ -406,7 +406,7 @@ impl<Q: Data, A: Data> Clients<Q, A> {
     /// request then replaces the one in the schedule.
     pub fn answer(&mut self, operation: usize, answer: ClientResponse<A>, now: Time) -> bool {
         let is_read = self.schedule[operation].effect == ReadOrWrite::Reads;
-        let is_definite = answer.as_ref().err().is_none_or(|rejection| rejection.code.is_definite());
+        let error = answer.as_ref().err().map(|rejection| rejection.code);
         let outcome = match answer {
             Ok(response) => match self.pass_to_session(operation, response) {
                 ResponseAction::Ends(response) => Outcome::Ok(response),
@@ -416,23 +416,35 @@ impl<Q: Data, A: Data> Clients<Q, A> {
                 }
             },
             // A read changes nothing, so even an indefinite error is a plain failure.
-            Err(rejection) if is_read || is_definite => Outcome::Fail(Reason::Rejected(rejection)),
+            Err(rejection) if is_read || rejection.code.is_definite() => {
+                Outcome::Fail(Reason::Rejected(rejection))
+            }
             Err(rejection) => Outcome::Info(Reason::Rejected(rejection)),
         };
 
         let in_time = self.complete(operation, outcome, now);
         if !in_time {
             self.late += 1;
-            if is_definite {
-                self.late_answers.insert(self.schedule[operation].node, now);
-            }
+            self.note_late_answer(operation, error, now);
         }
         in_time
     }
 
-    /// Returns when a node has last served or refused a request after its timeout.
-    pub(crate) fn last_late_answer(&self, node: NodeId) -> Option<Time> {
-        self.late_answers.get(&node).copied()
+    fn note_late_answer(&mut self, operation: usize, error: Option<ErrorCode>, now: Time) {
+        if error.is_some_and(|code| !code.is_definite()) {
+            return;
+        }
+
+        let Operation { node, phase, .. } = self.schedule[operation];
+        let answers = self.late_answers.entry(node).or_default();
+        answers.any = Some(now);
+        if phase == Phase::Storm || error.is_none_or(describes_state) {
+            answers.progress = Some(now);
+        }
+    }
+
+    pub(crate) fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+        self.late_answers.get(&node).copied().unwrap_or_default()
     }
 
     /// Ends an operation with an unknown outcome after an invalid response.

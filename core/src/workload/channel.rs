@@ -12,7 +12,7 @@ use super::problem_kind::ProblemKind;
 use super::recovery::RecoveryPlan;
 use super::{
     EntryOf, FaultClass, Figure, Judged, LoadExtension, Metric, Operation, Outcome, Phase, Problem,
-    ReadOrWrite, RunContext, RunFigures, Synopsis, Verdict, Workload,
+    ReadOrWrite, Reason, RunContext, RunFigures, Synopsis, Verdict, Workload,
 };
 use crate::base::id::{Members, NodeId};
 use crate::base::rng::Key;
@@ -220,7 +220,12 @@ fn extend_load(
 ) -> Vec<Operation<Request>> {
     let flows = list_flows(config, history, events, context);
     let mut id = history.iter().map(|entry| message_of(entry).id).max().unwrap_or(0);
-    let stuck: Vec<_> = flows.iter().filter_map(|flow| flow.find_stuck()).collect();
+    let mut stuck: Vec<_> = flows.iter().filter_map(|flow| flow.find_stuck()).collect();
+    // More requests would only lengthen the queue of a sender that cannot keep up.
+    stuck.retain(|old| {
+        let latest = history.iter().rfind(|entry| entry.node == old.node);
+        latest.is_some_and(|entry| !matches!(entry.outcome, Outcome::Info(Reason::TimedOut)))
+    });
 
     let mut operations = Vec::new();
     let mut at = context.ended;

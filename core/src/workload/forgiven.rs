@@ -21,6 +21,8 @@ crate::identifiers! {
         UndeliveredMessage = "undelivered_messages",
         /// A node with clients has not served its final request, although it is not gone.
         MissingAnswer = "missing_answers",
+        /// A cluster has not served in the end, but lasting faults or overload may explain that.
+        Outage = "outages",
         /// A program has exited because of a fault, such as a full disk.
         Exit = "exits",
         /// A run has failed because wipes have destroyed every copy of some data.
@@ -41,6 +43,7 @@ impl Forgivable {
             Forgivable::EndedConnection => ("ended connection", ""),
             Forgivable::UndeliveredMessage => ("accepted message", " that never arrived"),
             Forgivable::MissingAnswer => ("missing final answer", ""),
+            Forgivable::Outage => ("outage", " that lasted to the end of its run"),
             Forgivable::Exit => ("exit", " because of a fault"),
             Forgivable::TotalLoss => ("run", " in which wipes destroyed every copy"),
         };

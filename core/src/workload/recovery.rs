@@ -2,7 +2,7 @@
 //!
 //! This module does not know when they are sent, to which nodes, or how often.
 
-use super::{Citation, Entry, EntryOf, Outcome, Problem, Workload};
+use super::{Citation, Entry, EntryOf, Problem, Workload};
 use crate::base::hash::IndexMap;
 use crate::base::value::Value;
 
@@ -77,7 +77,7 @@ impl<Q: 'static, A> RecoveryPlan<Q, A> {
     }
 }
 
-/// Plans to repeat the first successful request of each type, beginning with the reads.
+/// Plans to repeat the last request of each type, beginning with the reads. A node may ignore older ones.
 /// Returns `None` if a final request has shown which nodes are alive, or if nodes may have left on request.
 pub(super) fn plan_duplicates<W: Workload + ?Sized>(
     history: &[EntryOf<W>],
@@ -87,13 +87,13 @@ pub(super) fn plan_duplicates<W: Workload + ?Sized>(
     }
 
     let mut by_type = IndexMap::default();
-    for entry in history.iter().filter(|entry| matches!(entry.outcome, Outcome::Ok(_))) {
+    for entry in history.iter().rev() {
         by_type.entry(W::function(&entry.request)).or_insert(&entry.request);
     }
 
     let mut duplicates: Vec<_> = by_type.into_values().cloned().collect();
-    duplicates.sort_by_key(|request| !W::is_read(request));
     duplicates.truncate(MAX_DUPLICATES);
+    duplicates.sort_by_key(|request| !W::is_read(request));
     Some(RecoveryPlan { duplicates, may_be_refused: true, ..RecoveryPlan::default() })
 }
 

@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 
-use rumormill_core::internal::{ClusterAction, EndedCluster, Question};
+use rumormill_core::internal::{ClusterAction, EndedCluster, LateAnswers, Question};
 
 use super::{Body, parse_entry, to_sized_body};
 use crate::base::id::NodeId;
@@ -35,8 +35,8 @@ impl<W: Workload> EndedCluster<W::Request, W::Response> for TypedCluster<'_, W> 
         self.cluster.await_nodes()
     }
 
-    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
-        self.cluster.last_late_answer(node)
+    fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+        self.cluster.late_answers_of(node)
     }
 
     fn with_new_cluster(&mut self, action: ClusterAction<'_, W::Request, W::Response>) {

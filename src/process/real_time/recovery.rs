@@ -5,8 +5,8 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill_core::internal::{
-    ClusterAction, EndedCluster, HeldEvents, PastFaults, Question, Recovery, RoleMembers, end_random_loss,
-    last_late_answer, to_idle_setup,
+    ClusterAction, EndedCluster, HeldEvents, LateAnswers, PastFaults, Question, Recovery, RoleMembers,
+    end_random_loss, late_answers_of, to_idle_setup,
 };
 
 use super::{Runner, RunnerEvent, build_runner};
@@ -17,8 +17,7 @@ use crate::scenario::Scenario;
 use crate::workload::Entry;
 
 impl Runner<'_> {
-    /// Checks whether the nodes have recovered from the faults of a run that has ended.
-    /// Observers do not see the check.
+    /// Checks whether the nodes still serve after a run. All further events are held back from observers.
     ///
     /// # Errors
     /// If a process cannot be started.
@@ -27,7 +26,7 @@ impl Runner<'_> {
         scenario: &Scenario,
         storm_end: Time,
         interrupt: &AtomicBool,
-    ) -> io::Result<(Recovery, HeldEvents)> {
+    ) -> io::Result<Recovery> {
         let past = PastFaults {
             members: self.members.clone(),
             roles: RoleMembers::default(),
@@ -52,7 +51,7 @@ impl Runner<'_> {
         let mut recovery = judge.check_recovery(scenario, &past, &mut cluster);
         cluster.result?;
         recovery.stop_at(self.now(), std::mem::replace(&mut self.violations, of_run).evidence());
-        Ok((recovery, self.observer.held.take().unwrap_or_default()))
+        Ok(recovery)
     }
 }
 
@@ -81,8 +80,8 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
         self.result.is_ok().then(Vec::new)
     }
 
-    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
-        last_late_answer(&self.runner.clients, node)
+    fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+        late_answers_of(&self.runner.clients, node)
     }
 
     fn with_new_cluster(&mut self, action: ClusterAction<'_, Body, Body>) {

@@ -144,8 +144,7 @@ fn built_in_protocols_lose_nothing_on_slow_disks() {
 
 #[test]
 fn a_stream_and_a_log_lose_nothing() {
-    // The stream does not sync, because the load that goes on for a stuck message would overload its disk.
-    check_protocol(of::<crate::channel::Stream>(), "stream", "channel");
+    check_protocol(of::<Syncing<crate::channel::Stream>>(), "stream", "channel");
     check_protocol(of::<Syncing<crate::replicated_log::Replica>>(), "replica", "replicated-log");
 }
 

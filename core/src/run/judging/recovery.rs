@@ -19,7 +19,9 @@ use crate::node::Node;
 use crate::scenario::Scenario;
 use crate::scenario::roles::RoleMembers;
 use crate::sim::fault::Fault;
+use crate::sim::outcomes::LateAnswers;
 use crate::sim::{Digest, Observer, Setup};
+use crate::workload::forgiven::{Forgivable, Forgiven};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::remarks::Remark;
 use crate::workload::{Citation, Entry, Evidence, Phase, Problem, ReadOrWrite, Verdict, Workload};
@@ -86,7 +88,7 @@ pub trait EndedCluster<Q: Clone, A: Clone> {
     }
 
     /// Returns when a node has last served or refused a request whose client had stopped waiting.
-    fn last_late_answer(&self, node: NodeId) -> Option<Time>;
+    fn late_answers_of(&self, node: NodeId) -> LateAnswers;
 
     /// Starts the same nodes once more, [without load and faults](to_idle_setup), and passes them to
     /// `action`. No observer sees them. If they cannot be started, `action` is not called.
@@ -247,6 +249,7 @@ pub struct Recovery {
     has_duplicates: bool,
     /// Says what the check could not confirm, although that is no failure.
     pub warning: Option<(String, WarningKind)>,
+    pub(crate) forgiven: Forgiven,
     ended: Time,
     /// The digest of the run together with the check. `None` in real time.
     digest: Option<Digest>,
@@ -326,6 +329,7 @@ impl Recovery {
             return;
         }
 
+        summary.evidence_table.forgiven.merge(self.forgiven);
         if let Some(problem) = self.undecided.clone()
             && summary.verdict == Verdict::Pass
         {
@@ -401,6 +405,10 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
     let kind = WarningKind::of(&setback.as_ref().map(discriminant));
     let mut recovery = Recovery { has_duplicates: shape.duplicate_count > 0, ..Recovery::default() };
     let mut warning = spared.describe(&course);
+    recovery.forgiven.add(Forgivable::MissingAnswer, spared.count());
+    if matches!(setback, Some(CheckError::Failed(..) | CheckError::Inconclusive(_))) {
+        recovery.forgiven.add(Forgivable::Outage, 1);
+    }
 
     // Judge the history again only if the plan has reads. It has none if a final request has read everything,
     // and the judge of such a workload does not expect the plan's write after that request.
@@ -467,15 +475,18 @@ fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared
     }
 
     // The probes of a system send each type of request to each node, but the judge does not see them.
-    let probes: &[Probe] = if past.has_client_programs {
-        &[Probe::Read]
-    } else {
-        &[Probe::Read, Probe::Write, Probe::Duplicate]
-    };
-    for &probe in probes {
-        if !shape.list_requests(probe).is_empty() {
-            EachNode::new(course, rounds, probe).require_answers(spared, control_from)?;
-        }
+    let mut probes = vec![Probe::Read];
+    if !past.has_client_programs {
+        probes.extend([Probe::Write, Probe::Duplicate]);
+    }
+    probes.retain(|probe| !shape.list_requests(*probe).is_empty());
+
+    // A control may share files with the nodes, so a healthy cluster gets all its requests before any control.
+    for &probe in &probes {
+        EachNode::new(course, rounds, probe).ask_first_round()?;
+    }
+    for &probe in &probes {
+        EachNode::new(course, rounds, probe).require_answers(spared, control_from)?;
     }
     Ok(())
 }

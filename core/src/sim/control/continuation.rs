@@ -10,6 +10,7 @@ use crate::sim::fault::TransitionKind;
 use crate::sim::faults::FaultSchedule;
 use crate::sim::network::RandomLoss;
 use crate::sim::observer::AttachedObserver;
+use crate::sim::outcomes::LateAnswers;
 use crate::sim::pending::ScheduledEvent;
 use crate::sim::{Observer, Sim};
 use crate::workload::{EventCollector, ReadOrWrite};
@@ -69,8 +70,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.network.set_random_loss(random_loss);
     }
 
-    pub(crate) fn last_late_answer(&self, node: NodeId) -> Option<Time> {
-        self.clients.last_late_answer(node)
+    pub(crate) fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+        self.clients.late_answers_of(node)
     }
 
     /// Returns whether the limits of the network have dropped a message, or keep a link busy for longer than a

@@ -11,6 +11,7 @@ use crate::run::judging::pipeline::{Entries, SettledCluster};
 use crate::run::judging::recovery::{PastFaults, Recovery};
 use crate::run::judging::warnings::{WarningKind, add_warnings};
 use crate::scenario::Scenario;
+use crate::workload::forgiven::Forgivable;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Verdict};
 
@@ -153,6 +154,7 @@ impl Wait<'_> {
 
                 let text = format!("{}. {excuse}", late.problems[0].text);
                 recovery.warning = Some((text, WarningKind::of(&"missing events")));
+                recovery.forgiven.add(Forgivable::Outage, 1);
                 recovery.withdraw_success();
                 recovery
             }

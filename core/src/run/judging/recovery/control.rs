@@ -68,6 +68,17 @@ impl NewCluster<'_> {
             return Some(Control::Unserved);
         }
 
+        // Followers may need longer than the leader, or may not have heard of it yet.
+        if replies.values().any(|reply| *reply == Reply::Silence) {
+            self.timeout = Span::from_nanos(4 * self.timeout.as_nanos());
+            let followers: Vec<NodeId> = replies.keys().skip(1).copied().collect();
+            for (node, reply) in self.ask(&followers, self.cluster.now())? {
+                // This only decides the order. `confirm` finds out whether they serve.
+                replies.insert(node, reply.min(Reply::Refusal));
+            }
+            replies.sort_by(|_, one, _, other| other.cmp(one));
+        }
+
         // A node may serve a request, and yet ignore its duplicate.
         if self.probe == Probe::Duplicate || replies.values().any(|reply| *reply != Reply::Service) {
             replies = self.confirm(&replies.into_keys().collect::<Vec<_>>())?;

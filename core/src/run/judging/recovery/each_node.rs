@@ -24,11 +24,21 @@ pub(super) struct Spared {
 }
 
 impl Spared {
-    /// Returns the warning about these nodes, if there are any.
+    pub(super) fn count(&self) -> usize {
+        self.silent.union(&self.refusing).count()
+    }
+
+    /// Returns the warning about those of these nodes that served during the run, if there are any.
     pub(super) fn describe(&self, course: &Course<'_>) -> Option<String> {
+        if self.count() == 0 {
+            return None;
+        }
+
+        let records = course.list_records(Probe::Read);
         let mut parts = Vec::new();
         for (nodes, words) in [(&self.silent, "did not answer"), (&self.refusing, "refused to serve again")] {
             let mut nodes: Vec<NodeId> = nodes.iter().copied().collect();
+            nodes.retain(|node| records.get(node).is_some_and(|record| record.last_success.is_some()));
             nodes.sort_unstable();
             if !nodes.is_empty() {
                 parts.push(format!("{} {words}", abbreviate_nodes(&nodes)));
@@ -59,6 +69,16 @@ impl<'a, 'c> EachNode<'a, 'c> {
         EachNode { course, rounds, probe, records: course.list_records(probe) }
     }
 
+    /// Asks each node once, unless it was silent when it was read.
+    pub(super) fn ask_first_round(&mut self) -> Result<(), CheckError> {
+        let mut nodes = self.select(&self.choose_nodes(&Spared::default()), None);
+        nodes.retain(|node| {
+            self.rounds.best_attempt(Probe::Read, *node).is_none_or(|read| read.reply != Reply::Silence)
+        });
+        self.rounds.begin_step(Reply::Refusal);
+        self.ask(nodes)
+    }
+
     /// Asks the nodes until the design explains all that do not serve, and adds those to `spared`.
     ///
     /// A control starts every node again, so it runs only if a node has not served by `control_from`.
@@ -68,7 +88,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
         control_from: Time,
     ) -> Result<(), CheckError> {
         let nodes = self.choose_nodes(spared);
-        self.rounds.begin_step();
+        self.rounds.begin_step(Reply::Refusal);
         self.ask(self.select(&nodes, None))?;
 
         let mut control = None;
@@ -88,6 +108,10 @@ impl<'a, 'c> EachNode<'a, 'c> {
                 && (is_over || self.rounds.cluster.now() >= control_from)
             {
                 control = Some(run_control(self.course, self.rounds.cluster, self.probe, &suspects));
+                // In real time, the messages of the nodes have had to wait for the control.
+                if self.course.past.is_in_real_time {
+                    self.rounds.note_progress();
+                }
             }
 
             match control {
@@ -104,7 +128,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
                         retired.clear();
                     }
                     if is_over && !dead.is_empty() {
-                        return Err(self.describe_dead(&dead, followers.silent_count));
+                        return Err(self.describe_dead(&dead, spared, followers.silent_count));
                     }
                 }
             }
@@ -173,7 +197,7 @@ impl<'a, 'c> EachNode<'a, 'c> {
     }
 
     /// Describes the silent nodes, and cites the one that has served last.
-    fn describe_dead(&self, dead: &[NodeId], allowed_count: usize) -> CheckError {
+    fn describe_dead(&self, dead: &[NodeId], spared: &Spared, allowed_count: usize) -> CheckError {
         let last_success = |node: NodeId| self.records.get(&node).and_then(|record| record.last_success);
         let node = dead.iter().copied().max_by_key(|node| last_success(*node)).expect("a node is silent");
         let attempt = self.rounds.best_attempt(self.probe, node).expect("a silent node was asked");
@@ -188,6 +212,10 @@ impl<'a, 'c> EachNode<'a, 'c> {
             abbreviate_nodes(dead),
             self.rounds.cluster.describe(attempt)
         );
+        if !spared.silent.is_empty() {
+            let others: Vec<NodeId> = spared.silent.iter().copied().collect();
+            text += &format!(", and {} had not answered a read", abbreviate_nodes(&others));
+        }
         if attempt.is_rejected() {
             text += &format!(". {node} only {}, which leaves the outcome open", attempt.describe_outcome());
         }

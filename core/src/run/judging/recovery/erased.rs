@@ -9,6 +9,7 @@ use crate::base::text::{printable, truncate_chars};
 use crate::base::time::{Span, Time};
 use crate::run::judging::summary::{Finding, has_result, resolve_citation, summarize};
 use crate::sim::Counters;
+use crate::sim::outcomes::LateAnswers;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::recovery::RecoveryPlan;
 use crate::workload::{
@@ -159,7 +160,7 @@ pub(super) trait CheckedCluster {
         timeout: Span,
     ) -> Option<Vec<Attempt>>;
 
-    fn last_late_answer(&self, node: NodeId) -> Option<Time>;
+    fn late_answers_of(&self, node: NodeId) -> LateAnswers;
 
     fn with_new_cluster(&mut self, action: &mut dyn FnMut(&mut dyn CheckedCluster));
 
@@ -278,8 +279,8 @@ impl<W: Workload> CheckedCluster for TypedCluster<'_, W> {
         Some(attempts)
     }
 
-    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
-        self.cluster.last_late_answer(node)
+    fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+        self.cluster.late_answers_of(node)
     }
 
     fn with_new_cluster(&mut self, action: &mut dyn FnMut(&mut dyn CheckedCluster)) {

@@ -41,6 +41,8 @@ pub(super) struct Rounds<'a> {
     /// When each node has last served or refused a request of the check in time.
     answered_at: IndexMap<NodeId, Time>,
     progress_at: Time,
+    /// The worst reply that is enough for the present step.
+    wanted: Reply,
 }
 
 impl<'a> Rounds<'a> {
@@ -60,11 +62,13 @@ impl<'a> Rounds<'a> {
             best_attempts: IndexMap::default(),
             answered_at: IndexMap::default(),
             progress_at: Time::ZERO,
+            wanted: Reply::Service,
         }
     }
 
-    /// Resets the backoff for a new step of reads or writes.
-    pub(super) fn begin_step(&mut self) {
+    /// Resets the backoff for a new step, which needs at least the reply `wanted`.
+    pub(super) fn begin_step(&mut self, wanted: Reply) {
+        self.wanted = wanted;
         self.futile_count = 0;
         self.round_start = self.cluster.now();
         self.note_progress();
@@ -95,7 +99,8 @@ impl<'a> Rounds<'a> {
         if self.answered_at.get(&node).is_some_and(|at| *at > self.progress_at) {
             return None;
         }
-        self.cluster.last_late_answer(node)
+        let answers = self.cluster.late_answers_of(node);
+        if self.wanted == Reply::Service { answers.progress } else { answers.any }
     }
 
     /// Returns whether the round that has just ended was the last one.

@@ -45,7 +45,7 @@ impl<'a, 'c> Service<'a, 'c> {
             return Ok(());
         }
 
-        self.rounds.begin_step();
+        self.rounds.begin_step(Reply::Service);
         let mut pending = requests;
         while let Some((served_count, attempts)) = self.read_until_outage(pending)? {
             pending = &pending[served_count..];
@@ -98,7 +98,7 @@ impl<'a, 'c> Service<'a, 'c> {
             return Ok(());
         }
 
-        self.rounds.begin_step();
+        self.rounds.begin_step(Reply::Service);
         loop {
             let mut attempts = Vec::new();
             for node in &nodes {
@@ -127,7 +127,9 @@ impl<'a, 'c> Service<'a, 'c> {
         if self.rounds.cluster.best_reply_of_run(request) != Some(Reply::Service)
             && run_control(self.course, self.rounds.cluster, request.probe(), &[]) == Control::Unserved
         {
-            return Err(CheckError::Inconclusive(format!("{text}. A new cluster does not serve it either")));
+            return Err(CheckError::Inconclusive(format!(
+                "{text}. A new cluster does not serve such a request either"
+            )));
         }
         Err(CheckError::Failed(Problem::new(kind, text), Box::new(citation)))
     }

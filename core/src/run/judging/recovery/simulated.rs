@@ -9,6 +9,7 @@ use crate::node::{EventOf, Node, RequestOf, ResponseOf};
 use crate::run::execution::panics::{RunEnd, catch_node_panic};
 use crate::run::execution::run_to_end::{Guard, stop_evidence, to_problem};
 use crate::sim::network::RandomLoss;
+use crate::sim::outcomes::LateAnswers;
 use crate::sim::{Digest, RunOutcome, Sim};
 use crate::workload::{Entry, EventCollector, Problem, ReadOrWrite};
 
@@ -159,8 +160,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> EndedCluster<RequestOf<N>, Response
         Some(self.sim.final_digest())
     }
 
-    fn last_late_answer(&self, node: NodeId) -> Option<Time> {
-        self.sim.last_late_answer(node)
+    fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+        self.sim.late_answers_of(node)
     }
 
     fn with_new_cluster(&mut self, action: ClusterAction<'_, RequestOf<N>, ResponseOf<N>>) {
