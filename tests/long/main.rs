@@ -18,6 +18,8 @@
 
 mod broken_clusters;
 mod commands;
+#[path = "../fixtures/sabotage/nodes.rs"]
+mod correct_nodes;
 mod examples;
 mod manual;
 mod planted;

@@ -1,4 +1,4 @@
-//! The table of sabotage for async nodes.
+//! The table of sabotage and its laws for async nodes.
 #![cfg(tokio_unstable)]
 
 use std::cell::{Cell, RefCell};
@@ -13,6 +13,8 @@ use rumormill_tokio::prelude::*;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinHandle, spawn_local};
 
+#[path = "../../tests/fixtures/sabotage/nodes.rs"]
+mod correct_nodes;
 #[path = "../../tests/fixtures/sabotage/mod.rs"]
 mod sabotage;
 
@@ -120,7 +122,10 @@ impl<N: Node> Actor<N> {
 }
 
 fn check<N: Subject>() {
-    sabotage::table::assert_cells(of::<Async<OnTokio<Sabotaged<N>>>>(), N::Workload::NAME, 1);
+    let protocol = of::<Async<OnTokio<Sabotaged<N>>>>();
+    sabotage::table::assert_cells(protocol, N::Workload::NAME, 1);
+    sabotage::laws::assert_silence_is_monotonic(protocol, N::Workload::NAME, 4);
+    sabotage::laws::assert_idle_faults_change_nothing(protocol, N::Workload::NAME, 4);
 }
 
 sabotage::test_each_workload!(check);

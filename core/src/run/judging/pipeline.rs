@@ -172,7 +172,7 @@ fn screen(run: &mut dyn Run) -> Verdict {
 fn check_recovery(cluster: &mut dyn SettledCluster, scenario: &Scenario) -> Recovery {
     let past = cluster.list_past_faults();
     let recovery = cluster.check_recovery(&past);
-    if recovery.awaits_events && !recovery.has_failed() {
+    if recovery.awaits_events {
         return Wait { cluster, scenario, figures: None }.await_events(recovery, &past);
     }
     recovery

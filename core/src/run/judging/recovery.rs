@@ -243,7 +243,7 @@ pub struct Recovery {
     undecided: Option<Problem>,
     /// Whether the run had faults, and the cluster has recovered from them.
     has_succeeded: bool,
-    /// Whether the cluster has served the check, and the judge must see the events that this has caused.
+    /// Whether the judge must see the events that the check has caused.
     pub(crate) awaits_events: bool,
     /// Whether the check has repeated requests of the load, which a correct node need not survive.
     has_duplicates: bool,
@@ -305,6 +305,7 @@ impl Recovery {
             return;
         }
 
+        self.awaits_events = false;
         self.findings.truncate(if is_interrupted { 0 } else { self.certain_count });
         self.add_certain(problems, ended, None);
     }
@@ -455,7 +456,12 @@ fn check_cluster(scenario: &Scenario, past: &PastFaults, cluster: &mut dyn Check
     for evidence in findings.iter_mut().filter_map(|finding| finding.evidence.as_mut()) {
         evidence.renumber(&numbers);
     }
-    Recovery { findings, ended: cluster.now(), ..Recovery::default() }
+    Recovery {
+        findings,
+        ended: cluster.now(),
+        awaits_events: shape.is_judged_by_events,
+        ..Recovery::default()
+    }
 }
 
 /// Waits for the nodes, requires the cluster to serve, and then each node to answer.
@@ -481,7 +487,7 @@ fn follow_plan(course: &Course<'_>, rounds: &mut Rounds<'_>, spared: &mut Spared
     }
     probes.retain(|probe| !shape.list_requests(*probe).is_empty());
 
-    // A control may share files with the nodes, so a healthy cluster gets all its requests before any control.
+    // A control may share files with the nodes, so a healthy cluster gets all its requests first.
     for &probe in &probes {
         EachNode::new(course, rounds, probe).ask_first_round()?;
     }

@@ -142,6 +142,12 @@ impl Wait<'_> {
     /// explain the missing events, `recovery` only gets a warning.
     pub(crate) fn await_events(&mut self, mut recovery: Recovery, past: &PastFaults) -> Recovery {
         let summary = self.cluster.summarize(Entries::All, None, self.figures);
+        if recovery.has_failed() {
+            // A wrong event says more than the silence that it may have caused.
+            let is_wrong = summary.verdict == Verdict::Fail && !is_only_late(&summary);
+            return if is_wrong { self.to_failure(&summary) } else { recovery };
+        }
+
         let asked_at = self.cluster.end();
         match self.retry(Assessment { summary, unmet: None, asked_at }, &past.survivors(self.scenario)) {
             WaitEnd::Decided(late, _) if late.verdict == Verdict::Fail => self.to_failure(&late),

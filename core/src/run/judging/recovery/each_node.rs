@@ -1,4 +1,4 @@
-//! The second half of the rule: no more nodes may be silent in the end than in a [new cluster](super::control).
+//! The second half of the rule: no more nodes may stay silent than in a [new cluster](super::control).
 //!
 //! A node may refuse, as a follower or a retired replica does. That gives a warning at most.
 

@@ -112,7 +112,7 @@ impl<'a, 'c> Service<'a, 'c> {
         }
     }
 
-    /// Schedules the next round after one in which no node has served, or ends the check if that was the last.
+    /// Schedules the next round after one in which no node has served, or ends the check after the last.
     fn wait_after_outage(&mut self, kind: ProblemKind, attempts: &[Attempt]) -> Result<(), CheckError> {
         if let Some(excuse) = self.excuse_overload() {
             return Err(excuse);
