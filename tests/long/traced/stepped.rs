@@ -59,7 +59,7 @@ fn a_failure_is_saved_shrunk_and_repeated_with_the_program() {
     let output = echo(&workspace, &["--shrink"], "dies");
     assert_eq!(output.code, 1, "{output:?}");
     assert!(output.contains("ended (exit status: 3); it wrote to stderr: out of ideas"), "{output:?}");
-    assert!(output.contains(" -> 3\n"), "three requests are needed: {output:?}");
+    assert!(output.contains(" -> 2\n"), "the check of recovery sends the third request: {output:?}");
     let small = "failures/echo-sh-seed-0.small.json";
     let again =
         workspace.run_verbose(["run", small, "--virtual", "--bin", "sh", "--", "-c", ECHO, "sh", "dies"]);
