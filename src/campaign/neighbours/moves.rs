@@ -190,12 +190,13 @@ fn move_deviation(deviation: Deviation, InjectionPointId { at, what, nth }: Inje
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scenario::document::Document;
 
     #[test]
     fn no_fault_moves_into_the_warm_up() {
         let text = r#"{ "name": "x", "nodes": 1, "protocol": { "echo": {} }, "workload": { "echo": {} },
             "warmup": "5s", "faults": [{ "at": "6s", "for": "1s", "fault": { "crash": ["n0"] } }] }"#;
-        let mut scenario: Scenario = serde_json::from_str(text).unwrap();
+        let mut scenario = Scenario::read(&Document::parse("x", text).unwrap()).unwrap();
         move_fault(&mut scenario, 0, Time::ZERO);
         assert_eq!(scenario.faults[0].at, Time::ZERO + scenario.warmup);
     }

@@ -84,14 +84,15 @@ fn a_broken_invariant_fails_a_run_at_the_instant_of_the_event() {
     assert_eq!(summary.problems[0].kind, "invariant: no node has more than 5 values");
     assert!(summary.ended < summary.storm_end && summary.reached == [("a node has 2 values", true)]);
 
-    // The invariant breaks with six values. The shrinker removes all further requests.
+    // The invariant breaks with six values, and the check of recovery writes one to each of two nodes.
+    // The shrinker removes all further requests.
     let reason =
         shrink::Reason::from_run(of::<Shout>(), &crate::run::explicit(of::<Shout>(), &scenario)).unwrap().0;
 
     let mut shrinker = shrink::Shrinker::new(crate::run::explicit(of::<Shout>(), &scenario));
     shrink::shrink(&mut shrinker, 1, |candidate| reason.is_reproduced_by(of::<Shout>(), candidate), |_| true);
 
-    assert_eq!(shrinker.smallest().operations.as_ref().unwrap().len(), 6);
+    assert_eq!(shrinker.smallest().operations.as_ref().unwrap().len(), 4);
 }
 
 #[test]
