@@ -26,6 +26,9 @@ use timers::{Due, HandlerTime, Timers};
 /// Maximum time for which the effects of a held start wait for the first input.
 const MAX_START_DELAY: Span = Span::from_secs(1);
 
+/// The time after which timers are due again, if the event loop has fired them before it has performed a store.
+const STORE_RETRY_DELAY: Span = Span::from_millis(1);
+
 /// What an event loop must do for its node.
 /// Later versions add no variants, because a loop could not safely ignore them.
 #[derive(Debug)]
@@ -78,6 +81,9 @@ pub struct Driver<N: Node> {
     /// Whether a node that does not sync has run a handler since its last [`Action::Store`].
     needs_store: bool,
     stores: StoreCounts,
+    /// No timer is due before this time, until the event loop asks for an action. Otherwise a loop that first
+    /// fires all due timers would wait forever for the end of a sync.
+    retry_at: Time,
     log: LogQueue,
 }
 
@@ -165,6 +171,7 @@ impl<N: Node> Driver<N> {
             actions: VecDeque::new(),
             needs_store: false,
             stores: StoreCounts::default(),
+            retry_at: Time::ZERO,
             log,
         }
     }
@@ -231,18 +238,23 @@ impl<N: Node> Driver<N> {
         // with them.
         let sync_due = self.sync_timers.front().map(|(due, _)| due.at);
         let message_due = self.own_messages.front().map(|(due, _)| due.at);
-        sync_due.or(message_due).or_else(|| self.timers.next_due())
+        let due = sync_due.or(message_due).or_else(|| self.timers.next_due())?;
+        Some(due.max(self.retry_at))
     }
 
     /// Fires the timers that are due, and delivers the messages that the node has sent to itself.
     /// Also releases the effects of a held start, if its deadline has come.
     ///
-    /// The timer of a sync stays due until [`next_action`](Driver::next_action) has returned its store and
+    /// The timer of a sync waits until [`next_action`](Driver::next_action) has returned its store and
     /// has been called again. So do timers and messages that follow a sync. Perform the actions between
     /// two calls of this method.
     pub fn fire_timers(&mut self, now: Time) {
         if self.held_start.as_ref().is_some_and(|(deadline, _)| *deadline <= now) {
             self.release_start(now);
+        }
+
+        if self.stores.finished < self.stores.queued {
+            self.retry_at = now + STORE_RETRY_DELAY;
         }
 
         let me = self.env.me;
@@ -268,6 +280,7 @@ impl<N: Node> Driver<N> {
     /// Call it until it returns `None`, after the start and after each input or batch of inputs.
     pub fn next_action(&mut self) -> Option<Action<N>> {
         self.stores.finished = self.stores.begun;
+        self.retry_at = Time::ZERO;
 
         // The store goes first, so that no effect leaves before the state behind it is on disk.
         if std::mem::take(&mut self.needs_store) {

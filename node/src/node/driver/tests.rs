@@ -165,6 +165,17 @@ fn a_sync_ends_after_its_own_store_and_does_not_wait_for_later_ones() {
 }
 
 #[test]
+fn a_loop_that_fires_all_due_timers_before_any_action_ends() {
+    let mut driver = Driver::<Waiting>::start((), 0, NodeId(0), Members::all(1), 1, Time::ZERO);
+    driver.request(0, Request::Generate, Time::ZERO);
+    driver.fire_timers(Time::ZERO);
+    assert!(driver.next_timer() > Some(Time::ZERO));
+
+    while driver.next_action().is_some() {}
+    assert_eq!(driver.next_timer(), Some(Time::ZERO));
+}
+
+#[test]
 fn a_message_must_come_from_a_peer() {
     for sender in [NodeId(0), NodeId(2)] {
         assert_eq!(
