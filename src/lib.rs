@@ -71,10 +71,9 @@
 //! | you want to | look at |
 //! |---|---|
 //! | control a cluster in a test, step by step | [`cluster`] |
-//! | write a node | [`node`] has the trait and its rules, [`protocol::gossip`] is an example, and the
-//! [`prelude`] has the usual imports |
-//! | run a node for real, in your own event loop | [`driver`], [`data_folder`]; the small package
-//! `rumormill-node` has them, too |
+//! | write a node | [`node`] has the trait and its rules, and the [`prelude`] has the usual imports |
+//! | read a small node | [`protocol::gossip`] |
+//! | run a node for real, in your own event loop | [`driver`], [`data_folder`]; also in `rumormill-node` |
 //! | test a library that you use | [`library`] |
 //! | use Maelstrom's key-value stores from a node | [`service`] |
 //! | find replies that leave before their `fsync` | [`Durability`](node::Durability) |
@@ -88,8 +87,7 @@
 //! | watch every event of a run | [`Observer`](sim::Observer) |
 //! | reduce a failing scenario | [`shrink`] |
 //! | test random storms, and shrink one that fails | `strategy` (feature `proptest`) |
-//! | check that a node tolerates every combination of two faults | [`explore`], described in
-//! `docs/guides/explore.md` |
+//! | check that a node tolerates every combination of two faults | [`explore`]; `docs/guides/explore.md` |
 //! | use your node with every command of the program | `cli::main` (feature `cli`, on by default) |
 //! | build only the commands for nodes in Rust | the feature `commands` in place of `cli` |
 //!
@@ -436,8 +434,8 @@ pub mod run {
     };
     #[doc(inline)]
     pub use rumormill_core::run::{
-        MAX_TRACED_VALUES, MissingDurable, Protocol, RunOptions, Summary, assert_fixed, assert_seeds_pass,
-        explicit, of, read, run_with_stories,
+        MAX_TRACED_VALUES, MissingDurable, Protocol, RunOptions, Summary, assert_all_fixed, assert_fixed,
+        assert_seeds_pass, explicit, of, read, run_with_stories,
     };
 
     #[cfg(feature = "commands")]

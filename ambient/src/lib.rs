@@ -19,8 +19,7 @@ mod scope;
 /// |---|---|
 /// | `Instant` | `ctx.monotonic_now()`, which never goes back |
 /// | `SystemTime` | `ctx.now()`, counted from the scenario's `start_date`, or else from 1 January 2026 |
-/// | `getrandom`, the thread's generator of `rand`, the order of std's `HashMap` | numbers from the seed of
-/// the run and the current input |
+/// | `getrandom`, the thread's generator of `rand`, the order of std's `HashMap` | drawn from the seed |
 ///
 /// It works on x86-64 Linux with a dynamically linked glibc. Elsewhere it prints a warning, and does nothing.
 pub const VIRTUAL: Ambient = Ambient::new(scope::enter, scope::leave);

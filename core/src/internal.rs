@@ -55,35 +55,32 @@ pub use crate::run::judging::summary::{count_forgiven, list_nodes_without_client
 pub use crate::run::judging::summary::{
     describes_state, excuse_refusals, require_final_answers, resolve_citation, synopsis,
 };
-pub use crate::run::judging::summary::{find_unmasked, identify_failure, mask_summary};
+pub use crate::run::judging::summary::{find_unmasked, has_judged, identify_failure, mask_summary};
 pub use crate::run::judging::warnings::{
     DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_few_results,
 };
 pub use crate::run::search::advice::list_advice;
-pub use crate::run::search::anchors::{AnchoredRun, find_anchors, run_anchored};
+pub use crate::run::search::anchors::find_anchors;
 pub use crate::run::search::explicit::{
     ExplicitRecorder, ExplicitScenario, move_requests, with_fired_faults,
 };
 pub use crate::run::search::explore::recovery::can_crash_in_recovery;
+pub use crate::run::search::finding::{Finding, Needs, to_found_run};
 pub use crate::run::search::lasting_outage::{LastingOutage, OutageChoice};
 pub use crate::run::search::lookahead::{Lookahead, with_lookahead};
-pub use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
-pub use crate::run::search::outdated::{find_unasked_path, find_unknown_setting};
+pub use crate::run::search::outdated::{explain_outdated, explain_unknown_setting};
+pub use crate::run::search::passing_runs::{add_neighbours, run_with_timeline};
 pub use crate::run::search::protocol::missing_durable::{check_durable, check_durable_to_explore};
 pub use crate::run::search::protocol::options::additions_of;
 pub use crate::run::search::protocol::role_names::{show_role_names, with_role_names};
 pub use crate::run::search::protocol::warm_up::warn_of_discarded_run;
 pub use crate::run::search::quotes::RunQuotes;
-pub use crate::run::search::shrink::load::{may_depend_on_load, with_only_requests};
 pub use crate::run::search::shrink::position::SearchPosition;
 pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::search::unknown_runs::{
     UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge, is_lost_to_wipes,
 };
-pub use crate::run::search::variation::{Alternatives, list_alternatives};
-pub use crate::run::search::walks::{
-    ChosenWalk, FailingWalk, Omission, OpenSettings, SMALL_BATCH_COUNT, Walks,
-};
+pub use crate::run::search::walks::{ChosenWalk, FailingWalk, OpenSettings, SMALL_BATCH_COUNT, Walks};
 pub use crate::run::testing::determinism::{advise_on_nondeterminism, find_differing_event};
 use crate::scenario::document::Document;
 pub use crate::scenario::file::{FoundRun, ScenarioFile};
@@ -140,6 +137,29 @@ pub use crate::workload::problem_titles::list_problem_kinds;
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
 pub use crate::workload::synopsis::format_all_nodes;
+
+/// What the seeds of a search run, and the measurements that decide it.
+pub mod plan {
+    pub use crate::run::search::plan::deal::{Deal, SEEDS_PER_CYCLE, SEEDS_PER_SHARD, Turn};
+    pub use crate::run::search::plan::loads::{BATCH_SIZES, Load, choose_delay, find_open_settings};
+    pub use crate::run::search::plan::mix::Strategy;
+    pub use crate::run::search::plan::omissions::Omission;
+    pub use crate::run::search::plan::pace::{Cost, Pace, RequestLog, to_time_limit};
+    pub use crate::run::search::plan::trials::{
+        CALM_LOADS, CALM_SECONDS, OutageRun, Redundancy, choose_outage, list_outage_runs,
+    };
+    pub use crate::run::search::plan::{Case, FAILOVER_SHARE, Plan, Scenarios, run_scripts};
+    pub use crate::run::search::walks::LateOmission;
+}
+
+/// The test of whether a saved failure is fixed.
+pub mod retest {
+    pub use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};
+    pub use crate::run::search::retest::{
+        AnsweredRun, Effort, MIN_RUNS_OF_SYSTEM, Neighbours, RunCount, Trial, TrialVerdict, expect_pass,
+        retest,
+    };
+}
 
 /// Steps, and the scripts that wait for them.
 pub mod script {
@@ -255,11 +275,6 @@ pub fn unused_link_faults(
 /// Quotes text as one word of a script that no person reads.
 pub fn script_word(text: &str) -> String {
     crate::base::text::script_word(text)
-}
-
-/// Returns whether an input stands for one of the states that a crash can leave after a write.
-pub fn is_crash_state(input: crate::sim::deviations::InputSource) -> bool {
-    matches!(input.to_disk_event(), Some(crate::sim::deviations::DiskEvent::Write { .. }))
 }
 
 /// Adds the counters of the disks to a summary, with their row.

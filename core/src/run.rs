@@ -29,8 +29,9 @@ pub use search::protocol::{DrawnSchedule, Judgement, RepeatedRuns, SnapshotUnsup
 pub use search::protocol::{MAX_TRACED_VALUES, MissingDurable, Protocol, of, read, run_with_stories};
 #[doc(hidden)]
 pub use search::{shrink, why};
-pub use testing::assertions::{assert_fixed, assert_seeds_pass};
+pub use testing::assertions::assert_seeds_pass;
 pub use testing::cluster;
+pub use testing::saved_failures::{assert_all_fixed, assert_fixed};
 #[cfg(any(test, feature = "proptest"))]
 pub use testing::strategy;
 

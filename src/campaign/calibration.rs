@@ -6,19 +6,23 @@
 use std::cell::Cell;
 use std::ops::Range;
 
+use rumormill_core::internal::plan::{
+    CALM_LOADS, CALM_SECONDS, Cost, OutageRun, Pace, Redundancy, choose_outage, list_outage_runs,
+};
 use rumormill_core::internal::script::UsualTask;
 use rumormill_core::internal::{ClockStep, FaultScope, with_lookahead};
 
-use super::hunt::{Hunt, MeasuredRun};
-use super::plan::event_budget::EventBudget;
-use super::plan::{Measurements, Plan};
+use super::hunt_setup::Hunt;
+use super::measured_run::MeasuredRun;
+use super::plan::Plan;
+use super::planning::planner::Measurements;
 use super::settings::Settings;
+use super::settings::event_budget::EventBudget;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::thread_pool::core_count;
 use crate::base::time::{Offset, Span, Time};
 use crate::deployment::Deployment;
 use crate::failure::Failure;
-use crate::results::pace::{Cost, Pace};
 use crate::results::progress::StatusLine;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind, NemesisKind};
@@ -28,47 +32,11 @@ mod trials;
 
 use trials::{Trial, Trials};
 
-/// Seconds of requests without faults: in the first run, and before most outages.
-const CALM_SECONDS: u64 = 3;
-
 const OUTAGE_START: Time = Time::from_nanos(CALM_SECONDS * 1_000_000_000);
 
 /// Maximum number of servers that are taken away in turn, as long as the clients of the others notice
 /// nothing.
 const MAX_TRIED_SERVERS: usize = 4;
-
-/// Maximum number of requests in a run with an outage.
-const TRIAL_REQUESTS: f64 = 130.0;
-
-/// Requests per second without faults, unless the user has chosen them.
-const CALM_RATES: [f64; 2] = [10.0, 20.0];
-
-/// The seconds of the runs without faults that follow if even the higher rate is too little for a verdict.
-const LONGER_CALM_SECONDS: [u64; 2] = [12, 48];
-
-/// The seconds of requests before, during and after an outage.
-#[derive(Clone, Copy)]
-struct OutageSeconds {
-    before: u64,
-    during: u64,
-    after: u64,
-}
-
-/// The outages of a node with peers. The second one is tried if there is no failover in the first.
-const OUTAGES_WITH_PEERS: [OutageSeconds; 2] = [
-    OutageSeconds { before: CALM_SECONDS, during: 12, after: 3 },
-    OutageSeconds { before: CALM_SECONDS, during: 72, after: 6 },
-];
-
-/// The outage that nodes in Rust get before those.
-/// It shows most failovers, and keeps the data of slow nodes small.
-const SHORT_OUTAGE: OutageSeconds = OutageSeconds { before: 1, during: 3, after: 1 };
-
-/// The outages of a node without peers. The second one is tried if no request succeeds after the first.
-const OUTAGES_WITHOUT_PEERS: [OutageSeconds; 2] = [
-    OutageSeconds { before: 1, during: 1, after: 2 },
-    OutageSeconds { before: CALM_SECONDS, during: 1, after: 6 },
-];
 
 /// From this unit on, a run has room for so few rounds that most would have no failover.
 /// Then every other one begins with one.
@@ -142,13 +110,7 @@ fn measure(
 ) -> Result<Option<Measurements>, Failure> {
     let Calibration { hunt, settings, scenario, count_run, .. } = *calibration;
     calibration.status.show("running without faults");
-    let [slow, fast] = CALM_RATES.map(|rate| Trial {
-        time_limit: Span::from_secs(CALM_SECONDS),
-        rate,
-        fault: None,
-        cost: None,
-    });
-
+    let [slow, fast, longer @ ..] = CALM_LOADS.map(|load| Trial { load, fault: None, cost: None });
     slow.log(hunt, settings)?;
 
     // The busiest node is not known yet, but it only changes the order of the outages.
@@ -160,9 +122,6 @@ fn measure(
     let likely = calibration.list_first_trials(&outages);
     let mut trial = trials.take(&slow, &likely)?;
     let mut calm_trial = slow;
-    let longer =
-        LONGER_CALM_SECONDS.map(|seconds| Trial { time_limit: Span::from_secs(seconds), ..fast.clone() });
-
     for larger in hunt.settings.load.rate.is_none().then_some(fast).into_iter().chain(longer) {
         if trial.as_ref().is_some_and(|(run, _)| run.is_too_small) {
             trial = trials.take(&larger, &likely)?;
@@ -217,7 +176,7 @@ impl Calibration<'_> {
         let nodes = NodeSet::from_nodes(self.scenario.members().iter());
         let step = ClockStep::between_reads(nodes, Offset::from_nanos(1), u32::MAX);
         let at = Time::ZERO + self.scenario.warmup;
-        let fault = Fault { at, lasts: Some(calm.time_limit), fault: FaultKind::ClockStep(step) };
+        let fault = Fault { at, lasts: Some(calm.load.time_limit), fault: FaultKind::ClockStep(step) };
         let trial = Trial { fault: Some(fault), cost: self.cost.get(), ..calm.clone() };
         Ok(trials.take(&trial, &[])?.map(|(_, log)| log.tasks))
     }
@@ -231,29 +190,20 @@ impl Calibration<'_> {
         list_outages(self.scenario, self.settings.nodes.system_file(), busiest)
     }
 
-    fn has_peers(&self, node: NodeId) -> bool {
-        match self.settings.nodes.system_file() {
-            Some(file) => file.nodes_of(file.role_of(node), &file.members()).len() > 1,
-            None => self.scenario.nodes > 1,
-        }
+    fn find_redundancy(&self, node: NodeId) -> Redundancy {
+        Redundancy::among(match self.settings.nodes.system_file() {
+            Some(file) => file.nodes_of(file.role_of(node), &file.members()).len(),
+            None => self.scenario.nodes as usize,
+        })
     }
 
     /// Returns the trials that take a node away, the shortest first, each with the period of its outage.
     fn list_trials(&self, node: NodeId, fault: &FaultKind) -> Vec<(Trial, Range<Time>)> {
-        let mut lengths =
-            Vec::from(if self.has_peers(node) { OUTAGES_WITH_PEERS } else { OUTAGES_WITHOUT_PEERS });
-        if self.has_peers(node) && self.hunt.subject.program.is_none() {
-            lengths.insert(0, SHORT_OUTAGE);
-        }
-
         let mut trials = Vec::new();
-        for OutageSeconds { before, during, after } in lengths {
-            let start = Time::ZERO + self.scenario.warmup + Span::from_secs(before);
-            let outage = Fault { at: start, lasts: Some(Span::from_secs(during)), fault: fault.clone() };
-            let time_limit = Span::from_secs(before + during + after);
-            let rate = (TRIAL_REQUESTS / time_limit.as_secs_f64()).round().min(CALM_RATES[0]);
-            let trial = Trial { time_limit, rate, fault: Some(outage), cost: self.cost.get() };
-            trials.push((trial, start..start + Span::from_secs(during)));
+        for OutageRun { load, fault, period } in
+            list_outage_runs(self.scenario, fault, self.find_redundancy(node))
+        {
+            trials.push((Trial { load, fault: Some(fault), cost: self.cost.get() }, period));
         }
         trials
     }
@@ -308,7 +258,6 @@ impl Calibration<'_> {
         fault: &FaultKind,
         likely: &[Trial],
     ) -> Result<Option<OutageTrial>, Failure> {
-        let has_peers = self.has_peers(node);
         let mut trial = OutageTrial::default();
         for (planned, period) in self.list_trials(node, fault) {
             let Some((run, log)) = trials.take(&planned, likely)? else { return Ok(None) };
@@ -330,9 +279,7 @@ impl Calibration<'_> {
                 break;
             }
 
-            let is_measured =
-                trial.pace.failover_ns.is_some() || (!has_peers && trial.pace.restart_ns.is_some());
-            if run.reach.requests == 0 || is_measured {
+            if run.reach.requests == 0 || self.find_redundancy(node).is_measured(trial.pace) {
                 break;
             }
         }
@@ -364,21 +311,4 @@ fn list_outages(scenario: &Scenario, file: Option<&Deployment>, busiest: NodeId)
     nodes.sort_by_cached_key(|&node| (node != busiest, !is_first_of_role(node)));
     let outages = nodes.into_iter().filter_map(|node| Some((node, choose_outage(&scope, node, kinds)?)));
     outages.take(if file.is_some() { MAX_TRIED_SERVERS } else { 1 }).collect()
-}
-
-fn choose_outage(scope: &FaultScope, node: NodeId, kinds: &[NemesisKind]) -> Option<FaultKind> {
-    let nodes = NodeSet::from_nodes([node]);
-    let peers = scope.peers_of(node);
-    let has = |wanted: &[NemesisKind]| kinds.iter().any(|kind| wanted.contains(kind));
-    if has(&[NemesisKind::Kill, NemesisKind::KillAll]) {
-        Some(FaultKind::Kill(nodes))
-    } else if has(&[NemesisKind::Crash, NemesisKind::CrashAll]) {
-        Some(FaultKind::Crash(nodes))
-    } else if has(&[NemesisKind::Pause, NemesisKind::Suspend]) {
-        Some(FaultKind::Pause(nodes))
-    } else if has(&[NemesisKind::Partition]) && !peers.is_empty() {
-        Some(scope.to_isolation(node))
-    } else {
-        None
-    }
 }

@@ -9,10 +9,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use rumormill_core::internal::{AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects};
+use rumormill_core::internal::{
+    AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects, to_found_run,
+};
 
 use super::known::{Sorter, format_entry, hide_known_failures};
 use super::needs::{CrashSubstitute, with_kills_for_crashes};
+use super::save::{FOLDER, SavedFile, format_failure, save_text_of_hunt};
+use super::scenario_run::ScenarioRun;
 use crate::base::hash::IndexMap;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
@@ -34,16 +38,13 @@ mod comparison;
 pub(crate) mod determinism;
 pub(crate) mod drawable;
 pub(crate) mod failing_run;
-mod needed_settings;
-pub(crate) mod save;
 pub(crate) mod shrink;
 
 use budget::COSTLY_EVENTS;
 use comparison::Repetition;
 use drawable::Drawable;
 use failing_run::{FailingRun, ObservedRun};
-use save::{save_failure_of_hunt, to_found_run};
-use shrink::{ScenarioRun, SearchLimits};
+use shrink::SearchLimits;
 
 /// Maximum number of searches for one problem, and for all.
 const MAX_SEARCHES_OF_A_PROBLEM: usize = 3;
@@ -136,6 +137,15 @@ impl FailedRun {
             strategy: None,
             walk: None,
         }
+    }
+
+    /// Saves it in `failures/`, or else in the folder of its hunt.
+    pub(super) fn save(&self, subject: Subject, hunt_folder: Option<&Path>) -> Result<SavedFile, Failure> {
+        let FailedRun { scenario, anchors, found, .. } = self;
+        let program = subject.to_saved_program();
+        let text =
+            format_failure(subject.protocol, scenario, anchors.as_deref(), found.clone(), program.as_ref());
+        save_text_of_hunt(scenario, &text, FOLDER, hunt_folder)
     }
 
     fn is_costly(&self) -> bool {
@@ -329,7 +339,7 @@ impl Examiner<'_> {
         limits: SearchLimits,
         examined: &mut Examined,
     ) -> (Finding, Cause) {
-        let file = match save_failure_of_hunt(self.sorter.subject, run, self.folder) {
+        let file = match run.save(self.sorter.subject, self.folder) {
             Ok(file) => file.path,
             Err(failure) => {
                 examined.status = Err(failure);

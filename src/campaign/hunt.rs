@@ -3,7 +3,6 @@
 //! A failure is on disk as soon as its run has ended, so a hunt that is killed loses none.
 
 use std::ops::Range;
-use std::path::Path;
 use std::sync::Mutex;
 use std::time::Instant;
 
@@ -11,66 +10,26 @@ use super::calibration::calibrate;
 use super::findings::drawable::Drawable;
 use super::findings::shrink::SearchLimits;
 use super::findings::{Examiner, FailedRun};
-use super::known::Sorter;
+use super::hunt_setup::{Hunt, ShrinkingEnds};
+use super::measured_run::MeasuredRun;
+use super::measured_run::repetition::Repetition;
 use super::plan::Plan;
 use super::runner::{Batch, BatchEnd, StopReason};
-use super::settings::Settings;
 use super::stored_hunt;
 use crate::base::thread_pool::lock;
 use crate::cancellation::{has_cancelled, with_deadline};
 use crate::failure::Failure;
-use crate::interrupt::Interrupt;
-use crate::registry::Protocols;
-use crate::report::node_logs::LogSettings;
 use crate::report::short::describe_progress;
 use crate::results::hunt_result::HuntResult;
 use crate::results::progress::now;
-use crate::results::tally::Cause;
-use crate::scenario::Scenario;
-use crate::sim::fault::NemesisKind;
-use crate::subject::Subject;
 use crate::sweep::manifest::format_seeds;
 
 mod journal;
-mod measured_run;
-mod repetition;
 mod stuck_handlers;
-mod time_limits;
-mod tried_steps;
 mod unserved;
 
 use journal::Journal;
-pub(super) use measured_run::MeasuredRun;
-use repetition::Repetition;
 pub(crate) use stuck_handlers::store_stuck_handler;
-use time_limits::ShrinkingEnds;
-pub(crate) use time_limits::TimeLimits;
-
-/// Everything that a hunt needs.
-pub(crate) struct Hunt<'a> {
-    pub(crate) subject: Subject,
-    /// The protocols with which the shrinker checks that a scenario can be passed.
-    pub(crate) built_in: &'a Protocols,
-    pub(crate) settings: Settings,
-    /// The kinds of faults and the strategies that the user has named. The settings also have the defaults.
-    pub(crate) named_kinds: Vec<NemesisKind>,
-    /// Returns the checked scenario of some settings, with the keys that the user replaces.
-    pub(crate) load: &'a (dyn Fn(&Settings) -> Result<Scenario, Failure> + Sync),
-    /// The seeds. Their time and their deadlines come from `time_limits`.
-    pub(crate) batch: Batch<'a>,
-    pub(crate) time_limits: TimeLimits,
-    /// Where the first run of the calibration is logged.
-    pub(crate) logs: LogSettings,
-    /// The folder in which the result is stored.
-    pub(crate) folder: Option<&'a Path>,
-    /// Returns the command that hunts these seeds again.
-    pub(crate) format_repeat: &'a (dyn Fn(&Range<u64>) -> String + Sync),
-    /// Tells the user about a failure when it is first found, with its seed and its file.
-    pub(crate) announce: &'a (dyn Fn(&Cause, u64, Option<&Path>) + Sync),
-    /// Reports a result and ends the process. It is called if programs keep running after a signal.
-    pub(crate) abandon: &'a (dyn Fn(&HuntResult) + Sync),
-    pub(crate) interrupt: &'a Interrupt,
-}
 
 /// The result of a hunt, and what went wrong besides.
 pub(crate) struct EndedHunt {
@@ -128,10 +87,6 @@ impl Hunt<'_> {
             ended.notes.push("note: the result includes the failures of an unfinished hunt; to forget them, remove the folder of --out".to_owned());
         }
         Ok(ended)
-    }
-
-    pub(super) fn to_sorter(&self) -> Sorter {
-        Sorter::new(self.subject, &self.settings)
     }
 
     /// Calibrates, runs the seeds, and examines their failures.

@@ -5,20 +5,20 @@
 
 use rumormill_core::internal::{
     FaultCoverage, ProblemKind, WarningKind, WrongWrites, add_warnings, fault_coverage, find_unmasked,
-    identify_failure, list_wrong_writes, synopsis,
+    has_judged, identify_failure, list_wrong_writes, synopsis,
 };
 
-use super::findings::save::with_identity;
-use super::findings::shrink::ScenarioRun;
 use super::needs::{Control, CrashSubstitute};
-use super::plan::event_budget::EventBudget;
-use super::plan::kinds;
+use super::save::with_identity;
+use super::scenario_run::ScenarioRun;
 use super::settings::Settings;
+use super::settings::event_budget::EventBudget;
+use super::settings::kinds;
 use crate::base::text::printable;
 use crate::cancellation::is_past_deadline;
 use crate::deployment::{KnownFailure, REQUESTS};
 use crate::report::failures::{
-    has_judged, is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
+    is_failure, is_of_check, split_failures, to_settle_warning, with_first_problem,
 };
 use crate::report::short::known::NOTHING_TO_JUDGE;
 use crate::results::reach::list_effective_groups;

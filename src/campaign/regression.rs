@@ -1,48 +1,46 @@
-//! Decides whether a saved failure is fixed: its own run must pass, and so must its
-//! [neighbours](super::neighbours).
+//! Adds to the [retest] of a saved failure what only `regress` needs: signals, a line of progress, a limit in
+//! real time, and warnings.
 //!
-//! It knows no file and no option. A neighbour that fails is saved like any other failure.
+//! It knows no option. A neighbour that fails is saved like any other failure.
 
 use std::path::PathBuf;
 use std::sync::Mutex;
+use std::time::Duration;
 
-use rumormill_core::internal::{AnchoredFault, FoundRun, SystemChoices, Timeline, add_neighbours};
+use rumormill_core::internal::retest::{
+    AnsweredRun, Effort, MIN_RUNS_OF_SYSTEM, RunCount, Trial, TrialVerdict, expect_pass, retest,
+};
+use rumormill_core::internal::{ScenarioFile, SystemChoices, Timeline, WarningTopic, add_neighbours};
 
-use super::findings::save::{save_failing_scenario, with_identity};
-use super::neighbours::{AnsweredRun, EVENTS_FACTOR, Finding, Search, Trial};
+use super::save::{save_failing_scenario, with_identity};
 use super::saved_requests::find_unserved_type;
 use super::tracing;
+use crate::base::hash::IndexSet;
 use crate::base::thread_pool::lock;
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::packets::new_timeline;
-use crate::results::progress::ProgressOutput;
+use crate::report::warnings::list_relevant;
+use crate::results::progress::{ProgressBar, ProgressOutput, now};
 use crate::results::tally::{RunOutcome, Tally};
-use crate::run::{Protocol, Summary, explicit};
+use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
-use crate::scenario::expect::Expect;
 use crate::sim::Observer;
 use crate::subject::{Subject, require_start};
+use crate::test_mode::extend_in_tests;
 use crate::workload::Verdict;
+
+/// Real time after which no further neighbour begins by default, for a system whose file has no anchors.
+const TIME_FOR_SYSTEM: Duration = Duration::from_secs(50);
 
 /// What the tests of all saved failures share.
 pub(crate) struct Retester {
-    pub(crate) max_neighbours: Option<u64>,
-    /// Number of threads for the neighbours of one failure.
-    pub(crate) jobs: usize,
+    /// What the neighbours of one failure may use.
+    pub(crate) effort: Effort,
     pub(crate) progress: ProgressOutput,
     pub(crate) interrupt: Interrupt,
     /// Is held while a neighbour is saved, so that no two get the same name.
     pub(crate) saving: Mutex<()>,
-}
-
-/// What the file of a failure says about its run, besides the scenario.
-pub(crate) struct SavedRun {
-    /// The types of requests that have succeeded.
-    pub(crate) served_types: Option<Vec<String>>,
-    /// The steps after which its faults began.
-    pub(crate) anchors: Option<Vec<AnchoredFault>>,
-    pub(crate) found: FoundRun,
 }
 
 /// The run that decides about a saved failure: its own, or the neighbour that shows the most.
@@ -56,12 +54,13 @@ pub(crate) struct Retest {
 
 /// What the runs with other timing have shown.
 pub(crate) struct Neighbours {
-    pub(crate) finding: Finding,
+    pub(crate) verdict: TrialVerdict,
     pub(crate) run_count: u64,
     /// The number of runs that were planned, if there was no time for all.
     pub(crate) unreached_count: Option<u64>,
-    /// Whether the limit on runs has left a step untried at which a fault may now belong.
-    pub(crate) has_untried_steps: bool,
+    /// Why no run has tested the bug, if the judge has a verdict nevertheless.
+    pub(crate) untested: Option<&'static str>,
+    /// The runs, with their warnings about the nodes that the run of the file lacks.
     pub(crate) tally: Tally,
     /// A type of request that the failure needs, and that the system no longer serves.
     /// `None` if a run has failed.
@@ -72,26 +71,41 @@ pub(crate) struct Neighbours {
 
 impl Retester {
     /// Tests the failure with this `name`. `logged` makes its own run, and is the subject's protocol with the
-    /// user's logs attached.
+    /// user's logs attached. `served_types` are the types of requests that succeeded when it was saved.
     pub(crate) fn retest(
         &self,
         subject: Subject,
         logged: &'static dyn Protocol,
-        saved: &Scenario,
-        saved_run: SavedRun,
+        mut file: ScenarioFile,
+        served_types: Option<Vec<String>>,
         name: &str,
     ) -> Result<Retest, Failure> {
-        let scenario = Scenario { expect: expect_pass(&saved.expect), ..saved.clone() };
-        let own = scenario.clone();
-        let (run, timeline) = self.run_interruptible(move || run_as_saved(subject.protocol, logged, &own))?;
+        file.scenario.expect = expect_pass(&file.scenario.expect);
+        let protocol = subject.protocol;
+        let own = file.scenario.clone();
+        let (run, timeline) = self.run_interruptible(move || run_as_saved(protocol, logged, &own))?;
         require_start(&run.summary)?;
 
-        let has_failed = RunOutcome::new(&scenario, &run.summary).verdict == Verdict::Fail && !run.lacks_load;
-        if has_failed || !has_neighbours(&scenario) {
-            return Ok(Retest { scenario, summary: run.summary, timeline, neighbours: None });
-        }
+        let Retester { effort, progress, .. } = *self;
+        let mut retest = self.run_interruptible(move || {
+            let searched = try_neighbours(protocol, &file, &run, served_types.as_deref(), effort, progress);
+            searched.unwrap_or(Retest {
+                scenario: file.scenario,
+                summary: run.summary,
+                timeline,
+                neighbours: None,
+            })
+        })?;
 
-        self.try_neighbours(subject, scenario, run, saved_run, name)
+        if let Retest { scenario, summary, neighbours: Some(neighbours), .. } = &mut retest
+            && neighbours.verdict == TrialVerdict::Fail
+        {
+            let name = format!("near-{}", name.trim_start_matches("near-"));
+            let near = with_identity(Scenario { name, about: String::new(), ..scenario.clone() }, summary);
+            let _saving = lock(&self.saving);
+            neighbours.file = Some(save_failing_scenario(subject, &near, Some(summary)));
+        }
+        Ok(retest)
     }
 
     fn run_interruptible<T: Send + 'static>(
@@ -100,65 +114,62 @@ impl Retester {
     ) -> Result<T, Failure> {
         self.interrupt.run_interruptible(work)?.ok_or_else(|| self.interrupt.to_failure(tracing::NOT_JUDGED))
     }
+}
 
-    fn try_neighbours(
-        &self,
-        subject: Subject,
-        saved: Scenario,
-        run: AnsweredRun,
-        saved_run: SavedRun,
-        name: &str,
-    ) -> Result<Retest, Failure> {
-        // Bounds, and a limit of events, were written for one timing.
-        let max_events = saved.max_events.saturating_mul(EVENTS_FACTOR);
-        let saved = Scenario { expect: Expect::default(), max_events, ..saved };
-        let protocol = subject.protocol;
-        let Retester { max_neighbours, jobs, progress, .. } = *self;
-        let (search, timeline, unserved_type) = self.run_interruptible(move || {
-            let saved = explicit(protocol, &saved);
-            let first = Trial::new(protocol, saved.clone(), run);
-            let SavedRun { served_types, anchors, found } = saved_run;
-            let search = Search::run(protocol, first, anchors, found, max_neighbours, jobs, progress);
-            let Trial { scenario, summary, finding, .. } = &search.best;
-            if *finding == Finding::Fail {
-                let timeline = tracing::record_timeline(protocol, scenario, summary);
-                return (search, timeline, None);
-            }
+/// Runs the neighbours of a file. Returns `None` if its `own` run decides.
+fn try_neighbours(
+    protocol: &dyn Protocol,
+    file: &ScenarioFile,
+    own: &AnsweredRun,
+    saved_types: Option<&[String]>,
+    effort: Effort,
+    output: ProgressOutput,
+) -> Option<Retest> {
+    let is_timed = effort.runs.is_none() && file.scenario.system.is_some() && file.anchors.is_none();
+    let time_limit = is_timed.then_some(TIME_FOR_SYSTEM);
+    let deadline = time_limit.map(|limit| now() + extend_in_tests(limit));
+    let known_warnings: Vec<_> = list_relevant(&own.summary).iter().map(|warning| warning.kind).collect();
 
-            let served = search.served_types.clone();
-            (search, None, find_unserved_type(protocol, &saved, served_types.as_deref(), served))
-        })?;
+    let mut progress = ProgressBar::with_limits(output, "runs", None, 0, time_limit);
+    let mut tally = Tally::default();
+    let mut served: IndexSet<_> = own.summary.programs.served_types.iter().cloned().collect();
+    let mut is_late = false;
+    let searched = retest(protocol, file, own, effort, &mut |trial, RunCount { made, planned }| {
+        progress.set_total(planned);
+        progress.show(made.min(planned), None);
 
-        let unreached_count = search.find_unreached_count();
-        let Search { best, run_count, has_untried_steps, tally, .. } = search;
+        // Many neighbours have faults without effect, or few answers. That says nothing about the nodes.
+        let mut outcome = RunOutcome::new(&trial.scenario, &trial.summary);
+        outcome.warnings.retain(|warning| {
+            warning.kind.topic == WarningTopic::Nodes && !known_warnings.contains(&warning.kind)
+        });
+        tally.add(&outcome);
+        served.extend(trial.summary.programs.served_types.iter().cloned());
 
-        let Trial { scenario, summary, finding, .. } = best;
-        let mut file = None;
-        if finding == Finding::Fail {
-            let near = Scenario {
-                name: format!("near-{}", name.trim_start_matches("near-")),
-                about: String::new(),
-                ..scenario.clone()
-            };
-            let _saving = lock(&self.saving);
-            file = Some(save_failing_scenario(subject, &with_identity(near, &summary), Some(&summary)));
-        }
+        is_late = made >= MIN_RUNS_OF_SYSTEM && deadline.is_some_and(|deadline| now() >= deadline);
+        !is_late
+    })?;
+    drop(progress);
 
-        Ok(Retest {
-            scenario,
-            summary,
-            timeline,
-            neighbours: Some(Neighbours {
-                finding,
-                run_count,
-                unreached_count,
-                has_untried_steps,
-                tally,
-                unserved_type,
-                file,
-            }),
-        })
+    let RunCount { made, planned } = searched.count;
+    let mut neighbours = Neighbours {
+        verdict: searched.best.verdict,
+        run_count: made,
+        unreached_count: (is_late && made < planned).then_some(planned),
+        untested: searched.explain_untested(),
+        tally,
+        unserved_type: None,
+        file: None,
+    };
+
+    let Trial { scenario, summary, verdict, .. } = searched.best;
+    let mut timeline = None;
+    if verdict == TrialVerdict::Fail {
+        timeline = tracing::record_timeline(protocol, &scenario, &summary);
+    } else {
+        neighbours.unserved_type = find_unserved_type(protocol, &searched.saved, saved_types, served);
     }
+    Some(Retest { scenario, summary, timeline, neighbours: Some(neighbours) })
 }
 
 impl Retest {
@@ -210,20 +221,4 @@ fn run_as_saved(
         add_neighbours(protocol, scenario, &run.summary, timeline);
     }
     (run, timeline)
-}
-
-/// Returns whether other timing can matter.
-/// A scenario without faults that draws its requests was not saved for its timing.
-fn has_neighbours(scenario: &Scenario) -> bool {
-    let Scenario { operations, faults, nemesis, deviations, .. } = scenario;
-    operations.is_some() || nemesis.is_some() || !faults.is_empty() || !deviations.is_empty()
-}
-
-/// Returns what a run must meet once the bug is fixed: it passes, and keeps the bounds, unless they describe
-/// the failure.
-fn expect_pass(saved: &Expect) -> Expect {
-    match saved.verdict {
-        None | Some(Verdict::Pass) => Expect { bounds: saved.bounds.clone(), ..Expect::default() },
-        Some(Verdict::Fail | Verdict::Unknown) => Expect::default(),
-    }
 }

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use super::findings::shrink::ScenarioRun;
 use super::known::{SortedRun, Sorter};
 use super::runner::{Batch, BatchEnd, Deadlines};
+use super::scenario_run::ScenarioRun;
 use crate::failure::Failure;
 use crate::report::{Overridden, Report};
 use crate::results::progress::now;

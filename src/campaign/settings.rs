@@ -6,8 +6,7 @@
 use rumormill_core::internal::DiskModel;
 use serde_json::Value;
 
-use super::findings::save::has_key;
-use super::plan::kinds::is_strategy;
+use super::save::has_key;
 use crate::base::byte_size::ByteSize;
 use crate::base::time::Span;
 use crate::deployment::DEFAULT_SETTLE;
@@ -20,8 +19,11 @@ use crate::sim::network::Profile;
 use crate::workload::load::ClientAssignment;
 
 mod document;
+pub(super) mod event_budget;
+pub(crate) mod kinds;
 
 pub(crate) use document::COMMAND_LINE;
+use kinds::is_strategy;
 
 /// Requests per second.
 const DEFAULT_RATE: f64 = 5.0;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use super::findings::save::FOLDER;
+use super::save::FOLDER;
 use crate::atomic_file;
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;

@@ -1,7 +1,7 @@
-//! The [strategies](super::strategy) of a hunt.
+//! The [strategies](super::planning::strategy) of a hunt without walks, such as one of programs.
 
-use super::plan::planner::Planner;
-use super::strategy::Offer;
+use super::planning::planner::Planner;
+use super::planning::strategy::Offer;
 
 mod acknowledgements;
 mod actions;
@@ -15,18 +15,16 @@ mod restarts;
 pub(super) mod steps;
 pub(super) mod stress;
 pub(super) mod swarm;
-pub(super) mod walks;
 
 /// The name of a strategy in results, and the function that fits it to a hunt.
 type Entry = (&'static str, fn(&Planner<'_>) -> Offer);
 
 /// Of those whose turn comes at once, the first in this list gets the earlier seed.
-pub(super) const ALL: [Entry; 12] = [
+pub(super) const ALL: [Entry; 11] = [
     (steps::NAME, steps::offer),
     ("failovers", failovers::offer),
     (nemesis::NAME, nemesis::offer),
     (swarm::NAME, swarm::offer),
-    (walks::NAME, walks::offer),
     (lasting_outages::NAME, lasting_outages::offer),
     ("client pauses", client_pauses::offer),
     ("resumed actions", actions::offer),
@@ -35,8 +33,3 @@ pub(super) const ALL: [Entry; 12] = [
     (long_outages::NAME, long_outages::offer),
     (one_kind::NAME, one_kind::offer),
 ];
-
-/// The strategies that a hunt with walks leaves out, because they find nothing that walks miss.
-/// What remains for nodes in Rust is what a property test has.
-pub(super) const REPLACED_BY_WALKS: [&str; 4] =
-    [steps::NAME, swarm::NAME, long_outages::NAME, one_kind::NAME];

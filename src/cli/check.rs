@@ -11,7 +11,7 @@ use super::tested_program::note_unused;
 use super::{CliResult, Failure, print, system_file};
 use crate::base::text::file_names::to_path;
 use crate::base::text::printable;
-use crate::campaign::findings::save::with_program;
+use crate::campaign::save::with_program;
 use crate::deployment::{self, FILE_NAME};
 use crate::registry::{Protocols, schema};
 use crate::scenario::document::Document;

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::builder::Resettable;
+use rumormill_core::internal::plan::SEEDS_PER_SHARD;
 use rumormill_core::internal::{DiagramStyle, IS_OPTIMISED};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
@@ -23,11 +24,11 @@ use super::{CliResult, FAILURES, Failure, OUTPUT, SEEDS, print, print_note};
 
 use crate::base::text::file_names::{from_os, to_path};
 use crate::campaign::findings::budget::{Budget, DEFAULT_BUDGET};
-use crate::campaign::findings::save::EarlyFolder;
-use crate::campaign::hunt::{EndedHunt, Hunt, TimeLimits};
-use crate::campaign::plan::deal::SEEDS_PER_SHARD;
-use crate::campaign::plan::kinds;
+use crate::campaign::hunt::EndedHunt;
+use crate::campaign::hunt_setup::{Hunt, TimeLimits};
 use crate::campaign::runner::{Batch, is_endless, seeds_from};
+use crate::campaign::save::EarlyFolder;
+use crate::campaign::settings::kinds;
 use crate::campaign::settings::{NodeKind, Settings};
 use crate::cancellation::with_deadline;
 use crate::interrupt::Interrupt;

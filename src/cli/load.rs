@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
+use rumormill_core::internal::plan::SEEDS_PER_CYCLE;
 use rumormill_core::internal::{
     AmbientKind, AnchoredFault, DATE_WITHOUT_EFFECT, FoundRun, NodeLabels, SavedProgram, ScenarioFile,
     SystemChoices, check_durable, show_role_names, with_role_names,
@@ -16,8 +17,7 @@ use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::truncate_chars;
 use crate::base::time::Span;
-use crate::campaign::findings::save::has_key;
-use crate::campaign::plan::SEEDS_PER_CYCLE;
+use crate::campaign::save::has_key;
 use crate::registry::{ProtocolEntry, Protocols};
 use crate::report::Overridden;
 use crate::report::commands::{format_run_command, program_path};

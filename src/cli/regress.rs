@@ -2,7 +2,7 @@
 //!
 //! A shrunk failure expects to fail, so that `run` can tell whether it is still the same. This command
 //! ignores that expectation. A file that passes may only have missed the bug, so its
-//! [neighbours](crate::campaign::neighbours) must pass, too. As everywhere, only the command line names a
+//! [neighbours](crate::campaign::regression) must pass, too. As everywhere, only the command line names a
 //! program; a file merely says that it needs one.
 
 use std::borrow::Cow;
@@ -10,7 +10,10 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::Mutex;
 
-use rumormill_core::internal::{SavedProgram, Timeline, find_unasked_path, find_unknown_setting};
+use rumormill_core::internal::retest::{Effort, TrialVerdict};
+use rumormill_core::internal::{
+    SavedProgram, ScenarioFile, Timeline, explain_outdated, explain_unknown_setting,
+};
 
 use super::ci::{Case, CiArgs, Outcome, Suite};
 use super::early_stop::StopArgs;
@@ -26,11 +29,10 @@ use super::{CliResult, Failure, print, shell_word, shell_words};
 use crate::base::text::file_names::{from_os, to_path};
 use crate::base::text::printable;
 use crate::base::thread_pool::core_count;
-use crate::campaign::findings::save::sanitize_file_name;
 use crate::campaign::known::excuse_known_failures;
-use crate::campaign::neighbours::Finding;
-use crate::campaign::regression::{Neighbours, Retest, Retester, SavedRun};
+use crate::campaign::regression::{Neighbours, Retest, Retester};
 use crate::campaign::runner::{Batch, BatchEnd};
+use crate::campaign::save::sanitize_file_name;
 use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::program_path;
@@ -39,7 +41,7 @@ use crate::report::short::{Findings, describe_warning};
 use crate::report::terminal::{Row, Terminal};
 use crate::report::{Overridden, Report};
 use crate::results::progress::{ProgressOutput, now};
-use crate::run::{Protocol, QuietPanics};
+use crate::run::QuietPanics;
 use crate::scenario::Scenario;
 use crate::scenario::document::Document;
 use crate::workload::Verdict;
@@ -74,9 +76,9 @@ pub(super) struct Args {
     /// Stop at the first file that fails.
     #[arg(long, help_heading = super::EFFORT)]
     fail_fast: bool,
-    /// Run each file that passes up to N more times, with other timing (default: 200, or as few as 30 if its
-    /// run is long, besides those that aim its faults at steps or make them longer). A failure of a system
-    /// file gets at least the runs that its steps need, unless N is 0.
+    /// Run each file that passes up to N more times, with other timing (default: 200 for programs and 1,000
+    /// for Rust nodes, or as few as 30 if its run is long, besides those that aim its faults at steps or make
+    /// them longer). A failure of a system file gets at least the runs that its steps need, unless N is 0.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=1_000_000), help_heading = super::EFFORT)]
     neighbours: Option<u64>,
     /// Number of threads (default: number of cores).
@@ -148,9 +150,9 @@ impl FileResult {
     /// Adds what the neighbours have shown.
     /// Returns the rows that follow the command in the report of one that fails.
     fn add_neighbours(&mut self, neighbours: &Neighbours, loaded: &LoadedScenario<'_>) -> Vec<Row> {
-        let Neighbours { finding, run_count, unreached_count, tally, file, .. } = neighbours;
+        let Neighbours { verdict, run_count, unreached_count, tally, file, .. } = neighbours;
         self.neighbour_count = *run_count;
-        if *finding == Finding::Pass {
+        if *verdict == TrialVerdict::Pass {
             for warning in &tally.warnings {
                 self.warnings.push(format!("with other timing, {}", describe_warning(warning, tally)));
             }
@@ -248,8 +250,10 @@ fn run_files(
         programs: if has_program { start_programs(built_in, args, files) } else { Vec::new() },
         has_default_system: args.external.system.as_deref() == Some(Path::new(HERE)),
         retester: Retester {
-            max_neighbours: args.neighbours,
-            jobs: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
+            effort: Effort {
+                runs: args.neighbours,
+                jobs: args.jobs.unwrap_or_else(core_count).div_ceil(files.len().max(1)),
+            },
             // With several files, the line of progress counts those.
             progress: if files.len() == 1 { progress_output() } else { ProgressOutput::Silent },
             saving: Mutex::default(),
@@ -363,12 +367,13 @@ impl Regression<'_> {
         let logs = self.logs.with_label(name, &format!("{}-{stem}", index + 1));
         let subject = excuse_known_failures(loaded.subject());
         let protocol = logs.attach(subject.protocol, LoggedRuns::OneSeed);
-        let saved_run = SavedRun {
-            served_types: loaded.saved_system.as_ref().and_then(|saved| saved.served.clone()),
+        let served_types = loaded.saved_system.as_ref().and_then(|saved| saved.served.clone());
+        let saved = ScenarioFile {
+            scenario: loaded.scenario.clone(),
             anchors: loaded.anchors.clone(),
             found: loaded.found.clone(),
         };
-        let retest = self.retester.retest(subject, protocol, &loaded.scenario, saved_run, &stem)?;
+        let retest = self.retester.retest(subject, protocol, saved, served_types, &stem)?;
 
         let mut result = FileResult {
             subject: Some(loaded.scenario.protocol_or_program().to_owned()),
@@ -395,12 +400,13 @@ impl Regression<'_> {
         };
 
         let report = Report::new(&retest.scenario, &retest.summary, Overridden::Yes, "");
-        let has_passed = report.outcome() == Verdict::Pass;
-        match has_passed
-            .then(|| explain_missing_options(&loaded).or_else(|| explain_outdated(&loaded, &retest)))
-            .flatten()
-            .or_else(|| explain_untested(&retest))
-        {
+        let mut untested = None;
+        if report.outcome() == Verdict::Pass {
+            untested = explain_missing_options(&loaded).or_else(|| {
+                explain_outdated(loaded.protocol(), &loaded.document, &retest.scenario, &retest.summary)
+            });
+        }
+        match untested.or_else(|| explain_untested(&retest)) {
             Some(reason) => result.set_unknown(&reason),
             None => self.judge(&mut result, &report, retest.timeline.as_ref(), rows),
         }
@@ -526,22 +532,6 @@ fn explain_missing_options(loaded: &LoadedScenario<'_>) -> Option<String> {
     })
 }
 
-/// Says so if the nodes no longer have a setting or a rare path of the file.
-fn explain_outdated(loaded: &LoadedScenario<'_>, retest: &Retest) -> Option<String> {
-    if loaded.scenario.program.is_some() {
-        return None;
-    }
-    explain_unknown_setting(loaded.protocol(), &loaded.document).or_else(|| {
-        let path = find_unasked_path(&retest.scenario, &retest.summary)?;
-        Some(format!("no node asks for its rare path `{}`", printable(&path)))
-    })
-}
-
-fn explain_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
-    let setting = find_unknown_setting(protocol, document)?;
-    Some(format!("the protocol has no setting `{}`", printable(&setting)))
-}
-
 /// Says why no run has tested the bug, if the judge has a verdict nevertheless.
 fn explain_untested(retest: &Retest) -> Option<String> {
     let neighbours = retest.neighbours.as_ref()?;
@@ -550,19 +540,5 @@ fn explain_untested(retest: &Retest) -> Option<String> {
             if name.is_empty() { "requests".to_owned() } else { format!("requests `{}`", printable(name)) };
         return Some(format!("none of its {requests} succeeds now, even without faults"));
     }
-
-    let reason = match neighbours.finding {
-        Finding::Pass if neighbours.has_untried_steps => {
-            "its faults have not been tried at all steps of their requests; raise --neighbours, or shrink it"
-        }
-        Finding::Pass | Finding::Fail | Finding::NoRarePath => return None,
-        Finding::NoVerdict if retest.summary.verdict == Verdict::Unknown => return None,
-        Finding::NoVerdict => "wipes destroyed every copy of a value",
-        Finding::TooLittleLoad => {
-            "its faults make so many requests fail that the others cannot satisfy the check"
-        }
-        Finding::NoEffect => "none of its faults took effect",
-        Finding::NoAnswer => "no request was answered after its last fault",
-    };
-    Some(reason.to_owned())
+    neighbours.untested.map(str::to_owned)
 }

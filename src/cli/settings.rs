@@ -8,9 +8,9 @@ use super::load::{LoadedScenario, Overrides, load_document, unknown_protocol, un
 use super::program::ExternalProgramArgs;
 use super::{Failure, print_note, topology};
 use crate::base::time::Span;
-use crate::campaign::plan::kinds::check_long_outage;
-use crate::campaign::plan::kinds::is_strategy;
-use crate::campaign::plan::kinds::with_strategy;
+use crate::campaign::settings::kinds::check_long_outage;
+use crate::campaign::settings::kinds::is_strategy;
+use crate::campaign::settings::kinds::with_strategy;
 use crate::campaign::settings::{
     COMMAND_LINE, FaultSettings, LatencyShape, LoadSettings, NetworkSettings, NodeKind, ProtocolChoice,
     Settings, TransactionSettings,

@@ -16,7 +16,7 @@ use super::{
 use crate::atomic_file;
 use crate::base::figure::Figure;
 use crate::base::time::Span;
-use crate::campaign::findings::save;
+use crate::campaign::save;
 use crate::picture::sweep::{drawing, page};
 use crate::registry::Protocols;
 use crate::report::commands::program_path;

@@ -16,8 +16,8 @@ use super::{Exit, Failure, print_note, program_support, regress};
 use crate::base::text::decode::to_utf8;
 use crate::base::text::file_names::to_path;
 use crate::base::time::Span;
-use crate::campaign::findings::save::{has_key, sanitize_file_name};
 use crate::campaign::known;
+use crate::campaign::save::{has_key, sanitize_file_name};
 use crate::deployment::{DEFAULT_SETTLE, Deployment, FILE_NAME, REQUESTS, Scalar};
 use crate::registry::Protocols;
 use crate::report::commands::{

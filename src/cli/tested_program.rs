@@ -9,7 +9,7 @@ use super::program::{ExternalProgramArgs, format_options};
 use super::system_file::HERE;
 use super::{Failure, print_note, shell_word, shell_words};
 use crate::base::text::printable;
-use crate::campaign::findings::save::{PROGRAM_KEY, has_key, with_program};
+use crate::campaign::save::{PROGRAM_KEY, has_key, with_program};
 use crate::campaign::saved_requests;
 use crate::registry::Protocols;
 use crate::report::node_logs::LoggedRuns;

@@ -7,7 +7,6 @@ use rumormill_core::internal::{ProblemKind, WarningKind};
 
 use super::error_lines::exit_cause;
 use crate::base::id::NodeId;
-use crate::base::text::printable;
 use crate::deployment::REQUESTS;
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -88,16 +87,6 @@ pub(crate) fn put_saved_failure_first(scenario: &Scenario, summary: &mut Summary
 pub(crate) fn is_failure(summary: &Summary, problem: &Problem) -> bool {
     summary.verdict == Verdict::Fail
         && summary.programs.inconclusive_kinds.iter().all(|kind| *kind != problem.kind)
-}
-
-/// Returns whether a run has looked for problems of this kind, so that their absence means something.
-pub(crate) fn has_judged(summary: &Summary, kind: &str) -> bool {
-    if ProblemKind::from_kind(kind) != Some(ProblemKind::Check) {
-        return !summary.stopped_at_failure();
-    }
-    let is_this_check = |name: &&str| ProblemKind::Check.with_detail(&printable(name)) == kind;
-    summary.programs.passed_checks.iter().any(is_this_check)
-        || summary.problems.iter().any(|problem| problem.kind == kind)
 }
 
 /// Returns the error in the first log that a report quotes with a problem, or else its last message.

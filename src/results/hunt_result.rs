@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use rumormill_core::internal::plan::Pace;
 use rumormill_core::internal::{AmbientKind, RunQuotes, UnknownCause, UnknownCount};
 use serde::{Deserialize, Serialize};
 
-use super::pace::{Pace, Stress};
 use super::reach::{FaultGroup, Reach};
+use super::stress::Stress;
 use super::tally::{CountedWarning, Tally};
 use crate::workload::Verdict;
 

@@ -3,9 +3,9 @@
 use my_node::{Config, Message, MyNode};
 use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::node::{Effect, Node};
-use rumormill::run::assert_seeds_pass;
+use rumormill::run::{assert_all_fixed, assert_seeds_pass};
 use rumormill::solo::Solo;
-use rumormill::strategy::storms;
+use rumormill::strategy::{Budget, storms};
 use rumormill::workload::broadcast::Request;
 use rumormill::{NodeId, Value};
 
@@ -56,11 +56,15 @@ fn the_scenario_passes() {
     assert_seeds_pass::<MyNode>(STORM, 0..10);
 }
 
-/// Most of the 50 cases make many short runs, with dense faults of the kinds that storm.json lists. For a
-/// longer search, set `PROPTEST_CASES`.
-///
-/// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
+/// Makes many short runs on all cores, with new seeds each time, and with dense faults of the kinds that
+/// storm.json lists. A run that fails is shrunk, and saved in failures/.
 #[test]
 fn any_storm_passes() {
-    storms::<MyNode>(STORM).assert_pass(50);
+    storms::<MyNode>(STORM).assert_pass_within(Budget::Seconds(10));
+}
+
+/// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.
+#[test]
+fn saved_failures_are_fixed() {
+    assert_all_fixed::<MyNode>("failures");
 }

@@ -56,7 +56,7 @@ fn statics_do_not_hide_a_saved_failure() {
     for statics in [1, 3] {
         let settings = format!(r#""on": "start", "statics": {statics}, "fails": "later""#);
         let message = find_panic(|| assert_fixed::<Lazy>(&scenario(&settings))).unwrap();
-        assert!(message.contains("still fails") && message.contains("a bug at the later use"), "{message}");
+        assert!(message.contains("FAIL") && message.contains("a bug at the later use"), "{message}");
 
         for line in ["run s.json", "replay s.json", "regress s.json --neighbours 0"] {
             assert_says(&run_with_settings(&settings, line), 1, &["a bug at the later use"]);

@@ -71,6 +71,7 @@ mod nemeses;
 mod network;
 mod node_logs;
 mod node_states;
+mod one_search;
 mod own_node;
 mod panic_hook;
 mod patience;

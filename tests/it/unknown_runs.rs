@@ -149,7 +149,7 @@ fn a_property_test_with_walks_draws_again_if_faults_leave_no_verdict() {
 
     let lying = scenario(LIES).replace(r#", "max_faults": 2"#, "");
     let message = test_property(&storms::<Connecting>(&lying).with_walks(), 30).unwrap();
-    assert_has(&message, &["a run that fails", "assert_fixed"]);
+    assert_has(&message, &["FAIL", "assert_fixed"]);
 }
 
 #[test]
@@ -189,11 +189,11 @@ fn one_call_is_a_whole_property_test() {
 
     // With no cases, only the saved seed is run.
     assert_says(&run(LIES, "0"), 0, &["1 passed"]);
-    assert_says(&run(LIES, "20"), 101, &["minimal failing input: a run that fails", "assert_fixed"]);
+    assert_says(&run(LIES, "20"), 101, &["FAIL", "assert_fixed"]);
     assert!(workspace.path("tests/it/unknown_runs.proptest-regressions").exists());
-    assert_says(&run(LIES, "0"), 101, &["a run that fails"]);
+    assert_says(&run(LIES, "0"), 101, &["FAIL"]);
 
-    assert_says(&run(NEVER_SERVES, "1"), 101, &["too few storms have a verdict", "certificate"]);
+    assert_says(&run(NEVER_SERVES, "1"), 101, &["This test proves nothing", "certificate"]);
 }
 
 #[test]

@@ -71,6 +71,15 @@ pub fn run_in_order<I: Iterator + Send, W: Send, T: Send, B>(
     break_value
 }
 
+/// Does some work on a thread like those of [`run_in_order`], so that a single worker has the same stack as
+/// one of many. If no thread can be spawned, the calling thread does it.
+pub(crate) fn run_on_worker<T: Send>(work: impl Fn() -> T + Sync) -> T {
+    std::thread::scope(|scope| match Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, &work) {
+        Ok(thread) => thread.join().unwrap_or_else(|panic| resume_unwind(panic)),
+        Err(_) => work(),
+    })
+}
+
 /// A task, which takes the index of its worker. With tasks in boxes and results in slots, the threads and
 /// their channel are compiled once, instead of about 80 kB for each caller.
 type Task<'a> = Box<dyn FnOnce(usize) -> Option<Slot> + 'a>;

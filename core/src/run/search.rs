@@ -5,12 +5,15 @@ pub(crate) mod advice;
 pub(crate) mod anchors;
 pub(crate) mod explicit;
 pub mod explore;
+pub(crate) mod finding;
 pub(crate) mod lasting_outage;
 pub(crate) mod lookahead;
-pub(crate) mod neighbours;
 pub(crate) mod outdated;
+pub(crate) mod passing_runs;
+pub(crate) mod plan;
 pub(crate) mod protocol;
 pub(crate) mod quotes;
+pub(crate) mod retest;
 #[doc(hidden)]
 pub mod shrink;
 pub(crate) mod unknown_runs;

@@ -5,6 +5,8 @@ pub(crate) mod assertions;
 pub mod cluster;
 pub(crate) mod determinism;
 mod durable;
+mod notes;
+pub(crate) mod saved_failures;
 #[cfg(any(test, feature = "proptest"))]
 pub mod strategy;
 pub(crate) mod test_failure;

@@ -1,9 +1,13 @@
 //! The scenario of a Rust test that has failed: as a test to paste, and as a file in `failures/`.
 
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::base::hash::hash_of;
 use crate::base::text::{escape_invisible, shell_word};
+
+/// The folder of saved failures, in the working directory.
+pub(crate) const FOLDER: &str = "failures";
 
 /// A command that takes a scenario file.
 pub(crate) struct Command {
@@ -27,11 +31,6 @@ impl ScenarioText {
         ScenarioText { name: format!("run_{:08x}", hash_of(&json) as u32), json }
     }
 
-    /// Returns another text under the same name.
-    pub(crate) fn with_json(self, json: String) -> ScenarioText {
-        ScenarioText { json, ..self }
-    }
-
     /// Returns the scenario as a raw string of Rust.
     fn to_literal(&self) -> String {
         // Use enough `#` that no quote in the JSON can end the raw string.
@@ -48,7 +47,7 @@ impl ScenarioText {
         let name = &self.name;
         let literal = self.to_literal();
         format!(
-            "This test repeats the run, and fails until the bug is fixed:\n\n\
+            "This test repeats the run, also with other timing:\n\n\
              #[test]\nfn {name}() {{\n    rumormill::run::assert_fixed::<{node_type}>({literal});\n}}\n"
         )
     }
@@ -70,30 +69,42 @@ impl ScenarioText {
     /// Writes the scenario to `failures/`, and returns lines for the report: the file's path, and how to run
     /// each of `commands` on it. If writing fails, returns a line that says why.
     pub(crate) fn save(&self, commands: &[Command]) -> String {
-        self.save_in("failures", commands)
+        self.save_in(FOLDER, commands)
     }
 
     /// Like [`save`](ScenarioText::save), in another folder.
     pub(crate) fn save_in(&self, folder: &str, commands: &[Command]) -> String {
-        let path = match self.write(folder) {
-            Ok(path) => shell_word(&path.to_string_lossy()),
-            Err(error) => return format!("  The scenario cannot be saved in {folder}/: {error}\n"),
-        };
-        let mut rows = format!("  saved   {path}\n");
-        for Command { label, name } in commands {
-            rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
+        match self.write(folder) {
+            Ok(path) => format_commands("saved", &path, commands),
+            Err(error) => format!("  The scenario cannot be saved in {folder}/: {error}\n"),
         }
-        rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
     }
 
     /// Writes the scenario to `FOLDER/NAME.json`, and returns the path of the file.
-    /// The path is absolute, because Cargo runs a test in the folder of its package, which may not be the
-    /// user's working directory.
     fn write(&self, folder: &str) -> std::io::Result<PathBuf> {
-        let folder = std::path::absolute(Path::new(folder))?;
-        std::fs::create_dir_all(&folder)?;
+        static DRAFT_COUNT: AtomicU64 = AtomicU64::new(0);
+        let folder = Path::new(folder);
+        std::fs::create_dir_all(folder)?;
+
+        // Another test may be reading the folder, and must not see half a file.
+        let number = DRAFT_COUNT.fetch_add(1, Ordering::Relaxed);
+        let draft = folder.join(format!(".{}-{}-{number}", self.name, std::process::id()));
         let path = folder.join(format!("{}.json", self.name));
-        std::fs::write(&path, &self.json)?;
+        std::fs::write(&draft, &self.json)?;
+        std::fs::rename(&draft, &path)?;
         Ok(path)
     }
+}
+
+/// Returns a row with the path of a file, and one for each of the commands that take it.
+///
+/// The path is absolute, because Cargo runs a test in the folder of its package, which may not be the user's
+/// working directory.
+pub(crate) fn format_commands(label: &str, path: &Path, commands: &[Command]) -> String {
+    let path = shell_word(&std::path::absolute(path).as_deref().unwrap_or(path).to_string_lossy());
+    let mut rows = format!("  {label:<6}  {path}\n");
+    for Command { label, name } in commands {
+        rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
+    }
+    rows + "  note    commands need a `main` that calls `rumormill::cli::main` with your node\n"
 }

@@ -1,15 +1,15 @@
 //! Makes the runs of the calibration, several at a time. It does not know what they measure.
 
+use rumormill_core::internal::plan::{Cost, Load, RequestLog};
 use rumormill_core::internal::{Lookahead, with_abandonment};
 
-use crate::base::time::Span;
-use crate::campaign::hunt::{Hunt, MeasuredRun};
-use crate::campaign::plan::event_budget::EventBudget;
-use crate::campaign::plan::planner::separate_steps;
+use crate::campaign::hunt_setup::Hunt;
+use crate::campaign::measured_run::MeasuredRun;
+use crate::campaign::planning::planner::separate_steps;
 use crate::campaign::settings::Settings;
+use crate::campaign::settings::event_budget::EventBudget;
 use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
-use crate::results::pace::{Cost, RequestLog};
 use crate::results::progress::now;
 use crate::scenario::Scenario;
 use crate::sim::fault::{Fault, FaultKind};
@@ -17,9 +17,8 @@ use crate::sim::fault::{Fault, FaultKind};
 /// A run with one fault at most.
 #[derive(Clone, PartialEq)]
 pub(super) struct Trial {
-    pub(super) time_limit: Span,
-    /// Requests per second, unless the user has chosen them.
-    pub(super) rate: f64,
+    /// Its rate applies unless the user has chosen one.
+    pub(super) load: Load,
     pub(super) fault: Option<Fault>,
     /// What the run without faults has cost. `None` for that run, and if runs have no budget.
     pub(super) cost: Option<Cost>,
@@ -62,8 +61,8 @@ impl Trial {
     fn to_scenario(&self, hunt: &Hunt<'_>, settings: &Settings) -> Result<Scenario, Failure> {
         let mut settings = settings.clone();
         settings.faults.kinds.clear();
-        settings.load.time_limit = Some(self.time_limit);
-        let rate = *settings.load.rate.get_or_insert(self.rate);
+        settings.load.time_limit = Some(self.load.time_limit);
+        let rate = *settings.load.rate.get_or_insert(self.load.rate);
 
         // The steps of an outage are not used.
         if self.fault.as_ref().is_none_or(|fault| matches!(fault.fault, FaultKind::ClockStep(_))) {
@@ -79,7 +78,7 @@ impl Trial {
         let mut scenario = (hunt.load)(&settings)?;
         scenario.faults = self.fault.clone().into_iter().collect::<Vec<_>>();
         if let Some(budget) = EventBudget::new(&settings) {
-            budget.apply(&mut scenario, self.cost, rate, self.time_limit.as_secs_f64());
+            budget.apply(&mut scenario, self.cost, rate, self.load.time_limit.as_secs_f64());
         }
         if let Some(system) = &mut scenario.system {
             system.draws_counts = false;

@@ -8,12 +8,13 @@ use std::ops::ControlFlow;
 
 use rumormill_core::internal::{WrongWrites, identify_failure};
 
+use rumormill_core::internal::has_judged;
+
 use super::budget::{Budget, COSTLY_EVENTS};
 use super::{Examiner, FailedRun};
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::campaign::needs::Control;
 use crate::cancellation::is_past_deadline;
-use crate::report::failures::has_judged;
 use crate::results::hunt_result::Finding;
 use crate::results::progress::StatusLine;
 use crate::results::reach::FaultGroup;

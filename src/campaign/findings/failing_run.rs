@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
 
 use super::determinism::{Repeatability, find_difference};
-use super::save::{save_failing_scenario, with_identity};
 use crate::base::thread_pool::run_in_order;
 use crate::base::time::Span;
+use crate::campaign::save::{save_failing_scenario, with_identity};
 use crate::campaign::tracing::{self, FirstRun, RecordOptions, TracedRun};
 use crate::failure::Failure;
 use crate::interrupt::Interrupt;

@@ -7,20 +7,19 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use rumormill_core::internal::{
-    AnchoredFault, Fingerprint, FoundRun, ScenarioFile, Search, SearchError, SearchPosition, Shrunk,
-    Timeline, add_neighbours, find_anchors,
+    AnchoredFault, Finding, FoundRun, Needs, ScenarioFile, Search, SearchError, SearchPosition, Shrunk,
+    Timeline, add_neighbours,
 };
 
-use super::budget::{Budget, Reserve};
+use super::budget::{Budget, COSTLY_EVENTS, Reserve};
 use super::failing_run::{FailingRun, ObservedRun};
-use super::needed_settings::{Needs, SmallestRun};
-use super::save::{format_new_file, to_found_run, with_identity};
 use crate::atomic_file;
 use crate::base::hash::stable_hash;
 use crate::base::text::file_names::from_os;
 use crate::base::text::{format_count, shell_word};
 use crate::base::thread_pool::{core_count, run_in_order};
-use crate::campaign::neighbours::list_found_lengths;
+use crate::campaign::save::{format_new_file, with_identity};
+use crate::campaign::scenario_run::ScenarioRun;
 use crate::campaign::tracing::record_events;
 use crate::cancellation::is_past_deadline;
 use crate::failure::Failure;
@@ -28,10 +27,9 @@ use crate::interrupt::Interrupt;
 use crate::registry::Protocols;
 use crate::report::commands::{program_path, run_command};
 use crate::results::progress::{StatusLine, now};
+use crate::run::Protocol;
 use crate::run::shrink::End;
-use crate::run::{Protocol, Summary};
 use crate::scenario::Scenario;
-use crate::scenario::expect::Expect;
 use crate::subject::Subject;
 use crate::workload::Verdict;
 
@@ -66,28 +64,6 @@ impl SearchLimits {
     }
 }
 
-/// A scenario with the summary of its run.
-#[derive(Clone)]
-pub(crate) struct ScenarioRun {
-    pub(crate) scenario: Scenario,
-    pub(crate) summary: Summary,
-}
-
-impl ScenarioRun {
-    /// Returns the number of requests, without the final reads.
-    pub(crate) fn request_count(&self) -> usize {
-        self.scenario.operations.as_ref().map_or(0, Vec::len)
-    }
-
-    pub(crate) fn fault_count(&self) -> usize {
-        self.scenario.faults.len()
-    }
-
-    pub(crate) fn node_count(&self) -> u32 {
-        self.scenario.members().present_count()
-    }
-}
-
 /// Why a search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SearchEnd {
@@ -104,7 +80,7 @@ pub(crate) struct ShrinkResult {
     /// The smallest scenario, as it was written. Its summary has the digest and the stories of lost values.
     pub(crate) after: ScenarioRun,
     /// The steps after which its faults begin.
-    anchors: Vec<AnchoredFault>,
+    anchors: Option<Vec<AnchoredFault>>,
     found: FoundRun,
     /// The events of the smallest run, for its diagram.
     pub(crate) timeline: Timeline,
@@ -133,7 +109,7 @@ impl ShrinkResult {
     pub(crate) fn to_json(&self) -> String {
         let file = ScenarioFile {
             scenario: self.after.scenario.clone(),
-            anchors: Some(self.anchors.clone()),
+            anchors: self.anchors.clone(),
             found: self.found.clone(),
         };
         let program = self.subject.to_saved_program();
@@ -230,12 +206,13 @@ pub(crate) fn search(
     let Shrunk { scenario, summary: after, timeline, fingerprint, end, position, candidate_count } =
         shrunk.map_err(|error| to_failure(&error, failing))?;
 
-    let mut smallest = with_identity(note_origin(&scenario, failing, &fingerprint), &after);
+    let Scenario { name, seed, .. } = failing;
+    let about =
+        format!("The smallest scenario found that fails like {name} with seed {seed}: {fingerprint}.");
+    let described = with_identity(Scenario { about, ..scenario.clone() }, &after);
+    let finding = Finding::new(protocol, failing, &described, &after, earlier_lengths);
+    let ScenarioFile { scenario: mut smallest, anchors, found } = finding.file.clone();
     smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
-
-    let anchors = find_anchors(protocol, &smallest, after.programs.anchors.as_deref());
-    let lengths = list_found_lengths(failing, &smallest, earlier_lengths);
-    let found = FoundRun { lengths, ..to_found_run(&smallest, &after) };
 
     let mut timeline = timeline;
     let mut needs = Needs::default();
@@ -263,16 +240,9 @@ pub(crate) fn search(
     };
 
     let list_needs = || {
-        let run = SmallestRun {
-            protocol,
-            scenario: &smallest,
-            summary: &after,
-            anchors: &anchors,
-            original: failing,
-            found: &found,
-            deadline,
-        };
-        needs = run.list_needs(end, interrupt);
+        let is_too_costly = end == End::Stopped && after.counters.events >= COSTLY_EVENTS;
+        let is_late = || is_past_deadline() || deadline.is_some_and(|deadline| now() >= deadline);
+        needs = finding.list_needs(end, &|| !is_too_costly && !interrupt.is_set() && !is_late());
     };
 
     let threads = if subject.program.is_some() { jobs } else { 1 };
@@ -361,23 +331,6 @@ fn to_failure(error: &SearchError, failing: &Scenario) -> Failure {
     }
 }
 
-/// Returns `smallest` with its origin in `about`.
-/// Drops its expectations, except a bound whose violation is the failure.
-fn note_origin(smallest: &Scenario, failing: &Scenario, fingerprint: &str) -> Scenario {
-    let Scenario { name, seed, .. } = failing;
-    let about =
-        format!("The smallest scenario found that fails like {name} with seed {seed}: {fingerprint}.");
-
-    let mut expect = Expect::default();
-    if let Some(Fingerprint::Bound { figure }) = Fingerprint::parse(fingerprint)
-        && let Some((name, bound)) = failing.expect.bounds.get_key_value(figure)
-    {
-        expect.bounds.insert(name.clone(), bound.clone());
-    }
-
-    Scenario { about, expect, ..smallest.clone() }
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
@@ -387,7 +340,7 @@ mod tests {
     use crate::failure::Exit;
     use crate::protocol::gossip::Gossip;
     use crate::results::progress::ProgressOutput;
-    use crate::run::{DrawnSchedule, RepeatedRuns, of, read};
+    use crate::run::{DrawnSchedule, RepeatedRuns, Summary, of, read};
     use crate::scenario::document::{Document, ScenarioError};
     use crate::sim::Observer;
 

@@ -10,9 +10,10 @@ use std::time::Instant;
 use rumormill_core::internal::UnknownCause;
 
 use super::unserved::UnservedRuns;
-use super::{Hunt, MeasuredRun, repetition};
-use crate::campaign::findings::save::{SavedFile, save_failure_of_hunt};
+use super::{Hunt, MeasuredRun};
 use crate::campaign::findings::{FailedRun, FailedRuns, MAX_DIFFERENT_FAILURES};
+use crate::campaign::measured_run::repetition;
+use crate::campaign::save::SavedFile;
 use crate::campaign::stored_hunt;
 use crate::campaign::strategies::stress;
 use crate::results::hunt_result::{Finding, HuntResult};
@@ -77,7 +78,7 @@ impl<'a> Journal<'a> {
         {
             return None;
         }
-        let file = save_failure_of_hunt(self.hunt.subject, failure, self.hunt.folder).ok()?;
+        let file = failure.save(self.hunt.subject, self.hunt.folder).ok()?;
         self.saved.push((failure.to_saved_finding(self.hunt.subject, &file.path), file.clone()));
         Some(file.path)
     }

@@ -8,23 +8,13 @@ use rumormill_core::internal::{RunQuotes, UnknownCause};
 use super::{Hunt, MeasuredRun};
 use crate::base::text::file_names::from_os;
 use crate::base::text::shell_word;
-use crate::campaign::findings::save::save_unknown_run;
+use crate::campaign::measured_run::UnservedRun;
+use crate::campaign::save::save_unknown_run;
 use crate::cancellation::is_past_deadline;
 use crate::report::commands::scenario_command;
 use crate::results::hunt_result::{HuntResult, Obstacle, UnknownRun};
-use crate::run::Summary;
-use crate::scenario::Scenario;
 
-/// A run without a verdict, or a pass with hardly a success.
-pub(super) struct UnservedRun {
-    /// It lists its faults and requests.
-    pub(super) scenario: Scenario,
-    pub(super) summary: Summary,
-    /// What is wrong with it, and which run of the hunt it is.
-    pub(super) message: String,
-}
-
-/// The first such run for each cause of an unknown verdict. That of `None` has passed.
+/// The first unserved run for each cause of an unknown verdict. That of `None` has passed.
 #[derive(Default)]
 pub(super) struct UnservedRuns(BTreeMap<Option<UnknownCause>, Arc<UnservedRun>>);
 

@@ -4,8 +4,8 @@ use serde_json::{Map, Value, json};
 
 use super::{LatencyShape, Settings};
 use crate::base::time::Span;
-use crate::campaign::findings::save::has_key;
-use crate::campaign::plan::kinds;
+use crate::campaign::save::has_key;
+use crate::campaign::settings::kinds;
 use crate::deployment::Deployment;
 use crate::failure::Failure;
 use crate::registry::command;

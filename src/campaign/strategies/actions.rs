@@ -5,6 +5,7 @@
 //! after the data has changed. What an action has not stored shows only after a restart. Random faults rarely
 //! come in these orders.
 
+use rumormill_core::internal::plan::Turn;
 use rumormill_core::internal::roles_of;
 use rumormill_core::internal::script::{
     Absence, Cue, Effect, Interruptions, Line, Rest, Round, Script, Target, scale,
@@ -13,10 +14,10 @@ use rumormill_core::internal::script::{
 use super::restarts::{to_action_line, to_interruption};
 use crate::base::rng::Key;
 use crate::base::time::Span;
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
 

@@ -4,16 +4,17 @@
 //! Its lock or lease can then expire, and what it has read can become stale, while its write is still
 //! acknowledged. A random pause rarely has both the right moment and the right length.
 
+use rumormill_core::internal::plan::Turn;
 use rumormill_core::internal::script::{
     Anchor, Cue, Line, Rest, Round, Script, StepEvent, Target, TaskClass, UsualTask, scale,
 };
 
 use super::steps::pairs::to_client_pause;
 use crate::base::time::Span;
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::PacketHost;
 use crate::sim::fault::NemesisKind;

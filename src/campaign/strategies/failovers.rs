@@ -1,13 +1,14 @@
 //! Failovers in a row: takes one replica away after the other, each just when the one before returns.
 
+use rumormill_core::internal::plan::{FAILOVER_SHARE, Turn};
 use rumormill_core::internal::script::Failovers;
 
 use super::acknowledgements;
 use crate::base::id::NodeId;
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::run::Protocol;
 
 /// The factor by which servers get more requests per second.
@@ -57,7 +58,12 @@ impl Strategy for FailoverRuns {
         let mut run = basis.begin_variant(&self.timed, turn.seed, Size::Medium);
         let members = run.scenario.members();
         let replicas = self.replicas.iter().copied().filter(|node| members.contains(*node)).collect();
-        run.scripts.push(self.failovers.draw(turn.seed, run.time_limit, run.to_fault_period(0.88), replicas));
+        run.scripts.push(self.failovers.draw(
+            turn.seed,
+            run.time_limit,
+            run.to_fault_period(FAILOVER_SHARE),
+            replicas,
+        ));
         if turn.number % 2 == 1 {
             acknowledgements::add_script(&mut run, basis);
         }

@@ -2,16 +2,18 @@
 //!
 //! A hunt that lacks that kind, such as one of Maelstrom nodes, gets faults as long as those of `test`.
 
+use rumormill_core::internal::plan::Turn;
+
 use crate::base::id::NodeSet;
 use crate::base::rng::Key;
 use crate::base::time::Span;
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::kinds::name_of;
-use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::series::{draw_faults, list_lasting, take_in_turn};
-use crate::campaign::plan::{Basis, PlannedRun};
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::series::{draw_faults, list_lasting, take_in_turn};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::campaign::settings::NodeKind;
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::settings::kinds::name_of;
 use crate::results::hunt_result::NotTried;
 use crate::run::Protocol;
 use crate::sim::fault::{FaultKind, NemesisKind};

@@ -1,11 +1,13 @@
 //! The scenario's own nemesis, whose faults mostly respond to events.
 //! It is the only strategy if the user has chosen how faults are combined.
 
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::placement::place_around_faults;
-use crate::campaign::plan::planner::Planner;
-use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use rumormill_core::internal::plan::Turn;
+
+use crate::campaign::planning::placement::place_around_faults;
+use crate::campaign::planning::planner::Planner;
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::fault::{Nemesis, NemesisKind};
 
@@ -14,7 +16,7 @@ pub(in crate::campaign) const NAME: &str = "nemesis";
 /// Its first runs are as long as the later ones of a swarm, because its faults wait for recoveries.
 const HEAD_START: u64 = 3;
 
-/// Its share of the seeds, and its share if swarms or walks do a part of its work.
+/// Its share of the seeds, and its share if swarms do a part of its work.
 const SHARE: u32 = 10;
 const SMALL_SHARE: u32 = 4;
 
@@ -36,8 +38,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
     let kinds = [&planner.basis.kinds[..], &[NemesisKind::Reactive]].concat();
     let can_react = Nemesis { kinds, ..nemesis }.validation_error().is_none();
     let only_reacts = is_open && can_react && planner.given.nodes.has_disks();
-    let has_walks = super::walks::offer(planner).is_ok();
-    let share = if only_reacts || has_walks { SMALL_SHARE } else { SHARE };
+    let share = if only_reacts { SMALL_SHARE } else { SHARE };
     Ok(Box::new(OwnNemesis { only_reacts, is_varied: is_open, share }))
 }
 

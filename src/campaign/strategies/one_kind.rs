@@ -1,13 +1,14 @@
 //! Faults of a single kind.
 //! Among twenty kinds they are rare, and restarts erase their damage, such as a cached address.
 
+use rumormill_core::internal::plan::Turn;
 use rumormill_core::internal::{Drawn, KindRow};
 
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::planner::Planner;
-use crate::campaign::plan::series::take_in_turn;
-use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::planner::Planner;
+use crate::campaign::planning::series::take_in_turn;
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::fault::NemesisKind;
 

@@ -3,6 +3,7 @@
 //!
 //! The run without faults does not show those steps, so each run first lets each of them happen whole.
 
+use rumormill_core::internal::plan::{SEEDS_PER_CYCLE, Turn};
 use rumormill_core::internal::script::{
     Absence, Cue, Effect, Interruption, Interruptions, Line, Rest, Round, Script, Target, scale,
 };
@@ -11,10 +12,10 @@ use rumormill_core::internal::{ACTION_TIME, Action, roles_of};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
 use crate::base::time::Span;
-use crate::campaign::plan::deal::{SEEDS_PER_CYCLE, Size, Turn};
-use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::{Basis, PlannedRun};
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::run::Protocol;
 use crate::sim::fault::{FaultKind, NemesisKind};
 

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeSet;
 
+use rumormill_core::internal::plan::Turn;
 use rumormill_core::internal::roles_of;
 use rumormill_core::internal::script::{
     Absence, Cue, Effect, Line, Mark, Rest, Round, Script, StepEvent, Target, UsualTask, scale,
@@ -15,11 +16,11 @@ use rumormill_core::internal::script::{
 use super::acknowledgements;
 use crate::base::rng::{Key, Stream};
 use crate::base::time::Span;
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::{Basis, PlannedRun};
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::campaign::settings::NodeKind;
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::results::step_coverage::{StepCoverage, StepFault};
 use crate::run::Protocol;
 

@@ -1,16 +1,17 @@
 //! No faults, but all clients busy.
 //! Races between requests and lagging replicas need many requests that overlap.
 
+use rumormill_core::internal::plan::{BATCH_SIZES, Turn};
+
 use crate::base::time::Span;
-use crate::campaign::findings::save::has_key;
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::planner::BATCH_SIZES;
-use crate::campaign::plan::planner::{Planner, TimedScenario};
-use crate::campaign::plan::{Basis, PlannedRun};
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
+use crate::campaign::save::has_key;
 use crate::campaign::settings::LatencyShape;
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::failure::Failure;
-use crate::results::pace;
+use crate::results::stress;
 use crate::run::Protocol;
 
 pub(in crate::campaign) const NAME: &str = "stress";
@@ -38,7 +39,7 @@ pub(super) fn offer(planner: &Planner<'_>) -> Offer {
 }
 
 /// Returns the load of the first run, and that of the later ones.
-pub(in crate::campaign) fn choose_loads(planner: &Planner<'_>) -> Result<[pace::Stress; 2], Refusal> {
+pub(in crate::campaign) fn choose_loads(planner: &Planner<'_>) -> Result<[stress::Stress; 2], Refusal> {
     let usual = planner.largest();
     let drawn = usual.load_ranges.and_then(|ranges| ranges.concurrency).map(to_upper_half);
     let client_count = drawn.map(|[least, _]| least).or(usual.concurrency).unwrap_or(1);
@@ -53,10 +54,10 @@ pub(in crate::campaign) fn choose_loads(planner: &Planner<'_>) -> Result<[pace::
         || planner.given.replaces("load_ranges");
     require(!has_ranges, Refusal::Choice("load_ranges is given; leave it out"))?;
     require(planner.given.load.rate.is_none(), Refusal::Choice("the rate is given; leave it out"))?;
-    Ok(REQUEST_COUNTS.map(|count| pace::Stress::new(capacity, planner.time_limit.as_secs_f64(), count)))
+    Ok(REQUEST_COUNTS.map(|count| stress::Stress::new(capacity, planner.time_limit.as_secs_f64(), count)))
 }
 
-fn load(planner: &Planner<'_>, load: pace::Stress) -> Result<TimedScenario, Failure> {
+fn load(planner: &Planner<'_>, load: stress::Stress) -> Result<TimedScenario, Failure> {
     let mut settings = planner.given.clone();
     settings.network.latency_shape.get_or_insert(LatencyShape::Exponential);
     settings.load.batch = Some(BATCH_SIZES);

@@ -1,13 +1,17 @@
 //! Faults of several kinds at random times, for bugs that need several at once. Each kind has a fair share.
 
+use rumormill_core::internal::plan::Turn;
+
 use super::acknowledgements;
 use crate::base::rng::Key;
-use crate::campaign::plan::deal::{Size, Turn};
-use crate::campaign::plan::planner::Planner;
-use crate::campaign::plan::series::{causes_restarts, draw_faults, draw_series, list_lasting, take_in_turn};
-use crate::campaign::plan::{Basis, PlannedRun};
+use crate::campaign::planning::planner::Planner;
+use crate::campaign::planning::series::{
+    causes_restarts, draw_faults, draw_series, list_lasting, take_in_turn,
+};
+use crate::campaign::planning::size::Size;
+use crate::campaign::planning::strategy::{Offer, Refusal, Strategy, require};
+use crate::campaign::planning::{Basis, PlannedRun};
 use crate::campaign::settings::NodeKind;
-use crate::campaign::strategy::{Offer, Refusal, Strategy, require};
 use crate::deployment::DEFAULT_SETTLE;
 use crate::run::Protocol;
 use crate::sim::fault::{Fault, NemesisKind};

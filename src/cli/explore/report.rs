@@ -11,7 +11,7 @@ use super::left_out::{self, Omission};
 use super::remaining::RemainingRuns;
 use super::{ExploreScope, brief};
 use crate::base::text::{format_count, printable};
-use crate::campaign::findings::save;
+use crate::campaign::save;
 use crate::campaign::tracing::record_timeline;
 use crate::cli::page::{Annotations, Html, rerun_for_page};
 use crate::cli::{CliResult, Failure, format_row, print, shell_word, tested_program};

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{ExploreScope, report};
-use crate::campaign::findings::save;
-use crate::campaign::findings::save::with_program;
+use crate::campaign::save;
+use crate::campaign::save::with_program;
 use crate::cli::load::LoadedScenario;
 use crate::cli::page::Html;
 use crate::cli::stored_sweep::{manifest_name, stored_points};

@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use crate::base::hash::hash_of;
 use crate::base::time::Span;
-use crate::campaign::findings::save::{self, format_with_program, sanitize_file_name};
+use crate::campaign::save::{self, format_with_program, sanitize_file_name};
 use crate::cli::shell_word;
 use crate::picture::live::Slider;
 use crate::report::commands::run_command;

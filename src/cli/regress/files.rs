@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use rumormill_core::internal::retest::{UnreadableFolder, list_saved_failures};
+
 use crate::base::text::file_names::{from_os, to_path};
 use crate::cli::Failure;
 use crate::cli::load::find_builtin_text;
@@ -21,7 +23,7 @@ pub(super) fn find(names: &[String]) -> Vec<FoundFile> {
     for name in names {
         let path = to_path(name);
         if path.is_dir() {
-            if !search.add_folder(&path, &mut BTreeSet::new()) {
+            if !search.add_folder(&path) {
                 let text = format!("{name}: this folder has no saved failure (*.json), so nothing is tested");
                 search.add_error(&path, Failure::usage(text));
             }
@@ -53,33 +55,15 @@ impl Search {
     }
 
     /// Returns whether the folder has a file or an error.
-    /// `visited` has the folders so far, because symbolic links may form a cycle.
-    fn add_folder(&mut self, folder: &Path, visited: &mut BTreeSet<PathBuf>) -> bool {
-        if !visited.insert(canonical(folder)) {
-            return false;
-        }
-
-        let entries = std::fs::read_dir(folder)
-            .and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect::<Result<BTreeSet<_>, _>>());
-        let paths = match entries {
-            Ok(paths) => paths,
-            Err(error) => {
-                self.add_error(folder, Failure::file(folder, &error));
-                return true;
-            }
-        };
-
-        let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.as_encoded_bytes()[0] == b'.');
-        let mut has_entry = false;
-        for path in paths.iter().filter(|path| !is_hidden(path)) {
-            if path.is_dir() {
-                has_entry |= self.add_folder(path, visited);
-            } else if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json")) {
-                self.add_file(path);
-                has_entry = true;
+    fn add_folder(&mut self, folder: &Path) -> bool {
+        let entries = list_saved_failures(folder);
+        for entry in &entries {
+            match entry {
+                Ok(path) => self.add_file(path),
+                Err(UnreadableFolder { path, error }) => self.add_error(path, Failure::file(path, error)),
             }
         }
-        has_entry
+        !entries.is_empty()
     }
 }
 

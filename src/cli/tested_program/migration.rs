@@ -5,7 +5,7 @@ use rumormill_core::internal::SavedProgram;
 
 use super::unknown_program;
 use crate::base::text::file_names::from_os;
-use crate::campaign::findings::save::{PROGRAM_KEY, with_program};
+use crate::campaign::save::{PROGRAM_KEY, with_program};
 use crate::scenario::document::Document;
 use crate::scenario::tested_program::TestedProgram;
 

@@ -4,8 +4,8 @@
 use my_node::MyNode;
 use rumormill::cluster::{Cluster, ms, secs};
 use rumormill::explore::{Bounds, Kind, explore};
-use rumormill::run::of;
-use rumormill::strategy::storms;
+use rumormill::run::{assert_all_fixed, of};
+use rumormill::strategy::{Budget, storms};
 use rumormill::workload::lin_kv::{Request, Response};
 
 /// A test that fails with this cluster prints a scenario that repeats the run.
@@ -62,11 +62,15 @@ fn a_write_survives_any_two_faults() {
     explore(of::<MyNode>(), &cluster.scenario(), &bounds).assert_survived();
 }
 
-/// Most of the 100 cases make many short runs, with dense faults of the kinds that storm.json lists. For a
-/// longer search, set `PROPTEST_CASES`.
-///
-/// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
+/// Makes many short runs on all cores, with new seeds each time, and with dense faults of the kinds that
+/// storm.json lists. A run that fails is shrunk, and saved in failures/.
 #[test]
 fn any_storm_passes() {
-    storms::<MyNode>(include_str!("../storm.json")).assert_pass(100);
+    storms::<MyNode>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(10));
+}
+
+/// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.
+#[test]
+fn saved_failures_are_fixed() {
+    assert_all_fixed::<MyNode>("failures");
 }

@@ -3,7 +3,8 @@
 
 use my_node::MyNode;
 use rumormill::cluster::{Cluster, ms, secs};
-use rumormill::strategy::storms;
+use rumormill::run::assert_all_fixed;
+use rumormill::strategy::{Budget, storms};
 use rumormill::workload::lin_kv::{Request, Response};
 use rumormill_tokio::Async;
 
@@ -49,10 +50,15 @@ fn a_write_survives_a_crash_of_all_nodes() {
     assert_eq!(cluster.call(1, read()), Ok(Response::ReadOk { value: 1.into() }));
 }
 
-/// Most of the 30 cases make many short runs with dense faults. For a longer search, set `PROPTEST_CASES`.
-///
-/// Tries new seeds each time, and first those that have failed: commit `tests/node.proptest-regressions`.
+/// Makes many short runs on all cores, with new seeds each time, and with dense faults of the kinds that
+/// storm.json lists. A run that fails is shrunk, and saved in failures/.
 #[test]
 fn any_storm_passes() {
-    storms::<Async<MyNode>>(include_str!("../storm.json")).assert_pass(30);
+    storms::<Async<MyNode>>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(10));
+}
+
+/// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.
+#[test]
+fn saved_failures_are_fixed() {
+    assert_all_fixed::<Async<MyNode>>("failures");
 }

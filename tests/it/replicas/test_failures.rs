@@ -42,7 +42,7 @@ fn printed_scenario(message: &str) -> String {
 #[test]
 fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     let message = failure_of_property::<KEEPS_REMOVALS_TO_ITSELF>(passes);
-    let explanation = between(&message, "\"#);\n}\n\n", "\n  saved");
+    let explanation = between(&message, "a storm.\n\n", "\n  saved");
     expect_test::expect![[r#"
                     n1     n2
            0.000 s  │      ●  c2: update {Add {element 6}} → ok  ⇒ added gains [6, 774364]
@@ -63,7 +63,9 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
 
     assert!(message.contains("rumormill::run::assert_fixed::<OrSet<1>>(r#"), "{message}");
     let scenario = printed_scenario(&message);
-    assert!(failure_of(|| assert_fixed::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(&scenario)).ends_with(explanation));
+    assert!(
+        failure_of(|| assert_fixed::<OrSet<KEEPS_REMOVALS_TO_ITSELF>>(&scenario)).starts_with(explanation)
+    );
     assert_fixed::<OrSet<RIGHT>>(&scenario);
 }
 
@@ -107,7 +109,7 @@ fn a_panic_of_a_node_is_printed_once() {
     let test = || eprintln!("{}", failure_of_property::<PANICS>(passes));
     let Some(stderr) = stderr_of("a_panic_of_a_node_is_printed_once", test) else { return };
     assert_eq!(stderr.matches("nothing is ever removed").count(), 1, "{stderr}");
-    assert!(stderr.contains(" panics  ✗\n\nFAIL  n"), "{stderr}");
+    assert!(stderr.contains("\nFAIL  n") && stderr.contains(" panics  ✗"), "{stderr}");
     assert!(stderr.contains(" panicked at tests/it/replicas.rs:"), "{stderr}");
     assert!(stderr.contains("nothing is ever removed, left: 1, right: 0.\n"), "{stderr}");
 }

@@ -11,6 +11,7 @@ use crate::base::figure::{Figure, Metric, Unit, key};
 use crate::base::hash::IndexMap;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::text::format_count;
+use crate::base::text::printable;
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 use crate::scenario::expect::valid_bounds;
@@ -147,6 +148,21 @@ pub fn identify_failure(scenario: &Scenario, summary: &Summary) -> Option<String
         Some(location) => Some(format!("{fingerprint}: {location}")),
         None => Some(fingerprint),
     }
+}
+
+/// Returns whether a run has looked for problems of this kind, so that their absence means something.
+pub fn has_judged(summary: &Summary, kind: &str) -> bool {
+    if ProblemKind::from_kind(kind) != Some(ProblemKind::Check) {
+        return !summary.stopped_at_failure();
+    }
+    let is_this_check = |name: &&str| ProblemKind::Check.with_detail(&printable(name)) == kind;
+    summary.programs.passed_checks.iter().any(is_this_check)
+        || summary.problems.iter().any(|problem| problem.kind == kind)
+}
+
+/// Returns whether a run fails or misses a bound. A run without a verdict does neither.
+pub(crate) fn is_failure(scenario: &Scenario, summary: &Summary) -> bool {
+    summary.verdict != Verdict::Unknown && summary.fingerprint(scenario).is_some()
 }
 
 impl Summary {

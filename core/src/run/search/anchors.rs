@@ -23,13 +23,13 @@ const MAX_RECORDED_EVENTS: u64 = 2_000_000;
 
 /// A run in which faults have waited for their steps.
 #[derive(Debug)]
-pub struct AnchoredRun {
+pub(crate) struct AnchoredRun {
     /// The scenario that has the same run without anchors. It lacks the faults whose steps have not come.
-    pub scenario: Scenario,
+    pub(crate) scenario: Scenario,
     /// The summary of that run.
-    pub summary: Summary,
+    pub(crate) summary: Summary,
     /// For each of the given anchors, the position of its step among all of its task, if that step has come.
-    pub positions: Vec<Option<u32>>,
+    pub(crate) positions: Vec<Option<u32>>,
     /// The driver of the run, which has kept its steps.
     pub(crate) driver: SharedDriver,
 }
@@ -65,7 +65,7 @@ pub fn find_anchors(
 ///
 /// Each of `aims` pairs a saved fault with the step to wait for. A fault is identified by its time, and an
 /// aim is ignored if the scenario has no fault at that time.
-pub fn run_anchored(
+pub(crate) fn run_anchored(
     protocol: &dyn Protocol,
     scenario: &Scenario,
     aims: &[(&AnchoredFault, Anchor)],

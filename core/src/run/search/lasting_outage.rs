@@ -101,12 +101,14 @@ impl LastingOutage {
         None
     }
 
-    /// Returns the scenario without the key `tolerates`, and with nodes that return at the end of the load.
-    pub fn to_temporary(&self) -> Scenario {
+    /// Returns the scenario without the key `tolerates`, and with nodes that return after `longest`, or at
+    /// the end of the load if that comes first.
+    pub(super) fn to_temporary(&self, longest: Span) -> Scenario {
         let mut scenario = self.scenario.clone();
         scenario.set_tolerates(None);
         for fault in scenario.faults.iter_mut().rev().take(self.nodes.len()) {
-            fault.lasts = None;
+            let ends_early = storm_end(&self.scenario).is_some_and(|end| longest < end.since(fault.at));
+            fault.lasts = ends_early.then_some(longest);
         }
         scenario
     }

@@ -5,14 +5,37 @@ use serde_json::{Value as Json, json};
 
 use super::protocol::{Protocol, read};
 use crate::base::ratio::Chance;
+use crate::base::text::printable;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
 use crate::scenario::document::{Document, ScenarioError};
 use crate::scenario::{Choice, Scenario};
 
+/// Says so if nodes in Rust no longer have a setting of a file, or a rare path of its passing run.
+pub fn explain_outdated(
+    protocol: &dyn Protocol,
+    document: &Document,
+    scenario: &Scenario,
+    summary: &Summary,
+) -> Option<String> {
+    if scenario.program.is_some() {
+        return None;
+    }
+    explain_unknown_setting(protocol, document).or_else(|| {
+        let path = find_unasked_path(scenario, summary)?;
+        Some(format!("no node asks for its rare path `{}`", printable(&path)))
+    })
+}
+
+/// Says so if the protocol rejects or ignores a setting of a file.
+pub fn explain_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
+    let setting = find_unknown_setting(protocol, document)?;
+    Some(format!("the protocol has no setting `{}`", printable(&setting)))
+}
+
 /// Returns a rare path that the scenario switches on, and about which no node has asked in its run.
 /// External programs are not checked.
-pub fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<String> {
+pub(super) fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<String> {
     if scenario.program.is_some() {
         return None;
     }
@@ -26,7 +49,7 @@ pub fn find_unasked_path(scenario: &Scenario, summary: &Summary) -> Option<Strin
 
 /// Returns the path of a setting in the document that the protocol rejects as unknown, or ignores.
 /// Returns `None` if there is none, or if the document has another error.
-pub fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
+fn find_unknown_setting(protocol: &dyn Protocol, document: &Document) -> Option<String> {
     let choice: Choice = document.get("protocol")?.ok()?;
     let seed = document.get("seed").and_then(Result::ok).unwrap_or_default();
     let settings: Json = serde_json::from_str(&choice.to_drawn(seed).config.0).ok()?;

@@ -10,6 +10,7 @@ use crate::base::rng::Reseed;
 use crate::base::value::Value;
 use crate::run::judging::Summary;
 use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::file::ScenarioFile;
 use crate::scenario::{Choice, ExplicitOperation, Scenario};
 use crate::sim::fault::Fault;
 use crate::sim::reactive::steering::Steering;
@@ -221,8 +222,13 @@ pub const MAX_TRACED_VALUES: usize = 50;
 /// # Errors
 /// The first invalid value, with its position.
 pub fn read(protocol: &dyn Protocol, name: &str, text: &str) -> Result<Scenario, ScenarioError> {
-    let document = Document::parse(name, text)?;
-    protocol.in_full(&Scenario::read(&role_names::with_role_names(protocol, &document))?, &document)
+    Ok(read_file(protocol, &Document::parse(name, text)?)?.scenario)
+}
+
+/// Like [`read`], with the keys that a file has besides its scenario.
+pub(crate) fn read_file(protocol: &dyn Protocol, document: &Document) -> Result<ScenarioFile, ScenarioError> {
+    let file = ScenarioFile::read(&role_names::with_role_names(protocol, document))?;
+    Ok(ScenarioFile { scenario: protocol.in_full(&file.scenario, document)?, ..file })
 }
 
 /// Runs and judges a scenario.

@@ -53,6 +53,11 @@ pub fn has_too_little_to_judge(scenario: &Scenario, summary: &Summary) -> bool {
     summary.verdict == Verdict::Unknown && summary.problems.iter().all(is_about_lack) && !has_served_system
 }
 
+/// Returns whether a run has no verdict and no problem, so that a larger load may give it a verdict.
+pub(crate) fn is_too_small(summary: &Summary) -> bool {
+    summary.verdict == Verdict::Unknown && summary.problems.is_empty()
+}
+
 /// Returns whether a run has failed only because wipes destroyed data that no protocol could have kept.
 /// A search that has drawn these wipes must not blame the nodes. The scenario must list its faults.
 pub fn is_lost_to_wipes(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> bool {

@@ -1,16 +1,7 @@
-//! Finds out which varied settings and rare paths of a Rust node a failure needs.
+//! Scenarios with other values for the varied settings and rare paths of a Rust node.
 
-use super::protocol::Protocol;
 use crate::base::ratio::Chance;
-use crate::base::rng::Reseed;
-use crate::base::time::Time;
-use crate::run::execution::panics::QuietThread;
-use crate::run::judging::Summary;
-use crate::run::judging::summary::identify_failure;
 use crate::scenario::Scenario;
-
-/// Number of runs with other random draws that an alternative must pass in a Rust test.
-const REDRAWN_RUNS: u64 = 50;
 
 /// Returns the shrinker's candidates with simpler varied settings and rare paths.
 ///
@@ -31,15 +22,15 @@ pub(crate) fn list_simpler(scenario: &Scenario) -> Vec<Scenario> {
 }
 
 /// A setting or a rare path that a failure may need, and the scenarios that do without it.
-pub struct Alternatives {
+pub(super) struct Alternatives {
     /// Words such as "fanout=2".
-    pub words: String,
+    pub(super) words: String,
     /// One scenario for each other listed value.
-    pub scenarios: Vec<Scenario>,
+    pub(super) scenarios: Vec<Scenario>,
 }
 
 /// Returns the alternatives to each varied setting and each rare path of a scenario.
-pub fn list_alternatives(scenario: &Scenario) -> Vec<Alternatives> {
+pub(super) fn list_alternatives(scenario: &Scenario) -> Vec<Alternatives> {
     let mut all = Vec::new();
     for (index, setting) in scenario.protocol.list_varied(scenario.seed).iter().enumerate() {
         let others = setting.values.iter().filter(|value| **value != setting.drawn);
@@ -52,35 +43,6 @@ pub fn list_alternatives(scenario: &Scenario) -> Vec<Alternatives> {
         all.push(Alternatives { words: format!("the rare path `{name}`"), scenarios });
     }
     all
-}
-
-/// Names the varied settings and rare paths that a failure needs.
-///
-/// One is needed if some alternative to it avoids the failure, both with the original random draws and with
-/// all of `REDRAWN_RUNS` others. Any change shifts the timing, so nothing is named if other draws alone
-/// always avoid the failure.
-pub(crate) fn list_needed_variation(
-    protocol: &dyn Protocol,
-    scenario: &Scenario,
-    summary: &Summary,
-) -> Vec<String> {
-    let _quiet = QuietThread::begin();
-    let failure = identify_failure(scenario, summary);
-    let fails =
-        |other: &Scenario, reseed| identify_failure(other, &protocol.run(other, reseed, None)) == failure;
-    let fails_with_other_draws = |other: &Scenario| {
-        let mut seeds = (1..=REDRAWN_RUNS).map(|step| scenario.seed.wrapping_add(step));
-        seeds.any(|seed| fails(other, Some(Reseed { from: Time::ZERO, seed })))
-    };
-
-    let mut needs = list_alternatives(scenario);
-    if needs.is_empty() || !fails_with_other_draws(scenario) {
-        return Vec::new();
-    }
-
-    let is_cured = |other: &Scenario| !fails(other, None) && !fails_with_other_draws(other);
-    needs.retain(|alternatives| alternatives.scenarios.iter().any(is_cured));
-    needs.into_iter().map(|alternatives| alternatives.words).collect()
 }
 
 fn with_value(scenario: &Scenario, index: usize, json: &str) -> Scenario {

@@ -33,7 +33,7 @@ mod tests;
 mod walker;
 
 use moves::Move;
-pub use omissions::Omission;
+pub use omissions::LateOmission;
 use rarity::Rarity;
 pub use shortening::FailingWalk;
 use size::WalkSize;

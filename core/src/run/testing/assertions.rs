@@ -7,12 +7,11 @@ use rumormill_node::internal::AmbientKind;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
-use super::test_failure::{
-    describe_failure, describe_unknown, describe_verdict, explain, is_failure, type_in_code,
-};
+use super::test_failure::{describe_failure, describe_unknown, describe_verdict, type_in_code};
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
+use crate::run::judging::summary::is_failure;
 use crate::run::search::explicit::explicit;
 use crate::run::search::protocol::{Protocol, of, read};
 use crate::run::search::shrink::search::shrink_in_test;
@@ -47,30 +46,6 @@ pub fn assert_seeds_pass<N: Node<Workload: Workload>>(scenario: &str, seeds: Ran
     assert_durable(of::<N>(), &scenario);
     let scenario = with_random_rare_paths(scenario);
     or_panic(check_seeds(of::<N>(), AmbientKind::of::<N>(), &type_in_code::<N>(), scenario, seeds));
-}
-
-/// Runs a saved failure twice, and asserts that it no longer fails.
-/// A test that fails prints a call of this function.
-///
-/// A shrunk run may be too small to prove anything after the fix. That counts as fixed, too.
-///
-/// # Panics
-/// If either run fails or misses a bound, whatever verdict it expects.
-/// Also if the text is not a valid scenario for the node.
-#[track_caller]
-pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
-    let scenario = or_panic(read(of::<N>(), "the scenario", scenario));
-    assert_durable(of::<N>(), &scenario);
-    // This run is not quiet, so that RUST_BACKTRACE=1 shows the stack of a node that panics.
-    let first = of::<N>().run(&scenario, None, None);
-    let _quiet = QuietThread::begin();
-    let second = of::<N>().run(&scenario, None, None);
-
-    // Only the quiet run knows the location of a panic.
-    if let Some(summary) = [second, first].iter().find(|summary| is_failure(&scenario, summary)) {
-        let explanation = explain(of::<N>(), &scenario, summary);
-        panic!("the run still fails.\n\n{explanation}");
-    }
 }
 
 /// Runs the scenario with each seed. The error is the message with which the test fails.
@@ -130,10 +105,12 @@ fn describe_seed(protocol: &dyn Protocol, node_type: &str, scenario: &Scenario, 
     let original = explicit(protocol, scenario);
     let (smallest, summary) = match shrink_in_test(protocol, original.clone(), u64::MAX) {
         Some(shrunk) => (shrunk.scenario, shrunk.summary),
-        None => (original, summary),
+        None => (original.clone(), summary),
     };
-    let failure = describe_failure(protocol, node_type, &smallest, &summary);
-    format!("seed {} fails, and was shrunk. {failure}", scenario.seed)
+    let found = format!("in seed {}, which was shrunk", scenario.seed);
+    describe_failure(protocol, node_type, &original, &smallest, &summary)
+        .with_row("found", &found)
+        .to_string()
 }
 
 /// The number of seeds with some result, and a text about the first of them.

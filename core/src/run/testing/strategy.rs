@@ -1,13 +1,14 @@
 //! Random storms for property tests of your own node.
 //! Failing storms are shrunk in the same way as by `rumormill shrink`.
 //!
-//! Requires the feature `proptest`. As proptest's "minimal failing input", a storm prints its diagram, its
-//! verdict and a test that repeats it, and saves itself in `failures/`. If the judge reports a failure, the
+//! Requires the feature `proptest`. As proptest's "minimal failing input", a storm prints its verdict, its
+//! diagram and a test that repeats it, and saves itself in `failures/`. If the judge reports a failure, the
 //! storm is shrunk immediately, to the smallest one that fails for the same reason. If only your own property
 //! fails, proptest shrinks the storm by testing the property again and again, up to its limit
 //! `max_shrink_iters`. Some hundreds of iterations are needed.
 //!
-//! [`Storms::assert_pass`] is a whole test. For properties of your own, use the strategy in `proptest!`:
+//! [`Storms::assert_pass_within`] is a whole test. For properties of your own, use the strategy in
+//! `proptest!`:
 //!
 //! ```
 //! # use rumormill_core as rumormill;
@@ -38,7 +39,7 @@
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use proptest::prelude::RngExt as _;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
@@ -48,40 +49,50 @@ use rumormill_node::internal::AmbientKind;
 use super::cluster::or_panic;
 use super::determinism::check_scenario;
 use super::durable::assert_durable;
-use super::test_failure::{describe_failure, describe_unknown, explain, is_failure, type_in_code};
+use super::notes::print_note;
+use super::test_failure::{FailureMessage, describe_failure, describe_unknown, explain, type_in_code};
+use crate::base::text::printable;
+use crate::base::thread_pool::lock;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
 use crate::run::judging::rare_paths::rare_path_uses;
+use crate::run::judging::summary::is_failure;
 use crate::run::search::explicit::{explicit, explicit_schedule};
+use crate::run::search::plan::loads::find_open_settings;
+use crate::run::search::plan::{Plan, mix};
 use crate::run::search::protocol::{Protocol, of, read};
 use crate::run::search::shrink::Shrinker;
 use crate::run::search::shrink::search::shrink_in_test;
-use crate::run::search::unknown_runs::UnknownCount;
-use crate::run::search::walks::{FailingWalk, OpenSettings};
+use crate::run::search::walks::{FailingWalk, OpenSettings, SMALL_BATCH_COUNT};
 use crate::scenario::Scenario;
+use crate::scenario::expect::Expect;
 use crate::scenario::failure_text::{ScenarioText, VIEW};
 use crate::scenario::variation::with_random_rare_paths;
-use crate::workload::{FaultClass, Workload};
+use crate::workload::{FaultClass, Verdict, Workload};
 
-mod cases;
-mod omissions;
+mod assertions;
 mod verdicts;
+mod without_walks;
 
-use cases::Case;
-use verdicts::KnownOutcome;
+pub use assertions::Budget;
+use verdicts::{JudgedCase, StormVerdict, Tally};
+use without_walks::draw_without_walks;
 
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
     checks_determinism: bool,
     has_walks: bool,
+    /// proptest does not say when a test ends, so the first storm says what all of them leave out.
+    notes_omissions: bool,
     is_first_storm: AtomicBool,
     /// The scenario before its random choices are made.
     template: Storm,
     open: OpenSettings,
     survives: &'static [FaultClass],
-    /// The storms so far. They are counted only with walks.
-    count: Mutex<UnknownCount>,
+    /// Only a test with walks has a plan, and counts its cases.
+    plan: OnceLock<Plan>,
+    tally: Mutex<Tally>,
 }
 
 /// Returns a strategy that runs the scenario with random seeds, for nodes of type `N`. The load, the faults,
@@ -94,16 +105,17 @@ pub struct Storms {
 /// Also if its faults need a durable state for which the node has no method.
 #[track_caller]
 pub fn storms<N: Node<Workload: Workload>>(scenario: &str) -> Storms {
-    let written = Storm::from_scenario::<N>(scenario);
-    let template = written.with_scenario(with_random_rare_paths(written.scenario.clone()));
+    let template = Storm::from_scenario::<N>(scenario);
     Storms {
+        open: find_open_settings(scenario, &template.scenario),
         template,
-        open: cases::find_open_settings(scenario, &written.scenario),
         survives: N::Workload::SURVIVES,
         checks_determinism: true,
         has_walks: false,
         is_first_storm: AtomicBool::new(true),
-        count: Mutex::default(),
+        notes_omissions: true,
+        plan: OnceLock::new(),
+        tally: Mutex::default(),
     }
 }
 
@@ -118,8 +130,9 @@ impl Storms {
     ///
     /// Such a case makes dozens of *walks*: short runs with few requests, whose faults begin and end at
     /// the steps of nodes. Its storm is the first walk that the judge fails, or else the last one. Walks use
-    /// only the kinds of faults of the scenario's nemesis. They choose the rate, the time limit and the
-    /// interval if the scenario leaves them out, and with the kind "long-outage" some last for minutes.
+    /// only the kinds of faults of the scenario's nemesis. With the kind "long-outage", some last for
+    /// minutes. If the scenario leaves out the interval, the time limit or the rate, a few first runs measure
+    /// what suits the nodes. Bounds in `expect` do not apply, because they describe the scenario's own run.
     /// If the scenario rules out something that often finds bugs, the first case says so on stderr.
     ///
     /// As in a hunt, a few storms without a verdict do not matter: the case draws another one. The test gets
@@ -151,7 +164,10 @@ pub struct Storm {
     protocol: &'static dyn Protocol,
     ambient: AmbientKind,
     node_type: fn() -> String,
-    outcome: Option<KnownOutcome>,
+    /// The verdict, if drawing the storm has shown it.
+    verdict: Option<StormVerdict>,
+    /// The scenario of which this is a smaller version, if any.
+    shrunk_from: Option<Arc<Scenario>>,
 }
 
 impl Storm {
@@ -170,7 +186,8 @@ impl Storm {
             protocol: of::<N>(),
             ambient: AmbientKind::of::<N>(),
             node_type: type_in_code::<N>,
-            outcome: None,
+            verdict: None,
+            shrunk_from: None,
         }
     }
 
@@ -193,49 +210,54 @@ impl Storm {
     }
 
     fn with_scenario(&self, scenario: Scenario) -> Storm {
-        Storm { scenario, with_listed_paths: OnceLock::new(), outcome: None, ..*self }
+        Storm { scenario, with_listed_paths: OnceLock::new(), verdict: None, shrunk_from: None, ..*self }
+    }
+
+    /// Runs a storm for which a test has failed, saves it, and returns the message of that test.
+    fn describe(&self) -> FailureMessage {
+        let Storm { protocol, node_type, .. } = *self;
+        let scenario = self.scenario();
+        if let Some(StormVerdict::TooFewVerdicts(count, cause)) = self.verdict {
+            let explanation = format!("This test proves nothing: {}.\n\n", count.describe_excess(cause));
+            return FailureMessage {
+                explanation,
+                commands: describe_unknown(protocol, scenario),
+                test: None,
+            };
+        }
+
+        let summary = self.run();
+        if is_failure(scenario, &summary) {
+            let original = self.shrunk_from.as_deref().unwrap_or(scenario);
+            return describe_failure(protocol, &node_type(), original, scenario, &summary);
+        }
+
+        let file = ScenarioText::new(scenario.to_concise_json());
+        let mut commands = file.save(&[VIEW]);
+
+        // Shrinking has probably removed all requests, and with them the reason.
+        if let Some(original) = self.shrunk_from.as_deref()
+            && self.with_scenario(original.clone()).run().verdict == Verdict::Unknown
+        {
+            let advice = "`assert_pass` and `with_walks` tolerate a few such storms";
+            let run = describe_unknown(protocol, original);
+            commands += &format!("\nThe storm had no verdict before it was shrunk. {advice}.\n\n{run}");
+        }
+
+        let explanation = explain(protocol, scenario, &summary);
+        FailureMessage { explanation, commands, test: Some(file.property_test(&node_type())) }
     }
 }
 
 impl fmt::Debug for Storm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Storm { protocol, node_type, .. } = self;
-        let scenario = self.scenario();
-
         // proptest uses the plain form for every case if it caches results, and for a comment in its file of
         // failures.
-        if !f.alternate() {
-            return write!(f, "a scenario:\n{}", scenario.to_concise_json());
+        if f.alternate() {
+            write!(f, "a storm.\n\n{}", self.describe())
+        } else {
+            write!(f, "a scenario:\n{}", self.scenario().to_concise_json())
         }
-
-        if let Some(KnownOutcome::TooFewVerdicts(count, cause)) = self.outcome {
-            let excess = count.describe_excess(cause);
-            let run = describe_unknown(*protocol, scenario);
-            return write!(f, "a run without a verdict. This test proves nothing: {excess}.\n\n{run}");
-        }
-
-        let summary = self.run();
-        if is_failure(scenario, &summary) {
-            let failure = describe_failure(*protocol, &node_type(), scenario, &summary);
-            return write!(f, "a run that fails. {failure}");
-        }
-
-        let file = ScenarioText::new(scenario.to_concise_json());
-        let test = file.property_test(&node_type());
-        let explanation = explain(*protocol, scenario, &summary);
-        write!(
-            f,
-            "a run in which the judge finds no failure. {test}\n{explanation}\n{}",
-            file.save(&[VIEW])
-        )?;
-
-        // Shrinking has probably removed all requests, and with them the reason.
-        if let Some(KnownOutcome::ShrunkFromUnknown(original)) = &self.outcome {
-            let advice = "`assert_pass` and `with_walks` tolerate a few such storms";
-            let run = describe_unknown(*protocol, original);
-            write!(f, "\nThe storm had no verdict before it was shrunk. {advice}.\n\n{run}")?;
-        }
-        Ok(())
     }
 }
 
@@ -244,48 +266,110 @@ impl Strategy for Storms {
     type Value = Storm;
 
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        // Without walks, a saved seed must draw the storm that it drew in released versions.
-        if self.has_walks { self.draw_with_verdict(runner) } else { self.draw(runner) }
+        let _quiet = QuietThread::begin();
+        let is_first = self.is_first_storm.swap(false, Ordering::Relaxed);
+        let tree = if self.has_walks {
+            let small = if is_first { self.begin_search() } else { None };
+            self.to_tree(small.unwrap_or_else(|| self.draw_with_verdict(runner)))
+        } else {
+            let Storm { protocol, scenario, .. } = &self.template;
+            let seeded = with_random_rare_paths(Scenario { seed: runner.rng().random(), ..scenario.clone() });
+            self.to_unjudged_tree(&draw_without_walks(*protocol, seeded))
+        };
+
+        if is_first {
+            self.assert_deterministic(&tree.original.scenario);
+        }
+        Ok(tree)
     }
 }
 
 impl Storms {
-    /// Draws a seed, and makes a storm of it.
-    /// The first storm is also checked for determinism.
-    fn draw(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        let Storms { template, checks_determinism, has_walks, is_first_storm, open, .. } = self;
-        let is_first = is_first_storm.swap(false, Ordering::Relaxed);
-        if is_first
-            && *has_walks
-            && let Some(omissions) = omissions::describe_omissions(&template.scenario, *open, self.survives)
-        {
-            omissions::print_omissions(&template.scenario, &omissions);
-        }
-
-        let _quiet = QuietThread::begin();
-        let scenario = Scenario { seed: runner.rng().random(), ..template.scenario.clone() };
-        let Case { scenario, outcome, failing_walk } = if !*has_walks {
-            cases::draw_without_walks(template.protocol, scenario)
-        } else if is_first
-            && let Some(small) = cases::find_small_failure(template.protocol, &template.scenario, *open)
-        {
-            small
-        } else {
-            cases::draw_like_hunt(template.protocol, scenario, *open)
-        };
-
-        let original =
-            Storm { outcome, ..template.with_scenario(explicit_schedule(template.protocol, &scenario)) };
-        if *checks_determinism && is_first {
-            or_panic(check_scenario(original.protocol, original.ambient, &original.scenario));
-        }
-
-        Ok(StormTree {
-            original,
-            failing_walk,
-            checks_determinism: *checks_determinism,
-            search: StormSearch::NotStarted,
+    /// Returns the plan. The first call measures the nodes.
+    fn plan(&self) -> &Plan {
+        self.plan.get_or_init(|| {
+            let _quiet = QuietThread::begin();
+            let Storm { protocol, scenario, .. } = &self.template;
+            Plan::new(*protocol, &Scenario { expect: Expect::default(), ..scenario.clone() }, self.open)
         })
+    }
+
+    fn run_seed(&self, seed: u64) -> JudgedCase {
+        JudgedCase::run(self.template.protocol, self.plan(), &self.template.scenario, seed)
+    }
+
+    /// Runs the small cases with which a hunt begins, and returns the first that fails.
+    ///
+    /// One usual case of slow nodes can take minutes. These seeds are the same in each test, so a failure
+    /// returns whichever saved seed comes first.
+    fn begin_search(&self) -> Option<JudgedCase> {
+        if self.notes_omissions
+            && let Some(omissions) = self.describe_omissions()
+        {
+            let name = printable(&self.template.scenario.name);
+            print_note(&format!("the property test of `{name}` does not try {omissions}"));
+        }
+
+        if self.plan().explain_absence(mix::Strategy::Walks).is_some() {
+            return None;
+        }
+        (0..SMALL_BATCH_COUNT).map(|seed| self.run_seed(seed)).find(JudgedCase::ends_test)
+    }
+
+    /// Draws cases until one ends the test, or until one has passed and the test may pass. Returns that one.
+    fn draw_with_verdict(&self, runner: &mut TestRunner) -> JudgedCase {
+        let mut passing = None;
+        loop {
+            let mut case = self.run_seed(runner.rng().random());
+            lock(&self.tally).add(&mut case);
+            if case.ends_test() {
+                return case;
+            }
+
+            if case.verdict == StormVerdict::Passes {
+                passing.get_or_insert(case);
+            }
+            if lock(&self.tally).may_pass()
+                && let Some(case) = passing
+            {
+                return case;
+            }
+        }
+    }
+
+    /// Lists what a test with walks leaves out, if anything.
+    fn describe_omissions(&self) -> Option<String> {
+        let mut facts = Vec::new();
+        for omission in self.plan().list_omissions(self.survives) {
+            facts.push(format!("{} ({})", omission.name(), omission.explain()));
+        }
+        if !self.template.scenario.expect.bounds.is_empty() {
+            facts.push("the bounds in `expect` (use assert_seeds_pass)".to_owned());
+        }
+        if facts.is_empty() { None } else { Some(facts.join(" · ")) }
+    }
+
+    fn assert_deterministic(&self, scenario: &Scenario) {
+        if self.checks_determinism {
+            or_panic(check_scenario(self.template.protocol, self.template.ambient, scenario));
+        }
+    }
+
+    fn to_tree(&self, case: JudgedCase) -> StormTree {
+        let mut tree = self.to_unjudged_tree(&case.scenario);
+        tree.original.verdict = Some(case.verdict);
+        tree.failing_walk = case.failing_walk;
+        tree
+    }
+
+    fn to_unjudged_tree(&self, scenario: &Scenario) -> StormTree {
+        let _quiet = QuietThread::begin();
+        StormTree {
+            original: self.template.with_scenario(explicit_schedule(self.template.protocol, scenario)),
+            failing_walk: None,
+            checks_determinism: self.checks_determinism,
+            search: StormSearch::NotStarted,
+        }
     }
 }
 
@@ -344,10 +428,8 @@ impl ValueTree for StormTree {
             StormSearch::ByProperty(shrinker) => shrinker.candidate().unwrap_or_else(|| shrinker.smallest()),
         };
 
-        // All other outcomes hold only for the original.
-        let outcome =
-            self.original.outcome.clone().filter(|it| matches!(it, KnownOutcome::ShrunkFromUnknown(_)));
-        Storm { outcome, ..self.original.with_scenario(scenario.clone()) }
+        let shrunk_from = Some(Arc::new(self.original.scenario().clone()));
+        Storm { shrunk_from, ..self.original.with_scenario(scenario.clone()) }
     }
 
     /// Called when the property fails for the current storm.
@@ -355,12 +437,11 @@ impl ValueTree for StormTree {
         match &mut self.search {
             // Any run without requests has no verdict, so a smaller one would explain nothing.
             StormSearch::NotStarted
-                if matches!(self.original.outcome, Some(KnownOutcome::TooFewVerdicts(..))) =>
+                if matches!(self.original.verdict, Some(StormVerdict::TooFewVerdicts(..))) =>
             {
                 false
             }
             StormSearch::NotStarted => {
-                self.original.outcome = KnownOutcome::before_shrinking(&self.original);
                 self.search = self.start_search();
                 true
             }
@@ -405,7 +486,6 @@ mod tests {
     use crate::base::time::Span;
     use crate::node::{Call, Context};
     use crate::protocol::gossip::Gossip;
-    use crate::workload::Verdict;
     use crate::workload::echo::{Echo, Request, Response};
 
     fn scenario(anti_entropy: &str) -> String {

@@ -1,27 +1,27 @@
-//! The message of a Rust test that fails: a test that repeats the run, its diagram, the verdict with its
-//! sentence, and the next commands.
+//! The message of a Rust test that fails: the verdict with its sentence, the diagram, the next commands, and
+//! a test that repeats the run.
 //!
 //! It needs nothing of the feature `cli`.
 //! A failing scenario is also saved in `failures/`, as the commands do.
+
+use std::fmt;
 
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
-use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
 use crate::run::search::advice::list_advice;
-use crate::run::search::anchors::find_anchors;
-use crate::run::search::neighbours::{add_neighbours, run_with_timeline};
+use crate::run::search::finding::Finding;
+use crate::run::search::passing_runs::{add_neighbours, run_with_timeline};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::protocol::role_names::show_role_names;
 use crate::run::search::quotes::RunQuotes;
+use crate::run::search::shrink::End;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
-use crate::run::search::variation::list_needed_variation;
 use crate::scenario::Scenario;
-use crate::scenario::expect::Expect;
 use crate::scenario::failure_text::{REGRESS, REPLAY, ScenarioText, VIEW};
-use crate::scenario::file::{FoundRun, ScenarioFile};
+use crate::scenario::file::ScenarioFile;
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::problem_kind::Fingerprint;
@@ -30,41 +30,58 @@ use crate::workload::{Evidence, Metric, Verdict};
 /// Maximum length of the text of a problem, in characters.
 const MAX_PROBLEM_CHARS: usize = 600;
 
-/// Returns whether a run fails or misses a bound. A run without a verdict does neither.
-pub(crate) fn is_failure(scenario: &Scenario, summary: &Summary) -> bool {
-    summary.verdict != Verdict::Unknown && summary.fingerprint(scenario).is_some()
+/// The parts of a message, in their order.
+pub(crate) struct FailureMessage {
+    /// What went wrong.
+    pub(super) explanation: String,
+    /// The rows with the saved file and its commands.
+    pub(super) commands: String,
+    /// The source of a test that repeats the run.
+    pub(super) test: Option<String>,
 }
 
-/// Returns the message for a scenario whose run [is a failure](is_failure), and saves the scenario.
-/// The message has a test that repeats the run, the diagram, the verdict and the next commands. `node_type`
-/// is the type of the node as that test must write it.
+impl FailureMessage {
+    pub(super) fn with_row(mut self, label: &str, text: &str) -> FailureMessage {
+        self.explanation += &format!("  {label:<6}  {text}\n");
+        self
+    }
+}
+
+impl fmt::Display for FailureMessage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.explanation, self.commands)?;
+        self.test.as_ref().map_or(Ok(()), |test| write!(f, "\n{test}"))
+    }
+}
+
+/// Returns the message for the `smallest` version of a failing scenario, and saves that version.
+/// `node_type` is the type of the node as a test must write it.
 pub(crate) fn describe_failure(
     protocol: &dyn Protocol,
     node_type: &str,
-    scenario: &Scenario,
+    original: &Scenario,
+    smallest: &Scenario,
     summary: &Summary,
-) -> String {
-    // Keep the bounds only if the judge passes the run, which means that a missed bound is the failure. They
-    // were written for the original run, so a smaller one may miss them even after the fix.
-    let mut expect = Expect::default();
-    if summary.verdict == Verdict::Pass {
-        expect.bounds.clone_from(&scenario.expect.bounds);
-    }
-    let failing = Scenario { expect, ..scenario.clone() };
+) -> FailureMessage {
+    let _quiet = QuietThread::begin();
+    let finding = Finding::new(protocol, original, smallest, summary, Vec::new());
+    let message = FailureMessage {
+        commands: save_file(&finding.file),
+        explanation: explain(protocol, smallest, summary),
+        test: Some(to_text(&finding.file).regression_test(node_type)),
+    };
 
-    let file = ScenarioText::new(failing.to_concise_json());
-    let test = file.regression_test(node_type);
-    let explanation = explain(protocol, scenario, summary);
-    let needs = list_needed_variation(protocol, scenario, summary);
-    let needs = if needs.is_empty() { String::new() } else { format!("  needs   {}\n", needs.join(", ")) };
+    let needs = finding.list_needs(End::FixedPoint, &|| true).words;
+    if needs.is_empty() { message } else { message.with_row("needs", &needs.join(", ")) }
+}
 
-    // The saved file also gets anchors. The printed test has none, because it cannot aim faults.
-    let anchors = Some(find_anchors(protocol, scenario, None));
-    let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
-    let found = FoundRun { without_effect, ..FoundRun::default() };
-    let anchored = ScenarioFile { scenario: failing, anchors, found };
-    let file = file.with_json(anchored.to_concise_document().root().pretty());
-    format!("{test}\n{explanation}\n{needs}{}", file.save(&[REGRESS, VIEW]))
+/// Saves a failure, and returns the rows with its path and its commands.
+pub(super) fn save_file(file: &ScenarioFile) -> String {
+    to_text(file).save(&[REGRESS, VIEW])
+}
+
+fn to_text(file: &ScenarioFile) -> ScenarioText {
+    ScenarioText::new(file.to_concise_document().root().pretty())
 }
 
 /// Returns the message for a run without a verdict, and saves its scenario.
@@ -78,11 +95,11 @@ pub(crate) fn describe_unknown(protocol: &dyn Protocol, scenario: &Scenario) -> 
     text + &ScenarioText::new(scenario.to_concise_json()).save_in(UNKNOWN_FOLDER, &[REPLAY])
 }
 
-/// Returns the diagram of a run, and its verdict with a sentence.
+/// Returns the verdict of a run with a sentence, its diagram, and rows of advice.
 pub(crate) fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Summary) -> String {
     let _names = show_role_names(protocol, scenario);
     let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
-    let mut text = format!("{diagram}\n{}\n", describe_verdict(scenario, summary));
+    let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
     for (label, row) in list_advice(&timeline, summary) {
         text += &format!("  {label:<6}  {row}\n");
     }

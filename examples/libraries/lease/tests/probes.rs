@@ -94,7 +94,7 @@ fn a_simulation_inside_a_handler_is_an_error_that_leaves_the_thread_usable() {
 }
 
 #[test]
-fn a_static_with_a_map_does_not_decide_whether_a_failure_is_fixed() {
+fn a_static_with_a_map_does_not_decide_whether_a_saved_run_fails() {
     thread_local! {
         static WEIGHTS: HashMap<u8, u64> = HashMap::from([(0, 1)]);
     }
@@ -104,19 +104,22 @@ fn a_static_with_a_map_does_not_decide_whether_a_failure_is_fixed() {
         weight
     }
 
-    let mut fixed_count = 0;
+    let mut missed_count = 0;
     for seed in 0..12 {
         let text = to_scenario(&format!(r#""seed": {seed},"#));
         let check_twice = move || {
             ACTION.set(depend_on_order);
-            [(); 2].map(|()| std::panic::catch_unwind(|| assert_fixed::<Probe>(&text)).is_ok())
+            [(); 2].map(|()| {
+                let panic = std::panic::catch_unwind(|| assert_fixed::<Probe>(&text)).unwrap_err();
+                panic.downcast::<String>().unwrap().contains("with other timing")
+            })
         };
 
         let [first, second] = std::thread::spawn(check_twice).join().unwrap();
         assert_eq!(first, second, "seed {seed}");
-        fixed_count += u32::from(first);
+        missed_count += u32::from(first);
     }
-    assert!((1..12).contains(&fixed_count), "the bug depends on the seed");
+    assert!((1..12).contains(&missed_count), "the bug depends on the seed");
 }
 
 #[test]

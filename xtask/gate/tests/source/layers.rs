@@ -100,6 +100,12 @@ fn the_parts_of_a_run_import_only_from_lower_layers() {
 }
 
 #[test]
+fn the_modules_of_a_campaign_import_only_from_lower_layers() {
+    let violations = violations(&LIBRARY, &parts_below("## Many runs"), "src/campaign/");
+    assert!(violations.is_empty(), "{violations:#?}");
+}
+
+#[test]
 fn the_parts_of_the_tracer_import_only_from_lower_layers_and_know_no_workload() {
     let violations = violations(&LIBRARY, &parts_below("## Traced programs"), "linux/src/");
     assert!(violations.is_empty(), "{violations:#?}");

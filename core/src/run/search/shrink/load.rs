@@ -10,14 +10,14 @@ use crate::workload::Verdict;
 use crate::workload::problem_kind::ProblemKind;
 
 /// Returns whether a run fails by a check that cites none of the load's requests.
-pub fn may_depend_on_load(summary: &Summary) -> bool {
+pub(crate) fn may_depend_on_load(summary: &Summary) -> bool {
     let is_check = summary.worst_kind() == Some(ProblemKind::Check);
     let mut cited = summary.evidence().into_iter().flat_map(|evidence| &evidence.operations);
     summary.verdict == Verdict::Fail && is_check && cited.all(|operation| operation.is_final)
 }
 
 /// Returns the scenario without its faults, and with only the requests whose indices are `kept`.
-pub fn with_only_requests(scenario: &Scenario, kept: &[usize]) -> Scenario {
+pub(crate) fn with_only_requests(scenario: &Scenario, kept: &[usize]) -> Scenario {
     let listed = scenario.operations.as_deref().unwrap_or_default();
     let operations = kept.iter().filter_map(|index| listed.get(*index).cloned()).collect();
     Scenario { operations: Some(operations), ..without_faults(scenario) }

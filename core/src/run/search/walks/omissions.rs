@@ -1,4 +1,4 @@
-//! What the walks of a scenario leave out although it often finds bugs, and how to allow it.
+//! Which late messages a scenario rules out, and how to allow them.
 
 use super::Walks;
 use crate::scenario::Scenario;
@@ -7,9 +7,9 @@ use crate::sim::fault::NemesisKind;
 use crate::sim::late_messages::Lateness;
 use crate::sim::network::{Order, Profile};
 
-/// Something that a search does not try.
+/// Late messages or late copies, which no walk of a scenario has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Omission {
+pub struct LateOmission {
     /// Its name in reports.
     pub what: &'static str,
     /// The reason, or the change that allows it.
@@ -17,19 +17,10 @@ pub struct Omission {
 }
 
 impl Walks {
-    /// Returns the late messages and the loads that no batch of the scenario has.
-    /// Missing kinds of faults are not listed. `fixed_length` says why the time limit is not open, if so.
-    pub fn list_omissions(&self, fixed_length: Option<&'static str>) -> Vec<Omission> {
-        let mut omissions = Vec::new();
-        if self.nodes.len() > 1 {
-            omissions.extend(find_late_omission(&self.scenario, &self.kinds).map(|(omission, _)| omission));
-        }
-        if let Some(why) = fixed_length
-            && self.scenario.operations.is_none()
-        {
-            omissions.push(Omission { what: "floods of requests", why });
-        }
-        omissions
+    /// Returns the late messages that no batch of the scenario has, if it has messages at all.
+    pub(crate) fn find_late_omission(&self) -> Option<LateOmission> {
+        let (omission, _) = find_late_omission(&self.scenario, &self.kinds)?;
+        (self.nodes.len() > 1).then_some(omission)
     }
 }
 
@@ -42,7 +33,10 @@ pub(super) fn list_latenesses(scenario: &Scenario, kinds: &[NemesisKind]) -> &'s
 }
 
 /// Returns which late messages a scenario rules out, if any, and which remain.
-fn find_late_omission(scenario: &Scenario, kinds: &[NemesisKind]) -> Option<(Omission, &'static [Lateness])> {
+fn find_late_omission(
+    scenario: &Scenario,
+    kinds: &[NemesisKind],
+) -> Option<(LateOmission, &'static [Lateness])> {
     let network = &scenario.network;
     let why = if network.order == Order::Fifo {
         "the links are fifo"
@@ -55,9 +49,12 @@ fn find_late_omission(scenario: &Scenario, kinds: &[NemesisKind]) -> Option<(Omi
     } else if !kinds.contains(&NemesisKind::Partition) && !kinds.contains(&NemesisKind::Slow) {
         "add the kind slow or partition"
     } else if !kinds.contains(&NemesisKind::Flaky) && network.duplicate.as_f64() == 0.0 {
-        return Some((Omission { what: "late copies", why: "add the kind flaky" }, &[Lateness::Original]));
+        return Some((
+            LateOmission { what: "late copies", why: "add the kind flaky" },
+            &[Lateness::Original],
+        ));
     } else {
         return None;
     };
-    Some((Omission { what: "late messages", why }, &[]))
+    Some((LateOmission { what: "late messages", why }, &[]))
 }

@@ -42,6 +42,8 @@ pub struct OpenSettings {
     pub time_limit: bool,
     /// The interval of the nemesis.
     pub interval: bool,
+    /// The time before its first fault.
+    pub delay: bool,
 }
 
 /// How long the walks of a batch are.
@@ -93,7 +95,7 @@ impl WalkSize {
 }
 
 /// Returns the requests per second of a scenario, or `None` if it draws none at a fixed rate.
-fn find_rate(scenario: &Scenario) -> Option<f64> {
+pub(crate) fn find_rate(scenario: &Scenario) -> Option<f64> {
     let is_varied = scenario.load_ranges.is_some_and(|ranges| ranges.rate.is_some());
     if is_varied || scenario.operations.is_some() {
         return None;

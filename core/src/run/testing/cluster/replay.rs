@@ -122,9 +122,10 @@ fn shrunk_report(
     max_candidates: u64,
 ) -> Option<String> {
     let _quiet = QuietThread::begin();
-    let shrunk = shrink_in_test(protocol, explicit(protocol, scenario), max_candidates)?;
-    let failure = describe_failure(protocol, node_type, &shrunk.scenario, &shrunk.summary);
-    Some(format!("The run was shrunk. {failure}"))
+    let original = explicit(protocol, scenario);
+    let shrunk = shrink_in_test(protocol, original.clone(), max_candidates)?;
+    let failure = describe_failure(protocol, node_type, &original, &shrunk.scenario, &shrunk.summary);
+    Some(failure.with_row("found", "in the run of this test, which was shrunk").to_string())
 }
 
 /// Returns the scenario and the diagram of a run in which only an assertion of the test has failed, at `now`.

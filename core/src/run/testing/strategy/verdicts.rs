@@ -1,18 +1,14 @@
-//! Applies the rule for runs without a verdict to the storms of a property test.
+//! Judges the cases of a property test, and applies the rule for runs without a verdict to them.
 //!
-//! proptest tells a strategy nothing when a test ends. So each case draws storms until the rule holds for all
-//! storms so far, and a test with any number of cases ends with enough verdicts.
+//! A test goes on until that rule holds for all its cases so far, or is clearly broken. So any budget ends
+//! with enough verdicts.
 
-use std::panic::Location;
-use std::sync::Arc;
-
-use proptest::strategy::NewTree;
-use proptest::test_runner::{Config, TestCaseError, TestCaseResult, TestRunner, contextualize_config};
-
-use super::{Storm, StormTree, Storms};
-use crate::base::thread_pool::lock;
 use crate::run::execution::panics::QuietThread;
-use crate::run::search::unknown_runs::{UnknownCause, UnknownCount, is_lost_to_wipes};
+use crate::run::search::explicit::explicit_schedule;
+use crate::run::search::plan::{Case, Plan, run_scripts};
+use crate::run::search::protocol::Protocol;
+use crate::run::search::unknown_runs::{UnknownCause, UnknownCount, is_lost_to_wipes, is_too_small};
+use crate::run::search::walks::FailingWalk;
 use crate::scenario::Scenario;
 use crate::sim::fault::NemesisKind;
 use crate::workload::Verdict;
@@ -25,146 +21,88 @@ const MIN_STORMS: u64 = 40;
 /// too common. With two, a node that passes a long hunt would fail one test in ten.
 const MIN_OTHER_UNKNOWNS: u64 = 5;
 
-/// What the strategy knows about a storm.
-#[derive(Clone)]
-pub(super) enum KnownOutcome {
-    /// The judge passes it.
-    Passes,
-    /// It has no verdict for this cause, like too many of the storms so far.
-    TooFewVerdicts(UnknownCount, UnknownCause),
-    /// It is a smaller version of this storm, which has no verdict.
-    ShrunkFromUnknown(Arc<Scenario>),
-}
-
 /// How a storm counts in a test.
-enum StormVerdict {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum StormVerdict {
     Passes,
     Fails,
     Unknown(UnknownCause),
+    /// It has no verdict for this cause, like too many of the storms so far.
+    TooFewVerdicts(UnknownCount, UnknownCause),
 }
 
-impl KnownOutcome {
-    /// Returns what the smaller versions of a storm must remember of it.
-    pub(super) fn before_shrinking(storm: &Storm) -> Option<KnownOutcome> {
-        let is_unknown = storm.run().verdict == Verdict::Unknown;
-        is_unknown.then(|| KnownOutcome::ShrunkFromUnknown(Arc::new(storm.scenario().clone())))
-    }
+/// The case of a seed after its run.
+pub(super) struct JudgedCase {
+    pub(super) scenario: Scenario,
+    pub(super) verdict: StormVerdict,
+    pub(super) failing_walk: Option<FailingWalk>,
+    walk_count: u64,
 }
 
-impl Storms {
-    /// Searches for a failure as a hunt does, and asserts that there is none. This is a whole property test:
-    ///
-    /// ```
-    /// # use rumormill_core as rumormill;
-    /// # use rumormill::protocol::gossip::Gossip as MyNode;
-    /// # const SCENARIO: &str = r#"{ "name": "x", "nodes": 3, "protocol": { "gossip": {} },
-    /// #     "workload": { "broadcast": { "rate": 10.0, "time_limit": "2s" } } }"#;
-    /// rumormill::strategy::storms::<MyNode>(SCENARIO).assert_pass(5);
-    /// ```
-    ///
-    /// `cases` is the budget of the search, and the variable `PROPTEST_CASES` replaces it. Most cases make
-    /// [walks](Storms::with_walks). As with `proptest!`, each test tries new seeds, and first those that have
-    /// failed, which it keeps in a `proptest-regressions` file for the source file of the call.
-    ///
-    /// # Panics
-    /// - If a run fails. It is shrunk, and saved in `failures/`. The message has its diagram, and a test that
-    ///   repeats it.
-    /// - If too few storms have a verdict. The rule is that of a hunt: their own faults may leave half of
-    ///   them too little to judge, and one in a hundred may have no verdict for another reason.
-    /// - If the nodes are not deterministic, or `cases` is 0.
-    #[track_caller]
-    pub fn assert_pass(self, cases: u32) {
-        assert!(cases > 0, "a test without cases proves nothing; write a number such as 50");
-        let source_file = Some(Location::caller().file());
-        let mut runner =
-            TestRunner::new(contextualize_config(Config { cases, source_file, ..Config::default() }));
-        if let Err(error) = runner.run(&self.with_walks(), |storm| check_storm(&storm)) {
-            panic!("{error}\n{runner}");
-        }
-    }
-
-    /// Draws storms until one fails, or one has passed and the rule holds, and returns that one.
-    /// If the rule is clearly broken, returns a storm without a verdict instead.
-    pub(super) fn draw_with_verdict(&self, runner: &mut TestRunner) -> NewTree<Self> {
+impl JudgedCase {
+    /// Runs a seed of the plan for the `given` scenario.
+    pub(super) fn run(protocol: &dyn Protocol, plan: &Plan, given: &Scenario, seed: u64) -> JudgedCase {
         let _quiet = QuietThread::begin();
-        let mut passing = None;
-        loop {
-            let tree = self.draw(runner)?;
-            match self.judge(&tree.original) {
-                StormVerdict::Fails => return Ok(tree),
-                StormVerdict::Passes => {
-                    lock(&self.count).runs += 1;
-                    passing.get_or_insert(tree.with_outcome(KnownOutcome::Passes));
-                }
-                StormVerdict::Unknown(cause) => {
-                    let count = self.count_unknown(cause);
-                    if count.has_too_many(cause) && is_conclusive(count, cause) {
-                        // A test that accepts this storm goes on, and must get storms with verdicts again.
-                        *lock(&self.count) = UnknownCount::default();
-                        return Ok(tree.with_outcome(KnownOutcome::TooFewVerdicts(count, cause)));
-                    }
-                }
-            }
-
-            if let Some(tree) = passing.take_if(|_| lock(&self.count).find_excess().is_none()) {
-                return Ok(tree);
-            }
+        let Case { mut scenario, scripts, walk_count, failing_walk, .. } = plan.draw(seed);
+        let mut summary = run_scripts(protocol, &mut scenario, scripts);
+        if is_too_small(&summary) {
+            scenario = plan.draw_largest(seed).scenario;
+            summary = protocol.run_for(&scenario, &[]);
         }
-    }
-
-    /// Runs a storm, unless it is known to pass.
-    fn judge(&self, storm: &Storm) -> StormVerdict {
-        let Storm { protocol, scenario, outcome, .. } = storm;
-        if matches!(outcome, Some(KnownOutcome::Passes)) {
-            return StormVerdict::Passes;
+        if summary.verdict != Verdict::Pass {
+            scenario = explicit_schedule(protocol, &scenario);
         }
 
-        let summary = protocol.run_for(scenario, &[]);
-        let nemesis = self.template.scenario.nemesis.as_ref();
-        let draws_wipes = nemesis.is_some_and(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
-        match summary.verdict {
+        let draws_wipes = given.nemesis.iter().any(|nemesis| nemesis.kinds.contains(&NemesisKind::Wipe));
+        let verdict = match summary.verdict {
             Verdict::Pass => StormVerdict::Passes,
-            _ if draws_wipes && is_lost_to_wipes(*protocol, scenario, &summary) => {
+            Verdict::Fail if draws_wipes && is_lost_to_wipes(protocol, &scenario, &summary) => {
                 StormVerdict::Unknown(UnknownCause::Faults)
             }
             Verdict::Fail => StormVerdict::Fails,
-            Verdict::Unknown => StormVerdict::Unknown(UnknownCause::find(*protocol, scenario, &summary)),
-        }
+            Verdict::Unknown => StormVerdict::Unknown(UnknownCause::find(protocol, &scenario, &summary)),
+        };
+        JudgedCase { scenario, verdict, failing_walk, walk_count }
     }
 
-    /// Counts a storm without a verdict, and returns the new count.
-    fn count_unknown(&self, cause: UnknownCause) -> UnknownCount {
-        let mut count = lock(&self.count);
+    /// Returns whether the test fails because of it.
+    pub(super) fn ends_test(&self) -> bool {
+        matches!(self.verdict, StormVerdict::Fails | StormVerdict::TooFewVerdicts(..))
+    }
+}
+
+/// The cases of a test so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Tally {
+    pub(super) cases: UnknownCount,
+    pub(super) walk_count: u64,
+}
+
+impl Tally {
+    /// Counts a case. If it shows that too few have a verdict, its verdict then says so.
+    pub(super) fn add(&mut self, case: &mut JudgedCase) {
+        let count = &mut self.cases;
         count.runs += 1;
-        match cause {
-            UnknownCause::Faults => count.by_faults += 1,
-            UnknownCause::Other => count.others += 1,
+        self.walk_count += case.walk_count;
+        let StormVerdict::Unknown(cause) = case.verdict else { return };
+
+        let is_conclusive = match cause {
+            UnknownCause::Faults => {
+                count.by_faults += 1;
+                count.runs >= MIN_STORMS
+            }
+            UnknownCause::Other => {
+                count.others += 1;
+                count.others >= MIN_OTHER_UNKNOWNS
+            }
+        };
+        if is_conclusive && count.has_too_many(cause) {
+            // A property that accepts this storm goes on, and must get storms with verdicts again.
+            case.verdict = StormVerdict::TooFewVerdicts(std::mem::take(count), cause);
         }
-        *count
     }
-}
 
-impl StormTree {
-    fn with_outcome(mut self, outcome: KnownOutcome) -> StormTree {
-        self.original.outcome = Some(outcome);
-        self
-    }
-}
-
-/// Returns whether there are enough storms to tell too few verdicts from bad luck.
-fn is_conclusive(count: UnknownCount, cause: UnknownCause) -> bool {
-    match cause {
-        UnknownCause::Faults => count.runs >= MIN_STORMS,
-        UnknownCause::Other => count.others >= MIN_OTHER_UNKNOWNS,
-    }
-}
-
-/// The property of [`Storms::assert_pass`].
-fn check_storm(storm: &Storm) -> TestCaseResult {
-    match storm.outcome {
-        Some(KnownOutcome::Passes) => Ok(()),
-        Some(KnownOutcome::TooFewVerdicts(..)) => Err(TestCaseError::fail("too few storms have a verdict")),
-        _ if storm.run().verdict == Verdict::Fail => Err(TestCaseError::fail("the run fails")),
-        Some(KnownOutcome::ShrunkFromUnknown(_)) | None => Ok(()),
+    pub(super) fn may_pass(self) -> bool {
+        self.cases.runs > 0 && self.cases.find_excess().is_none()
     }
 }

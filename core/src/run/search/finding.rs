@@ -1,0 +1,63 @@
+//! A shrunk failure with all that a [retest](super::retest) and a report need to know about it.
+//! Tests and commands save and print this one value. It reads no clock, and writes no file.
+
+use super::anchors::find_anchors;
+use super::protocol::Protocol;
+use super::retest::lengths::list_found_lengths;
+use crate::base::time::Span;
+use crate::run::judging::Summary;
+use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
+use crate::scenario::Scenario;
+use crate::scenario::expect::Expect;
+use crate::scenario::file::{FoundRun, ScenarioFile};
+use crate::workload::problem_kind::Fingerprint;
+
+mod needs;
+
+pub use needs::Needs;
+
+/// The result of shrinking, and the scenario that it comes from.
+pub struct Finding<'a> {
+    protocol: &'a dyn Protocol,
+    original: &'a Scenario,
+    summary: &'a Summary,
+    /// The smallest scenario, with the anchors and the original lengths of its faults.
+    pub file: ScenarioFile,
+}
+
+impl<'a> Finding<'a> {
+    /// Examines the `smallest` version of an explicit scenario, whose run has the summary.
+    /// `earlier_lengths` are those in the file of the original, if that was shrunk before.
+    pub fn new(
+        protocol: &'a dyn Protocol,
+        original: &'a Scenario,
+        smallest: &Scenario,
+        summary: &'a Summary,
+        earlier_lengths: Vec<Span>,
+    ) -> Finding<'a> {
+        let scenario = Scenario { expect: keep_missed_bound(smallest, summary), ..smallest.clone() };
+        let anchors = Some(find_anchors(protocol, &scenario, summary.programs.anchors.as_deref()));
+        let lengths = list_found_lengths(original, &scenario, earlier_lengths);
+        let found = FoundRun { lengths, ..to_found_run(&scenario, summary) };
+        Finding { protocol, original, summary, file: ScenarioFile { scenario, anchors, found } }
+    }
+}
+
+/// Returns what a retest must know about a failing run that has not been shrunk.
+pub fn to_found_run(scenario: &Scenario, summary: &Summary) -> FoundRun {
+    let without_effect = fault_coverage(summary, scenario) == FaultCoverage::NoneTookEffect;
+    FoundRun { without_effect, ..FoundRun::default() }
+}
+
+/// Returns the bound whose violation is the failure, if any. The other expectations were written for the
+/// original run, so a smaller one may miss them even after the fix.
+fn keep_missed_bound(scenario: &Scenario, summary: &Summary) -> Expect {
+    let mut expect = Expect::default();
+    if let Some(fingerprint) = summary.fingerprint(scenario)
+        && let Some(Fingerprint::Bound { figure }) = Fingerprint::parse(&fingerprint)
+        && let Some((name, bound)) = scenario.expect.bounds.get_key_value(figure)
+    {
+        expect.bounds.insert(name.clone(), bound.clone());
+    }
+    expect
+}

@@ -1,0 +1,234 @@
+//! What each seed of a search runs, for nodes in Rust. Hunts and property tests share it.
+//!
+//! A case depends only on the scenario and its seed, so a seed repeats it on any machine. The plan reads no
+//! clock, prints nothing, and knows no option of a command.
+
+use std::ops::Range;
+
+use super::lasting_outage::{LastingOutage, OutageChoice};
+use super::protocol::Protocol;
+use super::walks::{ChosenWalk, FailingWalk, OpenSettings, Walks};
+use crate::base::rng::Key;
+use crate::base::time::{Span, Time};
+use crate::run::judging::Summary;
+use crate::scenario::Scenario;
+use crate::scenario::system::to_driver;
+use crate::scenario::variation::with_random_rare_paths;
+use crate::sim::MultiObserver;
+use crate::sim::fault::{Nemesis, NemesisKind};
+use crate::sim::reactive::steering::Steering;
+use crate::sim::script::{Script, scale};
+use crate::sim::step::Clients;
+use crate::workload::forgiven::Forgiven;
+
+pub(crate) mod deal;
+pub(crate) mod loads;
+pub(crate) mod mix;
+pub(crate) mod omissions;
+pub(crate) mod pace;
+pub(crate) mod trials;
+
+use deal::Turn;
+use loads::find_time_limit;
+use mix::{Mix, Strategy};
+
+/// The share of the load in which failovers happen.
+pub const FAILOVER_SHARE: f64 = 0.88;
+
+/// The cases of all seeds.
+pub struct Plan {
+    protocol: &'static dyn Protocol,
+    scenarios: Scenarios,
+    mix: Mix,
+}
+
+/// The scenarios from which a plan draws. They have a value for each open setting.
+#[derive(Debug)]
+pub struct Scenarios {
+    /// The one with the usual load.
+    pub usual: Scenario,
+    /// Those that most seeds run in its place, if there are any.
+    pub variants: Vec<Scenario>,
+    /// What the user has left to the search.
+    pub open: OpenSettings,
+}
+
+/// What a seed runs.
+#[derive(Debug)]
+pub struct Case {
+    /// The strategy that has chosen its faults.
+    pub strategy: Strategy,
+    /// It lacks the faults of the scripts.
+    pub scenario: Scenario,
+    /// Faults that wait for steps.
+    pub scripts: Vec<Script>,
+    /// The number of faults at the end of the scenario's list that the plan has drawn.
+    pub drawn_count: usize,
+    /// The number of walks that it stands for.
+    pub walk_count: u64,
+    /// What was forgiven in those walks.
+    pub forgiven: Forgiven,
+    /// The walk that it repeats, if that fails.
+    pub failing_walk: Option<FailingWalk>,
+    /// Its outage without an end, if the scenario does not claim to survive that.
+    pub unclaimed_outage: Option<LastingOutage>,
+}
+
+impl Case {
+    fn new(strategy: Strategy, scenario: Scenario) -> Case {
+        Case {
+            strategy,
+            scenario,
+            scripts: Vec::new(),
+            drawn_count: 0,
+            walk_count: 0,
+            forgiven: Forgiven::default(),
+            failing_walk: None,
+            unclaimed_outage: None,
+        }
+    }
+}
+
+impl Plan {
+    /// Measures the pace of the nodes, and chooses the open settings of a scenario by it.
+    pub fn new(protocol: &'static dyn Protocol, scenario: &Scenario, open: OpenSettings) -> Plan {
+        Plan::from_scenarios(protocol, loads::choose(protocol, scenario, open))
+    }
+
+    /// Returns the plan for a caller that has measured the pace itself.
+    pub fn from_scenarios(protocol: &'static dyn Protocol, scenarios: Scenarios) -> Plan {
+        Plan { protocol, mix: Mix::new(protocol, &scenarios), scenarios }
+    }
+
+    /// Returns why no seed has a strategy, or `None` if some have it.
+    pub fn explain_absence(&self, strategy: Strategy) -> Option<&'static str> {
+        self.mix.explain_absence(strategy)
+    }
+
+    /// Returns the case of a seed. That may take many runs, such as a batch of walks.
+    pub fn draw(&self, seed: u64) -> Case {
+        let (strategy, turn) = self.mix.turn_of(seed);
+        let case = match strategy {
+            Strategy::Walks => self.draw_walks(turn),
+            Strategy::Failovers => self.draw_failovers(seed),
+            Strategy::LastingOutages => self.draw_lasting_outage(turn),
+            Strategy::Nemesis if turn.in_cycle % 2 == 1 => None,
+            Strategy::Nemesis => Some(Case::new(strategy, self.to_whole_run(self.draw_variant(seed)))),
+        };
+        case.unwrap_or_else(|| self.draw_largest(seed))
+    }
+
+    /// Returns the case with the largest load, which replaces one that was too small for a verdict.
+    pub fn draw_largest(&self, seed: u64) -> Case {
+        let Scenarios { usual, open, .. } = &self.scenarios;
+        let largest = loads::enlarge(with_seed(usual, seed), *open);
+        Case::new(Strategy::Nemesis, self.to_whole_run(largest))
+    }
+
+    fn draw_variant(&self, seed: u64) -> Scenario {
+        let Scenarios { usual, variants, .. } = &self.scenarios;
+        let index = Key::new(seed, "variant").stream().below(variants.len().max(1) as u64);
+        with_seed(variants.get(index as usize).unwrap_or(usual), seed)
+    }
+
+    /// Leaves long outages to the walks, because a run whose length the plan chooses is too short for one.
+    /// Without walks, its own faults must also meet the first steps.
+    fn to_whole_run(&self, mut scenario: Scenario) -> Scenario {
+        let open = self.scenarios.open;
+        let has_walks = self.explain_absence(Strategy::Walks).is_none();
+        let Some(nemesis) = &mut scenario.nemesis else { return scenario };
+
+        if has_walks && open.time_limit && nemesis.kinds_to_mix() != [NemesisKind::LongOutage] {
+            nemesis.kinds.retain(|kind| *kind != NemesisKind::LongOutage);
+        }
+        if !has_walks && open.delay {
+            nemesis.delay = Span::ZERO;
+        }
+        scenario
+    }
+
+    /// Runs a batch of walks, and returns the first that fails, or else the last one.
+    fn draw_walks(&self, turn: Turn) -> Option<Case> {
+        let variant = self.draw_variant(turn.seed);
+        let walks = self.scenarios.to_walks(&variant, turn.in_cycle)?;
+        let ChosenWalk { scenario, walk_count, forgiven, failing } = walks.search(self.protocol)?;
+        Some(Case {
+            drawn_count: scenario.faults.len() - variant.faults.len(),
+            walk_count,
+            forgiven,
+            failing_walk: failing,
+            ..Case::new(Strategy::Walks, scenario)
+        })
+    }
+
+    fn draw_failovers(&self, seed: u64) -> Option<Case> {
+        let variant = self.draw_variant(seed);
+        let length = find_time_limit(&variant)?;
+        let period = find_fault_period(&variant, FAILOVER_SHARE)?;
+        let script =
+            mix::to_failovers(&variant)?.draw(seed, length, period, variant.members().iter().collect());
+
+        let calm = Scenario { nemesis: None, ..variant };
+        Some(Case { scripts: vec![script], ..Case::new(Strategy::Failovers, calm) })
+    }
+
+    /// Only the key `tolerates` says that the other nodes must serve. Without it the outage gets an end.
+    fn draw_lasting_outage(&self, turn: Turn) -> Option<Case> {
+        let choice = if turn.in_cycle == 0 { OutageChoice::LeaderAlone } else { OutageChoice::Drawn };
+        let usual = self.to_whole_run(with_seed(&self.scenarios.usual, turn.seed));
+        let outage = LastingOutage::draw(self.protocol, &usual, choice)?;
+
+        let mut case = Case::new(Strategy::LastingOutages, outage.scenario.clone());
+        case.drawn_count = outage.nodes.len();
+        if usual.tolerates().is_none() {
+            case.scenario = outage.to_temporary(find_longest_outage(self.scenarios.usual.nemesis.as_ref()?));
+            case.unclaimed_outage = Some(outage);
+        }
+        Some(case)
+    }
+}
+
+impl Scenarios {
+    fn to_walks(&self, variant: &Scenario, batch_number: u64) -> Option<Walks> {
+        let mut scenario = variant.clone();
+        if self.open.delay {
+            // Faults then also meet the first steps, such as the first election.
+            scenario.nemesis.as_mut()?.delay = Span::ZERO;
+        }
+        Walks::new(&scenario, self.open, batch_number)
+    }
+}
+
+/// Returns for how long a nemesis may take a node away.
+fn find_longest_outage(nemesis: &Nemesis) -> Span {
+    if nemesis.kinds.contains(&NemesisKind::LongOutage) {
+        Span::FOREVER
+    } else {
+        nemesis.interval + nemesis.interval
+    }
+}
+
+fn with_seed(scenario: &Scenario, seed: u64) -> Scenario {
+    with_random_rare_paths(Scenario { seed, ..scenario.clone() })
+}
+
+/// Returns the time from the first fault that a nemesis allows until this share of the load has passed.
+pub(crate) fn find_fault_period(scenario: &Scenario, share: f64) -> Option<Range<Time>> {
+    let load_start = Time::ZERO + scenario.warmup;
+    let end = load_start + scale(find_time_limit(scenario)?, share);
+    Some((load_start + scenario.nemesis.as_ref()?.delay).min(end)..end)
+}
+
+/// Runs a scenario for its verdict. Only that shows when the faults of the scripts begin, which the scenario
+/// then lists.
+pub fn run_scripts(protocol: &dyn Protocol, scenario: &mut Scenario, scripts: Vec<Script>) -> Summary {
+    if scripts.is_empty() {
+        return protocol.run_for(scenario, &[]);
+    }
+
+    let driver = to_driver(scenario, scripts, Clients::Simulated, None).into_shared();
+    let steering = Steering { driver: Some(driver), ..Steering::default() };
+    let summary = protocol.run_steered_for_verdict(scenario, &steering, &mut MultiObserver(Vec::new()));
+    scenario.faults.clone_from(&summary.faults);
+    summary
+}

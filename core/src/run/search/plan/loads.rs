@@ -1,0 +1,135 @@
+//! The lengths and the rates of runs, as far as the user has left them open.
+//!
+//! With few requests, a node acts on old data before new data hides the mistake. With many, requests meet in
+//! the same failover. So the seeds have different loads.
+
+use super::pace::{Cost, MIN_UNIT, to_time_limit};
+use super::{Scenarios, trials};
+use crate::base::time::{Span, Time};
+use crate::run::search::protocol::Protocol;
+use crate::run::search::shrink::times::{set_storm_end, storm_end};
+use crate::run::search::walks::OpenSettings;
+use crate::run::search::walks::size::set_rate;
+use crate::scenario::document::Document;
+use crate::scenario::{Scenario, default_max_events};
+use crate::sim::script::scale;
+
+/// The bounds of the number of requests that are sent almost at once.
+/// So they overlap in most runs, whatever their rate.
+pub const BATCH_SIZES: [u32; 2] = [1, 8];
+
+/// The factors of the usual rate, each with that of the usual length.
+const FACTORS: [(f64, f64); 4] = [(0.125, 1.5), (0.125, 1.5), (0.5, 1.0), (4.0, 0.5)];
+
+/// The least usual length, as a multiple of a delay that the user has chosen.
+const MIN_DELAYS: f64 = 4.0;
+
+/// The factor by which a chosen load may exceed a limit on events that was written for the default one.
+const EVENTS_FACTOR: u64 = 10;
+
+/// For how long clients send requests, and how many.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Load {
+    /// The length of the load.
+    pub time_limit: Span,
+    /// Requests per second.
+    pub rate: f64,
+}
+
+impl Load {
+    /// Returns the usual load of nodes in Rust, whose faults have this interval and delay.
+    pub fn usual(interval: Span, delay: Span, given_time_limit: Option<Span>, cost: Cost) -> Load {
+        // With a short interval, the nodes still get the time to start and to serve.
+        let chosen = to_time_limit(interval.max(MIN_UNIT)).max(scale(delay, MIN_DELAYS));
+        let time_limit = given_time_limit.unwrap_or(chosen);
+        Load { time_limit, rate: cost.to_rate(time_limit.as_secs_f64(), 150.0..=600.0) }
+    }
+
+    /// Returns the loads from which a seed draws, if this is the usual one.
+    pub fn list_variants(self) -> [Load; FACTORS.len()] {
+        FACTORS.map(|(rate_factor, length_factor)| Load {
+            time_limit: Span::from_secs((self.time_limit.as_secs_f64() * length_factor).ceil() as u64),
+            // The rate of a user's workload may be a whole number.
+            rate: (self.rate * rate_factor).ceil(),
+        })
+    }
+
+    /// Gives its values to the open settings of a scenario.
+    pub(super) fn apply(self, scenario: &mut Scenario, open: OpenSettings) {
+        if open.time_limit && storm_end(scenario).is_some() {
+            set_storm_end(scenario, Time::ZERO + scenario.warmup + self.time_limit);
+        }
+        if open.rate {
+            set_rate(scenario, self.rate);
+        }
+    }
+}
+
+/// Returns the time before the first fault of a whole run, unless the user has chosen one.
+pub fn choose_delay(interval: Span, time_limit: Span) -> Span {
+    Span::from_nanos((interval.as_nanos() / 2).min(time_limit.as_nanos() / 8))
+}
+
+/// Returns the settings that the text of a checked scenario does not write.
+pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
+    let document = Document::parse("the scenario", text).expect("the scenario was checked");
+    let is_open = |path: &str| document.root().find(path).is_none();
+    let workload = &scenario.workload.name;
+    let has_listed_events =
+        scenario.operations.is_some() || !scenario.faults.is_empty() || !scenario.deviations.is_empty();
+    OpenSettings {
+        rate: is_open(&format!("workload.{workload}.rate")),
+        time_limit: is_open(&format!("workload.{workload}.time_limit")) && !has_listed_events,
+        interval: is_open("nemesis.interval"),
+        delay: is_open("nemesis.delay"),
+    }
+}
+
+/// Measures the nodes, and fills the open settings of a scenario. One without a nemesis stays as it is.
+pub(super) fn choose(protocol: &dyn Protocol, given: &Scenario, open: OpenSettings) -> Scenarios {
+    let Some(nemesis) = &given.nemesis else {
+        return Scenarios { usual: given.clone(), variants: Vec::new(), open };
+    };
+
+    let (pace, cost) = trials::measure(protocol, given, open);
+    let interval = if open.interval { pace.to_unit() } else { nemesis.interval };
+    let given_time_limit = if open.time_limit { None } else { find_time_limit(given) };
+    let with_load = |load: Load| {
+        let mut nemesis = nemesis.clone();
+        nemesis.interval = interval;
+        if open.delay {
+            nemesis.delay = choose_delay(interval, given_time_limit.unwrap_or(load.time_limit));
+        }
+
+        let mut scenario = Scenario { nemesis: Some(nemesis), ..given.clone() };
+        load.apply(&mut scenario, open);
+        if (open.rate || open.time_limit) && given.max_events < default_max_events() {
+            scenario.max_events = default_max_events().min(given.max_events * EVENTS_FACTOR);
+        }
+        scenario
+    };
+
+    let usual = Load::usual(interval, nemesis.delay, given_time_limit, cost);
+    Scenarios { usual: with_load(usual), variants: usual.list_variants().map(with_load).into(), open }
+}
+
+/// Returns a scenario with twice its length and with batches of requests, as far as it allows them.
+pub(super) fn enlarge(mut scenario: Scenario, open: OpenSettings) -> Scenario {
+    let Some(time_limit) = find_time_limit(&scenario) else { return scenario };
+    if scenario.nemesis.is_none() || scenario.operations.is_some() {
+        return scenario;
+    }
+
+    if open.time_limit {
+        let end = Time::ZERO + scenario.warmup + time_limit + time_limit;
+        set_storm_end(&mut scenario, end);
+    }
+    if open.rate {
+        scenario.load_ranges.get_or_insert_default().batch.get_or_insert(BATCH_SIZES);
+    }
+    scenario
+}
+
+pub(super) fn find_time_limit(scenario: &Scenario) -> Option<Span> {
+    Some(storm_end(scenario)?.since(Time::ZERO + scenario.warmup))
+}

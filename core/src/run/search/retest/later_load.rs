@@ -1,0 +1,41 @@
+//! Adds drawn requests after the last step of a saved failure.
+//!
+//! A failure that an invariant has found may need no successful request, so shrinking may have left none.
+//! The judge then has no verdict on the fixed node.
+
+use super::pauses::extend_storm;
+use crate::base::time::Span;
+use crate::run::search::explicit::explicit;
+use crate::run::search::protocol::Protocol;
+use crate::run::search::shrink::times::storm_end;
+use crate::run::search::shrink::without_faults;
+use crate::run::search::walks::size::set_rate;
+use crate::scenario::Scenario;
+use crate::sim::fault::FaultKind;
+
+/// How long the added load lasts, in seconds. It outlasts a slow election.
+const SECONDS: u64 = 60;
+
+/// The most requests that are added.
+const MAX_REQUESTS: usize = 120;
+
+/// Returns the scenario whose load goes on after its faults, or `None` if its workload has no time limit.
+pub(super) fn append(protocol: &dyn Protocol, saved: &Scenario) -> Option<Scenario> {
+    let end = storm_end(saved)?;
+    let mut longer = saved.clone();
+    for fault in
+        longer.faults.iter_mut().filter(|fault| fault.at < end && !matches!(fault.fault, FaultKind::Join(_)))
+    {
+        fault.lasts.get_or_insert(end.since(fault.at));
+    }
+    extend_storm(&mut longer, |end| end + Span::from_secs(SECONDS));
+
+    let mut calm = Scenario { operations: None, ..without_faults(&longer) };
+    set_rate(&mut calm, MAX_REQUESTS as f64 / SECONDS as f64);
+    let mut drawn = explicit(protocol, &calm).operations?;
+    drawn.retain(|operation| operation.at > end);
+    drawn.truncate(MAX_REQUESTS);
+
+    longer.operations.get_or_insert_default().extend(drawn);
+    Some(longer)
+}

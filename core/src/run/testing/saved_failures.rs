@@ -1,0 +1,201 @@
+//! Assertions that saved failures are fixed. They make the same [retest] as the command `regress`.
+
+use std::ops::ControlFlow;
+use std::path::Path;
+
+use super::cluster::or_panic;
+use super::durable::assert_durable;
+use super::notes::print_note;
+use super::test_failure::{describe_verdict, explain, save_file};
+use crate::base::text::{format_count, printable};
+use crate::base::thread_pool::{core_count, run_in_order, run_on_worker};
+use crate::node::Node;
+use crate::run::execution::panics::QuietThread;
+use crate::run::judging::Summary;
+use crate::run::judging::summary::is_failure;
+use crate::run::search::finding::Finding;
+use crate::run::search::outdated::explain_outdated;
+use crate::run::search::protocol::{Protocol, of, read_file};
+use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};
+use crate::run::search::retest::{AnsweredRun, Effort, Trial, TrialVerdict, expect_pass, retest};
+use crate::scenario::Scenario;
+use crate::scenario::document::{Document, ScenarioError};
+use crate::scenario::failure_text::{FOLDER, REGRESS, VIEW, format_commands};
+use crate::scenario::file::ScenarioFile;
+use crate::workload::{Verdict, Workload};
+
+/// Asserts that a saved failure is fixed. A test that fails prints a call of this function.
+///
+/// A change of the node's timing may only hide the bug from the saved run. So if that run passes, up to a
+/// thousand runs follow, as with the command `regress`. They have other timing, and some have faults of half
+/// a minute or more. If the scenario can no longer test anything, for example because none of its faults
+/// takes effect, the test passes with a note.
+///
+/// # Panics
+/// - If the run fails or misses a bound, whatever verdict it expects.
+/// - If a run with other timing fails. It is saved in `failures/`.
+/// - If the nodes serve too little for a verdict, even after all faults have ended.
+/// - If the text is not a valid scenario for the node.
+#[track_caller]
+pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
+    let saved = or_panic(SavedFailure::read(of::<N>(), "the scenario", scenario));
+    let scenario = &saved.file.scenario;
+    assert_durable(of::<N>(), scenario);
+
+    // This run is not quiet, so that RUST_BACKTRACE=1 shows the stack of a node that panics.
+    // Only the quiet ones know the location of the panic.
+    let first = of::<N>().run(scenario, None, None);
+    match saved.retest() {
+        Outcome::Fails(text) => panic!("{text}"),
+        Outcome::FailsNearby(text, file) => panic!("{text}{}", save_file(&file)),
+        _ if is_failure(scenario, &first) => panic!("{}", explain(of::<N>(), scenario, &first)),
+        Outcome::Untested(reason) => note_untested(&scenario.name, &reason),
+        Outcome::Fixed => {}
+    }
+}
+
+/// Asserts that all saved failures in a folder and below are fixed, as [`assert_fixed`] does for one.
+/// It uses all cores.
+///
+/// ```no_run
+/// # use rumormill_core as rumormill;
+/// # use rumormill::protocol::gossip::Gossip as MyNode;
+/// rumormill::run::assert_all_fixed::<MyNode>("failures");
+/// ```
+///
+/// Tests and commands save their failures in `failures/`, so with this test each is a regression test at once.
+/// That folder need not exist yet. If you have several types of nodes, move the files of each into a folder
+/// of its own.
+///
+/// # Panics
+/// - If `assert_fixed` would for any file. The message has the diagram of the first one, and names the others.
+/// - If the folder is another than `failures/` and has no file `*.json`, because its name is probably wrong.
+#[track_caller]
+pub fn assert_all_fixed<N: Node<Workload: Workload>>(folder: impl AsRef<Path>) {
+    let folder = folder.as_ref();
+    or_panic(run_on_worker(|| check_folder(of::<N>(), folder)));
+}
+
+/// Retests the files of a folder. The error is the message with which the test fails.
+fn check_folder(protocol: &dyn Protocol, folder: &Path) -> Result<(), String> {
+    let entries = if folder.exists() { list_saved_failures(folder) } else { Vec::new() };
+    if entries.is_empty() && !is_default_folder(folder) {
+        return Err(format!(
+            "{}: there is no saved failure (*.json), so nothing is tested",
+            folder.display()
+        ));
+    }
+
+    let paths: Result<Vec<_>, _> = entries.into_iter().collect();
+    let paths = paths.map_err(|UnreadableFolder { path, error }| format!("{}: {error}", path.display()))?;
+    let mut message = None;
+    let mut further_paths = Vec::new();
+    let run = |(): &mut (), path| Some((path, retest_file(protocol, path)));
+    run_in_order(paths.iter().map(Path::new), &mut vec![(); core_count()], run, |(path, outcome)| {
+        match outcome.unwrap_or_else(Outcome::Fails) {
+            Outcome::Fixed => {}
+            Outcome::Untested(reason) => note_untested(&path.to_string_lossy(), &reason),
+            Outcome::Fails(_) | Outcome::FailsNearby(..) if message.is_some() => further_paths.push(path),
+            Outcome::Fails(text) => message = Some(text + &format_commands("file", path, &[REGRESS, VIEW])),
+            // The file finds this run again, so saving it would only fill the folder.
+            Outcome::FailsNearby(text, _) => {
+                message = Some(text + &format_commands("file", path, &[REGRESS]))
+            }
+        }
+        ControlFlow::<()>::Continue(())
+    });
+
+    let Some(mut message) = message else { return Ok(()) };
+    if !further_paths.is_empty() {
+        message +=
+            &format!("\n{} did not pass either:\n", format_count(further_paths.len() as u64, "other file"));
+    }
+    for path in further_paths {
+        message += &format!("  {}\n", printable(&path.to_string_lossy()));
+    }
+    Err(message)
+}
+
+fn is_default_folder(folder: &Path) -> bool {
+    std::path::absolute(folder).ok() == std::path::absolute(FOLDER).ok()
+}
+
+/// Retests a file. The error says why it is no scenario for these nodes.
+fn retest_file(protocol: &dyn Protocol, path: &Path) -> Result<Outcome, String> {
+    let name = path.to_string_lossy();
+    let text = std::fs::read_to_string(path).map_err(|error| format!("{name}: {error}\n\n"))?;
+    let mut saved = SavedFailure::read(protocol, &name, &text).map_err(|error| {
+        format!("{error}\nIf the file is outdated or belongs to other nodes, move it out of this folder.\n\n")
+    })?;
+
+    let scenario = &mut saved.file.scenario;
+    scenario.expect = expect_pass(&scenario.expect);
+    assert_durable(protocol, scenario);
+    Ok(saved.retest())
+}
+
+fn note_untested(name: &str, reason: &str) {
+    print_note(&format!("the saved failure `{}` proves nothing: {reason}", printable(name)));
+}
+
+struct SavedFailure<'a> {
+    protocol: &'a dyn Protocol,
+    document: Document,
+    file: ScenarioFile,
+}
+
+/// The result of a retest.
+enum Outcome {
+    Fixed,
+    /// No run has tested the bug, for this reason.
+    Untested(String),
+    /// The test fails with this message.
+    Fails(String),
+    /// The same for a run with other timing, which this file repeats.
+    FailsNearby(String, Box<ScenarioFile>),
+}
+
+impl<'a> SavedFailure<'a> {
+    fn read(protocol: &'a dyn Protocol, name: &str, text: &str) -> Result<SavedFailure<'a>, ScenarioError> {
+        let document = Document::parse(name, text)?;
+        Ok(SavedFailure { protocol, file: read_file(protocol, &document)?, document })
+    }
+
+    fn retest(&self) -> Outcome {
+        let SavedFailure { protocol, ref document, ref file } = *self;
+        let _quiet = QuietThread::begin();
+        let own = AnsweredRun::run(protocol, protocol, &file.scenario, None);
+        let effort = Effort { runs: None, jobs: 1 };
+        let Some(neighbours) = retest(protocol, file, &own, effort, &mut |_, _| true) else {
+            if is_failure(&file.scenario, &own.summary) {
+                return Outcome::Fails(explain(protocol, &file.scenario, &own.summary));
+            }
+            return to_pass(protocol, document, &file.scenario, &own.summary);
+        };
+
+        let Trial { scenario, summary, verdict, .. } = &neighbours.best;
+        if *verdict == TrialVerdict::Fail {
+            let run = neighbours.count.made + 1;
+            let found = format!("  found   with other timing than the saved failure has, in run {run}\n");
+            let near = Finding::new(protocol, scenario, scenario, summary, file.found.lengths.clone()).file;
+            return Outcome::FailsNearby(explain(protocol, scenario, summary) + &found, Box::new(near));
+        }
+        if neighbours.is_unserved {
+            let verdict = describe_verdict(scenario, summary);
+            return Outcome::Fails(format!("{verdict} Further requests after all faults did not help.\n\n"));
+        }
+
+        match neighbours.explain_untested() {
+            Some(reason) => Outcome::Untested(reason.to_owned()),
+            None => to_pass(protocol, document, scenario, summary),
+        }
+    }
+}
+
+/// Returns the outcome for a file whose best run has no failure.
+fn to_pass(protocol: &dyn Protocol, document: &Document, scenario: &Scenario, summary: &Summary) -> Outcome {
+    if summary.verdict == Verdict::Unknown {
+        return Outcome::Untested("the judge has no verdict".to_owned());
+    }
+    explain_outdated(protocol, document, scenario, summary).map_or(Outcome::Fixed, Outcome::Untested)
+}

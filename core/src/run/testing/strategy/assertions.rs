@@ -1,0 +1,201 @@
+//! Whole property tests, whose only property is the verdict of the judge.
+
+use std::ops::ControlFlow;
+use std::panic::Location;
+use std::time::{Duration, Instant};
+
+use proptest::prelude::RngExt as _;
+use proptest::strategy::ValueTree as _;
+use proptest::test_runner::{
+    Config, TestCaseError, TestCaseResult, TestError, TestRunner, contextualize_config,
+};
+
+use super::verdicts::{JudgedCase, StormVerdict, Tally};
+use super::{Storm, Storms};
+use crate::base::text::{format_count, printable};
+use crate::base::thread_pool::{core_count, lock, run_in_order, run_on_worker};
+use crate::run::search::plan::deal::SEEDS_PER_CYCLE;
+use crate::run::search::walks::SMALL_BATCH_COUNT;
+use crate::run::testing::notes::print_note;
+use crate::run::testing::test_failure::FailureMessage;
+use crate::workload::Verdict;
+
+/// The number of cases that are added at a time, while too few have a verdict.
+const FURTHER_CASES: u64 = 4;
+
+/// How long [`Storms::assert_pass_within`] searches.
+/// It goes on for longer only while too few of its cases have a verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Budget {
+    /// This many cases, most of which make dozens of walks. The result does not depend on the machine.
+    Cases(u32),
+    /// The cases that begin within this many seconds of real time. A slow or busy machine tries fewer.
+    Seconds(u32),
+}
+
+impl Storms {
+    /// Searches for a failure as a hunt does, on all cores, and asserts that there is none.
+    /// This is a whole property test:
+    ///
+    /// ```
+    /// # use rumormill_core as rumormill;
+    /// # use rumormill::protocol::gossip::Gossip as MyNode;
+    /// # const SCENARIO: &str = r#"{ "name": "x", "nodes": 3, "protocol": { "gossip": {} },
+    /// #     "workload": { "broadcast": { "rate": 10.0, "time_limit": "2s" } } }"#;
+    /// use rumormill::strategy::{Budget, storms};
+    ///
+    /// storms::<MyNode>(SCENARIO).assert_pass_within(Budget::Cases(5));
+    /// ```
+    ///
+    /// Each test tries new seeds, unless the variable `PROPTEST_RNG_SEED` fixes them. The variable
+    /// `PROPTEST_CASES` replaces the budget. A pass prints one line on what was tried and left out.
+    ///
+    /// # Panics
+    /// - If a run fails. It is shrunk, which may take longer than the budget, and saved in `failures/`, where
+    ///   [`assert_all_fixed`](crate::run::assert_all_fixed) finds it. The message has its diagram.
+    /// - If too few storms have a verdict. The rule is that of a hunt: their own faults may leave half of
+    ///   them too little to judge, and one in a hundred may have no verdict for another reason.
+    /// - If the nodes are not deterministic, or the budget is 0.
+    #[track_caller]
+    pub fn assert_pass_within(self, budget: Budget) {
+        let (Budget::Cases(size) | Budget::Seconds(size)) = budget;
+        assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
+
+        let config = contextualize_config(Config { cases: 0, ..Config::default() });
+        let budget = if config.cases > 0 { Budget::Cases(config.cases) } else { budget };
+        let cycle: u32 = TestRunner::new(config).rng().random();
+
+        let failure = run_on_worker(|| {
+            let case = self.search(u64::from(cycle) * SEEDS_PER_CYCLE, budget, core_count())?;
+            let mut tree = self.to_tree(case);
+            tree.simplify();
+            Some(FailureMessage { test: None, ..tree.current().describe() })
+        });
+        match failure {
+            Some(message) => panic!("{message}"),
+            None => print_note(&self.describe_pass()),
+        }
+    }
+
+    /// Like [`assert_pass_within`](Storms::assert_pass_within) with a number of cases, but on the thread of
+    /// the test.
+    ///
+    /// As with `proptest!`, it first tries the seeds that have failed, which it keeps in a
+    /// `proptest-regressions` file for the source file of the call.
+    ///
+    /// # Panics
+    /// As `assert_pass_within` does. The message also has a test that repeats the failure.
+    #[track_caller]
+    pub fn assert_pass(self, cases: u32) {
+        assert!(cases > 0, "a test without cases proves nothing; write a number such as 50");
+        let source_file = Some(Location::caller().file());
+        let mut runner =
+            TestRunner::new(contextualize_config(Config { cases, source_file, ..Config::default() }));
+
+        let storms = Storms { notes_omissions: false, ..self.with_walks() };
+        match runner.run(&storms, |storm| check_storm(&storm)) {
+            Ok(()) => print_note(&storms.describe_pass()),
+            Err(TestError::Fail(_, storm)) => panic!("{}", storm.describe()),
+            Err(error @ TestError::Abort(_)) => panic!("{error}"),
+        }
+    }
+
+    /// Runs consecutive seeds on `jobs` threads, and returns the first case that ends the test, if any.
+    #[expect(clippy::disallowed_methods, reason = "the clock decides only how many seeds are run")]
+    fn search(&self, first_seed: u64, budget: Budget, jobs: usize) -> Option<JudgedCase> {
+        let started_at = Instant::now();
+        let is_in_budget = |seed: &u64| match budget {
+            Budget::Cases(count) => seed - first_seed < u64::from(count),
+            Budget::Seconds(seconds) => started_at.elapsed() < Duration::from_secs(seconds.into()),
+        };
+
+        let mut count = |mut case: JudgedCase| {
+            lock(&self.tally).add(&mut case);
+            if case.ends_test() {
+                return ControlFlow::Break(case);
+            }
+
+            // These are a small walk, and the first whole run.
+            if [0, SMALL_BATCH_COUNT].contains(&(case.scenario.seed - first_seed)) {
+                self.assert_deterministic(&case.scenario);
+            }
+            ControlFlow::Continue(())
+        };
+
+        let seeds = (first_seed..).take_while(is_in_budget);
+        let run = |(): &mut (), seed| Some(self.run_seed(seed));
+        let mut ending = run_in_order(seeds, &mut vec![(); jobs], run, &mut count);
+        while ending.is_none() && !lock(&self.tally).may_pass() {
+            let seed = first_seed + lock(&self.tally).cases.runs;
+            ending = run_in_order(seed..seed + FURTHER_CASES, &mut vec![(); jobs], run, &mut count);
+        }
+        ending
+    }
+
+    /// Says in one line what a test that has passed has tried, and what it has left out.
+    fn describe_pass(&self) -> String {
+        let Tally { cases, walk_count } = *lock(&self.tally);
+        let name = printable(&self.template.scenario.name);
+        let mut text = format!("`{name}` passed {}", format_count(cases.runs, "case"));
+        text += &format!(" with {}", format_count(walk_count, "walk"));
+
+        let unknown_count = cases.by_faults + cases.others;
+        if unknown_count > 0 {
+            text += &format!(", but {} had no verdict", format_count(unknown_count, "case"));
+        }
+        if let Some(omissions) = self.describe_omissions() {
+            text += &format!("; it does not try {omissions}");
+        }
+        text
+    }
+}
+
+/// The property of [`Storms::assert_pass`].
+fn check_storm(storm: &Storm) -> TestCaseResult {
+    let fails = match storm.verdict {
+        Some(StormVerdict::Passes | StormVerdict::Unknown(_)) => false,
+        Some(StormVerdict::Fails | StormVerdict::TooFewVerdicts(..)) => true,
+        None => storm.run().verdict == Verdict::Fail,
+    };
+    if fails { Err(TestCaseError::fail("the storm does not pass")) } else { Ok(()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::storms;
+    use super::*;
+    use crate::protocol::gossip::Gossip;
+
+    fn to_storms(anti_entropy: &str) -> Storms {
+        storms::<Gossip>(&format!(
+            r#"{{ "name": "x", "nodes": 3, "protocol": {{ "gossip": {{ "anti_entropy": {anti_entropy} }} }},
+                  "workload": {{ "broadcast": {{ "rate": 5.0 }} }}, "expect": {{ "msgs_per_op": "<0.01" }},
+                  "nemesis": {{ "kinds": ["partition", "crash", "pause", "flaky", "long-outage"] }} }}"#
+        ))
+    }
+
+    #[test]
+    fn a_budget_of_cases_has_one_result_on_any_number_of_threads() {
+        for (anti_entropy, fails) in [("\"1s\"", false), ("null", true)] {
+            let [alone, together] = [1, 4].map(|jobs| {
+                let storms = to_storms(anti_entropy);
+                let failure =
+                    storms.search(700, Budget::Cases(6), jobs).map(|case| case.scenario.to_concise_json());
+                (failure, *lock(&storms.tally))
+            });
+            assert_eq!(alone.0.is_some(), fails);
+            assert_eq!(alone, together);
+        }
+    }
+
+    #[test]
+    fn a_test_without_time_still_runs_cases_and_says_what_it_has_left_out() {
+        let storms = to_storms("\"1s\"");
+        assert!(storms.search(0, Budget::Seconds(0), 2).is_none());
+
+        let line = storms.describe_pass();
+        assert!(line.starts_with("`x` passed 4 cases with "), "{line}");
+        assert!(line.contains("does not try skew (add to nemesis.kinds) · the bounds in `expect`"), "{line}");
+    }
+}

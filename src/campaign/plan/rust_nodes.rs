@@ -1,0 +1,130 @@
+//! Turns the options of a hunt of nodes in Rust into scenarios, for the plan that it shares with property
+//! tests.
+
+use std::sync::Arc;
+
+use rumormill_core::internal::plan::{Case, Omission, Plan, Scenarios, Strategy};
+use rumormill_core::internal::{LastingOutage, OpenSettings, WarningKind};
+
+use crate::base::id::abbreviate_nodes;
+use crate::campaign::planning::PlannedRun;
+use crate::campaign::planning::planner::{Planner, TimedScenario};
+use crate::campaign::planning::strategy::{Refusal, require};
+use crate::campaign::settings::NodeKind;
+use crate::campaign::settings::kinds;
+use crate::report::warnings::WarningGroup;
+use crate::results::hunt_result::NotTried;
+use crate::run::Protocol;
+use crate::sim::fault::NemesisKind;
+use crate::workload::Verdict;
+
+/// The kinds that can take a node or its links away for minutes.
+const OUTAGE_KINDS: [NemesisKind; 4] =
+    [NemesisKind::Partition, NemesisKind::Crash, NemesisKind::Kill, NemesisKind::Pause];
+
+/// Returns the shared plan, or the reason why the hunt has no walks.
+pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
+    let given = &planner.given;
+    require(matches!(given.nodes, NodeKind::Rust), Refusal::System("the nodes are programs"))?;
+    planner.require_scripts()?;
+
+    let no_long_outages = explain_no_long_outages(planner);
+    if let Some(reason) = no_long_outages {
+        let has_other_kinds = planner.basis.kinds.iter().any(|kind| *kind != NemesisKind::LongOutage);
+        require(has_other_kinds, Refusal::Choice(reason))?;
+    }
+
+    let to_scenario = |timed: &TimedScenario| {
+        let mut scenario = timed.scenario.clone();
+        if let Some(nemesis) = &mut scenario.nemesis {
+            nemesis.kinds.retain(|kind| *kind != NemesisKind::LongOutage);
+            if no_long_outages.is_none() {
+                nemesis.kinds.push(NemesisKind::LongOutage);
+            }
+        }
+        scenario
+    };
+
+    let scenarios = Scenarios {
+        usual: to_scenario(&planner.load_with_steps(given.clone(), planner.time_limit, planner.rate)?),
+        variants: planner.basis.variants.iter().map(to_scenario).collect(),
+        open: OpenSettings {
+            rate: given.load.rate.is_none(),
+            time_limit: planner.require_open_length().is_ok(),
+            interval: given.faults.interval.is_none(),
+            delay: given.faults.delay.is_none(),
+        },
+    };
+
+    let plan = Plan::from_scenarios(planner.hunt.subject.protocol, scenarios);
+    match plan.explain_absence(Strategy::Walks) {
+        Some(reason) => Err(Refusal::Choice(reason)),
+        None => Ok(plan),
+    }
+}
+
+/// Returns `None` if the user has named long outages, or has left both the kinds and the length open.
+fn explain_no_long_outages(planner: &Planner<'_>) -> Option<&'static str> {
+    let faults = &planner.given.faults;
+    let has_outages = OUTAGE_KINDS.iter().any(|kind| planner.basis.kinds.contains(kind));
+    let has_open_kinds = faults.has_all || planner.hunt.named_kinds.iter().all(kinds::is_strategy);
+    if faults.excluded.contains(&NemesisKind::LongOutage)
+        || (!has_outages && OUTAGE_KINDS.iter().any(|kind| faults.excluded.contains(kind)))
+    {
+        Some("excluded")
+    } else if planner.is_named(NemesisKind::LongOutage) {
+        planner.given.explain_bounds()
+    } else if has_open_kinds && has_outages {
+        planner.given.explain_fixed_length()
+    } else {
+        Some("add it to the kinds")
+    }
+}
+
+/// Returns what the plan leaves out, in terms of the hunt's options.
+pub(super) fn list_untried(planner: &Planner<'_>, plan: &Plan) -> Vec<NotTried> {
+    let mut entries = Vec::new();
+    if let Some(why) = explain_no_long_outages(planner) {
+        entries.push(NotTried::new(kinds::name_of(NemesisKind::LongOutage), why));
+    }
+
+    for omission in plan.list_omissions(&[]) {
+        let why = match omission {
+            // A hunt names all missing kinds, even before it has a plan.
+            Omission::Kinds(_) => continue,
+            Omission::Floods => planner.given.explain_fixed_length().unwrap_or(omission.explain()),
+            Omission::RandomFaults | Omission::Walks(_) | Omission::Late(_) => omission.explain(),
+        };
+        entries.push(NotTried::new(&omission.name(), why));
+    }
+    entries
+}
+
+pub(super) fn to_run(protocol: &dyn Protocol, case: Case) -> PlannedRun {
+    PlannedRun {
+        strategy: case.strategy.name(),
+        scripts: case.scripts,
+        drawn_count: case.drawn_count,
+        walk_count: case.walk_count,
+        forgiven: case.forgiven,
+        failing_walk: case.failing_walk.map(Arc::new),
+        warning: case.unclaimed_outage.and_then(|outage| try_outage(protocol, &outage)),
+        ..PlannedRun::new(case.scenario, NodeKind::Rust)
+    }
+}
+
+/// Runs an outage that the cluster does not claim to survive, and returns a warning if it does not.
+fn try_outage(protocol: &dyn Protocol, outage: &LastingOutage) -> Option<WarningGroup> {
+    let summary = protocol.run_for(&outage.scenario, &[]);
+    if summary.verdict != Verdict::Fail {
+        return None;
+    }
+
+    let text = format!(
+        "the cluster does not work without one of its nodes: with {} gone forever, the result was `{}`. To make \
+         that a failure, write \"tolerates\": 1 in the scenario, or add --set tolerates=1. With 0 it is not tried",
+        abbreviate_nodes(&outage.nodes),
+        summary.problems.first()?.title()
+    );
+    Some(WarningGroup { kind: WarningKind::of(&Strategy::LastingOutages.name()), text })
+}

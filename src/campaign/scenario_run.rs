@@ -1,0 +1,26 @@
+//! A run that has ended, and its size.
+
+use crate::run::Summary;
+use crate::scenario::Scenario;
+
+/// A scenario with the summary of its run.
+#[derive(Clone)]
+pub(crate) struct ScenarioRun {
+    pub(crate) scenario: Scenario,
+    pub(crate) summary: Summary,
+}
+
+impl ScenarioRun {
+    /// Returns the number of requests, without the final reads.
+    pub(crate) fn request_count(&self) -> usize {
+        self.scenario.operations.as_ref().map_or(0, Vec::len)
+    }
+
+    pub(crate) fn fault_count(&self) -> usize {
+        self.scenario.faults.len()
+    }
+
+    pub(crate) fn node_count(&self) -> u32 {
+        self.scenario.members().present_count()
+    }
+}

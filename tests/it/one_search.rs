@@ -1,0 +1,116 @@
+//! Tests and commands make one search: the same scenario gets the same plan and the same verdict from both.
+
+use std::collections::BTreeMap;
+use std::panic::catch_unwind;
+
+use rumormill::protocol::gossip::Gossip;
+use rumormill::run::{assert_all_fixed, assert_fixed, of, read};
+use rumormill::strategy::{Budget, storms};
+use rumormill::workload::Verdict;
+use rumormill_core::internal::plan::{Plan, find_open_settings, run_scripts};
+use serde_json::{Value, json};
+use support::{CommandOutput, Workspace, assert_says, fixed_command};
+
+/// Gossip loses values unless it has an interval for `anti_entropy`.
+fn to_storm(anti_entropy: Value) -> Value {
+    json!({
+        "name": "storm", "nodes": 3, "protocol": { "gossip": { "anti_entropy": anti_entropy } },
+        "network": { "latency": { "exponential": { "mean": "5ms" } } },
+        "workload": { "broadcast": {} },
+        "nemesis": { "kinds": ["reactive", "swarm", "partition", "crash", "pause", "long-outage"] }
+    })
+}
+
+#[test]
+fn a_seed_has_the_same_case_in_a_test_and_in_a_hunt() {
+    let mut fixed = to_storm(json!("1s"));
+    fixed["tolerates"] = json!(1);
+    fixed["workload"]["broadcast"] = json!({ "rate": 8.0, "time_limit": "4s" });
+
+    for storm in [to_storm(json!("1s")), to_storm(Value::Null), fixed] {
+        let text = storm.to_string();
+        let scenario = read(of::<Gossip>(), "x", &text).unwrap();
+        let plan = Plan::new(of::<Gossip>(), &scenario, find_open_settings(&text, &scenario));
+
+        let mut strategies = BTreeMap::<_, u64>::new();
+        let mut walk_count = 0;
+        let mut failed_count = 0;
+        for mut case in (0..6).map(|seed| plan.draw(seed)) {
+            *strategies.entry(case.strategy.name()).or_default() += 1;
+            walk_count += case.walk_count;
+            let summary = run_scripts(of::<Gossip>(), &mut case.scenario, case.scripts);
+            failed_count += u64::from(summary.verdict == Verdict::Fail);
+        }
+
+        let output =
+            Workspace::with("x.json", &text).run("hunt x.json --seeds 0..6 --budget 0s --json".split(' '));
+        let hunt: Value = serde_json::from_str(&output.stdout).unwrap();
+        assert_eq!(strategies.len(), 4);
+        assert_eq!(
+            json!([hunt["strategies"], hunt["reached"]["walks"], hunt["failed_runs"]]),
+            json!([strategies, walk_count, failed_count]),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_saved_failure_whose_fault_now_misses_the_bug_fails_both() {
+    let text = json!({
+        "name": "missed", "nodes": 2, "protocol": { "gossip": { "anti_entropy": null } },
+        "network": { "latency": { "constant": "1ms" } },
+        "workload": { "broadcast": { "time_limit": "1s" } },
+        "operations": [{ "at": "100ms", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
+        "faults": [{ "at": "105ms", "for": "10ms", "fault": { "crash": ["n1"] } }]
+    })
+    .to_string();
+
+    let workspace = Workspace::with("x.json", &text);
+    assert_says(&workspace.run(["run", "x.json"]), 0, &[]);
+    assert_says(&workspace.run(["regress", "x.json"]), 1, &["with other timing"]);
+
+    let message = *catch_unwind(|| assert_fixed::<Gossip>(&text)).unwrap_err().downcast::<String>().unwrap();
+    assert!(
+        message.starts_with("FAIL  n0 acknowledged") && message.contains("with other timing"),
+        "{message}"
+    );
+}
+
+/// The calls read the environment and the working directory, so they run in a process of their own.
+#[test]
+fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {
+    if let Ok(storm) = std::env::var("ONE_SEARCH_STORM") {
+        return storms::<Gossip>(&storm).assert_pass_within(Budget::Cases(3));
+    }
+    if let Ok(folder) = std::env::var("ONE_SEARCH_FOLDER") {
+        return assert_all_fixed::<Gossip>(folder);
+    }
+
+    let workspace = Workspace::new();
+    let run = |variable: &str, value: &str| {
+        let name = "one_search::what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix";
+        let mut command = fixed_command(std::env::current_exe().unwrap());
+        command.args(["--exact", name]).env(variable, value).env("PROPTEST_RNG_SEED", "1");
+        CommandOutput::new(
+            command.env_remove("PROPTEST_CASES").current_dir(workspace.path(".")).output().unwrap(),
+        )
+    };
+    let search = |anti_entropy| run("ONE_SEARCH_STORM", &to_storm(anti_entropy).to_string());
+    let retest = |folder| run("ONE_SEARCH_FOLDER", folder);
+
+    assert_says(&search(json!("1s")), 0, &["note: `storm` passed 3 cases with", "does not try skew"]);
+    assert_says(&retest("failures"), 0, &["1 passed"]);
+    assert_says(&retest("failure"), 101, &["nothing is tested"]);
+
+    assert_says(&search(Value::Null), 101, &["FAIL", "saved"]);
+    assert_says(&retest("failures"), 101, &["FAIL", "cargo run -- regress"]);
+
+    let path = std::fs::read_dir(workspace.path("failures")).unwrap().next().unwrap().unwrap().path();
+    let mut file: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+    file["protocol"]["gossip"]["anti_entropy"] = json!("1s");
+    std::fs::write(&path, file.to_string()).unwrap();
+    assert_says(&retest("failures"), 0, &["1 passed"]);
+
+    std::fs::write(&path, "{").unwrap();
+    assert_says(&retest("failures"), 101, &["move it out of this folder"]);
+}
