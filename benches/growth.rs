@@ -240,7 +240,8 @@ fn serve_echo(count: usize) -> Result<()> {
             while me == "n0" && connections.len() < count {
                 connections.push(TcpStream::connect("10.0.1.1:7000")?);
             }
-            (response["type"], response["echo"]) = ("echo_ok".into(), body["echo"].clone());
+            response["type"] = "echo_ok".into();
+            response["echo"] = body["echo"].clone();
         }
 
         println!("{}", json!({ "src": me, "dest": request["src"], "body": response }));

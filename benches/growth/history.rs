@@ -58,7 +58,8 @@ pub(crate) fn write(folder: &Path, count: u32, values: Values, count_per_key: u3
                 let request = [Request::Read(None), Request::Write(to), Request::Cas(from, to)]
                     [stream.below(3) as usize];
                 writeln!(file, "{}", format_entry(*process, "invoke", key, request, time))?;
-                (*client, invoked) = (Client::Invoked { key, request }, invoked + 1);
+                *client = Client::Invoked { key, request };
+                invoked = invoked + 1;
             }
             Client::Invoked { key, mut request } => {
                 let is_unknown = stream.below(UNKNOWN_ONE_IN) == 0;
@@ -77,7 +78,8 @@ pub(crate) fn write(folder: &Path, count: u32, values: Values, count_per_key: u3
                 writeln!(file, "{}", format_entry(*process, outcome, key, request, time))?;
                 // Jepsen replaces a process whose operation may still be running.
                 *process += if outcome == "info" { CLIENT_COUNT } else { 0 };
-                (*client, completed) = (Client::Idle, completed + 1);
+                *client = Client::Idle;
+                completed = completed + 1;
             }
         }
     }

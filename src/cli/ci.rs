@@ -95,7 +95,8 @@ impl Case {
     ) -> Case {
         let mut case = Case::new(name, verdict.into());
         if verdict != Verdict::Pass {
-            (case.kind, case.message) = (report.name_problem(), report.describe_cause());
+            case.kind = report.name_problem();
+            case.message = report.describe_cause();
             case.details = report.failure_text(Terminal::PIPE, &findings());
         }
         case

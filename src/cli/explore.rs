@@ -315,7 +315,8 @@ fn run_remaining(
         let folder = folder.insert(open_folder);
         if stored_count > 0 && !folder.manifest.has_current_engine() {
             restart_sweep(path, folder, &manifest)?;
-            (results, stored_count) = (ExploreResults::default(), 0);
+            results = ExploreResults::default();
+            stored_count = 0;
         }
     }
 

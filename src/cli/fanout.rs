@@ -364,18 +364,23 @@ impl ExactFanouts {
 
         match criterion {
             Criterion::PerNode => {
-                (self.min_fanout_per_node, self.expected_messages) = (fanout, messages);
-                (self.per_node_miss, self.per_node_miss_below) = (Some(answer.per_node_miss), failure_below);
+                self.min_fanout_per_node = fanout;
+                self.expected_messages = messages;
+                self.per_node_miss = Some(answer.per_node_miss);
+                self.per_node_miss_below = failure_below;
             }
             Criterion::Atomic => {
-                (self.min_fanout_atomic, self.expected_messages_atomic) = (fanout, messages);
-                (self.p_not_all, self.p_not_all_below) = (Some(answer.p_not_all), failure_below);
+                self.min_fanout_atomic = fanout;
+                self.expected_messages_atomic = messages;
+                self.p_not_all = Some(answer.p_not_all);
+                self.p_not_all_below = failure_below;
             }
         }
 
         let (method, bound) = method_and_bound(answer);
         if self.error_bound.is_none_or(|previous| previous < bound) {
-            (self.method, self.error_bound) = (Some(method), Some(bound));
+            self.method = Some(method);
+            self.error_bound = Some(bound);
         }
     }
 }

@@ -144,7 +144,8 @@ impl FileResult {
         self.case.message = format!("This file proves nothing: {reason}. It was tried {tried}.");
         self.case.details =
             format!("{}\nrerun  {}\n", self.case.message, self.rerun.as_deref().unwrap_or_default());
-        (self.case.outcome, self.exit_code) = (Outcome::Unknown, 2);
+        self.case.outcome = Outcome::Unknown;
+        self.exit_code = 2;
     }
 
     /// Adds what the neighbours have shown.

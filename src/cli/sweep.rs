@@ -127,7 +127,8 @@ fn load_and_sweep(
         print_note(&format!(
             "{folder}: {name} has changed since this sweep began; the sweep continues with the old scenario"
         ));
-        (base, file) = (original, None);
+        base = original;
+        file = None;
     }
 
     sweep_loaded(protocols, args, base, file, suite, terminal, out)
@@ -256,7 +257,9 @@ impl Cases<'_> {
         let name = join_facts([point.short_label(), Case::name_seed(line.seed)]);
         let mut case = Case { elapsed, ..Case::new(name, line.verdict().into()) };
         if let (Some(kind), Some(reason)) = (&line.fingerprint, &line.reason) {
-            (case.kind, case.message, case.details) = (kind.clone(), reason.clone(), reason.clone());
+            case.kind = kind.clone();
+            case.message = reason.clone();
+            case.details = reason.clone();
             if let Some(file) = self.file {
                 // The arguments of the base begin with `FILE --seed N`.
                 let mut words = vec![file.to_owned(), "--seed".to_owned(), line.seed.to_string()];

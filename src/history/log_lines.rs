@@ -97,7 +97,8 @@ impl Columns<'_> {
             Err(_)
                 if self.process == ":nemesis" || matches!(entry_type, EntryType::Fail | EntryType::Info) =>
             {
-                (value, reader.offset) = (text(self.rest), self.rest.len());
+                value = text(self.rest);
+                reader.offset = self.rest.len();
             }
             Err(error) => return Err(error.to_string()),
         }

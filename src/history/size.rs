@@ -68,7 +68,8 @@ impl Tally {
         while let [byte, tail @ ..] = rest {
             rest = tail;
             if matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'_') {
-                (self.word, self.is_escaped) = (self.word << 8 | (*byte | 0x20) as u64, false);
+                self.word = self.word << 8 | (*byte | 0x20) as u64;
+                self.is_escaped = false;
                 continue;
             }
 

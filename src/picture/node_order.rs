@@ -189,7 +189,8 @@ fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
         let mut start = 0;
         while start < count {
             rows.push((start..count.min(start + length)).collect());
-            (start, length) = (start + length, length * growth);
+            start = start + length;
+            length = length * growth;
         }
         rows
     };

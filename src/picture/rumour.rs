@@ -110,7 +110,8 @@ pub(crate) fn sizes_with_answer(
     let mut max_fanout = None;
     for curve in curves {
         for &(nodes, fanout) in &curve.fanouts {
-            (min_nodes, max_nodes) = (min_nodes.min(nodes as f64), max_nodes.max(nodes as f64));
+            min_nodes = min_nodes.min(nodes as f64);
+            max_nodes = max_nodes.max(nodes as f64);
             // The formula can ask for thousands of peers.
             // Leave it out of the y range, so that the other curves stay readable.
             if curve.name != FORMULA_SERIES {

@@ -170,7 +170,8 @@ fn without_values<T>(view: &RunView<'_>, draw: impl FnOnce(&RunView<'_>) -> T) -
         let run = run.to_mut();
         (run.news, run.missed, run.values) = Default::default();
         for operation in &mut run.operations {
-            (operation.value, operation.lacks) = (None, 0);
+            operation.value = None;
+            operation.lacks = 0;
         }
     }
 

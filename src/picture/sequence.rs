@@ -101,11 +101,13 @@ impl Parts {
         let mut height = text_height + SHAPE_HEIGHT;
         let (text_x, anchor) = match &row.shape {
             Shape::Fault => {
-                (class, height) = ("bad", text_height);
+                class = "bad";
+                height = text_height;
                 (0, Anchor::Start)
             }
             Shape::Gap => {
-                (class, height) = ("quiet", text_height);
+                class = "quiet";
+                height = text_height;
                 (WIDTH / 2, Anchor::Middle)
             }
             Shape::Marks(mark, nodes) => {
@@ -136,7 +138,8 @@ impl Parts {
                 for arrow in arrows {
                     let from = x(arrow.src);
                     let to = x(arrow.dst);
-                    (left, right) = (left.min(from).min(to), right.max(from).max(to));
+                    left = left.min(from).min(to);
+                    right = right.max(from).max(to);
                     self.add_arrow([from, to], below, arrow.is_dropped);
                 }
 

@@ -51,7 +51,8 @@ fn merge_suspicions(periods: Vec<Period>, windows: &[Range<Time>]) -> Vec<Period
         if period.kind == PeriodKind::Suspected && is_outside_windows {
             let previous = latest_suspicion.get(&period.node).map(|index| &mut merged[*index]);
             if let Some(previous) = previous.filter(|previous| previous.until == period.from) {
-                (previous.until, previous.count) = (period.until, previous.count.max(period.count));
+                previous.until = period.until;
+                previous.count = previous.count.max(period.count);
                 continue;
             }
             latest_suspicion.insert(period.node, merged.len());

@@ -109,7 +109,8 @@ impl Workload for Command {
 
         let mut judged = Judged::new(problems);
         if judged.problems.is_empty() && ended_count == 0 {
-            (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
+            judged.strict = Verdict::Unknown;
+            judged.maelstrom = Verdict::Unknown;
         }
 
         judged

@@ -149,9 +149,11 @@ impl Workload for Requests {
         let ok_count = history.iter().filter(is_ok).count();
         if let Some(text) = find_standstill(history, run_context).filter(|_| judged.problems.is_empty()) {
             judged.problems.push(Problem::new(ProblemKind::NothingWasAnswered, text));
-            (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
+            judged.strict = Verdict::Unknown;
+            judged.maelstrom = Verdict::Unknown;
         } else if judged.problems.is_empty() && ok_count == 0 && !history.is_empty() {
-            (judged.strict, judged.maelstrom) = (Verdict::Unknown, Verdict::Unknown);
+            judged.strict = Verdict::Unknown;
+            judged.maelstrom = Verdict::Unknown;
         }
 
         judged

@@ -348,7 +348,8 @@ mod tests {
                     assert!(is_set || first != '{' || count % 2 == 0, "a key without a value: {edn}");
                     return after;
                 }
-                (rest, count) = (after_form(rest), count + 1);
+                rest = after_form(rest);
+                count = count + 1;
             }
         }
 

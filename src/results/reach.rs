@@ -174,7 +174,8 @@ impl Observer for ReachCounter {
 
         self.finder.see(event);
         if self.finder.busiest() != busiest {
-            (self.leads_since, self.lead_messages) = (now, 0);
+            self.leads_since = now;
+            self.lead_messages = 0;
         }
 
         match *event {
@@ -183,8 +184,9 @@ impl Observer for ReachCounter {
             TraceEvent::FaultBegins(_, fault) | TraceEvent::FaultEnds(_, fault)
                 if matches!(fault.fault, FaultKind::Split(_)) => {}
             TraceEvent::FaultBegins(..) => {
-                (self.active_faults, self.has_had_fault, self.later_writes) =
-                    (self.active_faults + 1, true, None);
+                self.active_faults = self.active_faults + 1;
+                self.has_had_fault = true;
+                self.later_writes = None;
             }
             TraceEvent::FaultEnds(..) => {
                 self.active_faults = self.active_faults.saturating_sub(1);

@@ -207,7 +207,9 @@ impl Folder {
 
         let current = Manifest { engines: vec![ENGINE], ..current.clone() };
         write_manifest(&self.path, &current)?;
-        (self.file_len, self.runs, self.unsynced_bytes) = (0, 0, 0);
+        self.file_len = 0;
+        self.runs = 0;
+        self.unsynced_bytes = 0;
         *self.manifest = current;
         Ok(backup)
     }

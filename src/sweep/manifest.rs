@@ -322,7 +322,9 @@ mod tests {
         let stored = manifest(r#"{ "name": "a", "nodes": 5, "network": { "loss": 0.1 }, "seed": 3 }"#);
         let mut current =
             manifest(r#"{ "name": "b", "nodes": 7, "network": { "loss": 0.1, "x": {} }, "seed": 4 }"#);
-        (current.seeds, current.vary, current.shard) = (0..200, Vec::new(), None);
+        current.seeds = 0..200;
+        current.vary = Vec::new();
+        current.shard = None;
         assert_eq!(
             stored.differences(&current),
             [

@@ -144,7 +144,8 @@ impl SweepSummary {
         let kind = self.kinds.entry(fingerprint.clone()).or_insert(Kind { count: 0, point, seed });
         kind.count += 1;
         if point < kind.point {
-            (kind.point, kind.seed) = (point, seed);
+            kind.point = point;
+            kind.seed = seed;
         }
     }
 

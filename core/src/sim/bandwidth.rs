@@ -554,7 +554,8 @@ mod tests {
         setup.network.bandwidth =
             Some(Bandwidth { node: Some(rate), between_regions: Some(rate), queue, share: false });
         setup.network.regions = Some(Arc::new(regions));
-        (setup.storm_end, setup.end) = (Time::ZERO + Span::from_secs(60), Time::ZERO + Span::from_secs(60));
+        setup.storm_end = Time::ZERO + Span::from_secs(60);
+        setup.end = Time::ZERO + Span::from_secs(60);
 
         let text = |length: usize, to: u32| {
             // The rest of the line is as long for all messages.

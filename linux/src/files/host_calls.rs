@@ -273,8 +273,8 @@ impl HostCall<'_, '_> {
             };
 
             let record = files.watch(&file.path, &metadata, Origin::Existing);
-            (record.accessed, record.modified) =
-                (apply(accessed, before.accessed), apply(modified, before.modified));
+            record.accessed = apply(accessed, before.accessed);
+            record.modified = apply(modified, before.modified);
             Some(())
         })
     }
@@ -297,7 +297,8 @@ fn write_record(memory: &Memory, address: u64, layout: StatLayout, record: FileR
     words[inode_index] = inode.unwrap_or(words[inode_index]);
     for (index, nanos) in times {
         if let Some(nanos) = nanos {
-            (words[index], words[index + 1]) = (nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND);
+            words[index] = nanos / NANOS_PER_SECOND;
+            words[index + 1] = nanos % NANOS_PER_SECOND;
         }
     }
 

@@ -123,7 +123,9 @@ impl VdsoClock {
     /// Those may have taken the clock further already.
     pub(crate) fn advance_to(&mut self, memory: &Memory, now: u64) {
         self.charge_for_vdso_reads(memory);
-        (self.set_at, self.cpu_nanos_at_set) = (now.max(self.now()), self.read(ClockKind::Cpu));
+        let cpu_nanos = self.read(ClockKind::Cpu);
+        self.set_at = now.max(self.now());
+        self.cpu_nanos_at_set = cpu_nanos;
         self.is_counter_outdated |= std::mem::take(&mut self.charged_reads) > 0;
         self.is_table_outdated = true;
     }
@@ -144,7 +146,8 @@ impl VdsoClock {
 
     /// Moves the wall clock, and no other.
     pub(crate) fn set_wall_offset(&mut self, nanos: i64) {
-        (self.wall_offset_nanos, self.is_table_outdated) = (Some(nanos), true);
+        self.wall_offset_nanos = Some(nanos);
+        self.is_table_outdated = true;
     }
 
     pub(crate) fn set_wall_reads(&mut self, reads: WallReads) {

@@ -29,7 +29,8 @@ pub(crate) fn to_real_path(path: &str, folder: impl FnOnce() -> Option<String>, 
         };
 
         if let Some(id) = parse_id(name).filter(|id| lists_ids && *id != INIT) {
-            (*name, has_id) = (ids.to_real(id).to_string(), true);
+            *name = ids.to_real(id).to_string();
+            has_id = true;
         }
 
         if name == ".." { _ = parents.pop() } else { parents.push(name.clone()) }

@@ -186,7 +186,8 @@ impl Process {
 
     /// Adapts the state after exec. The process has new memory, and is stopped at its first instruction.
     pub(crate) fn on_exec(&mut self) -> io::Result<()> {
-        (self.memory, self.shares_memory) = (Memory::open(self.pid)?, false);
+        self.memory = Memory::open(self.pid)?;
+        self.shares_memory = false;
         self.file_names = FileNames::default();
         self.clock = self.clock.reinstall(self.pid, &self.memory)?;
         self.timers.on_exec();
@@ -349,7 +350,8 @@ impl Process {
 
         // Adding the count makes the ticks strictly increasing. The instruction returns them in edx:eax.
         let ticks = self.clock.read(ClockKind::Monotonic) + self.rdtsc_count;
-        (registers.rax, registers.rdx) = (ticks & 0xffff_ffff, ticks >> 32);
+        registers.rax = ticks & 0xffff_ffff;
+        registers.rdx = ticks >> 32;
         tracee.set_registers(registers);
         true
     }

@@ -50,7 +50,8 @@ impl Generator {
             state[index] = (state[index] ^ mix(state[index - 1], factor)).wrapping_add(addend);
             index += 1;
             if index == STATE_WORDS {
-                (state[0], index) = (state[STATE_WORDS - 1], 1);
+                state[0] = state[STATE_WORDS - 1];
+                index = 1;
             }
         }
 

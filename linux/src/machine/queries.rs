@@ -60,7 +60,8 @@ pub(crate) fn answer(process: &mut Process, query: Query) -> Answer {
             // Memory, page faults and context switches are reported as 0, because their real values differ
             // from run to run.
             let mut usage = [0; USAGE_WORDS];
-            (usage[0], usage[1]) = (cpu_time / NANOS_PER_SECOND, cpu_time % NANOS_PER_SECOND / 1_000);
+            usage[0] = cpu_time / NANOS_PER_SECOND;
+            usage[1] = cpu_time % NANOS_PER_SECOND / 1_000;
             to_result(memory.write_words(address, &usage), 0)
         }
         Query::SystemInfo(address) => {

@@ -63,7 +63,8 @@ impl SocketTable {
         };
 
         let socket = &mut self.sockets[id];
-        (socket.last_use.pid, socket.last_use.fd) = (caller.process.pid, fd);
+        socket.last_use.pid = caller.process.pid;
+        socket.last_use.fd = fd;
         let family = socket.family;
         match (request, socket.state) {
             (SocketCall::Transfer(transfer), _) => {

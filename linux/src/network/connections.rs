@@ -197,7 +197,8 @@ impl Connections {
     pub(super) fn adopt(&mut self, previous: Connections) {
         for (key, mut connection) in previous.open {
             if !self.open.contains_key(&key) {
-                (connection.socket, connection.settings.reuse) = (None, Reuse::Always);
+                connection.socket = None;
+                connection.settings.reuse = Reuse::Always;
                 self.insert(connection);
             }
         }

@@ -46,7 +46,8 @@ impl SocketTable {
         );
 
         let (local, remote) = self.find_route(id, remote)?;
-        (self.sockets[id].local, self.sockets[id].remote) = (local, Some(remote));
+        self.sockets[id].local = local;
+        self.sockets[id].remote = Some(remote);
 
         // The pair would lose empty datagrams, limit bursts and hide errors.
         // None of that matters to the name server.

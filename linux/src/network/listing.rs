@@ -155,12 +155,13 @@ impl SocketTable {
 
     fn describe_for_listing(&self, connection: &Connection) -> Entry {
         let mut entry = Entry::without_file(connection.endpoints, TcpState::of(connection));
-        (entry.receive_queue, entry.send_queue) =
-            (connection.undelivered_bytes(), connection.outstanding_bytes());
+        entry.receive_queue = connection.undelivered_bytes();
+        entry.send_queue = connection.outstanding_bytes();
         if let (Some(id), Some(simulator_end)) = (connection.socket, &connection.simulator_end) {
             entry.family = self.sockets[id].family;
             entry.receive_queue += self.sockets[id].unread_bytes();
-            (entry.user, entry.inode) = (simulator_end.owner(), to_inode(id));
+            entry.user = simulator_end.owner();
+            entry.inode = to_inode(id);
         }
         entry
     }

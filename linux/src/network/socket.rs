@@ -186,7 +186,8 @@ impl Socket {
     pub(super) fn end_connection(&mut self, connection: Connection) {
         let has_end_of_stream = connection.has_received_close;
         if let Phase::Failed(errno) = connection.phase {
-            (self.state, self.error) = (SocketState::Ended { has_end_of_stream }, Some(errno));
+            self.state = SocketState::Ended { has_end_of_stream };
+            self.error = Some(errno);
             if let Some(simulator_end) = connection.simulator_end {
                 simulator_end.close_with_error(self.last_use.duplicate());
             }

@@ -80,12 +80,15 @@ impl SocketTable {
         let options = self.sockets[listener].options.clone();
         let is_alive = self.is_in_backlog(&entry);
         let socket = &mut self.sockets[id];
-        (socket.local, socket.remote, socket.options) = (entry.to, Some(entry.from), options);
+        socket.local = entry.to;
+        socket.remote = Some(entry.from);
+        socket.options = options;
 
         let simulator_end = socket.simulator_end.take();
         match self.connections.activate((entry.to, entry.from)).filter(|_| is_alive) {
             Some(connection) => {
-                (connection.socket, connection.simulator_end) = (Some(id), simulator_end);
+                connection.socket = Some(id);
+                connection.simulator_end = simulator_end;
                 connection.settings = socket.options.to_tcp_settings();
                 connection.flush_undelivered();
             }
@@ -155,13 +158,17 @@ impl SocketTable {
 
         let simulator_end = self.take_unwritable_end(id, caller)?;
         let mut connection = self.open_connection(id, endpoints, None);
-        (connection.socket, connection.simulator_end) = (Some(id), Some(simulator_end));
+        connection.socket = Some(id);
+        connection.simulator_end = Some(simulator_end);
         self.connections.insert(connection);
         self.release_port(id);
 
         let socket = &mut self.sockets[id];
-        (socket.local, socket.remote) = (endpoints.0, Some(endpoints.1));
-        (socket.state, socket.is_connect_pending, socket.error) = (SocketState::Connecting, true, None);
+        socket.local = endpoints.0;
+        socket.remote = Some(endpoints.1);
+        socket.state = SocketState::Connecting;
+        socket.is_connect_pending = true;
+        socket.error = None;
         Ok(())
     }
 
@@ -173,7 +180,8 @@ impl SocketTable {
 
         let mut packets = VecDeque::new();
         if let Some(connection) = self.connection_of(id) {
-            (connection.socket, connection.simulator_end) = (None, None);
+            connection.socket = None;
+            connection.simulator_end = None;
             match connection.phase {
                 Phase::Established => connection.reset(libc::ECONNRESET, &mut packets),
                 _ => connection.phase = Phase::Failed(libc::ECONNRESET),
@@ -189,7 +197,9 @@ impl SocketTable {
         let socket = &mut self.sockets[id];
 
         // The port stays free, because the close of a socket without a pair would go unnoticed.
-        (socket.state, socket.local, socket.remote) = (SocketState::Unconnected, socket.bound, None);
+        socket.state = SocketState::Unconnected;
+        socket.local = socket.bound;
+        socket.remote = None;
         socket.is_connect_pending = false;
     }
 

@@ -178,7 +178,8 @@ impl Connection {
             (Phase::Opening, PacketType::Reset) => {}
             // A simultaneous open.
             (Phase::Opening, PacketType::Open) => {
-                (self.phase, self.expected_seq) = (Phase::Accepting, packet.seq + 1);
+                self.phase = Phase::Accepting;
+                self.expected_seq = packet.seq + 1;
                 self.unacked[0].kind = PacketType::Accept;
                 self.retransmit(1, outbox);
             }
@@ -200,7 +201,8 @@ impl Connection {
             (_, PacketType::Open) => self.is_ack_pending = true,
             (Phase::Opening | Phase::Accepting, _) if !is_ack_valid => outbox.push_back(packet.to_reset()),
             (Phase::Opening, PacketType::Accept) => {
-                (self.expected_seq, self.is_ack_pending) = (packet.seq + 1, true);
+                self.expected_seq = packet.seq + 1;
+                self.is_ack_pending = true;
                 self.acknowledge(packet.ack, now, outbox);
             }
             (Phase::Opening, _) => {}
@@ -209,7 +211,8 @@ impl Connection {
                 self.acknowledge(packet.ack, now, outbox);
                 self.is_ack_pending |= kind != PacketType::Ack;
                 if is_in_window && matches!(kind, PacketType::Data | PacketType::Close) {
-                    (self.last_sent_at, self.has_received_data) = (None, true);
+                    self.last_sent_at = None;
+                    self.has_received_data = true;
                     self.reorder_buffer.entry(packet.seq).or_insert(packet);
                 }
             }
@@ -332,7 +335,8 @@ impl Connection {
                 break;
             }
 
-            (self.expected_seq, self.is_ack_pending) = (self.expected_seq + 1, true);
+            self.expected_seq = self.expected_seq + 1;
+            self.is_ack_pending = true;
             self.has_received_close |= segment.kind == PacketType::Close;
             self.undelivered.extend_from_slice(&segment.data);
             self.split.add(&segment.data, now);
@@ -381,10 +385,12 @@ impl Connection {
             match written {
                 Written::Bytes(data) => {
                     self.send(PacketType::Data, data, outbox);
-                    (has_read, self.last_sent_at) = (!self.is_orphan, Some(now));
+                    has_read = !self.is_orphan;
+                    self.last_sent_at = Some(now);
                 }
                 Written::End => {
-                    (self.has_sent_close, self.has_closed_first) = (true, !self.has_received_close);
+                    self.has_sent_close = true;
+                    self.has_closed_first = !self.has_received_close;
                     self.send(PacketType::Close, Vec::new(), outbox);
                 }
                 Written::Nothing => break,
@@ -420,7 +426,8 @@ impl Connection {
     fn send(&mut self, kind: PacketType, data: Vec<u8>, outbox: &mut VecDeque<Packet>) {
         self.unacked_bytes += data.len();
         let segment = Packet { data, ..self.build_packet(kind) };
-        (self.next_seq, self.is_ack_pending) = (self.next_seq + 1, false);
+        self.next_seq = self.next_seq + 1;
+        self.is_ack_pending = false;
         self.unacked.push_back(segment.clone());
         outbox.push_back(segment);
     }

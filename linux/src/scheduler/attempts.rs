@@ -152,7 +152,8 @@ pub(super) fn end_empty_poll(node: &mut Node, id: ThreadId, call: &Syscall) -> A
 pub(crate) fn end_call(node: &mut Node, id: ThreadId, result: i64) {
     let now = node.scheduler.now;
     let thread = node.scheduler.thread(id);
-    (thread.stops_at_next_call, thread.has_blocked_in_kernel) = (false, false);
+    thread.stops_at_next_call = false;
+    thread.has_blocked_in_kernel = false;
     thread.fifo_end = None;
 
     let Some(pending) = thread.pending.take() else { return };

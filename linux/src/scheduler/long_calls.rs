@@ -37,7 +37,8 @@ pub(crate) fn resume_disturbed_call(
     if would_block(registers) {
         thread.tracee.prepare_restart(registers);
         if was_asleep {
-            (thread.has_blocked_in_kernel, thread.stops_at_next_call) = (true, !call.is_trapped());
+            thread.has_blocked_in_kernel = true;
+            thread.stops_at_next_call = !call.is_trapped();
         } else if thread.pending.is_none() {
             // The call was only slow, and an attempt might abort it again.
             node.watchdog.extend_next_wait();
@@ -96,8 +97,8 @@ pub(super) fn continue_transfer(node: &mut Node, id: ThreadId, result: i64) -> b
 
     if may_continue {
         let thread = node.scheduler.thread(id);
-        (thread.pending, thread.stops_at_next_call) =
-            (Some(PendingCall { bytes_done, ..pending }), !rest.is_trapped());
+        thread.pending = Some(PendingCall { bytes_done, ..pending });
+        thread.stops_at_next_call = !rest.is_trapped();
         // The kernel restarts the call, now with the new arguments.
         thread.tracee.replace_call(&rest);
         thread.tracee.set_restart_code(RESTART_AFTER_HANDLER);

@@ -60,8 +60,10 @@ impl Tracer {
     /// Makes the node's first process stop at a fork point.
     pub fn stop_at(&mut self, mut fork_point: ForkPoint) {
         let process = self.node.root_mut();
-        (fork_point.pipes, process.generators) = (list_pipes(process.pid), fork_point.generators.take());
-        (self.turns.fork_point, self.files.is_template) = (Some(fork_point), true);
+        fork_point.pipes = list_pipes(process.pid);
+        process.generators = fork_point.generators.take();
+        self.turns.fork_point = Some(fork_point);
+        self.files.is_template = true;
     }
 }
 

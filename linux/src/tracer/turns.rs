@@ -76,7 +76,8 @@ impl Tracer {
                 return Progress::Ended;
             }
             if self.turns.current.is_none() {
-                (self.turns.calls, self.turns.computation) = (CallCounts::default(), None);
+                self.turns.calls = CallCounts::default();
+                self.turns.computation = None;
             }
 
             let Some((id, action)) = self.turns.current.take().or_else(|| self.node.take_next_turn()) else {

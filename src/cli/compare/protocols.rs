@@ -236,9 +236,12 @@ pub(super) fn compare(
         exports.main_figures = Some(figures.iter().filter(is_main).cloned().collect());
     }
 
-    (exports.figures, exports.json) = (figures, args.json);
-    (exports.html, exports.svg) = (args.html.clone(), args.svg.clone());
-    (exports.export_csv, exports.all) = (args.export_csv.clone(), args.all.clone());
+    exports.figures = figures;
+    exports.json = args.json;
+    exports.html = args.html.clone();
+    exports.svg = args.svg.clone();
+    exports.export_csv = args.export_csv.clone();
+    exports.all = args.all.clone();
     let seeds = seeds.clone().or(stop.duration.is_none().then_some(DEFAULT_SEEDS));
     let sweep = sweep::Args::for_protocols(seeds, *jobs, *stop, vary, exports, args.cluster.logs.clone());
     let shows_defaults = args.cluster.size.is_some() && scenario.is_none() && !args.json;

@@ -80,7 +80,8 @@ pub(super) fn choose_variables(
             chosen.mentioned.extend(LIBRARY_PATHS.map(str::to_owned));
         }
 
-        (chosen.is_clean, chosen.has_shell) = (true, true);
+        chosen.is_clean = true;
+        chosen.has_shell = true;
     }
 
     for variable in &options.env {

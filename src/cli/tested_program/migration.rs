@@ -28,7 +28,8 @@ fn parse_options(text: &str) -> Option<SavedProgram> {
     let mut program = SavedProgram::new(bin);
     let mut rest = rest.strip_prefix(" --virtual")?;
     if let Some(after) = rest.strip_prefix(" --sockets") {
-        (program.sockets, rest) = (true, after);
+        program.sockets = true;
+        rest = after;
     }
     if !rest.is_empty() {
         rest = rest.strip_prefix(" --")?;

@@ -191,7 +191,8 @@ fn read_body(
     let is_incomplete = body.len() > MAX_BODY_BYTES;
     let mut coding = find("content-encoding").map(|coding| coding.to_ascii_lowercase());
     if let Some(decoded) = coding.as_ref().and_then(|coding| decode(coding, &body)) {
-        (body, coding) = (decoded, None);
+        body = decoded;
+        coding = None;
     }
 
     let is_too_long = is_incomplete || body.len() > MAX_BODY_BYTES;

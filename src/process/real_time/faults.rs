@@ -180,7 +180,8 @@ impl Runner<'_> {
         }
 
         // Dropping the process kills it.
-        (host.process, host.stdout_closed_at) = (None, None);
+        host.process = None;
+        host.stdout_closed_at = None;
         host.incarnation += 1;
         self.counters.crashes += 1;
 

@@ -72,8 +72,11 @@ impl Runner<'_> {
         let process =
             RealTimeProcess::spawn(self.program, incarnation, &self.output_sender, destination, clock)?;
         let host = &mut self.hosts[node.index()];
-        (host.process, host.stage) = (Some(process), StartupStage::AwaitsInit);
-        (host.partial_line, host.stdin_closed_at, host.stdout_closed_at) = (None, None, None);
+        host.process = Some(process);
+        host.stage = StartupStage::AwaitsInit;
+        host.partial_line = None;
+        host.stdin_closed_at = None;
+        host.stdout_closed_at = None;
         host.cpu_samples.clear();
         host.last_input = LastInput::default();
         self.record(TraceEvent::Start(node, incarnation));

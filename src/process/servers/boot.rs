@@ -92,7 +92,8 @@ impl Servers {
 
         self.site.run.boot_time = Some(boot_time);
         if self.readiness.stage != Stage::Running || self.site.run.first_violation().is_some() {
-            (self.readiness.stage, self.site.agenda) = (Stage::Failed, Agenda::default());
+            self.readiness.stage = Stage::Failed;
+            self.site.agenda = Agenda::default();
             let operations = Vec::new();
             let faults = Vec::new();
             let deviations = Vec::new();

@@ -348,7 +348,8 @@ impl Clients {
         let client = &mut self.list[index];
         let at = if request.retry_count < QUICK_RETRIES { client.backoff_until } else { now + delay };
         client.backoff_until = at.min(site.timeline.repeats_until);
-        (request.is_written, request.retry_count) = (false, request.retry_count + 1);
+        request.is_written = false;
+        request.retry_count = request.retry_count + 1;
         self.schedule_attempt(site, index, request, now);
     }
 

@@ -173,7 +173,9 @@ impl Servers {
             let was_ready =
                 server.has_done_a_round || (server.is_ready && now >= self.site.timeline.storm_end);
             server.has_done_a_round = was_ready && end == ProcessEnd::Exited(0);
-            (server.is_ready, server.ready_at, server.last_end) = (false, None, Some(end));
+            server.is_ready = false;
+            server.ready_at = None;
+            server.last_end = Some(end);
             let restart_time = self.exits.find_restart_time(&self.site, me, end, now);
             self.site.agenda.add(restart_time, Event::Start(me, start_count));
         } else if let Some(excuse) = excuse {

@@ -132,7 +132,9 @@ impl Readiness {
 
     pub(super) fn note_ready(&mut self, site: &mut Site, node: NodeId, now: Time) {
         let server = &mut site.nodes[node.index()];
-        (server.is_ready, server.is_awaited, server.last_end) = (true, false, None);
+        server.is_ready = true;
+        server.is_awaited = false;
+        server.last_end = None;
 
         // The first `ready` after a restart runs only when `settle` has ended, so its success says nothing
         // about the time.

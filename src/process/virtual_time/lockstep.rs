@@ -179,7 +179,8 @@ impl Lockstep {
 
                 collected_bytes += line.len();
                 lines.push(line.to_vec());
-                (line_start, scanned_bytes) = (line_end + 1, line_end + 1);
+                line_start = line_end + 1;
+                scanned_bytes = line_end + 1;
             }
 
             buffer.drain(..line_start);

@@ -274,7 +274,8 @@ impl SharedRunState {
     /// Unpins the CPU, ends the log and the clients, and returns what has gone wrong during the run.
     pub(super) fn finish(&self) -> ProgramDiagnostics {
         let mut nodes = self.lock();
-        (nodes.run().processor, nodes.run().log_sink) = (None, None);
+        nodes.run().processor = None;
+        nodes.run().log_sink = None;
         nodes.finish();
         let disk_error = nodes.machines().take_error();
         let run = nodes.run();

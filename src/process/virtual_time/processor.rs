@@ -40,7 +40,8 @@ impl PinnedCpu {
         if self.pinned_at.elapsed() > REPIN_INTERVAL {
             _ = sched_setaffinity(None, &self.original_affinity);
             std::thread::sleep(MIGRATION_SLEEP);
-            (self.cpu, self.pinned_at) = (pin_to_current_cpu(), read_clock());
+            self.cpu = pin_to_current_cpu();
+            self.pinned_at = read_clock();
         }
         self.cpu
     }

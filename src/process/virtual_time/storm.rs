@@ -86,7 +86,8 @@ impl MessageStormLimit {
         let now = sim.now();
         let Counters { delivered, invocations, .. } = sim.counters();
         if now.since(self.window_start) >= Span::from_secs(1) {
-            (self.window_start, self.delivered_before_window) = (now, delivered);
+            self.window_start = now;
+            self.delivered_before_window = delivered;
         }
 
         // Messages that wait for a paused node have arrived, and a correct program may send any number of

@@ -255,7 +255,8 @@ impl TracedProcess {
             self.run_until_idle(timeout)?;
             let now = self.tracer.now();
             if now - self.window_start > Span::from_secs(1).as_nanos() {
-                (self.window_start, self.wakeups_in_window) = (now, 0);
+                self.window_start = now;
+                self.wakeups_in_window = 0;
             }
 
             self.wakeups_in_window += 1;

@@ -101,7 +101,8 @@ fn run_with_corrupt_messages<N: Node<Workload: Workload>>(name: &str, settings: 
                         let mut json = serde_json::to_value(&message).unwrap();
                         corrupt(&mut json, &mut stream);
                         if let Ok(parsed) = serde_json::from_str(&json.to_string()) {
-                            (message, corrupted) = (parsed, corrupted + 1);
+                            message = parsed;
+                            corrupted = corrupted + 1;
                         }
                     }
                     _ => {}

@@ -96,8 +96,8 @@ fn words_of_a_file_outside_the_folder_are_shown_only_if_the_command_line_names_i
     workspace.write("outside", ",hunter2,b\nhunter2,0,5\nb,5,0\n");
     for regions in [json!({}), json!({ "hunter": ["n0"] })] {
         let mut matrix: serde_json::Value = serde_json::from_str(&scenario(2, "")).unwrap();
-        (matrix["edges"], matrix["regions"]) =
-            (json!(null), json!({ "nodes": regions, "round_trips": "../outside" }));
+        matrix["edges"] = json!(null);
+        matrix["regions"] = json!({ "nodes": regions, "round_trips": "../outside" });
         workspace.write("case/s.json", matrix.to_string());
         assert_eq!(shows("check case/s.json"), (65, false), "{regions}");
     }

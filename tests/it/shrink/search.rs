@@ -204,7 +204,8 @@ fn a_search_that_stops_after_every_few_runs_gets_as_far_as_one_that_does_not() {
     let mut tried = 0;
     loop {
         let part = shrink(Search { max_candidates: 4, start, ..Search::new(flood) }, &scenario, usize::MAX);
-        (scenario, tried) = (part.scenario, tried + part.candidate_count);
+        scenario = part.scenario;
+        tried = tried + part.candidate_count;
         assert!(tried < 2 * whole.candidate_count, "it tries the same candidates again and again");
         let Some(position) = part.position else { break };
         start = Some(position.to_string().parse().unwrap());

@@ -196,7 +196,8 @@ impl Model {
         if !names.contains(&me) || names.iter().any(repeats) {
             return None;
         }
-        (self.me, self.names) = (me, names);
+        self.me = me;
+        self.names = names;
         Some(())
     }
 

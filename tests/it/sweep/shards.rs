@@ -94,7 +94,8 @@ fn shards_of_different_sweeps_are_refused() {
     let manifest = workspace.read("other-program/manifest.json");
     let mut manifest: serde_json::Value = serde_json::from_str(&manifest).unwrap();
     manifest.as_object_mut().unwrap().remove("sum");
-    (manifest["protocol"], manifest["id"]) = ("./node.py".into(), "another".into());
+    manifest["protocol"] = "./node.py".into();
+    manifest["id"] = "another".into();
     workspace.write("other-program/manifest.json", manifest.to_string());
     std::fs::create_dir(workspace.path("empty")).unwrap();
 

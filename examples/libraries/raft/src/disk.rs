@@ -24,7 +24,8 @@ impl Disk {
             self.log.push((entry.term, entry.get_data().into()));
         }
         if let Some(state) = ready.hs() {
-            (self.term, self.vote) = (state.term, state.vote);
+            self.term = state.term;
+            self.vote = state.vote;
         }
     }
 }

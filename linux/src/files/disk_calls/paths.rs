@@ -331,7 +331,9 @@ impl DiskCall<'_, '_> {
 
         // The interpreter of a script must get the path that the program has used.
         if place.reaches_original || (usage != PathCall::Execute && place.descriptor.is_none()) {
-            (place.real, place.is_on_disk, place.is_redirected) = (original, false, !place.reaches_original);
+            place.real = original;
+            place.is_on_disk = false;
+            place.is_redirected = !place.reaches_original;
         }
         None
     }

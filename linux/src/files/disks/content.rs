@@ -138,7 +138,8 @@ impl Content {
     /// Raises the size in the journal. Returns the update, if there is one.
     pub(super) fn grow(&mut self, size: u64, step: u64) -> Option<Update> {
         (size > self.size).then(|| {
-            (self.size, self.layout_step) = (size, step);
+            self.size = size;
+            self.layout_step = step;
             Update { min_size: size, ..Update::default() }
         })
     }

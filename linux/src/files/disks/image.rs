@@ -97,7 +97,8 @@ fn read_padded(file: &File, mut offset: u64, mut buffer: &mut [u8]) -> io::Resul
         if count == 0 {
             break;
         }
-        (buffer, offset) = (&mut buffer[count..], offset + count as u64);
+        buffer = &mut buffer[count..];
+        offset = offset + count as u64;
     }
 
     // `fill` is a loop over bytes without the optimiser.

@@ -292,7 +292,8 @@ impl Disk {
 
             let inode = self.inode(real.ino());
             if let Some(lower) = self.lower.folders.get_mut(&inode) {
-                (lower.decided, lower.is_listed) = (kept_names, false);
+                lower.decided = kept_names;
+                lower.is_listed = false;
             }
         }
         Ok(())

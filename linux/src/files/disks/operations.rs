@@ -96,8 +96,9 @@ impl Disk {
         for Operation { call, paths, bytes, error } in std::mem::take(&mut self.operations) {
             let mut paths = paths.iter().map(|path| self.describe(&hide_real_number(path)));
             let mut operation = FileOperation::new(call, paths.next().unwrap_or_default());
-            (operation.new_path, operation.bytes, operation.error) =
-                (paths.next(), bytes, error.map(str::to_owned));
+            operation.new_path = paths.next();
+            operation.bytes = bytes;
+            operation.error = error.map(str::to_owned);
             if !is_volatile(&operation.path) {
                 described.push(operation);
             }

@@ -178,7 +178,8 @@ impl Disk {
 
     /// Removes what a machine keeps only in memory.
     fn clear_memory(&mut self) -> io::Result<()> {
-        (self.ipc_ids, self.ipc_objects) = (IndexMap::default(), Leftovers::default());
+        self.ipc_ids = IndexMap::default();
+        self.ipc_objects = Leftovers::default();
         let folder = self.root().join(SHARED_MEMORY);
         for name in sorted_names(&folder).unwrap_or_default() {
             remove_tree(&folder.join(&name))?;

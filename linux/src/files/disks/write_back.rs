@@ -45,11 +45,13 @@ impl Disk {
         let step = self.journal.next_step();
         let now = self.now;
         let times = self.times_mut(file);
-        (times.modified, times.changed) = (now, now);
+        times.modified = now;
+        times.changed = now;
 
         let growth = self.change_content(file, |content| {
             if now.abs_diff(content.stamped_at) >= TICK_NANOS {
-                (content.stamped_at, content.inode_step) = (now, step);
+                content.stamped_at = now;
+                content.inode_step = step;
             }
             content.mark_dirty(bytes, step);
             content.grow(content.find_size_ahead(bytes, size)?, step)

@@ -107,7 +107,8 @@ impl Files {
             let kind = event.events();
             if kind.contains(ReadFlags::QUEUE_OVERFLOW) {
                 for record in self.records.values_mut() {
-                    (record.modified, record.changed) = (now, now);
+                    record.modified = now;
+                    record.changed = now;
                 }
             }
 
@@ -125,7 +126,8 @@ impl Files {
             // Other events with a name concern a file in the watched folder.
             let is_own = event.file_name().is_none();
             if kind.intersects(changes_entries) || (is_own && kind.contains(ReadFlags::MODIFY)) {
-                (record.modified, record.changed) = (now, now);
+                record.modified = now;
+                record.changed = now;
             } else if is_own {
                 record.changed = now;
             }

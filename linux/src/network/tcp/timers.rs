@@ -78,12 +78,15 @@ pub(super) struct Timers {
 
 impl Timers {
     pub(super) fn on_packet(&mut self, now: u64) {
-        (self.silent_nanos, self.idle_since, self.probe_count) = (0, now, 0);
+        self.silent_nanos = 0;
+        self.idle_since = now;
+        self.probe_count = 0;
     }
 
     /// Stops the retransmission timer after a new acknowledgement. Returns whether it had expired.
     pub(super) fn on_progress(&mut self) -> bool {
-        (self.retransmission, self.stalled_nanos) = (None, 0);
+        self.retransmission = None;
+        self.stalled_nanos = 0;
         std::mem::take(&mut self.retransmit_count) > 0
     }
 
@@ -125,7 +128,8 @@ impl Timers {
             None => self.probe_count >= probe_count,
         };
 
-        (self.idle_since, self.probe_count) = (now, self.probe_count + 1);
+        self.idle_since = now;
+        self.probe_count = self.probe_count + 1;
         Some(if is_dead { Expiry::GiveUp } else { Expiry::Probe })
     }
 

@@ -129,10 +129,8 @@ impl TracedMachines {
 
             let syncing = self.disks.as_ref().filter(|disks| disks.take_new_syncs(node) > 0);
             syncing.inspect(|disks| disks.end_syncs_of(node));
-            (input, now) = (
-                StepInput::Time,
-                now + syncing.map(|_| SYNC_TIME).or(output.wake_up).unwrap_or(MAX_COMMAND_TIME),
-            );
+            input = StepInput::Time;
+            now = now + syncing.map(|_| SYNC_TIME).or(output.wake_up).unwrap_or(MAX_COMMAND_TIME);
         }
 
         shell.process.stderr_log.flush();

@@ -23,14 +23,10 @@ fn is_tuple(token: &TokenTree) -> bool {
     open_parentheses(token).is_some_and(|inner| inner.iter().any(|token| is_punct(token, ',')))
 }
 
-/// Returns whether the tokens begin with a statement like `let (a, b) = (x, y);`.
+/// Returns whether the tokens begin with `(a, b) = (x, y);`, which may follow a `let`.
 fn is_parallel_binding(tokens: &[TokenTree]) -> bool {
-    let [keyword, names, equals, values, semicolon, ..] = tokens else { return false };
-    is_word(keyword, "let")
-        && is_tuple(names)
-        && is_punct(equals, '=')
-        && is_tuple(values)
-        && is_punct(semicolon, ';')
+    let [names, equals, values, semicolon, ..] = tokens else { return false };
+    is_tuple(names) && is_punct(equals, '=') && is_tuple(values) && is_punct(semicolon, ';')
 }
 
 /// Returns whether the tokens begin with a call like `.for_each(|item| ..)`.
@@ -47,7 +43,7 @@ fn list_violations(code: TokenStream) -> Vec<String> {
     for (index, token) in tokens.iter().enumerate() {
         let rest = &tokens[index..];
         if is_parallel_binding(rest) {
-            violations.push(format!("give each name of {} a `let` of its own", rest[1]));
+            violations.push(format!("give each name of {} a statement of its own", rest[0]));
         }
         if is_hidden_loop(rest) {
             violations.push(format!("write a `for` loop instead of for_each{}", rest[2]));
@@ -75,6 +71,7 @@ fn a_let_binds_one_value_and_loops_are_written_with_for() {
 fn a_returned_tuple_may_be_taken_apart() {
     for (code, count) in [
         ("let (a, b) = (1, 2);", 1),
+        ("(self.a, b) = (1, 2);", 1),
         ("assert!({ let (mut a, b) = (f(), g()); a == b });", 1),
         ("items.iter().for_each(|item| print(item));", 1),
         ("let (a, b) = pair();", 0),

@@ -206,7 +206,8 @@ impl Observer for Answers {
         use ErrorCode::{KeyAlreadyExists, KeyDoesNotExist, PreconditionFailed};
         match *event {
             TraceEvent::FaultBegins(..) | TraceEvent::Deviates(..) => {
-                (self.has_request_since_fault, self.has_answer_since_fault) = (false, false);
+                self.has_request_since_fault = false;
+                self.has_answer_since_fault = false;
             }
             TraceEvent::Invoke(..) => self.has_request_since_fault = true,
             // These errors tell what the data is. All others only refuse the request.

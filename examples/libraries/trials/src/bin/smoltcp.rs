@@ -41,7 +41,8 @@ impl Device for Wire {
     }
     fn capabilities(&self) -> DeviceCapabilities {
         let mut caps = DeviceCapabilities::default();
-        (caps.medium, caps.max_transmission_unit) = (Medium::Ip, 1500);
+        caps.medium = Medium::Ip;
+        caps.max_transmission_unit = 1500;
         caps
     }
 }
