@@ -17,6 +17,9 @@ use crate::sim::fault::{Busy, Fault, FaultKind, Group, Partition, Skew};
 use crate::sim::network::LinkOverride;
 
 pub(super) mod carried;
+pub(super) mod digits;
+
+use digits::{round_link, round_offset, round_ratio, round_span};
 
 use carried::CarriedText;
 
@@ -150,7 +153,7 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
         FaultKind::Partition(Partition::Ring { ring }) => format!("ring {ring}"),
         FaultKind::Partition(Partition::Drawn(_)) => "drawn".to_owned(),
         FaultKind::Cut { from, to } | FaultKind::Hold { from, to } => format!("{from} to {to}"),
-        FaultKind::Link(change) => describe_link_change(change),
+        FaultKind::Link(change) => describe_link_change(&round_link(change)),
         FaultKind::Crash(nodes)
         | FaultKind::Wipe(nodes)
         | FaultKind::Pause(nodes)
@@ -166,19 +169,18 @@ pub(crate) fn fault_without_index(fault: &Fault) -> String {
         FaultKind::Action(action) => format!("{} on {}", printable(&action.name), action.nodes),
         FaultKind::Disk(disks) if disks.fails => format!("{}, syncs fail", disks.nodes),
         FaultKind::Disk(disks) => {
-            let sync_time = disks.sync.map(|time| time.typical()).unwrap_or_default();
+            let sync_time = disks.sync.map(|time| round_span(time.typical())).unwrap_or_default();
             format!("{}, a sync takes about {sync_time}", disks.nodes)
         }
         FaultKind::Stall(stall) => {
-            format!("{}, one call in {} for up to {}", stall.nodes, stall.one_in, stall.longest)
+            format!("{}, one call in {} for up to {}", stall.nodes, stall.one_in, round_span(stall.longest))
         }
         FaultKind::Aimed(aimed) => {
             format!("{}, {}, down for {}", aimed.nodes, aimed.description(), format_span(aimed.down))
         }
-        FaultKind::Busy(Busy { nodes, every }) => format!("{nodes}, an input every {every}"),
+        FaultKind::Busy(Busy { nodes, every }) => format!("{nodes}, an input every {}", round_span(*every)),
         FaultKind::Skew(Skew { nodes, offset, rate }) => {
-            let rate = serde_json::to_string(rate).expect("a rate can be written as JSON");
-            format!("{nodes}, offset {offset}, rate {rate}")
+            format!("{nodes}, offset {}, rate {:?}", round_offset(*offset), round_ratio(rate.as_f64()))
         }
     };
 

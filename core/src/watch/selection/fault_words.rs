@@ -1,6 +1,7 @@
 //! Faults in plain words, such as "n4 is cut off" and "the network heals".
 
 use crate::base::id::{NodeId, NodeSet};
+use crate::base::percentage::format_percentage;
 use crate::base::ratio::{Chance, Rate};
 use crate::base::text::truncate_chars;
 use crate::base::time::Offset;
@@ -8,6 +9,7 @@ use crate::sim::deviations::Deviation;
 use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind, Group, Partition, Skew};
 use crate::sim::network::LinkOverride;
+use crate::watch::descriptions::digits::{round_offset, round_ratio, round_span};
 use crate::watch::descriptions::fault_without_index;
 
 const MAX_NODES_CHARS: usize = 40;
@@ -32,10 +34,12 @@ pub(super) fn describe_beginning(fault: &Fault, cluster: &[NodeId]) -> Option<St
         }
         FaultKind::Link(change) => describe_links(change, cluster),
         FaultKind::Skew(skew) => describe_skew(skew),
-        FaultKind::Busy(busy) => format!("{} slow: an input every {}", subject(&busy.nodes), busy.every),
+        FaultKind::Busy(busy) => {
+            format!("{} slow: an input every {}", subject(&busy.nodes), round_span(busy.every))
+        }
         FaultKind::Disk(disks) => match disks.sync {
             Some(time) if !disks.fails => {
-                format!("a sync of {} takes about {}", names(&disks.nodes), time.typical())
+                format!("a sync of {} takes about {}", names(&disks.nodes), round_span(time.typical()))
             }
             Some(_) | None => fault_without_index(fault),
         },
@@ -89,13 +93,13 @@ fn describe_links(change: &LinkOverride, cluster: &[NodeId]) -> String {
 
     let mut effects = Vec::new();
     if let Some(latency) = change.latency {
-        effects.push(format!("take about {}", latency.typical()));
+        effects.push(format!("take about {}", round_span(latency.typical())));
     }
     if let Some(loss) = change.loss {
-        effects.push(format!("get lost ({} %)", to_percent(loss)));
+        effects.push(format!("get lost ({})", format_chance(loss)));
     }
     if let Some(duplicate) = change.duplicate {
-        effects.push(format!("arrive twice ({} %)", to_percent(duplicate)));
+        effects.push(format!("arrive twice ({})", format_chance(duplicate)));
     }
     format!("messages{links} {}", effects.join(" or "))
 }
@@ -108,16 +112,15 @@ fn describe_side(preposition: &str, nodes: Option<&NodeSet>) -> String {
     }
 }
 
-/// Returns a chance in percent, rounded to four decimals.
-fn to_percent(chance: Chance) -> f64 {
-    (chance.as_f64() * 1e6).round() / 1e4
+fn format_chance(chance: Chance) -> String {
+    format_percentage(round_ratio(chance.as_f64()))
 }
 
 /// Returns words such as "the clock of n1 is 2s ahead". A skew without any error is described by its rate.
 fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
     let mut errors = Vec::new();
     if *offset != Offset::ZERO {
-        let offset = offset.to_string();
+        let offset = round_offset(*offset).to_string();
         errors.push(match offset.strip_prefix('-') {
             Some(span) => format!("is {span} behind"),
             None => format!("is {} ahead", offset.trim_start_matches('+')),
@@ -125,8 +128,7 @@ fn describe_skew(Skew { nodes, offset, rate }: &Skew) -> String {
     }
 
     if *rate != Rate::default() || errors.is_empty() {
-        let rate = serde_json::to_string(rate).expect("a rate can be written as JSON");
-        errors.push(format!("runs at {rate} times the speed"));
+        errors.push(format!("runs at {:?} times the speed", round_ratio(rate.as_f64())));
     }
 
     format!("the clock of {} {}", names(nodes), errors.join(" and "))
