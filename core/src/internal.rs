@@ -76,6 +76,7 @@ pub use crate::run::search::protocol::role_names::{show_role_names, with_role_na
 pub use crate::run::search::protocol::warm_up::warn_of_discarded_run;
 pub use crate::run::search::quotes::RunQuotes;
 pub use crate::run::search::shrink::position::SearchPosition;
+pub use crate::run::search::shrink::rates::is_effect_of_network;
 pub use crate::run::search::shrink::search::{Search, SearchError, Shrunk};
 pub use crate::run::search::unknown_runs::{
     UNKNOWN_FOLDER, UnknownCause, UnknownCount, has_too_little_to_judge, is_lost_to_wipes,

@@ -229,7 +229,7 @@ fn describe_search(result: &ShrinkResult) -> String {
     }
 
     let [before, after] = [&result.before, &result.after].map(|run| run.scenario.deviations.len());
-    if before > 0 {
+    if before > 0 || after > 0 {
         // If the scenario comes from `explore`, `before` was reported as the minimum.
         // Explain why the shrunk one can have fewer.
         let note = if after < before { " (fewer are enough in a smaller scenario)" } else { "" };

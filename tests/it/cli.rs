@@ -284,7 +284,8 @@ fn a_fixed_bug_is_reported_until_the_scenario_expects_a_pass() {
     assert_eq!(workspace.run(["shrink", "s.json", "--out", "small.json"]).code, 0);
     assert_eq!(workspace.run(["run", "small.json"]).code, 0, "it fails as expected");
 
-    let mended = workspace.read("small.json").replace(r#""loss": 0.9"#, r#""loss": 0"#);
+    let mended =
+        workspace.read("small.json").replace(r#""anti_entropy": null"#, r#""anti_entropy": "500ms""#);
     workspace.write("small.json", mended);
     let output = workspace.run_verbose(["run", "small.json"]);
     assert!(output.code == 1 && output.has_header("PASS (a failure was expected)", "small: "), "{output:?}");

@@ -207,6 +207,16 @@ impl Observer for MultiObserver<'_> {
         self.0.iter().any(|observer| observer.wants_logs())
     }
 
+    fn wants_sends(&self) -> bool {
+        self.0.iter().any(|observer| observer.wants_sends())
+    }
+
+    fn see_send(&mut self, now: Time, src: NodeId, dst: &dyn fmt::Display, body: &str) {
+        for observer in self.0.iter_mut().filter(|observer| observer.wants_sends()) {
+            observer.see_send(now, src, dst, body);
+        }
+    }
+
     fn wants_states(&self) -> bool {
         self.0.iter().any(|observer| observer.wants_states())
     }

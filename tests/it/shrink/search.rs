@@ -15,7 +15,8 @@ use rumormill::sim::Observer;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{Evidence, Verdict};
 use rumormill_core::internal::{ExplicitRecorder, Search, Shrunk};
-use support::Workspace;
+use serde_json::{Value as Json, json};
+use support::{Workspace, assert_says};
 
 use super::storm;
 use crate::liars::Liar;
@@ -196,16 +197,24 @@ fn the_json_of_a_search_names_its_file_whose_name_says_small_only_once() {
 
 #[test]
 fn a_search_that_stops_after_every_few_runs_gets_as_far_as_one_that_does_not() {
+    assert_resumes(lossy_flood(), 4);
+    assert_resumes(
+        flood_with(&json!({ "network": { "loss": 0.5 }, "expect": { "dropped_by_loss": "<3" } })),
+        2,
+    );
+}
+
+fn assert_resumes(failing: Scenario, max_candidates: u64) {
     let flood = of::<Flood>();
-    let failing = lossy_flood();
     let whole = shrink(Search::new(flood), &failing, usize::MAX);
     let mut scenario = failing;
     let mut start = None;
     let mut tried = 0;
     loop {
-        let part = shrink(Search { max_candidates: 4, start, ..Search::new(flood) }, &scenario, usize::MAX);
+        let part = shrink(Search { max_candidates, start, ..Search::new(flood) }, &scenario, usize::MAX);
+        assert!(part.candidate_count <= max_candidates);
         scenario = part.scenario;
-        tried = tried + part.candidate_count;
+        tried += part.candidate_count;
         assert!(tried < 2 * whole.candidate_count, "it tries the same candidates again and again");
         let Some(position) = part.position else { break };
         start = Some(position.to_string().parse().unwrap());
@@ -235,4 +244,59 @@ fn a_budget_of_runs_gives_one_result_with_any_number_of_jobs() {
     );
 
     assert_eq!(shrink("--resume 4000000000.4000000000.4000000000.1.0.0").code, 0);
+}
+
+/// Returns a scenario with these keys, in which two nodes flood with retries.
+fn flood_with(keys: &Json) -> Scenario {
+    let mut file = json!({
+        "name": "x", "nodes": 2, "protocol": { "flood": { "retry": "100ms" } }, "settle": "3s",
+        "workload": { "broadcast": { "rate": 30, "time_limit": "1s" } },
+    });
+    file.as_object_mut().unwrap().extend(keys.as_object().unwrap().clone());
+    read(of::<Flood>(), "x", &file.to_string()).unwrap()
+}
+
+#[test]
+fn single_messages_replace_rates_wherever_these_are_set() {
+    let rates = json!({ "loss": 0.4, "duplicate": 0.4, "latency": { "exponential": { "mean": "5ms" } } });
+    for mut keys in [
+        json!({ "network": rates }),
+        json!({ "network": { "links": [rates] } }),
+        json!({ "faults": [{ "at": "0s", "fault": { "link": rates } }] }),
+    ] {
+        for (figure, kind) in [("dropped_by_loss", "lose"), ("duplicates", "duplicate")] {
+            keys["expect"] = json!({ figure: "<2" });
+            let shrunk = shrink(Search::new(of::<Flood>()), &flood_with(&keys), usize::MAX).scenario;
+            let file = shrunk.to_concise_json();
+            let count = shrunk.deviations.iter().filter(|deviation| deviation.kind() == kind).count();
+            assert!(count == 2 && !file.contains(": 0.4"), "{file}");
+        }
+    }
+}
+
+#[test]
+fn a_loss_after_the_load_is_named_within_a_longer_time_limit() {
+    let keys =
+        json!({ "network": { "loss": 0.9 }, "protocol": { "flood": { "retry": null, "batch": "2s" } } });
+    let shrunk = shrink(Search::new(of::<Flood>()), &flood_with(&keys), usize::MAX).scenario;
+    assert_eq!((shrunk.network.loss.as_f64(), shrunk.deviations.len()), (0.0, 1));
+}
+
+#[test]
+fn a_rate_stays_if_many_messages_matter() {
+    let keys = json!({ "network": { "loss": 0.5 }, "expect": { "dropped_by_loss": "<8" } });
+    let shrunk = shrink(Search::new(of::<Flood>()), &flood_with(&keys), usize::MAX).scenario;
+    assert_eq!((shrunk.network.loss.as_f64(), shrunk.deviations.len()), (0.5, 0));
+}
+
+#[test]
+fn reports_round_the_parameters_of_faults() {
+    let link = json!({ "loss": 0.364292, "duplicate": 0.999961234, "latency": "8.379861ms" });
+    let faults = json!([{ "at": "0s", "fault": { "link": link } }]);
+    let scenario = flood_with(&json!({ "faults": faults, "protocol": { "flood": { "retry": null } } }));
+    let workspace = Workspace::with("x.json", scenario.to_concise_json());
+    assert_says(&workspace.run(["run", "x.json"]), 1, &["about 8.38ms", "(36.4 %)", "(99.9961 %)"]);
+
+    let replay = workspace.run(["replay", "x.json"]);
+    assert!(replay.contains("8.38ms") && !replay.contains("0.3642"), "{replay:?}");
 }

@@ -32,8 +32,10 @@ mod flows;
 mod guarantees;
 mod lists;
 pub(crate) mod load;
+mod naming;
 mod plan;
 pub(crate) mod position;
+pub(crate) mod rates;
 mod reason;
 pub(crate) mod record;
 mod rejections;
@@ -210,6 +212,15 @@ impl Shrinker {
             ShrinkPass::Done => unreachable!("there is no candidate after the end of the search"),
         }
 
+        self.propose_after_change();
+    }
+
+    /// Goes on from the fixed point with a simpler failing scenario that the caller has found.
+    fn continue_with(&mut self, simpler: Scenario, clues: Clues) {
+        self.polished = Some(Size::of(&self.smallest));
+        self.smallest = simpler;
+        self.clues = clues;
+        self.pass = self.pass_from(0);
         self.propose_after_change();
     }
 

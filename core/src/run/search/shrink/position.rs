@@ -4,17 +4,29 @@
 use std::fmt;
 use std::str::FromStr;
 
+use super::naming::NamingPosition;
 use super::plan::plan_for;
 use super::sites::Setting;
 use super::{ShrinkPass, Shrinker, Size};
 use crate::base::time::Time;
 use crate::scenario::Scenario;
 
-/// The state of a [`Shrinker`] without its scenario. Its text is a few numbers with dots between them.
+/// The state of a search without its scenario. Its text is a few numbers with dots between them.
 ///
 /// Any position is valid for any scenario. One from another search may skip candidates that it never tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SearchPosition {
+pub struct SearchPosition(pub(super) Stage);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    Round(RoundPosition),
+    /// The [`Shrinker`] is at its fixed point, and the search names single messages.
+    Naming(NamingPosition),
+}
+
+/// The state of a [`Shrinker`] without its scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct RoundPosition {
     /// The index of the step in the plan. The settings are counted after its last step.
     pass: usize,
     /// For a list, the length and the start of the range.
@@ -33,7 +45,7 @@ impl Shrinker {
     ///
     /// `pass` counts the steps of the plan, and then the settings. `place` has the length and the start of a
     /// list's range, or the number of a setting's undecided candidates. Unused numbers are 0.
-    pub(super) fn position(&self) -> Option<SearchPosition> {
+    pub(super) fn position(&self) -> Option<RoundPosition> {
         let (pass, place) = match &self.pass {
             ShrinkPass::Cut(index, _) => (*index, [0, 0]),
             ShrinkPass::List { index, chunk_len, start, .. } => (*index, [*chunk_len, *start]),
@@ -46,12 +58,18 @@ impl Shrinker {
             }
             ShrinkPass::Done => return None,
         };
-        Some(SearchPosition { pass, place, has_progressed: self.has_progressed, polished: self.polished })
+        Some(RoundPosition { pass, place, has_progressed: self.has_progressed, polished: self.polished })
     }
 
     /// Moves a new search to the position at which an earlier one stopped, and proposes a candidate there.
     pub(super) fn move_to(&mut self, position: SearchPosition) {
-        let SearchPosition { pass, place: [length, start], has_progressed, polished } = position;
+        let Stage::Round(position) = position.0 else {
+            self.pass = ShrinkPass::Done;
+            self.candidate = None;
+            return;
+        };
+
+        let RoundPosition { pass, place: [length, start], has_progressed, polished } = position;
         self.has_progressed = has_progressed;
         self.polished = polished;
 
@@ -77,6 +95,17 @@ impl Shrinker {
 
 impl fmt::Display for SearchPosition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Stage::Round(position) => position.fmt(f),
+            Stage::Naming(NamingPosition { attempt, answer_count, answers }) => {
+                write!(f, "{attempt}.{answer_count}.{answers}")
+            }
+        }
+    }
+}
+
+impl fmt::Display for RoundPosition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let [length, start] = self.place;
         write!(f, "{}.{length}.{start}.{}", self.pass, u8::from(self.has_progressed))?;
         if let Some(size) = self.polished {
@@ -90,8 +119,17 @@ impl FromStr for SearchPosition {
     type Err = &'static str;
 
     /// Parses `pass.length.start.progress`, which may be followed by `.entries.millis` for `polished`.
+    /// Three numbers are the fields of a `NamingPosition`.
     fn from_str(text: &str) -> Result<SearchPosition, Self::Err> {
         const ADVICE: &str = "copy the position from the row `continue` of a search that has stopped";
+        if let [attempt, answer_count, answers] = text.split('.').collect::<Vec<_>>()[..] {
+            return Ok(SearchPosition(Stage::Naming(NamingPosition {
+                attempt: attempt.parse().map_err(|_| ADVICE)?,
+                answer_count: answer_count.parse().map_err(|_| ADVICE)?,
+                answers: answers.parse().map_err(|_| ADVICE)?,
+            })));
+        }
+
         let numbers: Vec<u32> =
             text.split('.').map(str::parse).collect::<Result<_, _>>().map_err(|_| ADVICE)?;
         let (&[pass, length, start, progress], rest) = numbers.split_first_chunk().ok_or(ADVICE)?;
@@ -105,6 +143,7 @@ impl FromStr for SearchPosition {
         };
 
         let place = [length as usize, start as usize];
-        Ok(SearchPosition { pass: pass as usize, place, has_progressed: progress > 0, polished })
+        let position = RoundPosition { pass: pass as usize, place, has_progressed: progress > 0, polished };
+        Ok(SearchPosition(Stage::Round(position)))
     }
 }

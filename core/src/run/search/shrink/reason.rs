@@ -85,7 +85,7 @@ impl Symptom {
         protocol.run_without_digest(&self.with_event_limit(scenario))
     }
 
-    fn with_event_limit(&self, scenario: &Scenario) -> Scenario {
+    pub(super) fn with_event_limit(&self, scenario: &Scenario) -> Scenario {
         Scenario { max_events: scenario.max_events.min(self.max_events), ..scenario.clone() }
     }
 

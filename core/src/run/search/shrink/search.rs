@@ -1,5 +1,5 @@
 //! A whole search, with all its runs: gives the evidence of each run to the [`Shrinker`], and checks the
-//! result.
+//! result. At the shrinker's fixed point, it [names single messages](super::naming) in place of rates.
 //!
 //! The search is optimistic. A candidate is accepted after a single run, which may end before the cluster has
 //! settled. Only the result is run in full and has to meet the [controls](Control). If it does not, the
@@ -10,7 +10,9 @@ use std::ops::ControlFlow;
 use super::aims::{Candidate, as_played};
 use super::clues::Clues;
 use super::controls::{Control, Controls, Subject, has_faults};
-use super::position::SearchPosition;
+use super::naming::{NamingPosition, Proposal, list_attempts};
+use super::position::{SearchPosition, Stage};
+use super::rates::{HitRecorder, without_rates};
 use super::reason::{Symptom, lost_after_wipes};
 use super::record::RunRecord;
 use super::solvable::Reference;
@@ -26,6 +28,8 @@ use crate::run::search::protocol::{Protocol, read, run_with_stories};
 use crate::scenario::Scenario;
 use crate::scenario::document::ScenarioError;
 use crate::sim::Digest;
+use crate::sim::deviations::Deviation;
+use crate::sim::step::Clients;
 use crate::watch::packets::NewPacketReader;
 use crate::watch::selection::Timeline;
 
@@ -160,6 +164,10 @@ impl<'a> Search<'a> {
             strict_controls: if is_program { vec![Control::Solvable] } else { Vec::new() },
             accepted: vec![Checkpoint { shrinker: shrinker.clone(), lost_after_wipes: lost.clone() }],
             shrinker,
+            naming: match self.start {
+                Some(SearchPosition(Stage::Naming(position))) => position,
+                Some(SearchPosition(Stage::Round(_))) | None => NamingPosition::default(),
+            },
             decided: IndexSet::default(),
             streak: Streak { is_accepting: true, length: 0 },
         };
@@ -168,7 +176,8 @@ impl<'a> Search<'a> {
         loop {
             let end = state.advance(keep_going);
             if let Some((summary, timeline)) = state.check_result()? {
-                let position = state.shrinker.position();
+                let stage = state.shrinker.position().map_or(Stage::Naming(state.naming), Stage::Round);
+                let position = (end == End::Stopped).then_some(SearchPosition(stage));
                 let scenario = state.shrinker.smallest;
                 let fingerprint = summary.fingerprint(&scenario).expect("the result has been checked");
                 return Ok(Shrunk {
@@ -229,6 +238,8 @@ struct SearchState<'a> {
     /// The controls that each candidate must meet, and not only the result.
     strict_controls: Vec<Control>,
     shrinker: Shrinker,
+    /// How far the naming of messages has come for the smallest scenario.
+    naming: NamingPosition,
     /// The original scenario, and then each accepted one.
     accepted: Vec<Checkpoint>,
     /// The keys of the candidates that were accepted or rejected.
@@ -257,7 +268,110 @@ impl SearchState<'_> {
     fn advance(&mut self, keep_going: &mut dyn FnMut(&Scenario) -> bool) -> End {
         let runner = self.trials.runner.clone();
         let run = |KeyedCandidate(key, candidate): &KeyedCandidate| runner.run(*key, candidate);
-        with_lookahead(self.search.jobs, &run, |mut running| self.advance_with(&mut running, keep_going))
+        with_lookahead(self.search.jobs, &run, |mut running| {
+            loop {
+                if self.advance_with(&mut running, keep_going) == End::Stopped {
+                    return End::Stopped;
+                }
+                if let ControlFlow::Break(end) = self.name_messages(&mut running, keep_going) {
+                    return end;
+                }
+            }
+        })
+    }
+
+    /// Tries to replace rates of the smallest scenario by single messages.
+    /// Returns `Continue` if it has, so that the shrinker has a new scenario to work on.
+    fn name_messages(
+        &mut self,
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> ControlFlow<End> {
+        // A deviation needs the exact time of its message. The packets of servers have other times after
+        // any change, and their faults follow anchors instead.
+        let Search { protocol, is_repeatable, .. } = self.search;
+        let smallest = self.shrinker.smallest().clone();
+        if !is_repeatable || smallest.system.is_some() || protocol.locate_clients() == Clients::Programs {
+            return ControlFlow::Break(End::FixedPoint);
+        }
+
+        for attempt in list_attempts(&smallest).into_iter().skip(self.naming.attempt) {
+            let scenario = Scenario { seed: attempt.seed, ..smallest.clone() };
+            if let Some(base) = without_rates(&scenario, attempt.effect) {
+                if self.is_spent() || !keep_going(&smallest) {
+                    return ControlFlow::Break(End::Stopped);
+                }
+
+                let mut recorder = HitRecorder::new(attempt.effect);
+                protocol.run(&self.symptom.with_event_limit(&scenario), None, Some(&mut recorder));
+                let hits = recorder.finish(&scenario);
+
+                if let Some((named, failed)) = self.find_needed_hits(&base, &hits, running, keep_going)? {
+                    let Failed { clues, lost_after_wipes } = failed;
+                    let clues = clues.with_keys(protocol, &named);
+                    self.shrinker.continue_with(named, clues);
+                    self.accepted.push(Checkpoint { shrinker: self.shrinker.clone(), lost_after_wipes });
+                    self.naming = NamingPosition::default();
+                    return ControlFlow::Continue(());
+                }
+            }
+            self.naming = self.naming.to_next_attempt();
+        }
+        ControlFlow::Break(End::FixedPoint)
+    }
+
+    /// Returns `base` with the few of `hits` that make it fail, and what its run has shown.
+    fn find_needed_hits(
+        &mut self,
+        base: &Scenario,
+        hits: &[Deviation],
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> ControlFlow<End, Option<(Scenario, Failed)>> {
+        loop {
+            match self.naming.propose(base, hits) {
+                Proposal::Probe(scenario) => {
+                    let failed = self.probe(&scenario, running, keep_going)?;
+                    self.naming.add_answer(failed.is_some());
+                }
+                // Its outcome is known, unless the answers come from an earlier search.
+                Proposal::Result(scenario) => {
+                    let failed = self.probe(&scenario, running, keep_going)?;
+                    return ControlFlow::Continue(failed.map(|failed| (scenario, failed)));
+                }
+                Proposal::GiveUp => return ControlFlow::Continue(None),
+            }
+        }
+    }
+
+    /// Tests a scenario like a candidate, at the same cost for the budget, but does not tell the shrinker.
+    fn probe(
+        &mut self,
+        scenario: &Scenario,
+        running: &mut RunningCandidates<'_, '_>,
+        keep_going: &mut dyn FnMut(&Scenario) -> bool,
+    ) -> ControlFlow<End, Option<Failed>> {
+        let candidate = Candidate::from(scenario.clone());
+        let key = candidate.to_key();
+        if self.is_spent() && !self.decided.contains(&key) {
+            return ControlFlow::Break(End::Stopped);
+        }
+
+        while self.trials.outcome(key).is_none() {
+            let batch = vec![(key, candidate.clone())];
+            if !keep_going(self.shrinker.smallest()) || self.run_batch(batch, running, keep_going).is_break()
+            {
+                return ControlFlow::Break(End::Stopped);
+            }
+        }
+
+        self.decided.insert(key);
+        let failed = self.trials.outcome(key).flatten();
+        ControlFlow::Continue(failed.filter(|failed| self.meets_strict_controls(scenario, failed)).cloned())
+    }
+
+    fn is_spent(&self) -> bool {
+        self.decided.len() as u64 >= self.search.max_candidates
     }
 
     /// Accepts or rejects one candidate after another, and runs those whose outcome is not yet known.
@@ -270,8 +384,7 @@ impl SearchState<'_> {
         while let Some(candidate) = &self.shrinker.candidate {
             let key = candidate.to_key();
             let outcome = self.trials.outcome(key);
-            let is_spent =
-                self.decided.len() as u64 >= self.search.max_candidates && !self.decided.contains(&key);
+            let is_spent = self.is_spent() && !self.decided.contains(&key);
 
             // A known rejection takes no run, so `keep_going` is not asked. A known failure may still need
             // runs of its controls.
@@ -279,7 +392,8 @@ impl SearchState<'_> {
             if is_spent || (!is_known_rejection && !keep_going(self.shrinker.smallest())) {
                 return End::Stopped;
             }
-            if outcome.is_none() && self.run_batch(running, keep_going).is_break() {
+            if outcome.is_none() && self.run_batch(self.predict_candidates(), running, keep_going).is_break()
+            {
                 return End::Stopped;
             }
 
@@ -292,14 +406,14 @@ impl SearchState<'_> {
         End::FixedPoint
     }
 
-    /// Runs the current candidate and its probable successors. For programs, waits only for one of the runs.
+    /// Runs candidates, each of which comes with its key. For programs, waits only for one of the runs.
     /// Returns `Break` if `keep_going` stops that wait.
     fn run_batch(
         &mut self,
+        batch: Vec<(u64, Candidate)>,
         running: &mut RunningCandidates<'_, '_>,
         keep_going: &mut dyn FnMut(&Scenario) -> bool,
     ) -> ControlFlow<()> {
-        let batch = self.predict_candidates();
         if self.shrinker.smallest().program.is_none() {
             self.trials.run_all(&batch);
             return ControlFlow::Continue(());
@@ -526,6 +640,7 @@ impl SearchState<'_> {
             let checkpoint = &self.accepted[self.accepted.len() - 1];
             if self.accepted.len() == 1 || is_sound(self, checkpoint) {
                 self.shrinker = checkpoint.shrinker.clone();
+                self.naming = NamingPosition::default();
                 return;
             }
         }

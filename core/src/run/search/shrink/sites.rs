@@ -7,6 +7,7 @@ use super::costly_times::{is_worth_a_run, without_idle_time};
 use super::flows::list_shorter_flows;
 use super::guarantees::keeps_guarantees;
 use super::lists::{targets_mut, without_references};
+use super::rates::has_settings;
 use super::request_count;
 use super::times::{
     MILLISECOND, UNITS_MS, edit_settings, end_of, instants, load_start, min_gap, round_all, round_down,
@@ -20,7 +21,7 @@ use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::DiskConfig;
 use crate::sim::bandwidth::Bandwidth;
 use crate::sim::fault::{AimedFault, Fault, FaultKind};
-use crate::sim::network::{Latency, NetworkConfig, Profile};
+use crate::sim::network::{Latency, LinkOverride, NetworkConfig, Profile};
 
 /// A value, or a group of values, that can be simplified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -492,6 +493,10 @@ fn list_removals(scenario: &Scenario, index: usize) -> Vec<Scenario> {
 /// Returns copies of the fault, each with a simpler setting or with one node less.
 fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
     let mut candidates = kind.list_simpler();
+    if let FaultKind::Link(link) = kind {
+        candidates.extend(shrink_link(link).into_iter().map(FaultKind::Link));
+    }
+
     for (set_index, nodes) in targets_mut(&mut kind.clone()).into_iter().enumerate() {
         let nodes: Vec<NodeId> = nodes.iter().collect();
         if nodes.len() < 2 {
@@ -506,6 +511,20 @@ fn shrink_fault_targets(kind: &FaultKind) -> Vec<FaultKind> {
             candidates.push(smaller);
         }
     }
+    candidates
+}
+
+/// Returns copies of a link fault that each lack one of its several effects.
+fn shrink_link(link: &LinkOverride) -> Vec<LinkOverride> {
+    // A probability of 0 protects the links, so it stays.
+    let [loss, duplicate] =
+        [link.loss, link.duplicate].map(|chance| chance.filter(|chance| *chance == Chance::NEVER));
+    let mut candidates = vec![
+        LinkOverride { latency: None, ..link.clone() },
+        LinkOverride { duplicate, ..link.clone() },
+        LinkOverride { loss, ..link.clone() },
+    ];
+    candidates.retain(|candidate| candidate != link && has_settings(candidate));
     candidates
 }
 
