@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use rumormill_core::internal::{
-    AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects, to_found_run,
+    AnchoredFault, FailingWalk, FaultEffect, FoundRun, fault_effects, is_effect_of_network, to_found_run,
 };
 
 use super::known::{Sorter, format_entry, hide_known_failures};
@@ -27,7 +27,7 @@ use crate::registry::Protocols;
 use crate::report::commands::run_command;
 use crate::results::hunt_result::Finding;
 use crate::results::progress::{ProgressOutput, StatusLine, now};
-use crate::results::reach::{FaultGroup, list_effective_groups, list_message_faults};
+use crate::results::reach::{FaultGroup, list_effective_groups};
 use crate::results::tally::Cause;
 use crate::run::Summary;
 use crate::scenario::Scenario;
@@ -293,11 +293,6 @@ impl Examiner<'_> {
         }
 
         examined.merge_explained_findings();
-
-        // A finding that comes only from a variant of another's run still reports one run.
-        for finding in &mut examined.findings {
-            finding.runs = finding.runs.max(1);
-        }
         examined
     }
 
@@ -400,7 +395,13 @@ impl Examiner<'_> {
 
         let ScenarioRun { scenario, summary } = &shrunk.after;
         let cause = Cause::of_failure(scenario, summary);
-        let mut faults: BTreeSet<_> = list_message_faults(scenario).collect();
+        let mut faults = BTreeSet::new();
+        for deviation in &scenario.deviations {
+            // The shrinker also names messages that the scenario's own network has lost or duplicated.
+            if deviation.affects_message() && !is_effect_of_network(&run.scenario, deviation) {
+                faults.insert(FaultGroup::BadLinks);
+            }
+        }
         for (fault, effect) in scenario.faults.iter().zip(fault_effects(summary, scenario)) {
             // A search that was stopped may have left faults that do nothing.
             if effect == FaultEffect::TookEffect || shrunk.continue_command.is_none() {

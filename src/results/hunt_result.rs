@@ -14,8 +14,6 @@ use crate::workload::Verdict;
 
 mod entries;
 
-pub(crate) use entries::label_findings;
-
 /// The version of the JSON.
 pub(crate) const FORMAT: u32 = 1;
 
@@ -171,6 +169,7 @@ pub(crate) struct Finding {
     pub(crate) needs: Vec<String>,
     /// Whether the shrinker has finished, so that the failure needs these faults.
     pub(crate) is_minimal: bool,
+    /// The failed runs that count for it. It is 0 if only a variant of another finding's run has shown it.
     pub(crate) runs: u64,
     /// How many of these runs count only because of their symptom, and were not compared with it.
     #[serde(default)]
@@ -275,6 +274,7 @@ impl HuntResult {
             tally.warnings.push(CountedWarning { runs: tally.warned, text, ..CountedWarning::default() });
         }
 
+        result.uncount_variants();
         result.group_failures();
         Ok(result)
     }

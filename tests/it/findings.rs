@@ -18,12 +18,15 @@ fn read_json(workspace: &Workspace, file: &str) -> Value {
 fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
     let workspace = Workspace::new();
     let output = run_in(&workspace, &format!("{HUNT} -p brittle --out out --junit junit.xml"));
-    assert_says(&output, 1, &["1 failure in", "1.2 also in", "needs cuts", "needs pauses"]);
+    assert_says(&output, 1, &["1 failure in", "also with"]);
     assert_eq!(output.stderr.matches("found in seed").count(), 1, "{output:?}");
 
     let stored = read_json(&workspace, "out/hunt.json");
     let ways = stored["failures"].as_array().unwrap();
     assert_eq!(workspace.read("junit.xml").matches("<failure").count(), ways.len());
+    for fault in ["cut", "pause"] {
+        assert!(ways.iter().any(|way| way["faults"] == json!([fault])), "{stored}");
+    }
     for way in ways {
         assert!(way["number"] == 1 && workspace.path(way["file"].as_str().unwrap()).exists(), "{way}");
     }
@@ -456,16 +459,40 @@ fn a_crash_that_was_stored_without_its_place_joins_one_entry_in_any_order() {
         workspace.write("out/hunt.json", stored.to_string());
         let merged = run_in(&workspace, &format!("merge out --out all-{rotation}"));
         assert_says(&merged, 1, &["4 different failures", "n.rs:2:55"]);
-        assert_eq!(merged.stdout.matches(".2  also in").count(), 2, "{merged:?}");
+        assert_eq!(merged.stdout.matches("  also  ").count(), 2, "{merged:?}");
     }
 }
 
 #[test]
 fn a_run_that_is_shrunk_several_times_counts_once() {
     let options = "-w broadcast -p flood:retry=null --node-count 3 --nemesis-interval 1 --time-limit 6";
-    let hunt =
-        run_in(&Workspace::new(), &format!("hunt {options} --seeds 9..10 --budget 4runs --json")).json();
-    assert_eq!(hunt["failures"][0]["runs"], hunt["failed_runs"], "{hunt}");
+    let workspace = Workspace::new();
+    let output = run_in(&workspace, &format!("hunt {options} --seeds 7..8 --budget 300runs --out out"));
+    assert_says(&output, 1, &["value lost · in 1 run"]);
+
+    let mut stored = read_json(&workspace, "out/hunt.json");
+    assert_eq!(add_up_runs(&stored), 1, "{stored}");
+
+    // Earlier versions have stored a run for each variant.
+    stored["failures"] = json!(["cut", "kill", "pause"].map(|fault| {
+        let mut way = stored["failures"][0].clone();
+        way["faults"] = json!([fault]);
+        way["runs"] = json!(1);
+        way
+    }));
+    workspace.write("out/hunt.json", stored.to_string());
+
+    let merged = run_in(&workspace, "merge out --out all");
+    assert_says(
+        &merged,
+        1,
+        &["value lost · in 1 run", "also with kills, in a variant of seed", "· with pauses"],
+    );
+    assert_eq!(add_up_runs(&read_json(&workspace, "all/hunt.json")), 1);
+}
+
+fn add_up_runs(hunt: &Value) -> u64 {
+    hunt["failures"].as_array().unwrap().iter().map(|way| way["runs"].as_u64().unwrap()).sum()
 }
 
 #[test]

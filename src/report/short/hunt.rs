@@ -14,7 +14,7 @@ use crate::base::text::{format_count, printable};
 use crate::base::time::Span;
 use crate::report::terminal::{Row, Screen, Terminal, format_percent, join_facts};
 use crate::results::hunt_result::{
-    Calibrated, Divergence, Finding, HuntResult, MIN_RUNS_OF_RUST_NODES, Obstacle, label_findings,
+    Calibrated, Divergence, Finding, HuntResult, MIN_RUNS_OF_RUST_NODES, Obstacle,
 };
 use crate::results::reach::{FaultGroup, Reach};
 use crate::results::step_coverage::TaskCoverage;
@@ -56,9 +56,9 @@ pub(crate) fn format_hunt(
         add_failure(&mut screen, entry, if index == 0 { diagram } else { "" });
     }
 
-    for (label, finding) in result.label_failures() {
+    for (name, finding) in name_findings(result) {
         if let Some(entry) = &finding.accept {
-            add_entry(&mut screen, &format!("failure {label}"), entry);
+            add_entry(&mut screen, &name, entry);
             if !finding.is_minimal && finding.faults.len() > 1 {
                 screen.paragraph(
                     2,
@@ -85,11 +85,24 @@ pub(crate) fn format_hunt(
     screen.finish()
 }
 
-/// Adds the smallest run of an entry, and a line for each other way to reach its failure.
+/// Returns all findings with names such as "failure 1", and "failure 1 with kills" for another way to it.
+fn name_findings(result: &HuntResult) -> Vec<(String, &Finding)> {
+    let mut named = Vec::new();
+    for entry in result.list_entries() {
+        named.push((format!("failure {}", entry[0].number), &entry[0]));
+        for other in &entry[1..] {
+            named.push((format!("failure {} {}", other.number, name_way(other, &entry[0])), other));
+        }
+    }
+    named
+}
+
+/// Adds the smallest run of an entry, and one row for all other ways to reach its failure.
 fn add_failure(screen: &mut Screen, entry: &[Finding], diagram: &str) {
     let smallest = &entry[0];
+    let runs = entry.iter().map(|finding| finding.runs).sum();
     screen.blank();
-    screen.row(&smallest.number.to_string(), &describe_finding(smallest));
+    screen.row(&smallest.number.to_string(), &describe_finding(&Finding { runs, ..smallest.clone() }));
     screen.row("", &smallest.message);
     screen.add_rows(smallest.file.as_ref().map(|file| Row::command("", &from_os(file.as_os_str()))));
 
@@ -97,13 +110,28 @@ fn add_failure(screen: &mut Screen, entry: &[Finding], diagram: &str) {
     screen.verbatim(diagram);
     screen.blank();
 
-    for (label, other) in label_findings(entry).skip(1) {
-        let kind =
-            if other.kind == smallest.kind { String::new() } else { format!(" as \"{}\"", other.kind) };
-        let runs = format!("also{kind} in {}", format_count(other.runs, "run"));
-        let source =
-            other.file.as_ref().map_or_else(|| other.rerun.clone(), |file| from_os(file.as_os_str()));
-        screen.command(&label, &join_facts([runs, describe_needs(other), source]));
+    if entry.len() > 1 {
+        screen.row("also", &join_facts(entry[1..].iter().map(|other| describe_way(other, smallest))));
+    }
+}
+
+/// Returns words such as "with kills, in 2 of these runs: failures/a.small.json".
+fn describe_way(way: &Finding, smallest: &Finding) -> String {
+    let runs = match way.runs {
+        0 => describe_count(way),
+        count => format!("in {count} of these runs"),
+    };
+    let caveat = if way.is_minimal { "" } else { ", not fully shrunk" };
+    let source = way.file.as_ref().map_or_else(|| way.rerun.clone(), |file| from_os(file.as_os_str()));
+    format!("{}, {runs}{caveat}: {source}", name_way(way, smallest))
+}
+
+/// Says how a way differs from the smallest one of its entry: "with crashes and cuts".
+fn name_way(way: &Finding, smallest: &Finding) -> String {
+    let kind = if way.kind == smallest.kind { String::new() } else { format!("as \"{}\" ", way.kind) };
+    match &list_needs(way)[..] {
+        [] => format!("{kind}without faults"),
+        names => format!("{kind}with {}", join_names(names)),
     }
 }
 
@@ -155,13 +183,24 @@ fn add_divergence(screen: &mut Screen, Divergence { seed, difference, ambient, r
 
 /// Returns words such as "value lost · in 3 runs · needs a crash and a cut".
 pub(crate) fn describe_finding(finding: &Finding) -> String {
-    let runs = format!("in {}", format_count(finding.runs, "run"));
-    join_facts([finding.kind.clone(), runs, describe_needs(finding)])
+    join_facts([finding.kind.clone(), describe_count(finding), describe_needs(finding)])
+}
+
+fn describe_count(finding: &Finding) -> String {
+    match finding.runs {
+        0 => format!("in a variant of seed {}", finding.seed),
+        count => format!("in {}", format_count(count, "run")),
+    }
+}
+
+fn list_needs(finding: &Finding) -> Vec<&str> {
+    let mut names: Vec<&str> = finding.faults.iter().map(|group| group.names()[1]).collect();
+    names.extend(finding.needs.iter().map(String::as_str));
+    names
 }
 
 fn describe_needs(finding: &Finding) -> String {
-    let mut names: Vec<&str> = finding.faults.iter().map(|group| group.names()[1]).collect();
-    names.extend(finding.needs.iter().map(String::as_str));
+    let names = list_needs(finding);
     match (names.is_empty(), finding.is_minimal) {
         (true, _) => "needs no fault".to_owned(),
         (false, true) => format!("needs {}", names.join(", ")),
@@ -326,9 +365,11 @@ fn describe_untried(result: &HuntResult) -> Option<String> {
 /// Says how many runs count for a failure that names its cause, although they only have its symptom.
 fn describe_untested_runs(result: &HuntResult) -> Option<String> {
     let mut facts = Vec::new();
-    for (label, finding) in result.label_failures() {
-        if finding.untested_runs > 0 && (finding.is_minimal || finding.faults.is_empty()) {
-            facts.push(format!("{} of failure {label}", format_count(finding.untested_runs, "run")));
+    for entry in result.list_entries() {
+        let with_cause = entry.iter().filter(|finding| finding.is_minimal || finding.faults.is_empty());
+        let count = with_cause.map(|finding| finding.untested_runs).sum();
+        if count > 0 {
+            facts.push(format!("{} of failure {}", format_count(count, "run"), entry[0].number));
         }
     }
     (!facts.is_empty())
@@ -380,7 +421,7 @@ fn join_names(names: &[&str]) -> String {
 /// `None` if there are none.
 pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<String> {
     let mut facts = Vec::new();
-    for (label, finding) in result.label_failures() {
+    for (rank, finding) in result.list_entries().flat_map(|entry| entry.iter().enumerate()) {
         let names: Vec<_> = finding
             .faults
             .iter()
@@ -392,7 +433,8 @@ pub(crate) fn describe_faults_beyond_maelstrom(result: &HuntResult) -> Option<St
             .collect();
         if !names.is_empty() {
             let verb = if finding.is_minimal { "needs" } else { "may need" };
-            facts.push(format!("failure {label} {verb} {}", join_names(&names)));
+            let way = if rank == 0 { "" } else { "another way to " };
+            facts.push(format!("{way}failure {} {verb} {}", finding.number, join_names(&names)));
         }
     }
 

@@ -76,19 +76,34 @@ impl HuntResult {
         }
     }
 
+    /// Corrects the counts of a stored hunt in which each variant of a run counts as a further run.
+    pub(super) fn uncount_variants(&mut self) {
+        for index in (0..self.failures.len()).rev() {
+            let total: u64 = self.failures.iter().map(|finding| finding.runs).sum();
+            let Finding { seed, identity, runs, .. } = &self.failures[index];
+            let counted = self.failures.iter().filter(|other| other.runs > 0);
+            let way_count =
+                counted.filter(|other| other.seed == *seed && other.identity == *identity).count();
+            if total > self.tally.failed_runs && *runs == 1 && way_count > 1 {
+                self.failures[index].runs = 0;
+                self.failures[index].untested_runs = 0;
+            }
+        }
+    }
+
     /// Returns the findings of each entry. None of these lists is empty.
     pub(crate) fn list_entries(&self) -> impl Iterator<Item = &[Finding]> {
         self.failures.chunk_by(|a, b| a.number == b.number)
     }
 
-    /// Returns all findings, each with its label.
+    /// Returns all findings, each with the label of its logs.
     pub(crate) fn label_failures(&self) -> impl Iterator<Item = (String, &Finding)> {
         self.list_entries().flat_map(label_findings)
     }
 }
 
-/// Returns the findings of an entry with what a report calls them: "3", "3.2", "3.3" and so on.
-pub(crate) fn label_findings(entry: &[Finding]) -> impl Iterator<Item = (String, &Finding)> {
+/// Returns the findings of an entry with their labels: "3", "3.2", "3.3" and so on.
+fn label_findings(entry: &[Finding]) -> impl Iterator<Item = (String, &Finding)> {
     (1..).zip(entry).map(|(rank, finding)| match rank {
         1 => (finding.number.to_string(), finding),
         _ => (format!("{}.{rank}", finding.number), finding),
