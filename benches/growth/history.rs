@@ -59,7 +59,7 @@ pub(crate) fn write(folder: &Path, count: u32, values: Values, count_per_key: u3
                     [stream.below(3) as usize];
                 writeln!(file, "{}", format_entry(*process, "invoke", key, request, time))?;
                 *client = Client::Invoked { key, request };
-                invoked = invoked + 1;
+                invoked += 1;
             }
             Client::Invoked { key, mut request } => {
                 let is_unknown = stream.below(UNKNOWN_ONE_IN) == 0;
@@ -79,7 +79,7 @@ pub(crate) fn write(folder: &Path, count: u32, values: Values, count_per_key: u3
                 // Jepsen replaces a process whose operation may still be running.
                 *process += if outcome == "info" { CLIENT_COUNT } else { 0 };
                 *client = Client::Idle;
-                completed = completed + 1;
+                completed += 1;
             }
         }
     }

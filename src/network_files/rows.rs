@@ -189,8 +189,8 @@ fn parse_rows(text: &str, delimiter: char) -> Vec<Row> {
     let mut row_start = 0;
     loop {
         let (result, read, written) = parser.read_field(&text.as_bytes()[offset..], &mut buffer[length..]);
-        offset = offset + read;
-        length = length + written;
+        offset += read;
+        length += written;
         let record_end = match result {
             ReadFieldResult::InputEmpty | ReadFieldResult::OutputFull => continue,
             ReadFieldResult::Field { record_end } => record_end,

@@ -189,8 +189,8 @@ fn cluster_shape(view: &RunView<'_>, topology: Topology) -> Option<Shape> {
         let mut start = 0;
         while start < count {
             rows.push((start..count.min(start + length)).collect());
-            start = start + length;
-            length = length * growth;
+            start += length;
+            length *= growth;
         }
         rows
     };

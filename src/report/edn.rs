@@ -349,7 +349,7 @@ mod tests {
                     return after;
                 }
                 rest = after_form(rest);
-                count = count + 1;
+                count += 1;
             }
         }
 

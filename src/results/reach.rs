@@ -184,7 +184,7 @@ impl Observer for ReachCounter {
             TraceEvent::FaultBegins(_, fault) | TraceEvent::FaultEnds(_, fault)
                 if matches!(fault.fault, FaultKind::Split(_)) => {}
             TraceEvent::FaultBegins(..) => {
-                self.active_faults = self.active_faults + 1;
+                self.active_faults += 1;
                 self.has_had_fault = true;
                 self.later_writes = None;
             }

@@ -335,7 +335,7 @@ impl Connection {
                 break;
             }
 
-            self.expected_seq = self.expected_seq + 1;
+            self.expected_seq += 1;
             self.is_ack_pending = true;
             self.has_received_close |= segment.kind == PacketType::Close;
             self.undelivered.extend_from_slice(&segment.data);
@@ -426,7 +426,7 @@ impl Connection {
     fn send(&mut self, kind: PacketType, data: Vec<u8>, outbox: &mut VecDeque<Packet>) {
         self.unacked_bytes += data.len();
         let segment = Packet { data, ..self.build_packet(kind) };
-        self.next_seq = self.next_seq + 1;
+        self.next_seq += 1;
         self.is_ack_pending = false;
         self.unacked.push_back(segment.clone());
         outbox.push_back(segment);

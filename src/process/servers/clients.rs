@@ -349,7 +349,7 @@ impl Clients {
         let at = if request.retry_count < QUICK_RETRIES { client.backoff_until } else { now + delay };
         client.backoff_until = at.min(site.timeline.repeats_until);
         request.is_written = false;
-        request.retry_count = request.retry_count + 1;
+        request.retry_count += 1;
         self.schedule_attempt(site, index, request, now);
     }
 

@@ -95,9 +95,9 @@ fn assert_enumerated(setting: &Setting, until: u32) {
         close(round.per_node_miss * (nodes - 1) as f64, nodes as f64 - mean(p), "missed after a round");
         close(round.p_not_all, p[..nodes].iter().sum(), "P(not all) after a round");
         let first = p[nodes] - if t == 0 { 0.0 } else { seen.informed[t as usize - 1][nodes] };
-        reached = reached + first;
-        sum = sum + f64::from(t) * first;
-        squares = squares + f64::from(t * t) * first;
+        reached += first;
+        sum += f64::from(t) * first;
+        squares += f64::from(t * t) * first;
     }
 
     match answer.rounds_to_all_if_reached {

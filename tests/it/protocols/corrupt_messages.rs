@@ -102,7 +102,7 @@ fn run_with_corrupt_messages<N: Node<Workload: Workload>>(name: &str, settings: 
                         corrupt(&mut json, &mut stream);
                         if let Ok(parsed) = serde_json::from_str(&json.to_string()) {
                             message = parsed;
-                            corrupted = corrupted + 1;
+                            corrupted += 1;
                         }
                     }
                     _ => {}

@@ -98,7 +98,7 @@ fn read_padded(file: &File, mut offset: u64, mut buffer: &mut [u8]) -> io::Resul
             break;
         }
         buffer = &mut buffer[count..];
-        offset = offset + count as u64;
+        offset += count as u64;
     }
 
     // `fill` is a loop over bytes without the optimiser.

@@ -129,7 +129,7 @@ impl Timers {
         };
 
         self.idle_since = now;
-        self.probe_count = self.probe_count + 1;
+        self.probe_count += 1;
         Some(if is_dead { Expiry::GiveUp } else { Expiry::Probe })
     }
 
