@@ -90,7 +90,7 @@ pub(super) fn shrink(
     let logs = args.run.logs.to_settings()?;
     let interrupt = Interrupt::install()?;
     let mut failing = FailingRun::new(loaded.subject(), &loaded.scenario, progress_output());
-    failing.found_lengths.clone_from(&loaded.found.lengths);
+    failing.found.clone_from(&loaded.found);
 
     let limits = SearchLimits { start: args.resume, ..SearchLimits::new(args.budget, args.jobs) };
     let result = search(built_in, &mut failing, &path, limits, &interrupt)?;

@@ -76,6 +76,36 @@ fn a_saved_failure_whose_fault_now_misses_the_bug_fails_both() {
     );
 }
 
+#[test]
+fn a_named_loss_follows_a_message_that_is_now_sent_much_later() {
+    let file = json!({
+        "name": "late", "nodes": 2, "protocol": { "flood": { "retry": null, "batch": "3s" } },
+        "workload": { "broadcast": { "time_limit": "200ms" } },
+        "operations": [{ "at": "0s", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
+        "deviations": [{ "lose": { "from": "n0", "to": "n1", "at": "100ms" } }]
+    });
+    let output = Workspace::with("x.json", file.to_string()).run(["regress", "x.json"]);
+    assert_says(&output, 1, &["with other timing"]);
+}
+
+/// With a third node, each value has a second way.
+#[test]
+fn surviving_the_one_named_loss_is_no_fix_for_a_rate() {
+    let mut file = json!({
+        "name": "twice", "nodes": 3, "topology": "total", "protocol": { "flood": { "retry": null } },
+        "workload": { "broadcast": { "time_limit": "200ms" } },
+        "operations": [{ "at": "0s", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
+        "deviations": [{ "lose": { "from": "n0", "to": "n1", "at": "0s" } }]
+    });
+    let regress = |file: &Value| {
+        Workspace::with("x.json", file.to_string()).run("regress x.json --neighbours 80".split(' '))
+    };
+    assert_says(&regress(&file), 0, &[]);
+
+    file["found"] = json!({ "loss": 0.5 });
+    assert_says(&regress(&file), 1, &["with other timing"]);
+}
+
 /// The calls read the environment and the working directory, so they run in a process of their own.
 #[test]
 fn what_a_property_test_saves_fails_the_test_of_the_folder_until_the_fix() {

@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::document::{Document, Item, ScenarioError};
 use super::{Scenario, names, rest, tolerance};
+use crate::base::ratio::Chance;
 use crate::base::time::Span;
 use crate::sim::script::AnchoredFault;
 
@@ -39,6 +40,9 @@ pub struct FoundRun {
     /// How long the faults of the remaining kinds lasted before shrinking. `regress` tries them, too.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lengths: Vec<Span>,
+    /// The greatest rate of loss before shrinking, if the file names lost messages. `regress` tries it, too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loss: Option<Chance>,
     /// Whether it failed although none of its faults took effect. Then `regress` asks for no effect either.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub without_effect: bool,

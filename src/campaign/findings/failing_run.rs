@@ -4,11 +4,10 @@
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
-use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario};
+use rumormill_core::internal::{ExplicitRecorder, ExplicitScenario, FoundRun};
 
 use super::determinism::{Repeatability, find_difference};
 use crate::base::thread_pool::run_in_order;
-use crate::base::time::Span;
 use crate::campaign::save::{save_failing_scenario, with_identity};
 use crate::campaign::tracing::{self, FirstRun, RecordOptions, TracedRun};
 use crate::failure::Failure;
@@ -26,8 +25,8 @@ pub(crate) struct FailingRun {
     pub(super) progress: ProgressOutput,
     /// The scenario as it was given. It may draw its operations and faults from the seed.
     scenario: Scenario,
-    /// The lengths that its faults had before an earlier search.
-    pub(crate) found_lengths: Vec<Span>,
+    /// What its faults were like before an earlier search.
+    pub(crate) found: FoundRun,
     /// The run with which a second one is compared.
     first: Option<FirstRun>,
     /// `None` until a run has been observed.
@@ -50,7 +49,7 @@ impl FailingRun {
             subject,
             progress,
             scenario: scenario.clone(),
-            found_lengths: Vec::new(),
+            found: FoundRun::default(),
             first: None,
             observed: None,
             is_repeatable: None,

@@ -158,7 +158,7 @@ pub(crate) fn search(
     let ObservedRun { explicit, summary: before } = &observed;
     let is_unchecked = failing.is_repeatable.is_none();
     let mut is_repeatable = failing.is_repeatable.unwrap_or(true);
-    let earlier_lengths = failing.found_lengths.clone();
+    let earlier = failing.found.clone();
     let failing = &explicit.scenario;
     let default = built_in.one_for_each_workload().find(|entry| entry.workload == failing.workload.name);
     let reference = default.map(|entry| (entry.protocol, entry.name));
@@ -210,7 +210,7 @@ pub(crate) fn search(
     let about =
         format!("The smallest scenario found that fails like {name} with seed {seed}: {fingerprint}.");
     let described = with_identity(Scenario { about, ..scenario.clone() }, &after);
-    let finding = Finding::new(protocol, failing, &described, &after, earlier_lengths);
+    let finding = Finding::new(protocol, failing, &described, &after, &earlier);
     let ScenarioFile { scenario: mut smallest, anchors, found } = finding.file.clone();
     smallest.expect.verdict = (after.verdict != Verdict::Pass).then_some(after.verdict);
 

@@ -4,7 +4,7 @@
 use super::anchors::find_anchors;
 use super::protocol::Protocol;
 use super::retest::lengths::list_found_lengths;
-use crate::base::time::Span;
+use super::retest::losses::find_found_loss;
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
 use crate::scenario::Scenario;
@@ -27,18 +27,19 @@ pub struct Finding<'a> {
 
 impl<'a> Finding<'a> {
     /// Examines the `smallest` version of an explicit scenario, whose run has the summary.
-    /// `earlier_lengths` are those in the file of the original, if that was shrunk before.
+    /// `earlier` is what the file of the original says, if that was shrunk before.
     pub fn new(
         protocol: &'a dyn Protocol,
         original: &'a Scenario,
         smallest: &Scenario,
         summary: &'a Summary,
-        earlier_lengths: Vec<Span>,
+        earlier: &FoundRun,
     ) -> Finding<'a> {
         let scenario = Scenario { expect: keep_missed_bound(smallest, summary), ..smallest.clone() };
         let anchors = Some(find_anchors(protocol, &scenario, summary.programs.anchors.as_deref()));
-        let lengths = list_found_lengths(original, &scenario, earlier_lengths);
-        let found = FoundRun { lengths, ..to_found_run(&scenario, summary) };
+        let lengths = list_found_lengths(original, &scenario, earlier.lengths.clone());
+        let loss = find_found_loss(original, &scenario, earlier.loss);
+        let found = FoundRun { lengths, loss, ..to_found_run(&scenario, summary) };
         Finding { protocol, original, summary, file: ScenarioFile { scenario, anchors, found } }
     }
 }

@@ -13,6 +13,7 @@ use crate::workload::Verdict;
 pub(crate) mod files;
 mod later_load;
 pub(super) mod lengths;
+pub(super) mod losses;
 mod moves;
 pub(super) mod neighbours;
 mod pauses;

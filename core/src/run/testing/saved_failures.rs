@@ -177,7 +177,7 @@ impl<'a> SavedFailure<'a> {
         if *verdict == TrialVerdict::Fail {
             let run = neighbours.count.made + 1;
             let found = format!("  found   with other timing than the saved failure has, in run {run}\n");
-            let near = Finding::new(protocol, scenario, scenario, summary, file.found.lengths.clone()).file;
+            let near = Finding::new(protocol, scenario, scenario, summary, &file.found).file;
             return Outcome::FailsNearby(explain(protocol, scenario, summary) + &found, Box::new(near));
         }
         if neighbours.is_unserved {

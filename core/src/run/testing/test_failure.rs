@@ -21,7 +21,7 @@ use crate::run::search::shrink::End;
 use crate::run::search::unknown_runs::UNKNOWN_FOLDER;
 use crate::scenario::Scenario;
 use crate::scenario::failure_text::{REGRESS, REPLAY, ScenarioText, VIEW};
-use crate::scenario::file::ScenarioFile;
+use crate::scenario::file::{FoundRun, ScenarioFile};
 use crate::watch::selection::{Focus, Timeline};
 use crate::watch::sequence_diagram::terminal::{DiagramStyle, draw_diagram};
 use crate::workload::problem_kind::Fingerprint;
@@ -64,7 +64,7 @@ pub(crate) fn describe_failure(
     summary: &Summary,
 ) -> FailureMessage {
     let _quiet = QuietThread::begin();
-    let finding = Finding::new(protocol, original, smallest, summary, Vec::new());
+    let finding = Finding::new(protocol, original, smallest, summary, &FoundRun::default());
     let message = FailureMessage {
         commands: save_file(&finding.file),
         explanation: explain(protocol, smallest, summary),

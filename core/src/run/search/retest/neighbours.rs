@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 use super::moves::{Moments, list_places, move_fault, with_longer_waits};
 use super::pauses::{self, Step};
 use super::trial::{Trial, TrialVerdict};
-use super::{MAX_MOVED, later_load, lengths};
+use super::{MAX_MOVED, later_load, lengths, losses};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::run_in_order;
@@ -66,6 +66,8 @@ const MAX_HALVINGS: u64 = 12;
 /// The time by which the storm is extended for stalls, aimed faults and deviations, because a slower program
 /// may work after its end.
 const EXTRA_TIME: Span = Span::from_secs(1);
+/// The same for a deviation that has no place by then.
+const LATE_TIME: Span = Span::from_secs(10);
 
 /// Number of neighbours that are made before any of them runs.
 const BATCH_LEN: usize = 8;
@@ -425,16 +427,37 @@ impl<'a> Search<'a> {
 
     /// Moves each deviation to a message or an input that occurs after the earlier ones. `rank` returns how
     /// many nearer places a deviation skips. One without any place is removed, unless it is the first.
-    fn place_deviations(&mut self, mut scenario: Scenario, mut rank: impl FnMut(usize) -> usize) -> Scenario {
+    fn place_deviations(&mut self, scenario: Scenario, mut rank: impl FnMut(usize) -> usize) -> Scenario {
         if scenario.deviations.is_empty() || scenario.deviations.len() > MAX_MOVED {
             return scenario;
         }
 
+        let soon = self.place_within(EXTRA_TIME, scenario.clone(), &mut rank);
+        if soon.deviations.len() == scenario.deviations.len() {
+            return soon;
+        }
+
+        // A slower program may send its messages only while the cluster settles.
+        let late = self.place_within(LATE_TIME, scenario.clone(), &mut rank);
+        let mut placed = if late.deviations.len() > soon.deviations.len() { late } else { soon };
+        if placed.deviations.is_empty() {
+            placed.deviations = scenario.deviations;
+        }
+        placed
+    }
+
+    /// Extends the storm by some time, and keeps the deviations that have a place in it.
+    fn place_within(
+        &mut self,
+        extra: Span,
+        mut scenario: Scenario,
+        rank: &mut dyn FnMut(usize) -> usize,
+    ) -> Scenario {
         let mut saved = std::mem::take(&mut scenario.deviations);
         saved.sort_by_key(|deviation| deviation.injection_point().at);
         let mut window = Time::ZERO..Time::ZERO;
         pauses::extend_storm(&mut scenario, |end| {
-            window.end = end + EXTRA_TIME;
+            window.end = end + extra;
             window.end
         });
 
@@ -452,10 +475,6 @@ impl<'a> Search<'a> {
                 last = (saved_at, place.injection_point().at);
                 scenario.deviations.push(*place);
             }
-        }
-
-        if scenario.deviations.is_empty() {
-            scenario.deviations = saved;
         }
         scenario
     }
@@ -494,7 +513,14 @@ impl<'a> Search<'a> {
             scenario.seed = stream.below(1 << 32);
         }
 
-        self.place_deviations(scenario, |_| draw_small(stream, 2))
+        let mut scenario = self.place_deviations(scenario, |_| draw_small(stream, 2));
+        if let Some(loss) = self.found.loss
+            && !has_lasting_damage(base)
+            && stream.below(2) == 0
+        {
+            losses::add_random_loss(&mut scenario, loss);
+        }
+        scenario
     }
 }
 
