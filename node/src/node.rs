@@ -50,6 +50,7 @@ mod settings;
 pub mod solo;
 #[doc(hidden)]
 pub mod stdio;
+pub(crate) mod wall_clock;
 #[doc(hidden)]
 pub mod wire;
 

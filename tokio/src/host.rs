@@ -5,7 +5,9 @@ use std::future::pending;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, TryLockError};
 use std::{fmt, io};
 
-use rumormill_node::internal::{DetachedContext, HostKind, list_nodes_of_role};
+use rumormill_node::internal::{
+    DetachedContext, HostKind, list_nodes_of_role, note_wall_clock_read, peek_wall_clock,
+};
 use rumormill_node::node::{Call, Context, Neighbours, Node, Rejection};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::service::{Answer, Ask, Service};
@@ -96,6 +98,7 @@ impl<A: AsyncNode> Host<A> {
     /// Returns the time on this node's wall clock, which may be wrong and may jump.
     /// `tokio::time::Instant` is the node's monotonic clock.
     pub fn now(&self) -> Time {
+        note_wall_clock_read();
         self.state().now
     }
 
@@ -223,7 +226,7 @@ impl<A: AsyncNode> Host<A> {
             calls: Calls::new(ctx.rng().next_word()),
             context: None,
             neighbours: None,
-            now: ctx.now(),
+            now: peek_wall_clock(ctx),
             next_seed: 0,
         };
         let host = Host(Arc::new(Shared {
@@ -251,7 +254,7 @@ impl<A: AsyncNode> Host<A> {
     pub(crate) fn begin_handler(&self, ctx: &mut Context<'_, Async<A>>) {
         let mut state = self.state();
         state.context = Some(DetachedContext::new(ctx));
-        state.now = ctx.now();
+        state.now = peek_wall_clock(ctx);
         state.next_seed = ctx.rng().next_word();
     }
 

@@ -18,7 +18,7 @@ use crate::node::service::{Ask, Service};
 #[derive(Debug)]
 pub struct Context<'a, N: Node> {
     config: &'a N::Config,
-    env: HandlerEnv<'a>,
+    pub(super) env: HandlerEnv<'a>,
     stream: Option<Stream>,
     pub(crate) outbox: &'a mut Outbox<N>,
 }
@@ -53,6 +53,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// Returns the time on this node's clock.
     /// The clock may be wrong, run at another rate, and jump forward and back.
     pub fn now(&self) -> Time {
+        super::wall_clock::note_wall_clock_read();
         self.env.now
     }
 

@@ -40,6 +40,15 @@ fn sleeps_timeouts_and_intervals_take_virtual_time() {
 }
 
 #[test]
+fn only_a_task_that_asks_for_the_wall_clock_counts_as_a_read() {
+    run(0, async |_| sleep_ms(5).await);
+    assert!(!rumormill_node::internal::take_wall_clock_read());
+
+    run(0, async |host| host.now());
+    assert!(rumormill_node::internal::take_wall_clock_read());
+}
+
+#[test]
 fn select_and_random_numbers_follow_from_the_seed() {
     assert_eq!(count_results(async |_| tokio::select! { () = async {} => 1, () = async {} => 2 }), 2);
     assert_eq!(count_results(async |host| (host.rng().below(2), host.rng().below(2))), 4);

@@ -348,10 +348,23 @@ pub fn list_nodes_without_clients(scenario: &Scenario, inner: &NodeSet) -> BTree
     inner.iter().chain(crate::scenario::groups::nodes_without_clients(scenario)).collect()
 }
 
+/// Returns those of the nodes that have served no final request.
+pub(crate) fn without_final_answers<Q, A>(
+    mut nodes: BTreeSet<NodeId>,
+    history: &[Entry<Q, A>],
+) -> BTreeSet<NodeId> {
+    for entry in history {
+        if entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)) {
+            nodes.remove(&entry.node);
+        }
+    }
+    nodes
+}
+
 /// Judges a history like [`summarize`], but the `excused` nodes need not answer the final request.
 /// If such a node does answer, its answer is judged.
 pub fn summarize_excusing<W: Workload>(
-    mut excused: BTreeSet<NodeId>,
+    excused: BTreeSet<NodeId>,
     config: &W::Config,
     history: &[EntryOf<W>],
     collector: &W::Witness,
@@ -359,11 +372,7 @@ pub fn summarize_excusing<W: Workload>(
     counters: Counters,
     requested: Option<&[&str]>,
 ) -> Summary {
-    for entry in history {
-        if entry.phase == Phase::Final && matches!(entry.outcome, Outcome::Ok(_)) {
-            excused.remove(&entry.node);
-        }
-    }
+    let excused = without_final_answers(excused, history);
 
     // The judge gets a history without responses of the wrong type. Those become problems of their own.
     let mut masked_history = Cow::Borrowed(history);

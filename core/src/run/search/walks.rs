@@ -22,6 +22,7 @@ use crate::workload::Verdict;
 use crate::workload::forgiven::Forgiven;
 
 pub(crate) mod cluster;
+mod habits;
 mod moves;
 mod omissions;
 mod rarity;
@@ -32,6 +33,7 @@ mod style;
 mod tests;
 mod walker;
 
+use habits::Habits;
 use moves::Move;
 pub use omissions::LateOmission;
 use rarity::Rarity;
@@ -78,6 +80,7 @@ pub struct Walks {
     period: Range<Time>,
     storm_end: Time,
     max_latency: Span,
+    habits: Habits,
 }
 
 /// The faults and requests of a walk.
@@ -101,9 +104,20 @@ pub struct Screening {
     verdict: Verdict,
     event_count: u64,
     forgiven: Forgiven,
+    /// The nodes that have not answered a read while another one has served. `None` if no node has served.
+    silent_count: Option<usize>,
+    has_read_wall_clock: bool,
 }
 
-/// The walk that stands for a batch: the first that fails, or else the last with a verdict.
+/// How well a walk that does not fail stands for its batch, from worst to best.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Unknown,
+    PassesWithoutFaults,
+    PassesWithFaults,
+}
+
+/// The walk that stands for a batch: the first that fails, or else the last of the best rank.
 #[derive(Debug)]
 pub struct ChosenWalk {
     /// An ordinary scenario that lists its faults and requests.
@@ -112,7 +126,7 @@ pub struct ChosenWalk {
     pub walk_count: u64,
     /// What was forgiven in the other walks of the batch.
     pub forgiven: Forgiven,
-    /// `None` if it passes.
+    /// `None` unless a whole run of it has failed.
     pub failing: Option<FailingWalk>,
 }
 
@@ -166,57 +180,76 @@ impl Walks {
             unit,
             period,
             max_latency: scale(length, 1.0 - FAULT_SHARE),
+            habits: Habits::default(),
         })
     }
 
     /// Runs one batch of walks, drawn from the scenario's seed, until one fails or its events are used up.
     ///
-    /// Returns the failing walk, or else the last passing walk that has faults. Returns `None` if there is
-    /// neither, or if the protocol does not support walks.
+    /// Returns the failing walk, or else the last one that passes, preferably with faults. If no screening has
+    /// a verdict, it returns the last walk, whose whole run may have one. Returns `None` only if the protocol
+    /// does not support walks.
     pub fn search(&self, protocol: &dyn Protocol) -> Option<ChosenWalk> {
         let mut runs = protocol.trials(&self.scenario);
+        // The copy learns the habits of the nodes.
+        let mut walks = self.clone();
         let mut rarity = Rarity::default();
-        let mut passing = None;
-        // The walk in `passing` is counted apart, because it may become a run.
-        let mut forgiven_in_passing = Forgiven::default();
+        let mut best = Walk::default();
+        let mut best_rank = Rank::Unknown;
+        // The best walk is counted apart, because it may become a run.
+        let mut forgiven_in_best = Forgiven::default();
         let mut forgiven = Forgiven::default();
         let mut event_count = 0;
         let mut walk_count = 0;
         while event_count < self.size.batch_events() {
             let key = Key::new(self.scenario.seed, "walk").with(walk_count);
             let mut walker =
-                Walker::new(self, key, Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX });
+                Walker::new(&walks, key, Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX });
             let screening = runs.screen_walk(&mut walker)?;
             walk_count += 1;
             event_count += START_EVENTS + screening.event_count;
 
             let (walk, recipe) = walker.finish();
-            match screening.verdict {
-                Verdict::Pass if walk.count_faults() > 0 => {
-                    passing = Some(walk);
-                    forgiven.merge(forgiven_in_passing);
-                    forgiven_in_passing = screening.forgiven;
-                }
-                Verdict::Pass => forgiven.merge(screening.forgiven),
-                Verdict::Unknown => {}
+            let (verdict, forgiven_in_walk) = match screening.verdict {
+                Verdict::Pass => (Verdict::Pass, screening.forgiven),
+                Verdict::Unknown => (Verdict::Unknown, Forgiven::default()),
                 // The screening settles only briefly, so a whole run must confirm the failure.
                 Verdict::Fail => {
                     let scenario = walk.to_scenario(protocol, &self.scenario);
                     let summary = protocol.run_for(&scenario, &[]);
-                    event_count += summary.counters.events;
-                    forgiven.merge(count_forgiven(&summary));
                     if summary.verdict == Verdict::Fail {
-                        forgiven.merge(forgiven_in_passing);
+                        forgiven.merge(forgiven_in_best);
                         let failing =
-                            FailingWalk::new(self, recipe, walk.count_faults(), &scenario, &summary);
+                            FailingWalk::new(&walks, recipe, walk.count_faults(), &scenario, &summary);
                         return Some(ChosenWalk { scenario, walk_count, forgiven, failing });
                     }
+                    event_count += summary.counters.events;
+                    (summary.verdict, count_forgiven(&summary))
                 }
+            };
+            walks.habits.learn(&screening);
+
+            let rank = walk.rank(verdict);
+            if rank >= best_rank {
+                best = walk;
+                best_rank = rank;
+                forgiven.merge(forgiven_in_best);
+                forgiven_in_best = forgiven_in_walk;
+            } else {
+                forgiven.merge(forgiven_in_walk);
             }
         }
 
-        let scenario = passing?.to_scenario(protocol, &self.scenario);
+        let scenario = best.to_scenario(protocol, &self.scenario);
         Some(ChosenWalk { scenario, walk_count, forgiven, failing: None })
+    }
+
+    /// Returns whether turns make no clock wrong until a node has read its wall clock.
+    /// They need not wait if they have nothing else to do.
+    fn defers_skew(&self) -> bool {
+        self.moves.contains(&Move::SKEW)
+            && self.moves.iter().any(|other| *other != Move::SKEW)
+            && !self.habits.reads_wall_clock
     }
 }
 
@@ -224,6 +257,14 @@ impl Walk {
     /// Returns the number of its faults and late messages.
     fn count_faults(&self) -> usize {
         self.faults.len() + self.deviations.len()
+    }
+
+    fn rank(&self, verdict: Verdict) -> Rank {
+        match verdict {
+            Verdict::Pass if self.count_faults() > 0 => Rank::PassesWithFaults,
+            Verdict::Pass => Rank::PassesWithoutFaults,
+            Verdict::Unknown | Verdict::Fail => Rank::Unknown,
+        }
     }
 
     /// Adds the deviation of a late message, in place of an earlier one of that message.

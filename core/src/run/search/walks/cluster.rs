@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
+use rumormill_node::internal::{AmbientKind, take_wall_clock_read};
+
 use super::{Screening, Walk, Walker};
 use crate::base::id::NodeId;
 use crate::base::thread_pool::lock;
@@ -16,7 +18,9 @@ use crate::run::execution::build::to_run_context;
 use crate::run::execution::panics::catch_node_panic;
 use crate::run::judging::pipeline::{self, Need, Run, SettledCluster};
 use crate::run::judging::simulated::SimulatedCluster;
-use crate::run::judging::summary::{has_result, list_nodes_without_clients, screen_history};
+use crate::run::judging::summary::{
+    has_result, list_nodes_without_clients, screen_history, without_final_answers,
+};
 use crate::scenario::document::Raw;
 use crate::scenario::{ExplicitOperation, Scenario};
 use crate::sim::fault::FaultKind;
@@ -26,7 +30,7 @@ use crate::sim::stepping::{HandledStep, Stepper};
 use crate::sim::{Setup, WhenBusy};
 use crate::workload::citation::{CitationLog, WithCitations};
 use crate::workload::forgiven::Forgiven;
-use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, RunContext, Verdict, Workload};
+use crate::workload::{Operation, Outcome, Phase, ReadOrWrite, Reason, RunContext, Verdict, Workload};
 
 /// The time before the first final reads, in units. It grows by the factor for as long as they look wrong.
 const FIRST_PAUSE_UNITS: f64 = 0.25;
@@ -54,6 +58,9 @@ pub(super) trait WalkedCluster {
 
     /// Returns whether an invariant is broken, or the events are used up.
     fn is_broken(&self) -> bool;
+
+    /// Returns whether a node has read its wall clock, or may do so unnoticed.
+    fn has_read_wall_clock(&mut self) -> bool;
 
     /// Schedules a fault, and returns its index.
     fn begin_fault(&mut self, at: Time, fault: FaultKind) -> usize;
@@ -89,6 +96,7 @@ struct SteppedCluster<'a, N: Node<Workload: Workload>> {
     stepper: Stepper,
     walk: Arc<Mutex<Walk>>,
     is_broken: bool,
+    has_read_wall_clock: bool,
 }
 
 /// A walk with a short settling: its nodes are read after longer and longer pauses.
@@ -106,6 +114,7 @@ struct WalkRun<'a, 'w, N: Node<Workload: Workload>> {
     first_entry: usize,
     /// What the latest screening has forgiven.
     forgiven: Forgiven,
+    silent_count: Option<usize>,
 }
 
 impl<N: Node<Workload: Workload>> WalkSetup<N> {
@@ -144,6 +153,9 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
         cluster: SimulatedCluster<'a, 'static, N>,
         walker: &'a mut Walker<'_>,
     ) -> Screening {
+        // Reads in earlier runs of this thread do not count.
+        take_wall_clock_read();
+
         let stepper = Stepper::new(&self.setup.members);
         let mut run = WalkRun {
             stepped: SteppedCluster {
@@ -152,6 +164,8 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
                 stepper,
                 walk: walker.share_walk(),
                 is_broken: false,
+                // A library may read the ambient clock once in a process, and no batch may depend on that.
+                has_read_wall_clock: AmbientKind::of::<N>() == AmbientKind::Virtual,
             },
             pause: scale(walker.unit(), FIRST_PAUSE_UNITS),
             walker,
@@ -161,6 +175,7 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
             reads: 0..0,
             first_entry: 0,
             forgiven: Forgiven::default(),
+            silent_count: None,
         };
 
         let verdict = match catch_node_panic(|| pipeline::judge(&mut run, scenario, Need::Screening)) {
@@ -170,7 +185,13 @@ impl<N: Node<Workload: Workload>> WalkSetup<N> {
         };
         lock(&run.stepped.walk).late_places = run.stepped.cluster.sim.list_late_places();
         let verdict = run.stepped.cluster.check_destructors(verdict);
-        Screening { verdict, event_count: run.stepped.cluster.sim.counters().events, forgiven: run.forgiven }
+        Screening {
+            verdict,
+            event_count: run.stepped.cluster.sim.counters().events,
+            forgiven: run.forgiven,
+            silent_count: run.silent_count,
+            has_read_wall_clock: run.stepped.has_read_wall_clock(),
+        }
     }
 }
 
@@ -206,6 +227,13 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
         if self.stepped.is_broken || !self.stepped.has_served(self.reads.clone()) {
             return Verdict::Fail;
         }
+
+        let silent_count = self.stepped.count_silent_nodes(self.reads.clone());
+        self.silent_count = Some(silent_count);
+        if self.walker.habits().is_unusual_silence(silent_count) {
+            return Verdict::Fail;
+        }
+
         let cluster = &mut self.stepped.cluster;
         if cluster.find_unmet_invariant().is_some() {
             return Verdict::Fail;
@@ -223,7 +251,8 @@ impl<N: Node<Workload: Workload>> Run for WalkRun<'_, '_, N> {
 
         let faults = cluster.judged_faults();
         let log = CitationLog::for_screening();
-        let fault_log = &WithCitations { faults: &faults, citations: &log, excused: &BTreeSet::new() };
+        let excused = &without_final_answers(self.stepped.shared.excused.clone(), &history);
+        let fault_log = &WithCitations { faults: &faults, citations: &log, excused };
         let context = RunContext { storm_end: self.faults_end, fault_log, ..to_run_context(sim, &faults) };
         let verdict = screen_history::<N::Workload>(cluster.load, &history, sim.collector(), &context);
         self.forgiven = log.into_citations().forgiven;
@@ -314,6 +343,24 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
         })
     }
 
+    /// Returns the number of nodes that have neither served nor refused one of these reads, and are not excused.
+    fn count_silent_nodes(&self, reads: Range<usize>) -> usize {
+        let mut silent = BTreeSet::new();
+        for index in reads.filter(|index| !self.is_answered(*index)) {
+            silent.insert(self.cluster.sim.operations()[index].node);
+        }
+        silent.difference(&self.shared.excused).count()
+    }
+
+    /// Returns whether an operation has succeeded, or was refused with a definite error.
+    fn is_answered(&self, operation: usize) -> bool {
+        self.cluster.sim.operation(operation).is_some_and(|entry| match &entry.outcome {
+            Outcome::Ok(_) => true,
+            Outcome::Fail(Reason::Rejected(error)) => error.code.is_definite(),
+            Outcome::Open | Outcome::Fail(_) | Outcome::Info(_) => false,
+        })
+    }
+
     /// Returns whether an operation has succeeded, or was rejected with an error that tells the state.
     fn is_served(&self, operation: usize) -> bool {
         self.cluster.sim.operation(operation).is_some_and(has_result)
@@ -367,6 +414,11 @@ impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
 
     fn is_broken(&self) -> bool {
         self.is_broken
+    }
+
+    fn has_read_wall_clock(&mut self) -> bool {
+        self.has_read_wall_clock |= take_wall_clock_read();
+        self.has_read_wall_clock
     }
 
     fn begin_fault(&mut self, at: Time, fault: FaultKind) -> usize {

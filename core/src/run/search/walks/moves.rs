@@ -16,6 +16,9 @@ use crate::sim::script::scale;
 /// The share of walks that have each kind of fault throughout.
 const BACKGROUND_SHARE: f64 = 0.3;
 
+/// The share of walks that have wrong clocks throughout, while no node has read its wall clock.
+const DRIFT_SHARE: f64 = 0.15;
+
 /// What a turn does. It mostly hits the node of its step, or the sender of that step's message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Move {
@@ -66,6 +69,8 @@ pub(super) struct Targets {
 }
 
 impl Move {
+    pub(super) const SKEW: Move = Move::Drawn(NemesisKind::Skew);
+
     /// Returns the moves that these kinds of faults allow in a cluster of `node_count` nodes.
     pub(super) fn list_allowed(kinds: &[NemesisKind], node_count: usize) -> Vec<Move> {
         let moves = kinds.iter().flat_map(|kind| Move::list_of_kind(*kind));
@@ -225,6 +230,12 @@ pub(super) fn draw_background(walks: &Walks, stream: &mut Stream) -> Vec<FaultKi
     }
     if has_background(walks, Move::SlowSync, stream) {
         faults.push(to_slow_sync(walks, walks.select(|_| true), draw_between(0.01, 0.2, stream)));
+    }
+
+    // Timers and monotonic clocks drift, too. This tries that without taking a turn from other faults.
+    if walks.defers_skew() && draw_share(stream) < DRIFT_SHARE {
+        let node = stream.pick_one(&walks.nodes);
+        faults.push(draw_extreme_skew(NodeSet::from_nodes([node]), stream));
     }
     faults
 }

@@ -20,7 +20,7 @@ const LATE_SHARE: f64 = 0.35;
 const CALM_SHARE: f64 = 0.4;
 const CALM_STEP_FACTOR: u32 = 3;
 
-/// The share of the usual walks in which clocks jump, if the scenario allows wrong clocks.
+/// The share of the usual walks in which clocks jump, if the scenario allows that and nodes read them.
 const CLOCK_JUMP_SHARE: f64 = 0.15;
 
 /// The most requests of a small walk.
@@ -30,6 +30,8 @@ const MAX_SMALL_REQUESTS: usize = 12;
 pub(super) struct Style {
     /// Each is listed as often as it should be drawn.
     pub(super) moves: Vec<Move>,
+    /// The moves that are added once a node has read its wall clock.
+    pub(super) deferred_moves: Vec<Move>,
     pub(super) step_count: u32,
     /// The time before which there are only requests.
     pub(super) start: Time,
@@ -75,8 +77,11 @@ impl Style {
         let is_small = matches!(walks.size, WalkSize::Small { .. });
         let max_steps = if is_small { 100.0 } else { 1_000.0 };
         let step_count = (size_factor * draw_between(30.0, max_steps, stream)) as u32;
+        let (deferred_moves, allowed_moves): (Vec<_>, Vec<_>) =
+            walks.moves.iter().partition(|allowed| **allowed == Move::SKEW && walks.defers_skew());
         let style = Style {
-            moves: draw_moves(&walks.moves, stream),
+            moves: draw_moves(&allowed_moves, stream),
+            deferred_moves,
             step_count,
             start: walks.period.start + delay,
             turn_chance: draw_between(0.03, 0.4, stream) / size_factor,
@@ -96,7 +101,7 @@ impl Style {
         };
 
         let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
-        let allows_clock_jumps = walks.size == WalkSize::Usual && walks.kinds.contains(&NemesisKind::Skew);
+        let allows_clock_jumps = walks.size == WalkSize::Usual && allowed_moves.contains(&Move::SKEW);
         if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
             style.into_calm(walks, stream)
         } else if allows_clock_jumps && draw_share(stream) < CLOCK_JUMP_SHARE {
@@ -140,6 +145,7 @@ impl Style {
     fn into_calm(mut self, walks: &Walks, stream: &mut Stream) -> Style {
         self.moves.retain(|chosen| matches!(chosen, Move::Restart(_)));
         self.moves.push(Move::Burst);
+        self.deferred_moves.clear();
         if self.stretch_steps.is_empty() {
             self.step_count *= CALM_STEP_FACTOR;
         }

@@ -11,6 +11,9 @@ use crate::run::{of, read};
 use crate::sim::fault::FaultKind;
 use crate::workload::echo::{Echo, Request, Response};
 
+mod habits;
+mod verdicts;
+
 thread_local! {
     /// The inputs of all nodes: the time, the node, and a random number that differs for any other input.
     static INPUTS: RefCell<Vec<(Time, NodeId, u64)>> = const { RefCell::new(Vec::new()) };
@@ -110,18 +113,22 @@ fn to_batch(seed: u64, changes: &Value, open: OpenSettings, batch_number: u64) -
     Walks::new(&read(of::<Pinger>(), "x", &file.to_string()).unwrap(), open, batch_number).unwrap()
 }
 
-/// Returns the scenario of a single walk, as read from its file, and the inputs that the walk had.
-fn walk_once(walks: &Walks) -> (Scenario, Vec<(Time, NodeId, u64)>) {
+fn screen_first_walk(protocol: &dyn Protocol, walks: &Walks) -> (Walk, Screening) {
     let mut rarity = Rarity::default();
     let mut walker = Walker::new(
         walks,
         Key::new(walks.scenario.seed, "walk"),
         Guide::Rarity { rarity: &mut rarity, max_turns: usize::MAX },
     );
+    let screening = protocol.trials(&walks.scenario).screen_walk(&mut walker).unwrap();
+    (walker.finish().0, screening)
+}
 
+/// Returns the scenario of a single walk, as read from its file, and the inputs that the walk had.
+fn walk_once(walks: &Walks) -> (Scenario, Vec<(Time, NodeId, u64)>) {
     INPUTS.take();
-    of::<Pinger>().trials(&walks.scenario).screen_walk(&mut walker).unwrap();
-    let text = walker.finish().0.to_scenario(of::<Pinger>(), &walks.scenario).to_concise_json();
+    let (walk, _) = screen_first_walk(of::<Pinger>(), walks);
+    let text = walk.to_scenario(of::<Pinger>(), &walks.scenario).to_concise_json();
     (read(of::<Pinger>(), "the walk", &text).unwrap(), INPUTS.take())
 }
 

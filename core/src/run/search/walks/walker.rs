@@ -4,6 +4,7 @@
 use std::sync::{Arc, Mutex};
 
 use super::cluster::WalkedCluster;
+use super::habits::Habits;
 use super::moves::{Ending, Move, Targets, draw_background};
 use super::rarity::Rarity;
 use super::size::WalkSize;
@@ -152,6 +153,10 @@ impl<'a> Walker<'a> {
 
     pub(super) fn unit(&self) -> Span {
         self.course.walks.unit
+    }
+
+    pub(super) fn habits(&self) -> Habits {
+        self.course.walks.habits
     }
 
     /// Returns the end of the walk's load. Until the walk has run, that is the latest possible one.
@@ -392,6 +397,9 @@ impl Course<'_> {
             return;
         }
 
+        if cluster.has_read_wall_clock() {
+            self.style.moves.append(&mut self.style.deferred_moves);
+        }
         let chosen = self.draw_move(stream);
         let mut targets = self.draw_targets(cue, stream);
         if chosen == Move::Wipe {
