@@ -72,6 +72,8 @@ pub(super) trait WalkedCluster {
 
     fn drawn_requests(&self) -> &[DrawnRequest];
 
+    fn has_clients(&self, node: NodeId) -> bool;
+
     /// Returns false for a request that would have to wait for its client.
     fn may_send(&self, index: usize) -> bool;
 
@@ -436,6 +438,10 @@ impl<N: Node<Workload: Workload>> WalkedCluster for SteppedCluster<'_, N> {
 
     fn drawn_requests(&self) -> &[DrawnRequest] {
         &self.shared.drawn_requests
+    }
+
+    fn has_clients(&self, node: NodeId) -> bool {
+        !self.shared.excused.contains(&node)
     }
 
     /// Returns whether the request's client is idle. In the ideal profile, any request may be sent.

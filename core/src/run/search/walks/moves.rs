@@ -19,11 +19,16 @@ const BACKGROUND_SHARE: f64 = 0.3;
 /// The share of walks that have wrong clocks throughout, while no node has read its wall clock.
 const DRIFT_SHARE: f64 = 0.15;
 
+/// The fewest nodes of which a majority can do without one.
+pub(super) const MIN_VOTERS: usize = 3;
+
 /// What a turn does. It mostly hits the node of its step, or the sender of that step's message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Move {
     /// Replaces the partition by another one, or by none.
     Split,
+    /// Replaces the partition by one that leaves the leader without a majority.
+    Depose,
     /// Separates a node from all others.
     Isolate,
     Cut,
@@ -135,7 +140,7 @@ impl Move {
     pub(super) fn ending(self) -> Ending {
         match self {
             Move::Restart(_) | Move::RestartAll(_) | Move::Wipe | Move::Burst => Ending::AtOnce,
-            Move::Split | Move::Drawn(_) | Move::JumpClock => Ending::WhenReplaced,
+            Move::Split | Move::Depose | Move::Drawn(_) | Move::JumpClock => Ending::WhenReplaced,
             Move::AwaitTimer => Ending::AtTimer,
             Move::Isolate
             | Move::Cut
@@ -149,7 +154,8 @@ impl Move {
         }
     }
 
-    /// Draws the fault of the move. `None` for requests, and for a split that only heals.
+    /// Draws the fault of the move. `None` for requests, for a split that only heals, and for `Depose`, whose
+    /// partition depends on the course of the walk.
     pub(super) fn draw_fault(
         self,
         walks: &Walks,
@@ -200,7 +206,7 @@ impl Move {
             Move::SlowSync => to_slow_sync(walks, own(), draw_between(0.05, 0.5, stream)),
             Move::Drawn(kind) => draw_kind(kind, &walks.scenario.members(), stream),
             Move::JumpClock => draw_extreme_skew(own(), stream),
-            Move::Burst => return None,
+            Move::Burst | Move::Depose => return None,
         })
     }
 }
@@ -257,7 +263,7 @@ fn draw_split(walks: &Walks, Targets { node, peer }: Targets, stream: &mut Strea
 }
 
 /// Returns the partition between these nodes and the rest, or `None` if there is no rest.
-fn to_partition(walks: &Walks, side: NodeSet) -> Option<FaultKind> {
+pub(super) fn to_partition(walks: &Walks, side: NodeSet) -> Option<FaultKind> {
     let rest = walks.select(|other| !side.contains(other));
     if rest.is_empty() {
         return None;

@@ -3,7 +3,7 @@
 //! No mixture suits all bugs: one needs quick restarts, and another long partitions with many requests.
 
 use super::Walks;
-use super::moves::Move;
+use super::moves::{MIN_VOTERS, Move};
 use super::size::WalkSize;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{Key, Stream};
@@ -19,6 +19,12 @@ const LATE_SHARE: f64 = 0.35;
 /// former have. These do harm once a cluster has moved on, which dense faults prevent.
 const CALM_SHARE: f64 = 0.4;
 const CALM_STEP_FACTOR: u32 = 3;
+
+/// The share of the calm walks of the usual size that end with a failover, if partitions are allowed.
+const FAILOVER_SHARE: f64 = 0.75;
+
+/// The share of the usual walks without late messages that only depose leaders, if partitions are allowed.
+const DEPOSAL_SHARE: f64 = 0.3;
 
 /// The share of the usual walks in which clocks jump, if the scenario allows that and nodes read them.
 const CLOCK_JUMP_SHARE: f64 = 0.15;
@@ -58,6 +64,8 @@ pub(super) struct Style {
     pub(super) has_background: bool,
     /// Whether the clock of a node jumps whenever a turn takes that node away or restarts it.
     pub(super) has_clock_jumps: bool,
+    /// Whether the leader is cut off in the end.
+    pub(super) has_failover: bool,
     pub(super) max_requests: usize,
     /// The nodes that are down throughout, so that the others are a smaller cluster.
     pub(super) spare_nodes: NodeSet,
@@ -98,14 +106,26 @@ impl Style {
             spare_nodes: if is_small { draw_spare_nodes(walks, stream) } else { NodeSet::default() },
             has_background: true,
             has_clock_jumps: false,
+            has_failover: false,
         };
 
         let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
         let allows_clock_jumps = walks.size == WalkSize::Usual && allowed_moves.contains(&Move::SKEW);
+        let allows_deposals = may_aim_at_leaders(walks) && walks.nodes.len() >= MIN_VOTERS;
         if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
             style.into_calm(walks, stream)
         } else if allows_clock_jumps && draw_share(stream) < CLOCK_JUMP_SHARE {
             Style { step_count: (size_factor * max_steps) as u32, ..style }.into_clock_jumps(walks, stream)
+        } else if allows_deposals && !needs_progress && draw_share(stream) < DEPOSAL_SHARE {
+            // Several leaders in a row must each get part of the way, which other faults would mostly prevent.
+            let turn_chance = draw_between(0.03, 0.15, stream) / size_factor;
+            Style {
+                moves: vec![Move::Depose],
+                deferred_moves: Vec::new(),
+                turn_chance,
+                has_background: false,
+                ..style
+            }
         } else {
             style
         }
@@ -141,7 +161,7 @@ impl Style {
         }
     }
 
-    /// Returns the style with a steady load, and with no faults but instant restarts.
+    /// Returns the style with a steady load, and with no faults but instant restarts and a last failover.
     fn into_calm(mut self, walks: &Walks, stream: &mut Stream) -> Style {
         self.moves.retain(|chosen| matches!(chosen, Move::Restart(_)));
         self.moves.push(Move::Burst);
@@ -152,10 +172,15 @@ impl Style {
         Style {
             turn_chance: self.turn_chance * draw_between(0.02, 0.5, stream),
             request_gap: scale(walks.unit, draw_between(0.02, 0.3, stream)),
+            has_failover: may_aim_at_leaders(walks) && draw_share(stream) < FAILOVER_SHARE,
             has_background: false,
             ..self
         }
     }
+}
+
+fn may_aim_at_leaders(walks: &Walks) -> bool {
+    walks.size == WalkSize::Usual && walks.moves.contains(&Move::Split)
 }
 
 fn draw_late_messages(walks: &Walks, stream: &mut Stream) -> Option<LatePlan> {

@@ -12,6 +12,7 @@ use crate::sim::fault::FaultKind;
 use crate::workload::echo::{Echo, Request, Response};
 
 mod habits;
+mod leaders;
 mod verdicts;
 
 thread_local! {

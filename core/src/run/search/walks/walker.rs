@@ -19,6 +19,7 @@ use crate::sim::late_messages::{LateChoice, LatePlan};
 use crate::sim::script::scale;
 use crate::sim::stepping::HandledStep;
 
+mod leaders;
 mod stretches;
 
 /// The time without faults that a scenario gains at its end, as a share of its stretches.
@@ -67,11 +68,12 @@ pub(super) struct Turn {
     pub(super) length: TurnLength,
 }
 
-/// Whether a [stretch](stretches) follows the move of a turn.
+/// Whether a [stretch](stretches) follows the move of a turn, or a [failover](Course::fail_over) replaces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TurnLength {
     Short,
     Stretched,
+    Failover,
 }
 
 /// What a turn has followed.
@@ -263,6 +265,10 @@ impl Course<'_> {
                 break;
             }
 
+            if self.style.has_failover && self.clock + self.failover_length() >= self.period_end() {
+                break;
+            }
+
             let cue = match step {
                 Some(step) => {
                     let chance = MAX_TURN_CHANCE.min(turn_chance * rarity.weigh(step.kind));
@@ -291,6 +297,9 @@ impl Course<'_> {
 
         if !stretch_steps.is_empty() && !cluster.is_broken() {
             self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Stretched, cluster);
+        }
+        if self.style.has_failover && !self.is_over(cluster) {
+            self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Failover, cluster);
         }
     }
 
@@ -396,6 +405,10 @@ impl Course<'_> {
             self.send_request(self.preferred_node(), cluster, stream);
             return;
         }
+        if length == TurnLength::Failover {
+            self.fail_over(at, key, cluster, stream);
+            return;
+        }
 
         if cluster.has_read_wall_clock() {
             self.style.moves.append(&mut self.style.deferred_moves);
@@ -464,7 +477,12 @@ impl Course<'_> {
         cluster: &mut dyn WalkedCluster,
         stream: &mut Stream,
     ) {
-        if let Some(fault) = chosen.draw_fault(self.walks, targets, stream) {
+        let fault = if chosen == Move::Depose {
+            Some(self.draw_deposal(cluster, stream))
+        } else {
+            chosen.draw_fault(self.walks, targets, stream)
+        };
+        if let Some(fault) = fault {
             self.begin_fault(at, fault, Some(chosen), key, cluster);
         }
 
