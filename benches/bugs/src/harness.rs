@@ -3,6 +3,8 @@
 //! It has a bag of messages and no common clock. Each step delivers, drops or repeats a message, fires a
 //! timer or sends a request, and may crash the node. Invariants, panics and the workload's judge decide.
 
+use std::ops::Range;
+
 use rumormill::driver::{Action, Driver};
 use rumormill::node::{ClusterState, Node, RequestOf, ResponseOf};
 use rumormill::rng::{Key, Stream};
@@ -18,6 +20,9 @@ use rumormill::{Members, NodeId};
 
 /// Number of random steps of a run.
 const STEP_COUNT: u32 = 500;
+
+/// The most runs of a seed. Together they have about as many steps as a batch of walks has events.
+const RUNS_PER_SEED: u64 = 64;
 
 /// The weight of the delivery of one message.
 const DELIVERY_WEIGHT: u64 = 100;
@@ -46,19 +51,18 @@ struct Cluster<'a, N: Node<Workload: Workload>> {
     rng: Stream,
 }
 
-/// Makes runs from this seed on, until one fails or `goes_on` returns false. Returns whether one has failed.
-pub fn search<N: Node<Workload: Workload>>(
-    scenario: &Scenario,
-    seed: u64,
-    goes_on: &dyn Fn() -> bool,
-) -> bool {
+/// Returns the number of seeds with a failing run. Like a batch of walks, a seed ends at its first failure.
+pub fn count_failing_seeds<N: Node<Workload: Workload>>(scenario: &Scenario, seeds: Range<u64>) -> u64 {
     let load = scenario.workload_config::<N::Workload>();
-    let draw = |seed| Scenario { seed, nemesis: None, ..scenario.clone() }.setup::<N>();
-    let setups: Vec<_> = (seed..seed + 16).map(draw).collect();
-    (seed..).take_while(|_| goes_on()).any(|seed| {
-        let setup = &setups[seed as usize % setups.len()];
-        catch_node_panic(|| Cluster::new(setup, seed).fails(&load)).unwrap_or(true)
-    })
+    let mut count = 0;
+    for seed in seeds {
+        let setup = Scenario { seed, nemesis: None, ..scenario.clone() }.setup::<N>();
+        let mut runs = seed * RUNS_PER_SEED..(seed + 1) * RUNS_PER_SEED;
+        if runs.any(|run| catch_node_panic(|| Cluster::new(&setup, run).fails(&load)).unwrap_or(true)) {
+            count += 1;
+        }
+    }
+    count
 }
 
 impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {

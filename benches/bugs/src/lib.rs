@@ -1,10 +1,11 @@
 //! Protocols with bugs that can be switched on, and the harness with which hunts are compared.
 //!
-//! The search was tuned on `raft`, `paxos` and `members`. The bugs in `unseen` and `held_out` were planted
-//! without sight of it.
+//! The search was tuned on `raft`, `paxos`, `members` and `ledger`. The bugs in `unseen` and `held_out` were
+//! planted without sight of it.
 
 pub mod harness;
 pub mod held_out;
+pub mod ledger;
 pub mod members;
 pub mod paxos;
 pub mod raft;

@@ -1,9 +1,12 @@
 //! The protocols of the benchmark, each with its scenario and its bugs.
 
+use std::ops::Range;
+
 use bugs::held_out::hinted_flood::HintedFlood;
 use bugs::held_out::id_blocks::IdBlocks;
 use bugs::held_out::primary::Replica;
 use bugs::held_out::pull_set::PullSet;
+use bugs::ledger;
 use bugs::members::Members;
 use bugs::paxos::Paxos;
 use bugs::raft::Raft;
@@ -28,7 +31,7 @@ pub(crate) struct Subject {
     pub(crate) name: &'static str,
     pub(crate) bugs: Vec<&'static str>,
     pub(crate) protocol: &'static dyn Protocol,
-    pub(crate) harness: fn(&Scenario, u64, &dyn Fn() -> bool) -> bool,
+    pub(crate) harness: fn(&Scenario, Range<u64>) -> u64,
     pub(crate) storms: fn(&str) -> Storms,
 }
 
@@ -37,7 +40,7 @@ fn subject<N: Node<Workload: Workload>>(name: &'static str, bugs: &'static str) 
         name,
         bugs: bugs.split_whitespace().collect(),
         protocol: of::<N>(),
-        harness: bugs::harness::search::<N>,
+        harness: bugs::harness::count_failing_seeds::<N>,
         storms: storms::<N>,
     }
 }
@@ -65,6 +68,7 @@ pub(crate) fn list_subjects() -> Vec<Subject> {
         subject::<PullSet>("pull-set", "MixesResponses TrimsResponse NeglectsPeers"),
         subject::<IdBlocks>("id-blocks", "MiscountsGrants RevivesClaim"),
         subject::<Replica>("primary", "RepeatsRequest MiscountsQuorum MisranksCandidate AssumesRole"),
+        subject::<ledger::Member>("ledger", "OldTermCommit LazyVote StaleAck"),
     ]
 }
 
@@ -81,6 +85,7 @@ pub(crate) fn list_protocols() -> Protocols {
         .and::<PullSet>("pull-set")
         .and::<IdBlocks>("id-blocks")
         .and::<Replica>("primary")
+        .and::<ledger::Member>("ledger")
 }
 
 impl Subject {

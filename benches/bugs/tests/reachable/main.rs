@@ -8,6 +8,8 @@ use serde_json::Value;
 use support::{CommandOutput, Workspace};
 
 mod held_out;
+mod ledger;
+mod measure;
 mod shrinking;
 mod unseen;
 
@@ -29,13 +31,6 @@ fn each_saved_failure_needs_its_bug() {
         // A run in which no request succeeds has no verdict.
         assert!([0, 2].contains(&correct.code), "{path:?}: {correct:?}");
     }
-}
-
-#[test]
-fn a_hunt_and_a_property_test_find_figure_8() {
-    let options = "measure CommitsOldTerms --columns hunt,test --seeds 1 --seconds 100".split(' ');
-    let output = CommandOutput::new(Command::new(env!("CARGO_BIN_EXE_bugs")).args(options).output().unwrap());
-    assert!(output.stdout.contains("CommitsOldTerms") && !output.stdout.contains("miss"), "{output:?}");
 }
 
 fn run(scenario: &Value) -> CommandOutput {
