@@ -186,7 +186,7 @@ impl Walks {
 
     /// Runs one batch of walks, drawn from the scenario's seed, until one fails or its events are used up.
     ///
-    /// Returns the failing walk, or else the last one that passes, preferably with faults. If no screening has
+    /// Returns the failing walk, or else the last passing one, preferably with faults. If no screening has
     /// a verdict, it returns the last walk, whose whole run may have one. Returns `None` only if the protocol
     /// does not support walks.
     pub fn search(&self, protocol: &dyn Protocol) -> Option<ChosenWalk> {

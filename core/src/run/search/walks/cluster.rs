@@ -345,7 +345,7 @@ impl<N: Node<Workload: Workload>> SteppedCluster<'_, N> {
         })
     }
 
-    /// Returns the number of nodes that have neither served nor refused one of these reads, and are not excused.
+    /// Returns the number of nodes with clients that have left any of these reads unanswered.
     fn count_silent_nodes(&self, reads: Range<usize>) -> usize {
         let mut silent = BTreeSet::new();
         for index in reads.filter(|index| !self.is_answered(*index)) {

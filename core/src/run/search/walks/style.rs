@@ -117,7 +117,7 @@ impl Style {
         } else if allows_clock_jumps && draw_share(stream) < CLOCK_JUMP_SHARE {
             Style { step_count: (size_factor * max_steps) as u32, ..style }.into_clock_jumps(walks, stream)
         } else if allows_deposals && !needs_progress && draw_share(stream) < DEPOSAL_SHARE {
-            // Several leaders in a row must each get part of the way, which other faults would mostly prevent.
+            // Several leaders in a row must each get part of the way, which other faults mostly prevent.
             let turn_chance = draw_between(0.03, 0.15, stream) / size_factor;
             Style {
                 moves: vec![Move::Depose],

@@ -86,7 +86,8 @@ impl Node for Store {
 
 fn prepare(quirk: Quirk, kinds: &[&str], seed: u64) -> Walks {
     let file = json!({
-        "name": "x", "seed": seed, "nodes": 3, "protocol": { "store": quirk }, "settle": "1s", "timeout": "100ms",
+        "name": "x", "seed": seed, "nodes": 3, "protocol": { "store": quirk },
+        "settle": "1s", "timeout": "100ms",
         "workload": { "lin-kv": { "rate": 20.0, "time_limit": "4s" } },
         "nemesis": { "kinds": kinds, "interval": "500ms" }
     });

@@ -17,7 +17,7 @@ const FAILOVER_UNITS: f64 = 1.5;
 const REQUEST_COUNT: u32 = 15;
 
 impl Course<'_> {
-    /// Draws a partition that puts the leader into a largest minority of the voters, or into one of two halves.
+    /// Draws a partition that puts the leader into a largest minority of the voters, or into a half.
     ///
     /// The next leader then needs every vote of the other side, so a node with an old log can win, and two
     /// majorities share as little as possible. Other nodes stay connected to both sides.
