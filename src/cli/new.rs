@@ -168,7 +168,7 @@ fn format_next_steps(folder: &str) -> String {
          cd {name}\n  \
          cargo test\n  \
          cargo run -- run storm.json\n  \
-         cargo run -- hunt storm.json --for 10s\n  \
+         cargo run -- hunt storm.json --seeds 0..100\n  \
          cargo run --release -- hunt storm.json    # builds for minutes, then hunts at full speed\n"
     )
 }

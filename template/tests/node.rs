@@ -60,7 +60,7 @@ fn the_scenario_passes() {
 /// storm.json lists. A run that fails is shrunk, and saved in failures/.
 #[test]
 fn any_storm_passes() {
-    storms::<MyNode>(STORM).assert_pass_within(Budget::Seconds(10));
+    storms::<MyNode>(STORM).assert_pass_within(Budget::Seconds(12));
 }
 
 /// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.

@@ -27,7 +27,11 @@ fn a_seed_has_the_same_case_in_a_test_and_in_a_hunt() {
     fixed["tolerates"] = json!(1);
     fixed["workload"]["broadcast"] = json!({ "rate": 8.0, "time_limit": "4s" });
 
-    for storm in [to_storm(json!("1s")), to_storm(Value::Null), fixed] {
+    // Without an interval, the hunt would also count the run that measures a failover, because that fails.
+    let mut broken = to_storm(Value::Null);
+    broken["nemesis"]["interval"] = json!("1s");
+
+    for storm in [to_storm(json!("1s")), broken, fixed] {
         let text = storm.to_string();
         let scenario = read(of::<Gossip>(), "x", &text).unwrap();
         let plan = Plan::new(of::<Gossip>(), &scenario, find_open_settings(&text, &scenario));

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rumormill::cluster::ms;
 use rumormill::node::{Call, Context, Durability, ErrorCode, Invariants, Node};
+use rumormill::time::Span;
 use rumormill::workload::lin_kv::{LinKv, Request, Response};
 use rumormill::{NodeId, Value};
 use schemars::JsonSchema;
@@ -42,6 +43,9 @@ pub const BUGS: [(Bug, &str); 10] = [
 #[derive(Clone, Debug, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Config {
     bug: Option<Bug>,
+    /// Other timers stand for a change of the code that keeps its bug.
+    heartbeat: Option<Span>,
+    election_timeout: Option<[Span; 2]>,
 }
 
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
@@ -174,7 +178,8 @@ impl Node for Raft {
 
         let term = self.disk.term + 1;
         let length = self.disk.log.len();
-        (self.disk.term, self.disk.vote) = (term, Some(ctx.me()));
+        self.disk.term = term;
+        self.disk.vote = Some(ctx.me());
         self.role = Role::Candidate(BTreeSet::from([ctx.me()]));
         ctx.sync(&self.disk);
         for peer in ctx.peers() {
@@ -224,7 +229,9 @@ impl Raft {
             reset_election_timeout(ctx);
         }
 
-        (self.disk.term, self.disk.vote, self.role) = (term, None, Role::Follower);
+        self.disk.term = term;
+        self.disk.vote = None;
+        self.role = Role::Follower;
         ctx.sync(&self.disk);
         if !self.has(Bug::KeepsCalls) {
             for call in std::mem::take(&mut self.calls).into_values() {
@@ -267,7 +274,7 @@ impl Raft {
             let previous_term = self.term_before(start);
             ctx.send(*id, Message::Append { term, start, previous_term, entries, commit: self.commit });
         }
-        ctx.set_timer((), ms(50));
+        ctx.set_timer((), ctx.config().heartbeat.unwrap_or(ms(50)));
     }
 
     fn is_match(&self, start: usize, previous_term: u64) -> bool {
@@ -333,7 +340,8 @@ impl Raft {
 }
 
 fn reset_election_timeout(ctx: &mut Context<'_, Raft>) {
-    let timeout = ctx.rng().span(ms(150), ms(300));
+    let [least, most] = ctx.config().election_timeout.unwrap_or([ms(150), ms(300)]);
+    let timeout = ctx.rng().span(least, most);
     ctx.set_timer((), timeout);
 }
 

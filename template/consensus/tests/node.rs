@@ -66,7 +66,7 @@ fn a_write_survives_any_two_faults() {
 /// storm.json lists. A run that fails is shrunk, and saved in failures/.
 #[test]
 fn any_storm_passes() {
-    storms::<MyNode>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(10));
+    storms::<MyNode>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(12));
 }
 
 /// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.

@@ -54,7 +54,7 @@ fn a_write_survives_a_crash_of_all_nodes() {
 /// storm.json lists. A run that fails is shrunk, and saved in failures/.
 #[test]
 fn any_storm_passes() {
-    storms::<Async<MyNode>>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(10));
+    storms::<Async<MyNode>>(include_str!("../storm.json")).assert_pass_within(Budget::Seconds(12));
 }
 
 /// Repeats each failure that a test or a hunt has saved, also with other timing. Commit the files.

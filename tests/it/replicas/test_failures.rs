@@ -44,6 +44,8 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
     let message = failure_of_property::<KEEPS_REMOVALS_TO_ITSELF>(passes);
     let explanation = between(&message, "a storm.\n\n", "\n  saved");
     expect_test::expect![[r#"
+        FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6]. Nodes had `settle` (10 s) and another 120 s.
+
                     n1     n2
            0.000 s  │      ●  c2: update {Add {element 6}} → ok  ⇒ added gains [6, 774364]
                     │◀─────┤  merge tags {added [[6, 774364]], removed []}  ⇒ added gains [6, 774364]
@@ -56,8 +58,6 @@ fn a_failing_property_prints_its_diagram_and_a_test_that_fails_until_the_fix() {
                     │◀─────┤  merge tags {added [[6, 774364]], removed []}  (keeps repeating)
           10.002 s  ●      │  c1: read → []  ✗
                     │      ●  c2: read → [6]
-
-        FAIL  the replicas do not converge: in the end n1 has [], but n2 has [6]. Nodes had `settle` (10 s) and another 120 s.
     "#]]
     .assert_eq(explanation);
 

@@ -11,6 +11,7 @@ mod held_out;
 mod ledger;
 mod measure;
 mod shrinking;
+mod timers;
 mod unseen;
 
 /// The files in failures/ are shrunk finds, one for each bug on which the search was tuned.
