@@ -93,8 +93,8 @@ impl SocketTable {
                 connection.flush_undelivered();
             }
             None => {
-                (socket.state, socket.error) =
-                    (SocketState::Ended { has_end_of_stream: false }, Some(libc::ECONNRESET))
+                socket.state = SocketState::Ended { has_end_of_stream: false };
+                socket.error = Some(libc::ECONNRESET);
             }
         }
 

@@ -26,7 +26,7 @@ use timers::{Due, HandlerTime, Timers};
 /// Maximum time for which the effects of a held start wait for the first input.
 const MAX_START_DELAY: Span = Span::from_secs(1);
 
-/// The time after which timers are due again, if the event loop has fired them before it has performed a store.
+/// The time after which timers are due again, if the event loop has fired them while a store was pending.
 const STORE_RETRY_DELAY: Span = Span::from_millis(1);
 
 /// What an event loop must do for its node.

@@ -63,12 +63,12 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
 /// rumormill::run::assert_all_fixed::<MyNode>("failures");
 /// ```
 ///
-/// Tests and commands save their failures in `failures/`, so with this test each is a regression test at once.
+/// Tests and commands save their failures in `failures/`, so each of them is then a regression test.
 /// That folder need not exist yet. If you have several types of nodes, move the files of each into a folder
 /// of its own.
 ///
 /// # Panics
-/// - If `assert_fixed` would for any file. The message has the diagram of the first one, and names the others.
+/// - If `assert_fixed` would for any file. The message explains the first one, and names the others.
 /// - If the folder is another than `failures/` and has no file `*.json`, because its name is probably wrong.
 #[track_caller]
 pub fn assert_all_fixed<N: Node<Workload: Workload>>(folder: impl AsRef<Path>) {

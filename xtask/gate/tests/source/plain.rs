@@ -42,7 +42,8 @@ fn list_violations(code: TokenStream) -> Vec<String> {
     let mut violations = Vec::new();
     for (index, token) in tokens.iter().enumerate() {
         let rest = &tokens[index..];
-        if is_parallel_binding(rest) {
+        let is_type = index > 0 && is_punct(&tokens[index - 1], ':');
+        if is_parallel_binding(rest) && !is_type {
             violations.push(format!("give each name of {} a statement of its own", rest[0]));
         }
         if is_hidden_loop(rest) {
@@ -75,6 +76,7 @@ fn a_returned_tuple_may_be_taken_apart() {
         ("assert!({ let (mut a, b) = (f(), g()); a == b });", 1),
         ("items.iter().for_each(|item| print(item));", 1),
         ("let (a, b) = pair();", 0),
+        ("const PAIR: (u8, u8) = (1, 2);", 0),
         ("let (a, b) = (x, y).min(other);", 0),
         ("let (Some(a), Some(b)) = (x, y) else { return };", 0),
         ("map.extract_if(.., is_old).for_each(drop);", 0),

@@ -345,7 +345,7 @@ impl<'a> Search<'a> {
         Some(trial)
     }
 
-    /// Runs the scenarios that are new, until the search is over. Returns the first one with the best promptness.
+    /// Runs the scenarios that are new, until the search is over. Returns the first of the most prompt.
     fn try_all(&mut self, mut scenarios: Vec<Scenario>) -> Option<Trial> {
         if self.is_over() {
             return None;

@@ -178,7 +178,7 @@ impl Answers {
         AnsweredRun { summary, lacks_load: false, answers: self }
     }
 
-    /// Returns the promptness of the answers to the requests that a scenario lists, and the time of the last one.
+    /// Returns the promptness of the answers to the listed requests, and the time of the last one.
     fn measure_promptness(&self, scenario: &Scenario) -> (Promptness, Time) {
         let steps = list_steps(scenario);
         let listed = scenario.operations.as_deref().unwrap_or_default();
