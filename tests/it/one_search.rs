@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 use std::panic::catch_unwind;
 
+use rumormill::node::{Call, Context, Node};
 use rumormill::protocol::gossip::Gossip;
-use rumormill::run::{assert_all_fixed, assert_fixed, of, read};
+use rumormill::run::{assert_all_fixed, assert_fixed, assert_seeds_pass, of, read};
 use rumormill::strategy::{Budget, storms};
 use rumormill::workload::Verdict;
+use rumormill::workload::g_set::{GSet, Request, Response};
+use rumormill::{NodeId, ValueSet};
 use rumormill_core::internal::plan::{Plan, find_open_settings, run_scripts};
 use serde_json::{Value, json};
 use support::{CommandOutput, Workspace, assert_says, fixed_command};
@@ -92,22 +95,57 @@ fn a_named_loss_follows_a_message_that_is_now_sent_much_later() {
     assert_says(&output, 1, &["with other timing"]);
 }
 
-/// With a third node, each value has a second way.
+/// It sends each value to its peer as often as its setting says, and never again.
+struct Repeater(ValueSet);
+
+#[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
+enum Message {
+    Tell { value: rumormill::Value },
+}
+
+impl Node for Repeater {
+    type Workload = GSet;
+    type Config = Option<u32>;
+    type Message = Message;
+    type Timer = ();
+    type Durable = ();
+
+    fn start(_: &Option<u32>, (): (), _: &mut Context<'_, Self>) -> Self {
+        Repeater(ValueSet::default())
+    }
+
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        let Request::Add { element } = request else {
+            return ctx.reply(call, Response::ReadOk { value: self.0.list() });
+        };
+        for _ in 0..ctx.config().unwrap_or(1) {
+            ctx.send_to_peers(1, None, Message::Tell { value: element.clone() });
+        }
+        self.0.insert(element);
+        ctx.reply(call, Response::AddOk);
+    }
+
+    fn on_message(&mut self, _: NodeId, Message::Tell { value }: Message, _: &mut Context<'_, Self>) {
+        self.0.insert(value);
+    }
+
+    fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
+}
+
 #[test]
 fn surviving_the_one_named_loss_is_no_fix_for_a_rate() {
-    let mut file = json!({
-        "name": "twice", "nodes": 3, "topology": "total", "protocol": { "flood": { "retry": null } },
-        "workload": { "broadcast": { "time_limit": "200ms" } },
-        "operations": [{ "at": "0s", "client": 0, "node": "n0", "request": { "type": "broadcast", "message": 1 } }],
-        "deviations": [{ "lose": { "from": "n0", "to": "n1", "at": "0s" } }]
-    });
-    let regress = |file: &Value| {
-        Workspace::with("x.json", file.to_string()).run("regress x.json --neighbours 80".split(' '))
-    };
-    assert_says(&regress(&file), 0, &[]);
+    let lossy = r#"{ "name": "lossy", "nodes": 2, "protocol": { "repeater": 1 }, "network": { "loss": 0.5 },
+                     "workload": { "g-set": { "rate": 20.0, "time_limit": "1s" } } }"#;
+    let panic = catch_unwind(|| assert_seeds_pass::<Repeater>(lossy, 0..3)).unwrap_err();
+    let message = panic.downcast::<String>().unwrap();
+    let printed = message.split_once("(r#\"").unwrap().1.split_once("\"#)").unwrap().0;
 
-    file["found"] = json!({ "loss": 0.5 });
-    assert_says(&regress(&file), 1, &["with other timing"]);
+    let mut file: Value = serde_json::from_str(printed).unwrap();
+    file["protocol"]["repeater"] = json!(2);
+    assert!(catch_unwind(|| assert_fixed::<Repeater>(&file.to_string())).is_err(), "{file}");
+
+    assert_eq!(file["found"]["loss"].take(), 0.5);
+    assert_fixed::<Repeater>(&file.to_string());
 }
 
 /// The calls read the environment and the working directory, so they run in a process of their own.

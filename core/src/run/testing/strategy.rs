@@ -79,6 +79,10 @@ pub use assertions::Budget;
 use verdicts::{JudgedCase, StormVerdict, Tally};
 use without_walks::draw_without_walks;
 
+/// The folder for storms that only a property of the user fails. It is hidden, because a retest does not know
+/// that property, and would pass them.
+const PROPERTY_FOLDER: &str = "failures/.property";
+
 /// A proptest strategy that draws storms (runs with random load and faults) from a scenario. See [`storms`].
 pub struct Storms {
     checks_determinism: bool,
@@ -233,7 +237,7 @@ impl Storm {
         }
 
         let file = ScenarioText::new(scenario.to_concise_json());
-        let mut commands = file.save(&[VIEW]);
+        let mut commands = file.save_in(PROPERTY_FOLDER, &[VIEW]);
 
         // Shrinking has probably removed all requests, and with them the reason.
         if let Some(original) = self.shrunk_from.as_deref()

@@ -4,10 +4,11 @@
 //! sends each message twice would pass that.
 
 use super::pauses::extend_storm;
+use crate::base::id::NodeSet;
 use crate::base::ratio::Chance;
-use crate::base::time::{Span, Time};
+use crate::base::time::Span;
 use crate::scenario::Scenario;
-use crate::sim::deviations::Deviation;
+use crate::sim::deviations::{Deviation, Sent};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::network::LinkOverride;
 
@@ -21,11 +22,14 @@ pub(crate) fn find_found_loss(
     shrunk: &Scenario,
     earlier: Option<Chance>,
 ) -> Option<Chance> {
-    find_first_loss(shrunk)?;
+    list_losses(shrunk).first()?;
 
     let mut chances = vec![earlier, Some(original.network.loss)];
     chances.extend(original.network.links.iter().map(|link| link.loss));
-    chances.extend(original.regions.iter().map(|regions| regions.loss));
+    if let Some(regions) = &original.regions {
+        chances.push(regions.loss);
+        chances.extend(regions.pairs.iter().map(|pair| pair.loss));
+    }
     for fault in &original.faults {
         if let FaultKind::Link(link) = &fault.fault {
             chances.push(link.loss);
@@ -34,17 +38,22 @@ pub(crate) fn find_found_loss(
     chances.into_iter().flatten().filter(|chance| ![Chance::NEVER, Chance::ALWAYS].contains(chance)).max()
 }
 
-/// Lets all links lose messages at a rate, from the first named loss on.
+/// Lets the link of each named loss go on losing messages at a rate. Nodes may rely on the other links.
 pub(super) fn add_random_loss(scenario: &mut Scenario, loss: Chance) {
-    let Some(at) = find_first_loss(scenario) else { return };
-    let link = LinkOverride { loss: Some(loss), ..LinkOverride::default() };
-    scenario.faults.push(Fault { at, lasts: Some(LENGTH), fault: FaultKind::Link(link) });
-    extend_storm(scenario, |_| at + LENGTH);
+    for Sent { from, to, at, .. } in list_losses(scenario) {
+        let [from, to] = [from, to].map(|node| Some(NodeSet::from_nodes([node])));
+        let link = LinkOverride { from, to, loss: Some(loss), ..LinkOverride::default() };
+        scenario.faults.push(Fault { at, lasts: Some(LENGTH), fault: FaultKind::Link(link) });
+        extend_storm(scenario, |_| at + LENGTH);
+    }
 }
 
-fn find_first_loss(scenario: &Scenario) -> Option<Time> {
-    scenario
-        .deviations
-        .iter()
-        .find_map(|deviation| if let Deviation::Lose(sent) = deviation { Some(sent.at) } else { None })
+fn list_losses(scenario: &Scenario) -> Vec<Sent> {
+    let mut losses = Vec::new();
+    for deviation in &scenario.deviations {
+        if let Deviation::Lose(sent) = deviation {
+            losses.push(*sent);
+        }
+    }
+    losses
 }
