@@ -42,10 +42,12 @@ const HUNT_WITH_WARNING: &str = r#"
 /// The counts of faults have a key for each kind that was drawn, and the first seeds draw few. These hunts
 /// have the kinds that the scripts of releases have seen, and add them to their files.
 const HUNTS_WITH_KINDS: &str = r#"
-    options="-w echo --node-count 2 --nemesis kill,pause --time-limit 5 --seeds 0..5 --json"
-    "$RUMORMILL" hunt $options --out drawn | tee -a hunt-of-scenario.json >> hunt.json
-    "$RUMORMILL" merge drawn --out merged --json >> merge-hunts.json
-    rm -r drawn merged"#;
+    for options in "-w echo --node-count 2 --nemesis kill,pause --seeds 0..5" \
+        "-w broadcast --node-count 3 --nemesis partition,flaky,slow --rate 5 --seeds 0..8"; do
+        "$RUMORMILL" hunt $options --time-limit 5 --json --out drawn | tee -a hunt-of-scenario.json >> hunt.json
+        "$RUMORMILL" merge drawn --out merged --json >> merge-hunts.json
+        rm -r drawn merged
+    done"#;
 
 /// Runs the scripts of these releases with today's program, and lists the exit codes and the output.
 pub(super) fn script_outputs(releases: &[PathBuf]) -> BTreeSet<String> {
