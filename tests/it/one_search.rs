@@ -144,7 +144,7 @@ fn surviving_the_one_named_loss_is_no_fix_for_a_rate() {
     file["protocol"]["repeater"] = json!(2);
     assert!(catch_unwind(|| assert_fixed::<Repeater>(&file.to_string())).is_err(), "{file}");
 
-    assert_eq!(file["found"]["loss"].take(), 0.5);
+    assert_eq!(file["found"]["loss_rate"].take(), 0.5);
     assert_fixed::<Repeater>(&file.to_string());
 }
 

@@ -42,7 +42,7 @@ pub struct FoundRun {
     pub lengths: Vec<Span>,
     /// The greatest rate of loss before shrinking, if the file names lost messages. `regress` tries it, too.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub loss: Option<Chance>,
+    pub loss_rate: Option<Chance>,
     /// Whether it failed although none of its faults took effect. Then `regress` asks for no effect either.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub without_effect: bool,

@@ -38,8 +38,8 @@ impl<'a> Finding<'a> {
         let scenario = Scenario { expect: keep_missed_bound(smallest, summary), ..smallest.clone() };
         let anchors = Some(find_anchors(protocol, &scenario, summary.programs.anchors.as_deref()));
         let lengths = list_found_lengths(original, &scenario, earlier.lengths.clone());
-        let loss = find_found_loss(original, &scenario, earlier.loss);
-        let found = FoundRun { lengths, loss, ..to_found_run(&scenario, summary) };
+        let loss_rate = find_found_loss(original, &scenario, earlier.loss_rate);
+        let found = FoundRun { lengths, loss_rate, ..to_found_run(&scenario, summary) };
         Finding { protocol, original, summary, file: ScenarioFile { scenario, anchors, found } }
     }
 }

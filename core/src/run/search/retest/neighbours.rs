@@ -514,7 +514,7 @@ impl<'a> Search<'a> {
         }
 
         let mut scenario = self.place_deviations(scenario, |_| draw_small(stream, 2));
-        if let Some(loss) = self.found.loss
+        if let Some(loss) = self.found.loss_rate
             && !has_lasting_damage(base)
             && stream.below(2) == 0
         {
