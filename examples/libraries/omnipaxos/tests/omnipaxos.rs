@@ -4,7 +4,7 @@ use kv_store::storms::find_failure;
 use kv_store::{Bug, Config};
 use omnipaxos_node::PaxosNode;
 use rumormill::cluster::{Cluster, FaultKind, ms, secs};
-use rumormill::strategy::storms;
+use rumormill::strategy::{Storm, storms};
 use rumormill::workload::Verdict;
 use rumormill::workload::lin_kv::{Request, Response};
 
@@ -16,9 +16,19 @@ fn storm_with(bug: Bug) -> String {
     storm.to_string()
 }
 
+/// With restarts, walks find the failure of the next test.
 #[test]
-fn any_storm_passes() {
-    storms::<PaxosNode>(STORM).assert_pass(20);
+fn any_storm_without_restarts_passes() {
+    let mut storm: serde_json::Value = serde_json::from_str(STORM).unwrap();
+    storm["nemesis"]["kinds"] = serde_json::json!(["swarm", "partition", "pause", "flaky"]);
+    storms::<PaxosNode>(&storm.to_string()).assert_pass(20);
+}
+
+/// n1 promises its own ballot and crashes, and the others elect a lower one. It then never follows them.
+#[test]
+fn a_node_that_restarts_with_a_higher_promise_never_serves_again() {
+    let summary = Storm::from_scenario::<PaxosNode>(include_str!("../higher-promise.json")).run();
+    assert_eq!(summary.problems[0].kind, "silent");
 }
 
 #[test]
