@@ -95,8 +95,9 @@ fn a_named_loss_follows_a_message_that_is_now_sent_much_later() {
     assert_says(&output, 1, &["with other timing"]);
 }
 
-/// It sends each value to its peer as often as its setting says, and never again.
-struct Repeater(ValueSet);
+/// It sends each value to its peer as often as its first setting says, and never again.
+/// It panics if a value arrives more often than its second setting says.
+struct Repeater(ValueSet, Vec<rumormill::Value>);
 
 #[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
 enum Message {
@@ -105,47 +106,59 @@ enum Message {
 
 impl Node for Repeater {
     type Workload = GSet;
-    type Config = Option<u32>;
+    type Config = [usize; 2];
     type Message = Message;
     type Timer = ();
     type Durable = ();
 
-    fn start(_: &Option<u32>, (): (), _: &mut Context<'_, Self>) -> Self {
-        Repeater(ValueSet::default())
+    fn start(_: &[usize; 2], (): (), _: &mut Context<'_, Self>) -> Self {
+        Repeater(ValueSet::default(), Vec::new())
     }
 
     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
         let Request::Add { element } = request else {
             return ctx.reply(call, Response::ReadOk { value: self.0.list() });
         };
-        for _ in 0..ctx.config().unwrap_or(1) {
+        for _ in 0..ctx.config()[0] {
             ctx.send_to_peers(1, None, Message::Tell { value: element.clone() });
         }
         self.0.insert(element);
         ctx.reply(call, Response::AddOk);
     }
 
-    fn on_message(&mut self, _: NodeId, Message::Tell { value }: Message, _: &mut Context<'_, Self>) {
+    fn on_message(&mut self, _: NodeId, Message::Tell { value }: Message, ctx: &mut Context<'_, Self>) {
+        assert!(self.1.iter().filter(|earlier| **earlier == value).count() < ctx.config()[1]);
+        self.1.push(value.clone());
         self.0.insert(value);
     }
 
     fn on_timer(&mut self, (): (), _: &mut Context<'_, Self>) {}
 }
 
-#[test]
-fn surviving_the_one_named_loss_is_no_fix_for_a_rate() {
-    let lossy = r#"{ "name": "lossy", "nodes": 2, "protocol": { "repeater": 1 }, "network": { "loss": 0.5 },
-                     "workload": { "g-set": { "rate": 20.0, "time_limit": "1s" } } }"#;
-    let panic = catch_unwind(|| assert_seeds_pass::<Repeater>(lossy, 0..3)).unwrap_err();
+/// Returns the shrunk failure of a repeater on this network.
+fn shrink_repeater(config: Value, network: Value) -> Value {
+    let scenario = json!({
+        "name": "rates", "nodes": 2, "protocol": { "repeater": config }, "network": network,
+        "workload": { "g-set": { "rate": 20.0, "time_limit": "1s" } }
+    });
+    let panic = catch_unwind(|| assert_seeds_pass::<Repeater>(&scenario.to_string(), 0..3)).unwrap_err();
     let message = panic.downcast::<String>().unwrap();
-    let printed = message.split_once("(r#\"").unwrap().1.split_once("\"#)").unwrap().0;
+    serde_json::from_str(message.split_once("(r#\"").unwrap().1.split_once("\"#)").unwrap().0).unwrap()
+}
 
-    let mut file: Value = serde_json::from_str(printed).unwrap();
-    file["protocol"]["repeater"] = json!(2);
-    assert!(catch_unwind(|| assert_fixed::<Repeater>(&file.to_string())).is_err(), "{file}");
+#[test]
+fn surviving_the_one_named_message_is_no_fix_for_a_rate() {
+    for (broken, half_fixed, network, key) in [
+        (json!([1, 9]), json!([2, 9]), json!({ "loss": 0.5 }), "loss_rate"),
+        (json!([2, 2]), json!([2, 3]), json!({ "duplicate": 0.5, "latency": "5ms" }), "copy_rate"),
+    ] {
+        let mut file = shrink_repeater(broken, network);
+        file["protocol"]["repeater"] = half_fixed;
+        assert!(catch_unwind(|| assert_fixed::<Repeater>(&file.to_string())).is_err(), "{file}");
 
-    assert_eq!(file["found"]["loss_rate"].take(), 0.5);
-    assert_fixed::<Repeater>(&file.to_string());
+        assert_eq!(file["found"][key].take(), 0.5, "{file}");
+        assert_fixed::<Repeater>(&file.to_string());
+    }
 }
 
 /// The calls read the environment and the working directory, so they run in a process of their own.

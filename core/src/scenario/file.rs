@@ -43,6 +43,9 @@ pub struct FoundRun {
     /// The greatest rate of loss before shrinking, if the file names lost messages. `regress` tries it, too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub loss_rate: Option<Chance>,
+    /// The greatest rate of duplication before shrinking, if the file names duplicated messages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub copy_rate: Option<Chance>,
     /// Whether it failed although none of its faults took effect. Then `regress` asks for no effect either.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub without_effect: bool,

@@ -4,7 +4,8 @@
 use super::anchors::find_anchors;
 use super::protocol::Protocol;
 use super::retest::lengths::list_found_lengths;
-use super::retest::losses::find_found_loss;
+use super::retest::rates::find_found_rate;
+use super::shrink::rates::Effect;
 use crate::run::judging::Summary;
 use crate::run::judging::fault_effects::{FaultCoverage, fault_coverage};
 use crate::scenario::Scenario;
@@ -38,8 +39,9 @@ impl<'a> Finding<'a> {
         let scenario = Scenario { expect: keep_missed_bound(smallest, summary), ..smallest.clone() };
         let anchors = Some(find_anchors(protocol, &scenario, summary.programs.anchors.as_deref()));
         let lengths = list_found_lengths(original, &scenario, earlier.lengths.clone());
-        let loss_rate = find_found_loss(original, &scenario, earlier.loss_rate);
-        let found = FoundRun { lengths, loss_rate, ..to_found_run(&scenario, summary) };
+        let loss_rate = find_found_rate(Effect::Loss, original, &scenario, earlier.loss_rate);
+        let copy_rate = find_found_rate(Effect::Duplication, original, &scenario, earlier.copy_rate);
+        let found = FoundRun { lengths, loss_rate, copy_rate, ..to_found_run(&scenario, summary) };
         Finding { protocol, original, summary, file: ScenarioFile { scenario, anchors, found } }
     }
 }

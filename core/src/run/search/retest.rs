@@ -13,10 +13,10 @@ use crate::workload::Verdict;
 pub(crate) mod files;
 mod later_load;
 pub(super) mod lengths;
-pub(super) mod losses;
 mod moves;
 pub(super) mod neighbours;
 mod pauses;
+pub(super) mod rates;
 mod trial;
 
 pub use neighbours::{Effort, MIN_RUNS_OF_SYSTEM, Neighbours, RunCount};

@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 use super::moves::{Moments, list_places, move_fault, with_longer_waits};
 use super::pauses::{self, Step};
 use super::trial::{Trial, TrialVerdict};
-use super::{MAX_MOVED, later_load, lengths, losses};
+use super::{MAX_MOVED, later_load, lengths, rates};
 use crate::base::hash::{IndexMap, IndexSet, stable_hash};
 use crate::base::rng::{Key, Stream};
 use crate::base::thread_pool::run_in_order;
@@ -20,6 +20,7 @@ use crate::run::judging::Summary;
 use crate::run::judging::summary::identify_failure;
 use crate::run::judging::warnings::{WarningKind, WarningTopic};
 use crate::run::search::protocol::Protocol;
+use crate::run::search::shrink::rates::Effect;
 use crate::run::search::unknown_runs::is_too_small;
 use crate::scenario::Scenario;
 use crate::scenario::file::{FoundRun, ScenarioFile};
@@ -518,7 +519,12 @@ impl<'a> Search<'a> {
             && !has_lasting_damage(base)
             && stream.below(2) == 0
         {
-            losses::add_random_loss(&mut scenario, loss);
+            rates::add_rate(Effect::Loss, &mut scenario, loss);
+        }
+        if let Some(copies) = self.found.copy_rate
+            && stream.below(2) == 0
+        {
+            rates::add_rate(Effect::Duplication, &mut scenario, copies);
         }
         scenario
     }

@@ -22,7 +22,7 @@ const MAX_SENDS: usize = 200_000;
 
 /// What a rate does to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Effect {
+pub(crate) enum Effect {
     Loss,
     Duplication,
 }
@@ -36,7 +36,7 @@ impl Effect {
         }
     }
 
-    fn select<T>(self, loss: T, duplicate: T) -> T {
+    pub(crate) fn select<T>(self, loss: T, duplicate: T) -> T {
         match self {
             Effect::Loss => loss,
             Effect::Duplication => duplicate,
