@@ -5,7 +5,7 @@ use super::{Outcome, command};
 
 /// The arguments that select each build.
 ///
-/// A check of the core takes long, so the list leaves out `proptest` alone. The long tests build
+/// A check of the core takes long, so the list leaves out `proptest` alone. The thorough tests build
 /// `examples/libraries` with that, and deny warnings.
 const BUILDS: [&str; 4] = [
     // What a node ships with.
