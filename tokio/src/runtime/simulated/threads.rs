@@ -1,0 +1,115 @@
+//! Runs the closures of `spawn_blocking` while all tasks wait, and notices any other thread.
+
+use std::cell::OnceCell;
+use std::panic::{Location, resume_unwind};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, mpsc};
+use std::thread;
+
+use rumormill_node::internal::forward_panic;
+use tokio::runtime::Builder;
+
+use crate::lock;
+
+const LOOKUPS: &str = "`tokio::net` cannot be simulated, and has looked up a real name. Use `Host::connect`";
+const FILES: &str = "`tokio::fs` cannot be simulated, and has used a real file. Keep the node's state in \
+    `Host::disk`, and read fixed files with `std::fs`";
+const THREADS: &str = "another thread has woken a task, which cannot be simulated. Look for `thread::spawn`, \
+    rayon, a timer that is not tokio's, or a channel or lock in a static. `spawn_blocking` works";
+
+thread_local! {
+    /// Set on the thread that runs `spawn_blocking`.
+    static OWNER: OnceCell<Arc<Shared>> = const { OnceCell::new() };
+}
+
+/// What another thread has done, for which the run must fail.
+pub(super) enum Failure {
+    Panic { place: String, text: String },
+    File,
+    Lookup,
+    Wake,
+}
+
+impl Failure {
+    /// Panics at a place of its own for each failure, because hunts tell panics apart by their places.
+    pub(super) fn raise(&self) -> ! {
+        match self {
+            Failure::Panic { place, text } => forward_panic(place, &format!("{text} (in a blocking task)")),
+            Failure::File => panic!("{FILES}"),
+            Failure::Lookup => panic!("{LOOKUPS}"),
+            Failure::Wake => panic!("{THREADS}"),
+        }
+    }
+}
+
+/// What a runtime shares with other threads.
+pub(super) struct Shared {
+    is_clock_held: AtomicBool,
+    /// The blocking thread waits for a permit before it works through its queue.
+    permits: Mutex<mpsc::Receiver<()>>,
+    pub(super) failure: OnceLock<Failure>,
+}
+
+impl Shared {
+    pub(super) fn new(permits: mpsc::Receiver<()>) -> Shared {
+        Shared {
+            is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
+            permits: Mutex::new(permits),
+            failure: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn wait_for_permit(&self) {
+        _ = lock(&self.permits).recv();
+    }
+}
+
+/// Gives the runtime one blocking thread, which works only with a permit, and notices any other thread.
+pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
+    builder.max_blocking_threads(1);
+    builder.on_task_terminate(|task| check_blocking_task(task.spawned_at()));
+
+    let owner = Arc::clone(shared);
+    builder.thread_name_fn(move || {
+        if !owner.is_clock_held.swap(true, Ordering::Relaxed) {
+            // `hold_clock` catches this.
+            resume_unwind(Box::new(()));
+        }
+        "blocking".to_owned()
+    });
+
+    let owner = Arc::clone(shared);
+    builder.on_thread_start(move || {
+        OWNER.with(|cell| _ = cell.set(Arc::clone(&owner)));
+        owner.wait_for_permit();
+    });
+
+    let owner = Arc::clone(shared);
+    let simulator = thread::current().id();
+    builder.on_work_available(move || {
+        if thread::current().id() != simulator && find_owner().is_none() {
+            _ = owner.failure.set(Failure::Wake);
+        }
+    });
+}
+
+/// Returns the runtime whose blocking thread this is.
+pub(super) fn find_owner() -> Option<Arc<Shared>> {
+    OWNER.try_with(|cell| cell.get().cloned()).ok()?
+}
+
+/// Fails the run if tokio itself has spawned a blocking task, for a file or a name.
+fn check_blocking_task(spawned_at: &Location<'_>) {
+    let Some(owner) = find_owner() else { return };
+    let mut folders = Path::new(spawned_at.file()).iter().rev().skip(1).filter_map(|part| part.to_str());
+    let failure = match folders.next() {
+        Some("fs") => Failure::File,
+        Some("net") => Failure::Lookup,
+        _ => return,
+    };
+
+    if folders.nth(1).is_some_and(|package| package == "tokio" || package.starts_with("tokio-1.")) {
+        _ = owner.failure.set(failure);
+    }
+}
