@@ -44,6 +44,7 @@ pub use crate::run::judging::recovery::{
     ClusterAction, EndedCluster, HeldEvents, PastFaults, Question, RECOVERY_TIME, Recovery, RecoveryLimit,
     check_recovery, check_simulation, to_idle_setup,
 };
+pub use crate::run::judging::silence::list_waiting_rows;
 pub use crate::run::judging::stats::count_refusals;
 pub use crate::run::judging::summary::hang::{Hang, StackDump, Wait};
 pub use crate::run::judging::summary::programs::{

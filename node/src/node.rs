@@ -196,6 +196,14 @@ pub trait Node: Sized + 'static {
     /// The result is no part of the run or of its digest, so the method must have no side effects.
     fn inspect_state(&self) -> impl Serialize {}
 
+    /// Returns what the node waits for, as clauses such as "3 writes wait for a quorum", the most telling
+    /// first. By default there are none.
+    ///
+    /// A report quotes them if an answer or some data is still missing at the end of a run.
+    fn explain_silence(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns a copy that shares no state with this node, usually `Some(self.clone())`. By default, nodes
     /// cannot be copied.
     ///

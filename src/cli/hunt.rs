@@ -36,7 +36,7 @@ use crate::registry::Protocols;
 use crate::report::node_logs::LogSettings;
 use crate::report::short::{
     describe_cost, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle, describe_subject,
-    format_hunt, list_advice_rows,
+    format_hunt, list_advice_rows, list_silence_rows,
 };
 use crate::report::terminal::{Row, Terminal, format_rows};
 use crate::results::hunt_result::{HuntResult, Obstacle};
@@ -287,7 +287,7 @@ fn run_hunt(
     let diagram = drawn.map_or_else(String::new, |(timeline, summary)| {
         let lines = if timeline.has_rust_nodes() { DiagramStyle::default().lines } else { DIAGRAM_LINES };
         let diagram = terminal.draw_diagram_without(&[], &timeline, &summary, lines);
-        let advice = list_advice_rows(&timeline, &summary);
+        let advice = [list_advice_rows(&timeline, &summary), list_silence_rows(&summary)].concat();
         if advice.is_empty() { diagram } else { format!("{diagram}\n{}", format_rows(terminal, &advice)) }
     });
 

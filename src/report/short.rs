@@ -26,7 +26,9 @@ mod pass;
 pub(crate) mod programs;
 mod seeds;
 
-pub(crate) use failure::{Findings, describe_further_failure, list_advice_rows, list_quote_rows};
+pub(crate) use failure::{
+    Findings, describe_further_failure, list_advice_rows, list_quote_rows, list_silence_rows,
+};
 pub(crate) use history::HistoryReport;
 pub(crate) use hunt::{
     advise_on_rust_node, describe_faults_beyond_maelstrom, describe_finding, describe_obstacle,

@@ -86,11 +86,11 @@ impl<A: AsyncNode> Instance<A> {
 
         let spawner = self.spawner.clone();
         match input {
-            Input::Request(request, call) => spawner.spawn(async move {
+            Input::Request(request, call) => spawner.spawn("on_request", async move {
                 let result = self.started().on_request(request).await;
                 self.host.push(Effect::Respond(call, result));
             }),
-            Input::Message { from, call_id, message } => spawner.spawn(async move {
+            Input::Message { from, call_id, message } => spawner.spawn("on_message", async move {
                 if let Some(reply) = self.started().on_message(from, message).await
                     && let Some(id) = call_id
                 {
@@ -162,7 +162,12 @@ impl<A: AsyncNode> Async<A> {
     fn run(&mut self, ctx: &mut Context<'_, Self>, deliver: impl FnOnce()) {
         let now = ctx.monotonic_now();
         self.host.begin_handler(ctx);
-        let turn = Turn { now, seed: ctx.rng().next_word(), is_slow: &mut || ctx.rare_path("slow tasks") };
+        let turn = Turn {
+            now,
+            host_time: ctx.host_time(),
+            seed: ctx.rng().next_word(),
+            is_slow: &mut || ctx.rare_path("slow tasks"),
+        };
         let delay = self.runtime.run(turn, deliver);
 
         if self.started().is_some() {
@@ -239,7 +244,7 @@ impl<A: AsyncNode> Node for Async<A> {
             question_count: 0,
             effects: Vec::new(),
         };
-        node.run(ctx, || spawner.spawn(instance.start()));
+        node.run(ctx, || spawner.spawn("start", instance.start()));
         node
     }
 
@@ -300,6 +305,10 @@ impl<A: AsyncNode> Node for Async<A> {
     fn inspect_state(&self) -> impl Serialize {
         let _clock = self.runtime.enter();
         self.started().map(A::inspect_state)
+    }
+
+    fn explain_silence(&self) -> Vec<String> {
+        self.runtime.describe_tasks()
     }
 
     fn invariants() -> Invariants<Self> {

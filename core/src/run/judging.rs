@@ -8,6 +8,7 @@ pub(crate) mod pipeline;
 pub(crate) mod progress;
 pub(crate) mod rare_paths;
 pub(crate) mod recovery;
+pub(crate) mod silence;
 pub(crate) mod simulated;
 pub(crate) mod stats;
 pub(crate) mod summary;

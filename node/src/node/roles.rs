@@ -169,6 +169,13 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
         }
     }
 
+    fn explain_silence(&self) -> Vec<String> {
+        match &self.0 {
+            Either::First(first) => first.node.explain_silence(),
+            Either::Rest(rest) => rest.node.explain_silence(),
+        }
+    }
+
     fn snapshot(&self) -> Option<Self> {
         Some(Roles(match &self.0 {
             Either::First(first) => Either::First(first.snapshot()?),

@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
-use rumormill_core::internal::{DiagramStyle, ProblemKind, RunQuotes, Timeline, list_advice, synopsis};
+use rumormill_core::internal::{
+    DiagramStyle, ProblemKind, RunQuotes, Timeline, list_advice, list_waiting_rows, synopsis,
+};
 
 use super::forwarding::forwarding_rows;
 use super::pass::warning_rows;
@@ -115,6 +117,14 @@ pub(crate) fn list_quote_rows(quotes: &RunQuotes) -> Vec<Row> {
 /// Returns the rows `cause` and `cure`, if the nodes make a usual mistake with requests and replies.
 pub(crate) fn list_advice_rows(timeline: &Timeline, summary: &Summary) -> Vec<Row> {
     list_advice(timeline, summary).iter().map(|(label, text)| Row::text(label, text)).collect()
+}
+
+/// Returns the rows `waiting` of a failure. A run that has served too little has them among its quotes.
+pub(crate) fn list_silence_rows(summary: &Summary) -> Vec<Row> {
+    if summary.verdict != Verdict::Fail {
+        return Vec::new();
+    }
+    list_waiting_rows(summary).iter().map(|(label, text)| Row::text(label, text)).collect()
 }
 
 impl Report<'_> {
@@ -266,6 +276,7 @@ impl Report<'_> {
         {
             screen.add_rows(super::hang::to_rows(self.summary, findings.run_command.as_deref()));
         }
+        screen.add_rows(list_silence_rows(self.summary));
         screen.add_rows(warning_rows(&self.relevant_warnings()));
         screen.add_rows(self.maelstrom_row().filter(|_| !self.has_only_consequences()));
         screen.add_rows(self.digest_row());

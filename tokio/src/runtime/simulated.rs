@@ -18,10 +18,12 @@ use tokio::task::coop::poll_proceed;
 use super::Turn;
 
 mod panics;
+mod tasks;
 mod threads;
 
 use panics::{PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
-use threads::{Failure, Shared, control_threads};
+use tasks::{Origin, Tasks};
+use threads::{Failure, Shared, check_blocking_task, control_threads};
 
 /// One in this many handlers disturbs the order of its tasks. Not all do, because it needs more polls.
 const DISTURBED_SHARE: u64 = 4;
@@ -55,6 +57,7 @@ pub(crate) struct Simulated {
     tokio: LocalEventLoop,
     metrics: RuntimeMetrics,
     shared: Arc<Shared>,
+    tasks: Tasks,
     now: Time,
     busy_milliseconds: u32,
 }
@@ -81,12 +84,17 @@ impl Simulated {
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
             .unhandled_panic(UnhandledPanic::ShutdownRuntime)
             .on_before_task_poll(|task| begin_poll(task.id(), task.spawned_at()))
-            .on_after_task_poll(|_| end_poll());
+            .on_after_task_poll(|_| end_poll())
+            .on_task_terminate(|task| {
+                tasks::note_end(task.id());
+                check_blocking_task(task.spawned_at());
+            });
         control_threads(&mut builder, &shared);
         let tokio = builder.build_local_event_loop(LocalOptions::default()).expect("it needs no I/O");
 
         let metrics = tokio.handle().metrics();
-        let runtime = Simulated { permits, tokio, metrics, shared, now, busy_milliseconds: 0 };
+        let runtime =
+            Simulated { permits, tokio, metrics, shared, tasks: Tasks::default(), now, busy_milliseconds: 0 };
         runtime.hold_clock();
         runtime
     }
@@ -109,7 +117,12 @@ impl Simulated {
         self.tokio.enter()
     }
 
+    pub(super) fn describe_tasks(&self) -> Vec<String> {
+        self.tasks.describe()
+    }
+
     pub(super) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
+        self.tasks.now = turn.host_time;
         let elapsed = turn.now.since(self.now);
         self.now = self.now.max(turn.now);
         let begin = &mut || {
@@ -165,7 +178,8 @@ impl Simulated {
     /// Runs one batch of tasks, and returns their number. If one panics, so does this, with its text.
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
-        let (poll_count, ()) = propagate_panics(|| self.tokio.tick_with(max_polls, begin));
+        let (poll_count, ()) =
+            self.tasks.record(|| propagate_panics(|| self.tokio.tick_with(max_polls, begin)));
         if self.metrics.remote_schedule_count() != remote_wakes {
             Failure::Wake.raise();
         }
@@ -197,8 +211,9 @@ impl Simulated {
 }
 
 /// Spawns the task of one of the node's methods.
-pub(super) fn spawn(task: impl Future<Output = ()> + 'static) {
-    tokio::task::spawn_local(catch_panic(task));
+pub(super) fn spawn(method: &'static str, task: impl Future<Output = ()> + 'static) {
+    let id = tokio::task::spawn_local(catch_panic(task)).id();
+    tasks::note_activity(id, Origin::Method(method));
 }
 
 fn advance_clock(elapsed: Span) {
@@ -213,6 +228,7 @@ fn advance_clock(elapsed: Span) {
 fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
     PHASE.set(Phase::InTask(id));
     LAST_TASK.set(Some(spawned_at));
+    tasks::note_activity(id, Origin::Spawn(spawned_at));
 
     if let Some(left @ 0..3) = DISTURBANCE.with_borrow_mut(|rng| Some(rng.as_mut()?.below(4))) {
         spend_budget(BUDGET.unwrap_or(0).saturating_sub(left));

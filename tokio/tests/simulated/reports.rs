@@ -1,12 +1,18 @@
 //! Diagrams and steps of async nodes.
 
+use std::future::pending;
+
+use rumormill_core::cluster::ms;
 use rumormill_core::internal::script::{Clients, StepFinder};
+use rumormill_core::node::Node as _;
 use rumormill_core::run::{of, read};
 use rumormill_core::sim::{Observer, TraceEvent};
 use rumormill_tokio::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
-use crate::script::{Message, ONE_REQUEST, Scripted, assert_says, report, set_code};
+use crate::script::{
+    Message, ONE_REQUEST, Scripted, assert_says, begin, report, set_code, sleep_ms, three_nodes,
+};
 
 #[test]
 fn a_diagram_has_each_reply_with_its_call_and_no_ids() {
@@ -30,6 +36,34 @@ fn a_diagram_has_the_text_of_a_stream_and_no_acknowledgements() {
     });
     assert_says(&text, &["connect port 80", "GET /ids"]);
     assert!(!text.contains(" ack ") && !text.contains("receiver"), "{text}");
+}
+
+#[test]
+fn a_node_names_the_tasks_that_have_not_ended() {
+    let mut cluster = three_nodes().start();
+    let place = format!("{}:{}", file!(), line!() + 3);
+    begin(&mut cluster, 0, async |_| {
+        for _ in 0..2 {
+            tokio::spawn(pending::<()>());
+        }
+        tokio::spawn(sleep_ms(1));
+        let aborted = tokio::spawn(pending::<()>());
+        sleep_ms(2_000).await;
+        aborted.abort();
+        pending::<()>().await;
+    });
+    cluster.run_for(ms(5_000));
+
+    let [request, spawned] = cluster.node(0).explain_silence().try_into().unwrap();
+    assert_says(&request, &["a task of `on_request`, since 2.0"]);
+    assert_says(&spawned, &[&format!("2 tasks spawned at {place}, the first since 0")]);
+    assert!(cluster.node(1).explain_silence().is_empty());
+}
+
+#[test]
+fn the_report_of_a_silent_node_has_its_tasks_and_those_of_its_peers() {
+    let text = report(async |host| host.call(NodeId(2), Message::Sleep(100_000_000)).await);
+    assert_says(&text, &["waiting n0 at", "of `on_request`", "waiting n2 at", "of `on_message`"]);
 }
 
 struct StepNames(StepFinder, Vec<String>);

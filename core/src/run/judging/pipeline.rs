@@ -10,6 +10,7 @@ use super::Summary;
 use super::patience::wait::{Round, Wait, WaitError};
 use super::patience::{Limit, is_only_late};
 use super::recovery::{PastFaults, Recovery};
+use super::silence::NodeWaits;
 use super::warnings::add_warnings;
 use crate::base::time::Time;
 use crate::node::{SettingsReview, Violation};
@@ -87,6 +88,9 @@ pub(crate) trait SettledCluster {
     /// Reads and writes once more.
     fn check_recovery(&mut self, past: &PastFaults) -> Recovery;
 
+    /// Returns what the nodes that are up wait for, if they say so.
+    fn list_waits(&self) -> Vec<NodeWaits>;
+
     /// Returns whether messages cause each other without end. The cluster cannot run on afterwards.
     fn sends_forever(&mut self) -> bool;
 
@@ -147,6 +151,9 @@ pub(crate) fn judge(run: &mut dyn Run, scenario: &Scenario, need: Need<'_>) -> O
         recovery = check_recovery(cluster, scenario);
     }
     recovery.judge(&mut summary);
+    if summary.may_have_stuck_node() {
+        summary.evidence_table.waits = cluster.list_waits();
+    }
 
     add_warnings(&mut summary, recovery.warning.take());
     let summary = summary

@@ -14,6 +14,7 @@ use super::pipeline::{self, Entries, Need, Run, SettledCluster};
 use super::recovery::{
     ClusterAction, EndedCluster, EndedSim, PastFaults, Recovery, check_recovery, to_idle_setup,
 };
+use super::silence::NodeWaits;
 use super::summary::{
     FinalAnswers, has_result, list_nodes_without_clients, screen_history, summarize_excusing,
 };
@@ -22,6 +23,7 @@ use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
 use crate::node::{Node, RequestOf, ResponseOf, SettingsReview, Violation};
 use crate::run::execution::build::{ConfigOf, JudgedSim, build_sim, to_run_context};
+use crate::run::execution::panics::catch_node_panic;
 use crate::run::execution::run_to_end::{
     Ending, find_destructor_panic, find_unmet_invariant, run_to_end, stop_evidence,
 };
@@ -357,6 +359,19 @@ impl<N: Node<Workload: Workload>> SettledCluster for SimulatedCluster<'_, '_, N>
         let mut cluster = EndedSim::new(&mut self.sim, None).with_control(&start_anew);
         let recovery = check_recovery::<N::Workload>(self.scenario, self.load, past, &mut cluster);
         cluster.finish(recovery)
+    }
+
+    fn list_waits(&self) -> Vec<NodeWaits> {
+        let mut waits = Vec::new();
+        for node in self.scenario.members().iter() {
+            if let Some(state) = self.sim.node(node)
+                && let Ok(clauses) = catch_node_panic(|| state.explain_silence())
+                && !clauses.is_empty()
+            {
+                waits.push(NodeWaits { node, observed_at: self.sim.now(), clauses });
+            }
+        }
+        waits
     }
 
     fn sends_forever(&mut self) -> bool {

@@ -18,7 +18,6 @@ use crate::watch::selection::Timeline;
 use crate::watch::selection::exchanges::{Call, Exchanges, Message, parse_content};
 use crate::watch::selection::remarks::Remark;
 use crate::watch::selection::timeline::Outcome;
-use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{ReadOrWrite, Verdict};
 
 /// Minimum number of equal outcomes that are not taken for chance.
@@ -67,7 +66,10 @@ impl FailedRun<'_> {
             .explain_stale_answer()
             .or_else(|| requests.values().find_map(|requests| self.explain_errors(requests)));
         // The error on a program's stderr explains more than its silence.
-        if of_any_problem.is_some() || !self.is_about_absence() || !self.summary.programs.errors.is_empty() {
+        if of_any_problem.is_some()
+            || !self.summary.is_about_absence()
+            || !self.summary.programs.errors.is_empty()
+        {
             return of_any_problem;
         }
 
@@ -75,14 +77,6 @@ impl FailedRun<'_> {
             .or_else(|| requests.values().find_map(|requests| self.explain_unmatched_replies(requests)))
             .or_else(|| self.explain_unanswered_calls(&requests))
             .or_else(|| self.explain_unused_values())
-    }
-
-    /// Returns whether the problem is that something has not happened, and not that something wrong has.
-    fn is_about_absence(&self) -> bool {
-        let Some(problem) = self.summary.problems.first() else { return true };
-        ProblemKind::of(problem).is_some_and(|kind| {
-            kind.is_missing_data() || kind.is_missing_answer() || kind == ProblemKind::NothingWasAnswered
-        })
     }
 
     /// Returns whether a call has waited in vain, although no fault had begun and no message was lost.
@@ -173,12 +167,12 @@ impl FailedRun<'_> {
         let tag = quote(&requests.messages[0].header.tag);
         let number = first["code"].as_u64();
         let cure = match number.and_then(ErrorCode::from_number) {
-            _ if !is_general && !self.is_about_absence() => return None,
+            _ if !is_general && !self.summary.is_about_absence() => return None,
             Some(ErrorCode::NotSupported) => {
                 format!("add a handler for {tag}, or send a type that the nodes handle")
             }
             Some(ErrorCode::MalformedRequest) => format!("send the fields that the handler of {tag} expects"),
-            Some(ErrorCode::Crash) | None if is_general && self.is_about_absence() => {
+            Some(ErrorCode::Crash) | None if is_general && self.summary.is_about_absence() => {
                 format!("find out why the handler of {tag} fails on every node, even without a fault")
             }
             Some(_) | None => return None,

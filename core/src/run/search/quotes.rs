@@ -12,6 +12,7 @@ use crate::base::rounded::format_time;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::base::time::Time;
 use crate::run::execution::panics::QuietThread;
+use crate::run::judging::silence::list_waiting_rows;
 use crate::scenario::Scenario;
 use crate::sim::outcomes::describes_state;
 use crate::sim::{Observer, TraceEvent};
@@ -37,7 +38,7 @@ pub struct RunQuotes {
     rejection: Option<CountedRejection>,
     /// Lines of the log, each with its node and its time. Of similar lines only the first is here.
     log: Vec<String>,
-    /// The rows `cause` and `cure`. They are not stored.
+    /// The rows `cause`, `cure` and `waiting`. They are not stored.
     #[serde(skip)]
     advice: Vec<(&'static str, String)>,
 }
@@ -63,7 +64,8 @@ impl RunQuotes {
         }
 
         let rejection = rejections.into_values().rev().max_by_key(|rejection| rejection.count);
-        RunQuotes { requests, timeouts, rejection, log, advice: list_advice(&timeline, &summary) }
+        let advice = [list_advice(&timeline, &summary), list_waiting_rows(&summary)].concat();
+        RunQuotes { requests, timeouts, rejection, log, advice }
     }
 
     /// Returns the rows of a report, each with its label.

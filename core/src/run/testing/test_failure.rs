@@ -11,6 +11,7 @@ use crate::base::time::Time;
 use crate::node::Node;
 use crate::run::execution::panics::QuietThread;
 use crate::run::judging::Summary;
+use crate::run::judging::silence::list_waiting_rows;
 use crate::run::search::advice::list_advice;
 use crate::run::search::finding::Finding;
 use crate::run::search::passing_runs::{add_neighbours, run_with_timeline};
@@ -100,7 +101,7 @@ pub(crate) fn explain(protocol: &dyn Protocol, scenario: &Scenario, summary: &Su
     let _names = show_role_names(protocol, scenario);
     let (diagram, timeline) = draw(protocol, scenario, &Focus::new(summary.evidence(), &summary.problems));
     let mut text = format!("{}\n\n{diagram}\n", describe_verdict(scenario, summary));
-    for (label, row) in list_advice(&timeline, summary) {
+    for (label, row) in [list_advice(&timeline, summary), list_waiting_rows(summary)].concat() {
         text += &format!("  {label:<6}  {row}\n");
     }
     text

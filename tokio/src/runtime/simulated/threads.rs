@@ -68,7 +68,6 @@ impl Shared {
 /// Gives the runtime one blocking thread, which works only with a permit, and notices any other thread.
 pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
     builder.max_blocking_threads(1);
-    builder.on_task_terminate(|task| check_blocking_task(task.spawned_at()));
 
     let owner = Arc::clone(shared);
     builder.thread_name_fn(move || {
@@ -100,7 +99,7 @@ pub(super) fn find_owner() -> Option<Arc<Shared>> {
 }
 
 /// Fails the run if tokio itself has spawned a blocking task, for a file or a name.
-fn check_blocking_task(spawned_at: &Location<'_>) {
+pub(super) fn check_blocking_task(spawned_at: &Location<'_>) {
     let Some(owner) = find_owner() else { return };
     let mut folders = Path::new(spawned_at.file()).iter().rev().skip(1).filter_map(|part| part.to_str());
     let failure = match folders.next() {

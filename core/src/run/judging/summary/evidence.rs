@@ -16,6 +16,7 @@ use crate::base::value::Value;
 use crate::node::wire::Payload;
 use crate::node::{ErrorCode, Rejection};
 use crate::run::judging::patience::Backlog;
+use crate::run::judging::silence::NodeWaits;
 use crate::scenario::roles::RoleMembers;
 use crate::watch::descriptions::describe_payload;
 use crate::workload::citation::{Reference, Role};
@@ -51,6 +52,8 @@ pub struct EvidenceTable {
     pub(crate) rare_paths: Vec<RarePathUse>,
     /// The members of each role. A node may need them to answer its final request.
     pub(crate) roles: RoleMembers,
+    /// What the nodes wait for in the end, if that may explain the verdict.
+    pub(crate) waits: Vec<NodeWaits>,
     /// The original, if the summary is masked.
     pub(super) unmasked: Option<Arc<Unmasked>>,
 }
