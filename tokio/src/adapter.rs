@@ -11,7 +11,7 @@ use std::ops::Deref;
 use std::rc::Rc;
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::{HostKind, Starting, without_starting_nodes};
+use rumormill_node::internal::{DROPPED_CALL_NOTE, HostKind, Starting, without_starting_nodes};
 use rumormill_node::node::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, Role};
 use rumormill_node::service::Answer;
 use rumormill_node::time::Time;
@@ -264,6 +264,8 @@ impl<A: AsyncNode> Node for Async<A> {
                 let waker = self.host.state().calls.add_reply(id, from, message);
                 if let Some(waker) = waker {
                     self.run(ctx, || waker.wake());
+                } else if self.host.state().calls.take_abandoned(id, from) {
+                    ctx.note(DROPPED_CALL_NOTE);
                 }
             }
             Content::Stream(frame) => {

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, TryLockError};
 use std::{fmt, io};
 
 use rumormill_node::internal::{
-    DetachedContext, HostKind, list_nodes_of_role, note_wall_clock_read, peek_wall_clock,
+    DetachedContext, HostKind, list_nodes_of_role, log_queue, note_wall_clock_read, peek_wall_clock,
 };
 use rumormill_node::node::{Call, Context, Neighbours, Node, Rejection};
 use rumormill_node::rng::{Key, Stream};
@@ -239,6 +239,10 @@ impl<A: AsyncNode> Host<A> {
             streams: OnceLock::new(),
         }));
 
+        // The log of a real node would get a line for each reply beyond a quorum.
+        if host.0.kind == HostKind::Simulated && log_queue(ctx).is_some() {
+            host.state().calls.track_abandoned();
+        }
         host.set_neighbours(ctx.neighbours());
         host
     }

@@ -12,6 +12,9 @@ use super::{Context, Invariants, Node};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
 
+/// The note of a handler that discards a reply, because nothing waits for it any more.
+pub const DROPPED_CALL_NOTE: &str = "ignores the reply: its call was dropped";
+
 /// The kind of host that calls a handler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HostKind {

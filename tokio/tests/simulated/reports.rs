@@ -7,6 +7,7 @@ use rumormill_core::internal::script::{Clients, StepFinder};
 use rumormill_core::node::Node as _;
 use rumormill_core::run::{of, read};
 use rumormill_core::sim::{Observer, TraceEvent};
+use rumormill_node::internal::DROPPED_CALL_NOTE;
 use rumormill_tokio::prelude::*;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
@@ -64,6 +65,17 @@ fn a_node_names_the_tasks_that_have_not_ended() {
 fn the_report_of_a_silent_node_has_its_tasks_and_those_of_its_peers() {
     let text = report(async |host| host.call(NodeId(2), Message::Sleep(100_000_000)).await);
     assert_says(&text, &["waiting n0 at", "of `on_request`", "waiting n2 at", "of `on_message`"]);
+}
+
+#[test]
+fn only_a_reply_that_nothing_has_waited_for_gets_a_note() {
+    let mut cluster = three_nodes().start();
+    begin(&mut cluster, 0, async |host| {
+        host.call_all([NodeId(1), NodeId(1)], Message::Sleep(1)).take(1).await;
+        drop(host.call(NodeId(2), Message::Sleep(1)));
+    });
+    cluster.run_for(ms(100));
+    assert_eq!(cluster.notes().iter().filter(|note| note.text == DROPPED_CALL_NOTE).count(), 1);
 }
 
 struct StepNames(StepFinder, Vec<String>);
