@@ -3,8 +3,8 @@
 
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 pub use crate::node::adapters::{
-    DROPPED_CALL_NOTE, DetachedContext, HostKind, PANIC_FILTER, Starting, forward_panic, locate_panic,
-    without_starting_nodes,
+    BlockingThread, BlockingWait, DROPPED_CALL_NOTE, DetachedContext, HostKind, PANIC_FILTER, Starting,
+    forward_panic, locate_panic, without_starting_nodes,
 };
 pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 use crate::node::file_operation::FileOperation;

@@ -4,7 +4,8 @@
 use std::cell::RefCell;
 use std::fmt;
 use std::panic::{PanicHookInfo, catch_unwind, resume_unwind};
-use std::sync::OnceLock;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use super::log::NoteSink;
 use super::rare_paths::SwitchSlot;
@@ -102,4 +103,32 @@ pub fn forward_panic(place: &str, text: &str) -> ! {
 /// Returns the file, the line and the column at which a panic has begun, also if it was forwarded.
 pub fn locate_panic(info: &PanicHookInfo<'_>) -> Option<String> {
     FORWARDED_PLACE.with_borrow(Clone::clone).or_else(|| info.location().map(ToString::to_string))
+}
+
+/// A thread that runs the closures of `spawn_blocking`, with its folder in `/proc` once that is known.
+#[derive(Clone, Debug, Default)]
+pub struct BlockingThread(pub Arc<OnceLock<PathBuf>>);
+
+/// The blocking thread for which a handler waits, in a form that the simulator's watchdog can read.
+#[derive(Clone, Debug, Default)]
+pub struct BlockingWait(Arc<Mutex<Option<BlockingThread>>>);
+
+impl BlockingWait {
+    /// Returns the wait of the handlers that this thread runs.
+    pub fn of_this_thread() -> BlockingWait {
+        thread_local! {
+            static CURRENT: BlockingWait = BlockingWait::default();
+        }
+        CURRENT.with(Clone::clone)
+    }
+
+    /// Begins a wait, or ends it with `None`.
+    pub fn set(&self, thread: Option<BlockingThread>) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = thread;
+    }
+
+    /// Returns the thread for which a handler waits now.
+    pub fn get(&self) -> Option<BlockingThread> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
 }

@@ -9,6 +9,7 @@ use std::sync::{Arc, LazyLock, mpsc};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use rumormill_node::internal::BlockingWait;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
 use tokio::runtime::event_loop::LocalEventLoop;
@@ -195,8 +196,12 @@ impl Simulated {
             shared.wait_for_permit();
         });
 
+        // If a closure waits for a task, this never ends. The watchdog then names the cause.
+        let wait = BlockingWait::of_this_thread();
+        wait.set(Some(self.shared.thread.clone()));
         _ = self.permits.send(());
         _ = done.recv();
+        wait.set(None);
     }
 
     /// Drops the node and all tasks. A real crash runs no destructor, so their panics are ignored.

@@ -124,6 +124,25 @@ fn a_task_that_never_yields_is_reported() {
     assert_says(&String::from_utf8_lossy(&output.stderr), &["n0 was handling the request", "endless loop"]);
 }
 
+/// The watchdog ends the process, so this test starts itself again.
+#[test]
+fn a_blocking_closure_that_waits_for_a_task_is_named() {
+    if std::env::var_os("WAIT_FOR_TASK").is_some() {
+        report(async |_| {
+            let (sender, receiver) = oneshot::channel();
+            spawn_blocking(|| receiver.blocking_recv());
+            sleep_ms(10).await;
+            sender.send(())
+        });
+    }
+
+    let folder = tempfile::tempdir().unwrap();
+    let mut test = Command::new(std::env::current_exe().unwrap());
+    test.env("RUMORMILL_HANDLER_LIMIT", "300ms").env("WAIT_FOR_TASK", "1").current_dir(&folder);
+    let output = test.args(["waits_for_a_task", "--nocapture"]).output().unwrap();
+    assert_says(&String::from_utf8_lossy(&output.stderr), &["FAIL", "for a closure of `spawn_blocking`"]);
+}
+
 #[test]
 fn real_sockets_and_files_are_named() {
     let text = report(async |_| tokio::net::TcpListener::bind("127.0.0.1:0").await.is_ok());

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread;
 
-use rumormill_node::internal::forward_panic;
+use rumormill_node::internal::{BlockingThread, forward_panic};
 use tokio::runtime::Builder;
 
 use crate::lock;
@@ -48,6 +48,7 @@ pub(super) struct Shared {
     is_clock_held: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
     permits: Mutex<mpsc::Receiver<()>>,
+    pub(super) thread: BlockingThread,
     pub(super) failure: OnceLock<Failure>,
 }
 
@@ -56,6 +57,7 @@ impl Shared {
         Shared {
             is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
             permits: Mutex::new(permits),
+            thread: BlockingThread::default(),
             failure: OnceLock::new(),
         }
     }
@@ -81,6 +83,9 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
     let owner = Arc::clone(shared);
     builder.on_thread_start(move || {
         OWNER.with(|cell| _ = cell.set(Arc::clone(&owner)));
+        if let Ok(folder) = Path::new("/proc/thread-self").canonicalize() {
+            _ = owner.thread.0.set(folder);
+        }
         owner.wait_for_permit();
     });
 

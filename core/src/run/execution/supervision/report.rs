@@ -25,6 +25,10 @@ const TEST_FAILED: u8 = 101;
 const INPUT_TIMEOUT: Duration = Duration::from_secs(5);
 const URGENT_INPUT_TIMEOUT: Duration = Duration::from_millis(300);
 
+const BLOCKING_CLOSURE: &str = "a closure of `spawn_blocking`. A simulation runs no task and no other closure \
+    until that one returns, so it must not wait for them, as `blocking_recv` does. Make a worker's loop a \
+    task, and call `spawn_blocking` for each job";
+
 static REPORTER: Mutex<fn(&StuckHandler) -> u8> = Mutex::new(report_in_test);
 
 /// What is wrong with a call of a handler.
@@ -50,9 +54,14 @@ impl Symptom {
         }
     }
 
-    fn describe(self, call: HandlerCall, input: &str) -> String {
+    fn describe(self, run: &SupervisedRun, call: HandlerCall, input: &str) -> String {
         let advice = format!("If the handler is only slow, raise the limit, as with {LIMIT_VARIABLE}=10m");
+        let awaits_closure = run.thread.blocking_wait.get().is_some();
         let outcome = match self {
+            Symptom::RealTime(limit) if awaits_closure => {
+                format!("waited {limit:?} for {BLOCKING_CLOSURE}. {advice}")
+            }
+            Symptom::Waits if awaits_closure => format!("is still waiting for {BLOCKING_CLOSURE}"),
             Symptom::CpuTime(limit) => {
                 format!("did not return within {limit:?} of CPU time. Look for an endless loop. {advice}")
             }
@@ -137,7 +146,7 @@ pub(super) fn end_process(
     let input = input.as_deref().unwrap_or(call.input.describe());
     let (title, message) = match symptom.describe_after(&run.status.list_panics(), call, input) {
         Some(message) => ("panic", message),
-        None => (symptom.to_title(), symptom.describe(call, input)),
+        None => (symptom.to_title(), symptom.describe(run, call, input)),
     };
     let stuck = StuckHandler {
         title,
@@ -163,7 +172,7 @@ pub(super) fn warn(run: &SupervisedRun, call: HandlerCall, symptom: Symptom) {
     write_to_stderr(&format!(
         "warning: seed {}: {}\n",
         run.seed,
-        symptom.describe(call, call.input.describe())
+        symptom.describe(run, call, call.input.describe())
     ));
 }
 

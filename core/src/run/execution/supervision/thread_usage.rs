@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rumormill_node::internal::BlockingWait;
+
 /// The unit of CPU times in `/proc`, in milliseconds.
 const TICK_MILLIS: u64 = 10;
 
@@ -25,6 +27,7 @@ pub(super) struct NodeThread {
     /// In a test, this is the name of the test.
     pub(super) name: Option<String>,
     stat_file: Option<PathBuf>,
+    pub(super) blocking_wait: BlockingWait,
 }
 
 /// A measurement of a thread.
@@ -36,6 +39,8 @@ pub(super) struct Usage {
     pub(super) is_asleep: bool,
     /// Whether it is asleep, and the reason may be output that nothing reads.
     pub(super) may_wait_for_reader: bool,
+    /// Whether it waits for a closure of `spawn_blocking`, which only another thread can wake.
+    pub(super) has_parked_closure: bool,
     /// Whether the thread is in the signal handler of SIGABRT, and in that of SIGSEGV.
     pub(super) is_aborting: bool,
     pub(super) has_faulted: bool,
@@ -105,6 +110,20 @@ fn is_any_thread_writing() -> Option<bool> {
     Some(false)
 }
 
+/// Returns whether the thread with this folder waits on a futex without a timeout, if that is known.
+/// Channels and locks wait like that, but sleeps, files and child processes do not.
+fn is_parked(folder: &Path) -> Option<bool> {
+    let futex_syscall = match std::env::consts::ARCH {
+        "x86_64" => "202",
+        "aarch64" => "98",
+        _ => return None,
+    };
+
+    let call = std::fs::read_to_string(folder.join("syscall")).ok()?;
+    let [number, _, _, _, timeout, ..] = call.split(' ').collect::<Vec<_>>()[..] else { return None };
+    Some(number == futex_syscall && timeout == "0x0")
+}
+
 impl NodeThread {
     pub(super) fn current() -> Arc<NodeThread> {
         thread_local! {
@@ -119,6 +138,7 @@ impl NodeThread {
         NodeThread {
             name: std::thread::current().name().map(str::to_owned),
             stat_file: folder.map(|folder| Path::new("/proc").join(folder).join("stat")),
+            blocking_wait: BlockingWait::of_this_thread(),
         }
     }
 
@@ -129,11 +149,13 @@ impl NodeThread {
         let blocked_signals = stat.number(BLOCKED_SIGNALS_FIELD)?;
         let is_handling = |signal: u32| blocked_signals & (1 << (signal - 1)) != 0;
         let is_asleep = stat.has_state("S");
+        let awaited = self.blocking_wait.get();
         Some(Usage {
             cpu_time: stat.cpu_time()?,
             memory_bytes: stat.number(RESIDENT_PAGES_FIELD)? * PAGE_BYTES,
             is_asleep,
             may_wait_for_reader: is_asleep && is_any_thread_writing() != Some(false),
+            has_parked_closure: awaited.and_then(|thread| is_parked(thread.0.get()?)) == Some(true),
             is_aborting: is_handling(SIGABRT),
             has_faulted: is_handling(SIGSEGV),
         })

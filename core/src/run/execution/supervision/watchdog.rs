@@ -43,6 +43,8 @@ pub(super) struct Delay {
     asleep: Duration,
     /// The part of that time in which no output was blocked.
     blocked: Duration,
+    /// The part of `blocked` for which a closure of `spawn_blocking` has been parked without a break.
+    parked: Duration,
     first_usage: Option<Usage>,
 }
 
@@ -65,7 +67,11 @@ impl Delay {
             self.asleep += waited;
             if !usage.may_wait_for_reader {
                 self.blocked += waited;
+                self.parked += waited;
             }
+        }
+        if !usage.has_parked_closure {
+            self.parked = Duration::ZERO;
         }
 
         let first = self.first_usage.get_or_insert(usage);
@@ -75,6 +81,8 @@ impl Delay {
             Some(Symptom::CpuTime(limit))
         } else if has_grown && cpu_time >= limit / GROWTH_FACTOR {
             Some(Symptom::Memory)
+        } else if self.parked >= limit {
+            Some(Symptom::RealTime(limit))
         } else if self.blocked >= limit * REAL_TIME_FACTOR {
             Some(Symptom::RealTime(limit * REAL_TIME_FACTOR))
         } else if self.asleep >= limit {
@@ -259,6 +267,14 @@ mod tests {
             }
             assert_eq!(delay.count_poll(Some(usage), POLL_INTERVAL, DEFAULT_LIMIT), Some(expected));
         }
+    }
+
+    #[test]
+    fn a_blocking_closure_fails_early_only_if_it_stays_parked() {
+        let waiting =
+            |has_parked_closure| Some(Usage { is_asleep: true, has_parked_closure, ..computing(0) });
+        assert_eq!(find_symptom(|_| waiting(true)), Some((49, Symptom::RealTime(DEFAULT_LIMIT))));
+        assert_eq!(find_symptom(|poll| waiting(poll != 20)), Some((49, Symptom::Waits)));
     }
 
     #[test]
