@@ -58,7 +58,8 @@ pub use crate::run::judging::summary::{
 };
 pub use crate::run::judging::summary::{find_unmasked, has_judged, identify_failure, mask_summary};
 pub use crate::run::judging::warnings::{
-    DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_few_results,
+    DATE_WITHOUT_EFFECT, WarningKind, WarningTopic, add_warnings, is_about_differing_runs,
+    is_about_few_results, warn_of_differing_runs,
 };
 pub use crate::run::search::advice::list_advice;
 pub use crate::run::search::anchors::find_anchors;

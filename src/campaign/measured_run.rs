@@ -5,8 +5,8 @@ use std::sync::Arc;
 use rumormill_core::internal::plan::{RequestLog, Strategy};
 use rumormill_core::internal::{
     AmbientKind, DEFAULT_MAX_EVENTS, ExplicitRecorder, ExplicitScenario, SharedDriver, Steering,
-    UnknownCause, WarningTopic, is_about_few_results, lock_driver, move_requests, warn_of_discarded_run,
-    with_abandonment,
+    UnknownCause, WarningTopic, is_about_differing_runs, is_about_few_results, lock_driver, move_requests,
+    warn_of_discarded_run, with_abandonment,
 };
 
 use crate::base::id::NodeId;
@@ -176,6 +176,8 @@ impl MeasuredRun {
         let scenario = planned.with_fired_faults(summary);
         if subject.protocol.run(&scenario, None, None).digest != summary.digest {
             self.diverged = Some(Box::new(scenario));
+            // The report of the hunt then has the difference itself.
+            self.outcome.warnings.retain(|warning| !is_about_differing_runs(warning.kind));
         }
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rumormill_core::internal::{
     ExplicitRecorder, ExplicitScenario, Focus, NodeLabels, RunQuotes, Timeline, add_neighbours,
-    has_too_little_to_judge, run_with_timeline, with_fired_faults,
+    has_too_little_to_judge, run_with_timeline, warn_of_differing_runs, with_fired_faults,
 };
 
 use crate::atomic_file::Draft;
@@ -112,7 +112,7 @@ pub(crate) fn run_with_requests(
         observers.0.extend(timelines.map(|timeline| timeline as &mut dyn Observer));
         observers.0.extend(requests.as_mut().map(|requests| requests as &mut dyn Observer));
 
-        let summary = run_with_stories(protocol, &scenario, observers.as_observer());
+        let mut summary = run_with_stories(protocol, &scenario, observers.as_observer());
         if let (Some(tracer), Some(overridden)) = (&mut tracer, final_report) {
             let report = Report::new(&scenario, &summary, overridden, "").to_summary();
             tracer.result(summary.ended, &serialize_report(&report));
@@ -126,7 +126,17 @@ pub(crate) fn run_with_requests(
             partial if requests.is_some() => {
                 focused.filter(|_| first.is_some_and(|first| first.digest == summary.digest)).or(partial)
             }
-            partial => record_events(protocol, &scenario, &summary).or(partial),
+            partial => {
+                let repeated = record_events(protocol, &scenario, &summary);
+                // The repetition lists the faults that have fired, so only the scenario itself is a proof.
+                if repeated.is_none()
+                    && scenario.program.is_none()
+                    && protocol.run(&scenario, None, None).digest != summary.digest
+                {
+                    warn_of_differing_runs(&mut summary);
+                }
+                repeated.or(partial)
+            }
         };
 
         let explicit = requests.map(|requests| requests.finish(&scenario, Some(&summary)));

@@ -3,14 +3,19 @@
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::process::Command;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::Poll;
 
 use rumormill_core::cluster::ms;
+use rumormill_core::run::{of, read};
+use rumormill_core::workload::echo::Echo;
 use rumormill_tokio::prelude::*;
 use tokio::sync::oneshot;
 use tokio::task::{spawn_blocking, yield_now};
 
-use crate::script::{Message, assert_says, begin, catch_failure, report, run, sleep_ms, three_nodes};
+use crate::script::{
+    Message, ONE_REQUEST, assert_says, begin, catch_failure, report, run, sleep_ms, three_nodes,
+};
 
 #[test]
 fn the_panic_of_a_detached_task_has_its_own_text_and_line() {
@@ -187,4 +192,28 @@ fn a_wrong_use_of_the_host_is_reported_at_its_line() {
 
     let text = report(async |host| host.call(NodeId(3), Message::Stored).await);
     assert_says(&text, &[&format!("panicked at {}", file!()), "n3 is not a node"]);
+}
+
+#[test]
+fn a_single_run_says_that_its_repetitions_differ() {
+    static STARTS: AtomicU64 = AtomicU64::new(1);
+    struct Unseeded;
+
+    impl AsyncNode for Unseeded {
+        const AMBIENT: Ambient = Ambient::new(|_| {}, || {});
+
+        type Workload = Echo;
+        type Config = ();
+        type Message = ();
+        type Durable = ();
+
+        async fn start(_: Host<Self>) -> Self {
+            sleep_ms(STARTS.fetch_add(1, Ordering::Relaxed)).await;
+            Unseeded
+        }
+    }
+
+    let protocol = of::<Async<Unseeded>>();
+    let summary = protocol.run(&read(protocol, "one", ONE_REQUEST).unwrap(), None, None);
+    assert_says(&summary.warnings.concat(), &["not deterministic"]);
 }

@@ -93,6 +93,23 @@ pub fn add_warnings(summary: &mut Summary, warnings: impl IntoIterator<Item = (S
     summary.warning_topics = summary.warnings.iter().map(topic_of).collect();
 }
 
+const DIFFERING_RUNS: &str = "differing runs";
+
+/// Returns whether this is the kind of the warning that a node is not deterministic.
+pub fn is_about_differing_runs(kind: WarningKind) -> bool {
+    kind == WarningKind::of(&DIFFERING_RUNS)
+}
+
+/// Warns that a repetition of a run of nodes in Rust was another run, unless the summary already does.
+pub fn warn_of_differing_runs(summary: &mut Summary) {
+    const TEXT: &str = "the node is not deterministic, so this run may not repeat. `--check-determinism` shows \
+        the first difference, and the usual causes";
+
+    if !summary.warning_kinds.values().any(|kind| is_about_differing_runs(*kind)) {
+        add_warnings(summary, [(TEXT.to_owned(), WarningKind::of(&DIFFERING_RUNS))]);
+    }
+}
+
 /// When a nemesis could inject faults, and when the run left no more time for them.
 #[derive(Clone, Copy)]
 struct NemesisTiming {

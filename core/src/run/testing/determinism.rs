@@ -46,8 +46,9 @@ pub fn advise_on_nondeterminism(ambient: AmbientKind) -> &'static str {
         }
         AmbientKind::Virtual => {
             "A handler depends on something that `AMBIENT` does not cover: look for a static that changes, as \
-             in `Uuid::now_v7`, a generator with a seed of its own, as in fastrand, ahash and hashbrown, a \
-             `HashMap` in the settings, another thread, or a memory address."
+             in `Uuid::now_v7`, a generator with a seed of its own, as in fastrand, ahash, hashbrown and \
+             `rand` before 0.8 or without its feature, such as `rand-0-9`, a `HashMap` in the settings, \
+             another thread, or a memory address."
         }
     }
 }

@@ -12,7 +12,7 @@ use super::{Judgement, RepeatedRuns, SnapshotUnsupported};
 use crate::base::rng::Reseed;
 use crate::base::time::Time;
 use crate::run::judging::Summary;
-use crate::run::judging::warnings::{WarningKind, add_warnings};
+use crate::run::judging::warnings::{WarningKind, add_warnings, warn_of_differing_runs};
 use crate::run::search::walks::{Screening, Walker};
 use crate::scenario::Scenario;
 use crate::sim::InjectionPoint;
@@ -46,21 +46,26 @@ pub(super) fn run_warm(run_once: RunOnce, scenario: &Scenario, options: RunOptio
         return first;
     }
 
-    let second = run_unwatched(run_once, scenario, &options);
-    if !is_same_run(&first, &second) {
-        let mut latest = second;
-        for _ in 2..MAX_DISCARDED_RUNS {
-            let next = run_unwatched(run_once, scenario, &options);
-            if is_same_run(&latest, &next) {
-                break;
-            }
-            latest = next;
+    let mut latest = run_unwatched(run_once, scenario, &options);
+    let mut has_repeated = is_same_run(&first, &latest);
+    if has_repeated && !is_watched {
+        return latest;
+    }
+
+    for _ in 2..MAX_DISCARDED_RUNS {
+        if has_repeated {
+            break;
         }
-    } else if !is_watched {
-        return second;
+        let next = run_unwatched(run_once, scenario, &options);
+        has_repeated = is_same_run(&latest, &next);
+        latest = next;
     }
 
     let mut kept = run_once(scenario, options);
+    // A search compares its runs by itself.
+    if is_whole && !is_same_run(&latest, &kept) && !has_repeated {
+        warn_of_differing_runs(&mut kept);
+    }
     if let Some(warning) = warn_of_discarded_run(&first, &kept) {
         add_warnings(&mut kept, [warning]);
     }
