@@ -24,6 +24,7 @@ pub use crate::node::roles::layout::{
     RoleLayout, find_role_disk, list_diskless_nodes, list_nodes_of_role, show_to_handlers,
 };
 pub use crate::node::wall_clock::{note_wall_clock_read, peek_wall_clock, take_wall_clock_read};
+pub use crate::node::wire::round_trip::{RESERVED_TYPES, mark_variant, number_variant};
 use crate::node::{Context, Node, QueuedEffect};
 
 /// Returns the queue to which a handler's notes go, if they are read.

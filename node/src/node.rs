@@ -204,6 +204,15 @@ pub trait Node: Sized + 'static {
         Vec::new()
     }
 
+    /// Returns a number below 64 for the kind of a message. By default that is its variant.
+    ///
+    /// A simulation checks that the first message of each kind can be sent as JSON, and only some of the
+    /// others. So implement this if the type of your messages wraps an enum.
+    #[inline(always)]
+    fn classify_message(message: &Self::Message) -> u64 {
+        wire::round_trip::number_variant(message)
+    }
+
     /// Returns a copy that shares no state with this node, usually `Some(self.clone())`. By default, nodes
     /// cannot be copied.
     ///

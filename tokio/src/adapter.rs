@@ -11,7 +11,9 @@ use std::ops::Deref;
 use std::rc::Rc;
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::{DROPPED_CALL_NOTE, HostKind, Starting, without_starting_nodes};
+use rumormill_node::internal::{
+    DROPPED_CALL_NOTE, HostKind, Starting, number_variant, without_starting_nodes,
+};
 use rumormill_node::node::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, Role};
 use rumormill_node::service::Answer;
 use rumormill_node::time::Time;
@@ -311,6 +313,11 @@ impl<A: AsyncNode> Node for Async<A> {
 
     fn explain_silence(&self) -> Vec<String> {
         self.runtime.describe_tasks()
+    }
+
+    /// The parts of streams get the last number, which only the largest enums share.
+    fn classify_message(envelope: &Self::Message) -> u64 {
+        envelope.message().map_or(63, number_variant)
     }
 
     fn invariants() -> Invariants<Self> {

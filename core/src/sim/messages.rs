@@ -62,7 +62,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     ) {
         let message = source.borrow();
         self.counters.sent += 1;
-        if self.serialization_check.is_due(message, self.counters.sent) {
+        if self.serialization_check.is_due(N::classify_message(message), self.counters.sent) {
             self.check_message(message);
         }
 

@@ -176,6 +176,11 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
         }
     }
 
+    #[inline(always)]
+    fn classify_message(message: &A::Message) -> u64 {
+        A::classify_message(message)
+    }
+
     fn snapshot(&self) -> Option<Self> {
         Some(Roles(match &self.0 {
             Either::First(first) => Either::First(first.snapshot()?),

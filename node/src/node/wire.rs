@@ -26,7 +26,7 @@ use crate::node::Data;
 mod flat;
 mod json_body;
 mod length;
-mod round_trip;
+pub(crate) mod round_trip;
 mod type_of;
 
 pub use flat::encoded;

@@ -217,3 +217,14 @@ fn a_single_run_says_that_its_repetitions_differ() {
     let summary = protocol.run(&read(protocol, "one", ONE_REQUEST).unwrap(), None, None);
     assert_says(&summary.warnings.concat(), &["not deterministic"]);
 }
+
+#[test]
+fn the_first_message_of_each_variant_must_have_a_form_in_json() {
+    let text = report(async |host| {
+        for _ in 0..42 {
+            host.send(NodeId(1), Message::Sleep(0));
+        }
+        host.send(NodeId(1), Message::Pairs([((1, 2), 3)].into()));
+    });
+    assert_says(&text, &["Pairs cannot be sent between processes"]);
+}

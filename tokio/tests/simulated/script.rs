@@ -1,6 +1,7 @@
 //! A node that runs the async code of a test, as the task of a request.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::time::Duration;
@@ -30,6 +31,10 @@ pub(crate) enum Message {
         number: u64,
     },
     Stored,
+    /// Maelstrom reserves this name.
+    Error,
+    /// JSON has no form for these keys.
+    Pairs(BTreeMap<(u8, u8), u8>),
 }
 
 pub(crate) struct Scripted(Host<Scripted>);
@@ -61,6 +66,7 @@ impl AsyncNode for Scripted {
                 self.0.sync().await;
                 Some(Message::Stored)
             }
+            Message::Error | Message::Pairs(_) => None,
             Message::Slept { .. } | Message::Stored => panic!("a reply has reached `on_message`"),
         }
     }

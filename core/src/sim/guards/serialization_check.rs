@@ -5,7 +5,7 @@
 //! parsed and compared. Later messages get spot checks at growing intervals, because a variant may fail only
 //! with some contents, for example once a list is no longer empty.
 
-use rumormill_node::internal::has_opaque_parts;
+use rumormill_node::internal::{has_opaque_parts, mark_variant};
 
 use crate::base::id::max_node_id;
 use crate::node::wire::{CheckedVariants, NotSerializable, check_round_trip};
@@ -46,8 +46,8 @@ impl SerializationCheck {
     /// Returns whether to check this message: it is the first of its variant, or a spot check is due.
     /// Marks the variant as checked. `sent` is the number of messages sent so far, including this one.
     #[inline(always)]
-    pub(in crate::sim) fn is_due<M>(&mut self, message: &M, sent: u64) -> bool {
-        self.messages.is_first(message) || sent >= self.next_check
+    pub(in crate::sim) fn is_due(&mut self, variant: u64, sent: u64) -> bool {
+        mark_variant(&mut self.messages, variant) || sent >= self.next_check
     }
 
     /// Returns the first payload that failed, if any.

@@ -74,7 +74,7 @@ struct RoundTripCheck<'a> {
 type PayloadParser<'a> = &'a dyn Fn(&str, &str) -> Result<(u64, Box<dyn fmt::Debug>), DecodeError>;
 
 /// Values of `type` that Maelstrom's own protocol uses, and that messages between nodes must therefore avoid.
-const RESERVED_TYPES: [&str; 5] = ["init", "init_ok", "topology", "topology_ok", "error"];
+pub const RESERVED_TYPES: [&str; 5] = ["init", "init_ok", "topology", "topology_ok", "error"];
 
 impl RoundTripCheck<'_> {
     /// Returns the payload's JSON body, or the reason why the payload cannot be sent.
@@ -171,13 +171,25 @@ impl CheckedVariants {
     /// In enums with more than 64 variants, some variants share a mark.
     #[inline(always)]
     pub fn is_first<T>(&mut self, payload: &T) -> bool {
-        let mut hasher = DiscriminantHasher(0);
-        std::mem::discriminant(payload).hash(&mut hasher);
-        let bit = 1 << (hasher.0 % 64);
-        let is_first = self.0 & bit == 0;
-        self.0 |= bit;
-        is_first
+        mark_variant(self, number_variant(payload))
     }
+}
+
+/// Marks the variant with this number as checked, and returns whether that is new.
+#[inline(always)]
+pub fn mark_variant(checked: &mut CheckedVariants, variant: u64) -> bool {
+    let bit = 1 << (variant % 64);
+    let is_first = checked.0 & bit == 0;
+    checked.0 |= bit;
+    is_first
+}
+
+/// Returns the discriminant of an enum, or one number for all values of another type.
+#[inline(always)]
+pub fn number_variant<T>(payload: &T) -> u64 {
+    let mut hasher = DiscriminantHasher(0);
+    std::mem::discriminant(payload).hash(&mut hasher);
+    hasher.0
 }
 
 /// An identity hasher, used to read the integer value of a `mem::Discriminant`.
