@@ -228,3 +228,8 @@ fn the_first_message_of_each_variant_must_have_a_form_in_json() {
     });
     assert_says(&text, &["Pairs cannot be sent between processes"]);
 }
+
+#[test]
+fn a_variant_may_have_a_name_that_maelstrom_reserves() {
+    rumormill_node::wire::check_round_trip(&rumormill_tokio::Envelope::of_send(Message::Error)).unwrap();
+}
