@@ -4,7 +4,7 @@
 pub use crate::base::id::labels::{NodeLabels, label_of, with_shown_labels};
 pub use crate::node::adapters::{
     BlockingThread, BlockingWait, DROPPED_CALL_NOTE, DetachedContext, HostKind, PANIC_FILTER, Starting,
-    forward_panic, locate_panic, without_starting_nodes,
+    UNTIL_WOKEN, forward_panic, locate_panic, without_starting_nodes,
 };
 pub use crate::node::ambient::{AmbientKind, AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 use crate::node::file_operation::FileOperation;
@@ -23,6 +23,7 @@ pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, 
 pub use crate::node::roles::layout::{
     RoleLayout, find_role_disk, list_diskless_nodes, list_nodes_of_role, show_to_handlers,
 };
+pub use crate::node::stdio::sleeper::offer_sleep;
 pub use crate::node::wall_clock::{note_wall_clock_read, peek_wall_clock, take_wall_clock_read};
 pub use crate::node::wire::round_trip::{RESERVED_TYPES, mark_variant, number_variant};
 use crate::node::{Context, Node, QueuedEffect};

@@ -227,7 +227,7 @@ impl<A: AsyncNode> Node for Async<A> {
     fn start(_: &A::Config, disk: A::Durable, ctx: &mut Context<'_, Self>) -> Self {
         let runtime = Runtime::new(HostKind::of(ctx), ctx.monotonic_now(), ctx.rng().next_word());
         let spawner = runtime.spawner();
-        let host = Host::new(disk.clone(), ctx);
+        let host = Host::new(disk.clone(), runtime.host_waker(), ctx);
         let instance = Rc::new(Instance {
             host: host.clone(),
             spawner: spawner.clone(),

@@ -3,6 +3,8 @@
 
 use std::future::pending;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, TryLockError};
+use std::task::Waker;
+use std::time::Instant;
 use std::{fmt, io};
 
 use rumormill_node::internal::{
@@ -11,7 +13,7 @@ use rumormill_node::internal::{
 use rumormill_node::node::{Call, Context, Neighbours, Node, Rejection};
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::service::{Answer, Ask, Service};
-use rumormill_node::time::Time;
+use rumormill_node::time::{Span, Time};
 use rumormill_node::{Members, NodeId};
 use tokio::sync::oneshot;
 
@@ -29,12 +31,21 @@ pub struct Host<A: AsyncNode>(Arc<Shared<A>>);
 
 struct Shared<A: AsyncNode> {
     kind: HostKind,
+    sleeping: Option<SleepingHost>,
     me: NodeId,
     members: Members,
     config: A::Config,
     disk: Mutex<A::Durable>,
     state: Mutex<State<A>>,
     streams: OnceLock<Streams>,
+}
+
+/// An event loop that runs no handler while the node is idle, although other threads may use the host.
+struct SleepingHost {
+    waker: Waker,
+    started: Instant,
+    /// The wall clock at that instant.
+    start_time: Time,
 }
 
 pub(crate) struct State<A: AsyncNode> {
@@ -99,7 +110,10 @@ impl<A: AsyncNode> Host<A> {
     /// `tokio::time::Instant` is the node's monotonic clock.
     pub fn now(&self) -> Time {
         note_wall_clock_read();
-        self.state().now
+        match &self.0.sleeping {
+            Some(host) => host.start_time + Span::from(host.started.elapsed()),
+            None => self.state().now,
+        }
     }
 
     /// Returns a new generator of random numbers, which follows from the seed of the run.
@@ -121,6 +135,7 @@ impl<A: AsyncNode> Host<A> {
         let context = self.state().context.clone();
         if let Some(context) = context {
             context.note(&text);
+            self.request_handler();
         }
     }
 
@@ -164,6 +179,7 @@ impl<A: AsyncNode> Host<A> {
         }
 
         state.calls.begin(nodes);
+        self.request_handler();
         Replies { host: self.clone(), id }
     }
 
@@ -220,7 +236,7 @@ impl<A: AsyncNode> Host<A> {
         wait_unless_crashed(synced)
     }
 
-    pub(crate) fn new(disk: A::Durable, ctx: &mut Context<'_, Async<A>>) -> Host<A> {
+    pub(crate) fn new(disk: A::Durable, waker: Option<Waker>, ctx: &mut Context<'_, Async<A>>) -> Host<A> {
         let state = State {
             effects: Vec::new(),
             calls: Calls::new(ctx.rng().next_word()),
@@ -231,6 +247,11 @@ impl<A: AsyncNode> Host<A> {
         };
         let host = Host(Arc::new(Shared {
             kind: HostKind::of(ctx),
+            sleeping: waker.map(|waker| SleepingHost {
+                waker,
+                started: Instant::now(),
+                start_time: state.now,
+            }),
             me: ctx.me(),
             members: ctx.nodes().clone(),
             config: ctx.config().clone(),
@@ -283,6 +304,14 @@ impl<A: AsyncNode> Host<A> {
 
     pub(crate) fn push(&self, effect: Effect<A>) {
         self.state().effects.push(effect);
+        self.request_handler();
+    }
+
+    /// Ends the sleep of a served node, so that it passes on what has been queued.
+    fn request_handler(&self) {
+        if let Some(host) = &self.0.sleeping {
+            host.waker.wake_by_ref();
+        }
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, State<A>> {

@@ -1,9 +1,10 @@
 //! An async node has the same effects in the simulator and when it is served.
 //! The gate also runs this file without `--cfg tokio_unstable`, as a shipped node is built.
 
+use std::io::{self, Cursor, Write};
 use std::time::{Duration, Instant};
 
-use rumormill_node::stdio::Stdio;
+use rumormill_node::stdio::{Stdio, serve};
 use rumormill_node::workload::echo::{Echo, Request, Response};
 use rumormill_tokio::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,10 @@ impl AsyncNode for Adder {
     async fn on_request(&self, Request::Echo { echo }: Request) -> Result<Response, Rejection> {
         let text = match echo.read::<String>().as_deref() {
             Ok("add") => self.add().await,
+            Ok("nap") => {
+                tokio::time::sleep(10 * NAP).await;
+                Ok("awake".to_owned())
+            }
             Ok("socket") => use_real_socket().await,
             _ => panic!("an unknown request"),
         };
@@ -159,6 +164,49 @@ fn a_served_node_may_use_real_sockets() {
 #[should_panic = "an unknown request"]
 fn a_panic_in_a_request_ends_a_served_node() {
     Served::start().call(0, json!({ "type": "echo", "echo": "other" }));
+}
+
+/// The output of `serve`, which flushes it twice in each turn of its loop.
+#[derive(Default)]
+struct Output {
+    text: String,
+    flush_count: usize,
+}
+
+impl Write for Output {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.text += &String::from_utf8_lossy(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.flush_count += 1;
+        Ok(())
+    }
+}
+
+/// Serves n0 of three nodes, whose input ends after these requests. Returns its output and its log.
+fn serve_requests<A: AsyncNode>(config: A::Config, bodies: &[Json]) -> (Output, String) {
+    let init = json!({ "type": "init", "node_id": "n0", "node_ids": ["n0", "n1", "n2"] });
+    let mut input = String::new();
+    for mut body in [&[init], bodies].concat() {
+        body["msg_id"] = json!(1);
+        input += &format!("{}\n", json!({ "src": "c0", "dest": "n0", "body": body }));
+    }
+
+    let mut output = Output::default();
+    let mut log = Output::default();
+    let host = Stdio::new::<Async<A>>(config, 0);
+    serve(host, Box::new(Cursor::new(input)), &mut output, &mut log).expect("the output is in memory");
+    (output, log.text)
+}
+
+#[test]
+fn a_served_node_finishes_its_requests_after_the_input_and_sleeps_meanwhile() {
+    let requests = ["nap", "socket"].map(|echo| json!({ "type": "echo", "echo": echo }));
+    let (output, log) = serve_requests::<Adder>((), &requests);
+    assert!(output.text.contains("awake") && output.text.contains("4 bytes"), "{log}");
+    assert!(output.flush_count < 100, "{} flushes", output.flush_count);
 }
 
 #[cfg(not(tokio_unstable))]

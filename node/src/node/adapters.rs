@@ -11,10 +11,13 @@ use super::log::NoteSink;
 use super::rare_paths::SwitchSlot;
 use super::{Context, Invariants, Node};
 use crate::base::id::NodeId;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 
 /// The note of a handler that discards a reply, because nothing waits for it any more.
 pub const DROPPED_CALL_NOTE: &str = "ignores the reply: its call was dropped";
+
+/// The delay of a timer that fires when the sleep of a served node ends. No parsed span is as long.
+pub const UNTIL_WOKEN: Span = Span::from_nanos(1 << 62);
 
 /// The kind of host that calls a handler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

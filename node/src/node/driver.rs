@@ -10,7 +10,8 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
-use crate::node::log::{LogLine, LogQueue};
+use crate::node::adapters::UNTIL_WOKEN;
+use crate::node::log::{LogLine, LogQueue, NoteSink};
 use crate::node::owned_node::OwnedNode;
 use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Ask, Service};
@@ -72,6 +73,8 @@ pub struct Driver<N: Node> {
     /// The effects of the start until they are released, with the deadline for that.
     held_start: Option<(Time, Outbox<N>)>,
     timers: Timers<N::Timer>,
+    /// The timer that the node has set to [`UNTIL_WOKEN`].
+    idle_timer: Option<N::Timer>,
     /// The timers of background syncs.
     /// Unlike other timers, they cannot be cancelled, and equal ones do not replace each other.
     sync_timers: VecDeque<(Due, N::Timer)>,
@@ -166,6 +169,7 @@ impl<N: Node> Driver<N> {
             env,
             held_start: Some((now + MAX_START_DELAY, outbox)),
             timers: Timers::new(),
+            idle_timer: None,
             sync_timers: VecDeque::new(),
             own_messages: VecDeque::new(),
             actions: VecDeque::new(),
@@ -295,6 +299,19 @@ impl<N: Node> Driver<N> {
         Some(action)
     }
 
+    /// If the node is idle, calls `sleep`, makes the timer due that ends its idleness, and returns true.
+    pub(super) fn sleep_if_idle(&mut self, now: Time, sleep: &mut dyn FnMut()) -> bool {
+        let Some(timer) = self.idle_timer.take() else { return false };
+
+        // A task that has just become ready may run during the sleep, and write to the log.
+        let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
+        let _scope = NoteSink(Some(self.log.clone())).begin_scope(self.env.me, now);
+        sleep();
+
+        self.timers.set(timer, Span::ZERO, HandlerTime::on_time(now), self.stores.queued);
+        true
+    }
+
     /// Drops the pending stores, for a host without a disk. This saves a copy of the state for each input.
     pub(super) fn skip_stores(&mut self) {
         self.needs_store = false;
@@ -383,6 +400,10 @@ impl<N: Node> Driver<N> {
                 }
                 Effect::Ask(service, id, ask) => self.actions.push_back(Action::Ask(service, id, ask)),
                 Effect::Emit(event) => self.actions.push_back(Action::Emit(event)),
+                Effect::SetTimer(timer, UNTIL_WOKEN) => {
+                    self.timers.cancel(timer);
+                    self.idle_timer = Some(timer);
+                }
                 Effect::SetTimer(timer, delay) => self.timers.set(timer, delay, time, store_count),
                 Effect::CancelTimer(timer) => self.timers.cancel(timer),
             }

@@ -24,6 +24,7 @@ mod erased_node;
 mod event_loop;
 mod extra_requests;
 mod output;
+pub(crate) mod sleeper;
 
 pub use crate::node::wire::LONGEST_LINE;
 pub use event_loop::{Failure, serve, serve_with_data};
@@ -172,6 +173,14 @@ impl Stdio {
     }
 
     crate::former_name!(too_long => skip_long_line(self: &mut Self));
+
+    /// Returns the number of requests that the node has not answered.
+    fn count_open_calls(&self) -> usize {
+        match &self.state {
+            InitState::Waiting { .. } => 0,
+            InitState::Running(running) => running.calls.len(),
+        }
+    }
 
     /// Counts the current line as skipped, and logs the reason with the line number.
     fn skip_line(&mut self, reason: &str) {

@@ -77,6 +77,9 @@ pub(super) trait ErasedNode {
 
     fn fire_timers(&mut self, now: Time);
 
+    /// Does what [`Driver::sleep_if_idle`] does.
+    fn sleep_if_idle(&mut self, now: Time, sleep: &mut dyn FnMut()) -> bool;
+
     /// Returns the time at which the next timer is due.
     fn next_timer(&self) -> Option<Time>;
 
@@ -195,6 +198,10 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         if let Some(driver) = &mut self.driver {
             driver.fire_timers(now);
         }
+    }
+
+    fn sleep_if_idle(&mut self, now: Time, sleep: &mut dyn FnMut()) -> bool {
+        self.driver.as_mut().is_some_and(|driver| driver.sleep_if_idle(now, sleep))
     }
 
     fn next_timer(&self) -> Option<Time> {

@@ -5,10 +5,13 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::ops::ControlFlow;
-use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Instant;
 
+use super::sleeper::{InputWaker, SleepOffers};
 use super::{LONGEST_LINE, Output, Stdio};
+use crate::base::text::format_count;
 use crate::base::time::{Span, Time};
 use crate::node::data_folder::{DataError, DataFolder};
 use crate::node::wire::NotSerializable;
@@ -16,11 +19,15 @@ use crate::node::wire::NotSerializable;
 /// Maximum number of lines that the reader thread has read and the node has not handled yet.
 const MAX_UNREAD_LINES: usize = 32;
 
+/// Maximum time for which a node with tasks may finish its open requests after the end of the input.
+const MAX_DRAIN_TIME: Span = Span::from_secs(5);
+
 /// An event from the reader thread.
 enum ReaderEvent {
     Line(Vec<u8>),
     TooLong,
     Failed(io::Error),
+    Ended,
 }
 
 /// An error that ends [`serve`].
@@ -63,6 +70,9 @@ pub fn serve_with_data(
 
 /// Serves a node until `input` ends or `output` is closed. Both are normal ends, not errors.
 ///
+/// At the end of the input, an async node gets up to 5 s for its open requests. If any stay without a
+/// response, a line in `log` says so.
+///
 /// # Errors
 /// If reading or writing fails for another reason, if the reader thread cannot be created, or if a message
 /// cannot be sent as JSON.
@@ -77,25 +87,34 @@ pub fn serve(
     }
 
     let (sender, receiver) = sync_channel(MAX_UNREAD_LINES);
+    let waker = InputWaker::default();
+    let offers = SleepOffers::open(waker.clone());
+    // This sender stays, so that the loop can still wait for timers after the end of the input.
+    let of_reader = sender.clone();
     // All handlers run on the current thread.
-    let reader = std::thread::Builder::new().spawn(move || read_lines(input, &sender));
+    let reader = std::thread::Builder::new().spawn(move || {
+        // A reader that panics has ended, too.
+        _ = catch_unwind(AssertUnwindSafe(|| read_lines(input, &of_reader, &waker)));
+        _ = of_reader.send(ReaderEvent::Ended);
+        waker.wake();
+    });
     reader.map_err(Failure::NoThread)?;
 
     // With a data folder, the clock counts from the node's first start.
     let clock = Clock::start(host.folder.as_ref().map_or(Span::ZERO, DataFolder::age));
 
+    let mut stop_at = None;
     loop {
-        let event = match host.next_timer() {
-            None => receiver.recv().map_err(RecvTimeoutError::from),
-            Some(due) => receiver.recv_timeout(due.since(clock.now()).into()),
-        };
-        let is_input_open = !matches!(event, Err(RecvTimeoutError::Disconnected));
-
-        match event {
-            Ok(ReaderEvent::Line(line)) => host.line(&line, clock.now()),
-            Ok(ReaderEvent::TooLong) => host.skip_long_line(),
-            Ok(ReaderEvent::Failed(error)) => return Err(error.into()),
-            Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
+        let deadline = host.next_timer().into_iter().chain(stop_at).min();
+        match wait_for_event(&mut host, &receiver, &offers, &clock, deadline) {
+            Some(ReaderEvent::Line(line)) => host.line(&line, clock.now()),
+            Some(ReaderEvent::TooLong) => host.skip_long_line(),
+            Some(ReaderEvent::Failed(error)) => return Err(error.into()),
+            Some(ReaderEvent::Ended) if offers.accepted().is_some() => {
+                stop_at = Some(clock.now() + MAX_DRAIN_TIME)
+            }
+            Some(ReaderEvent::Ended) => stop_at = Some(clock.now()),
+            None => {}
         }
 
         // The driver takes a store for finished once the host has it, so no timer may fire before this.
@@ -104,9 +123,47 @@ pub fn serve(
         }
 
         host.fire(clock.now());
-        if flush(&mut host, output, log)?.is_break() || !is_input_open {
+        if flush(&mut host, output, log)?.is_break() {
             return Ok(());
         }
+
+        if stop_at.is_some_and(|time| host.count_open_calls() == 0 || clock.now() >= time) {
+            break;
+        }
+    }
+
+    if let count @ 1.. = host.count_open_calls() {
+        let requests = format_count(count as u64, "request");
+        _ = writeln!(log, "rumormill: the input has ended, and {requests} got no response");
+    }
+    Ok(())
+}
+
+/// Returns the next event of the reader, or `None` if timers may be due first.
+fn wait_for_event(
+    host: &mut Stdio,
+    receiver: &Receiver<ReaderEvent>,
+    offers: &SleepOffers,
+    clock: &Clock,
+    deadline: Option<Time>,
+) -> Option<ReaderEvent> {
+    if let Some(sleep) = offers.accepted() {
+        let now = clock.now();
+        let limit = deadline.unwrap_or(Time::MAX).since(now);
+        let event = receiver.try_recv().ok();
+        let was_idle = host.node.sleep_if_idle(now, &mut || {
+            if event.is_none() && !limit.is_zero() {
+                sleep(limit);
+            }
+        });
+        if was_idle || event.is_some() {
+            return event.or_else(|| receiver.try_recv().ok());
+        }
+    }
+
+    match deadline {
+        None => receiver.recv().ok(),
+        Some(due) => receiver.recv_timeout(due.since(clock.now()).into()).ok(),
     }
 }
 
@@ -171,7 +228,7 @@ fn store_and_write(host: &mut Stdio, last_lines: &[u8], output: &mut dyn Write) 
 }
 
 /// Reads lines and sends them to the event loop, until the input ends or the event loop has ended.
-fn read_lines(input: Box<dyn Read + Send>, sender: &SyncSender<ReaderEvent>) {
+fn read_lines(input: Box<dyn Read + Send>, sender: &SyncSender<ReaderEvent>, waker: &InputWaker) {
     let mut input = BufReader::with_capacity(1 << 16, input);
     loop {
         let mut line = Vec::new();
@@ -190,5 +247,6 @@ fn read_lines(input: Box<dyn Read + Send>, sender: &SyncSender<ReaderEvent>) {
         if sender.send(event).is_err() || failed {
             return;
         }
+        waker.wake();
     }
 }
