@@ -28,6 +28,9 @@ use crate::{AsyncNode, AsyncRole, Envelope, Host, RequestOf};
 /// Maximum number of unfinished syncs. Further ones are combined, so that a slow disk builds no backlog.
 const MAX_SYNCS: u64 = 2;
 
+const EARLY_NEIGHBOURS: &str = "warning: `neighbours()` has returned all peers, because the topology has arrived \
+    only now. If the node keeps that list, call `wait_for_topology().await` first";
+
 /// The [`Node`] that runs the [`AsyncNode`] `A`. It dereferences to `A`, for invariants and tests.
 pub struct Async<A: AsyncNode> {
     runtime: Runtime,
@@ -251,6 +254,7 @@ impl<A: AsyncNode> Node for Async<A> {
     }
 
     fn on_request(&mut self, request: RequestOf<A>, call: Call, ctx: &mut Context<'_, Self>) {
+        self.host.end_wait_for_topology();
         self.handle(Input::Request(request, call), ctx);
     }
 
@@ -294,6 +298,12 @@ impl<A: AsyncNode> Node for Async<A> {
 
     fn on_topology(&mut self, ctx: &mut Context<'_, Self>) {
         self.host.set_neighbours(ctx.neighbours());
+        if self.host.has_read_wrong_neighbours() {
+            ctx.note(EARLY_NEIGHBOURS);
+        }
+        if self.host.end_wait_for_topology() {
+            self.run(ctx, || {});
+        }
     }
 
     fn on_answer(&mut self, question: u64, answer: Result<Answer, Rejection>, ctx: &mut Context<'_, Self>) {

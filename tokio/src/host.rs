@@ -55,6 +55,9 @@ pub(crate) struct State<A: AsyncNode> {
     context: Option<DetachedContext>,
     /// `None` if all peers are neighbours.
     neighbours: Option<Vec<NodeId>>,
+    /// The tasks that wait for the topology of a real node. `None` once no topology is expected any more.
+    topology_waiters: Option<Vec<oneshot::Sender<()>>>,
+    has_read_neighbours: bool,
     now: Time,
     next_seed: u64,
 }
@@ -90,8 +93,26 @@ impl<A: AsyncNode> Host<A> {
     }
 
     /// Returns this node's neighbours in the scenario's topology.
+    ///
+    /// A real node gets its topology only after its start, and until then all peers are neighbours. So call
+    /// [`wait_for_topology`](Host::wait_for_topology) before you keep the result.
     pub fn neighbours(&self) -> Vec<NodeId> {
-        self.state().neighbours.clone().unwrap_or_else(|| self.peers().collect())
+        let mut state = self.state();
+        state.has_read_neighbours = true;
+        state.neighbours.clone().unwrap_or_else(|| self.peers().collect())
+    }
+
+    /// Waits until the [neighbours](Host::neighbours) are known. It may be called in `start`.
+    ///
+    /// A simulated node knows them at once. A real one waits for Maelstrom's `topology`, or for its first
+    /// request, because some workloads have no topology.
+    pub async fn wait_for_topology(&self) {
+        let (sender, known) = oneshot::channel();
+        match &mut self.state().topology_waiters {
+            Some(waiters) => waiters.push(sender),
+            None => return,
+        }
+        wait_unless_crashed(known).await;
     }
 
     /// Returns the members that have the role `R` in a cluster of the type `C`.
@@ -242,6 +263,8 @@ impl<A: AsyncNode> Host<A> {
             calls: Calls::new(ctx.rng().next_word()),
             context: None,
             neighbours: None,
+            topology_waiters: (HostKind::of(ctx) == HostKind::Real).then(Vec::new),
+            has_read_neighbours: false,
             now: peek_wall_clock(ctx),
             next_seed: 0,
         };
@@ -273,6 +296,27 @@ impl<A: AsyncNode> Host<A> {
             Neighbours::All(..) => None,
             Neighbours::Listed(nodes) => Some(nodes.to_vec()),
         };
+    }
+
+    /// Returns whether the node has read its neighbours while it expected a topology, and that differs.
+    pub(crate) fn has_read_wrong_neighbours(&self) -> bool {
+        let state = self.state();
+        let is_sparse = state.neighbours.as_ref().is_some_and(|nodes| nodes.len() < self.peers().count());
+        state.topology_waiters.is_some() && state.has_read_neighbours && is_sparse
+    }
+
+    /// Wakes the tasks that wait for the topology, and returns whether there are any.
+    pub(crate) fn end_wait_for_topology(&self) -> bool {
+        if self.0.kind == HostKind::Simulated {
+            return false;
+        }
+
+        let waiters = self.state().topology_waiters.take().unwrap_or_default();
+        let has_waiters = !waiters.is_empty();
+        for waiter in waiters {
+            _ = waiter.send(());
+        }
+        has_waiters
     }
 
     /// Gives the tasks the time, the log and the random numbers of a handler.

@@ -209,6 +209,40 @@ fn a_served_node_finishes_its_requests_after_the_input_and_sleeps_meanwhile() {
     assert!(output.flush_count < 100, "{} flushes", output.flush_count);
 }
 
+/// A node that counts its neighbours at its start. Its setting says whether it first waits for them.
+struct Neighbourly(usize);
+
+impl AsyncNode for Neighbourly {
+    type Workload = Echo;
+    type Config = bool;
+    type Message = ();
+    type Durable = ();
+
+    async fn start(host: Host<Self>) -> Self {
+        if *host.config() {
+            host.wait_for_topology().await;
+        }
+        Neighbourly(host.neighbours().len())
+    }
+
+    async fn on_request(&self, _: Request) -> Result<Response, Rejection> {
+        Ok(Response::EchoOk { echo: (self.0 as i64).into() })
+    }
+}
+
+#[test]
+fn a_served_node_waits_for_its_topology_or_gets_a_warning() {
+    let requests =
+        [json!({ "type": "topology", "topology": { "n0": ["n1"] } }), json!({ "type": "echo", "echo": 0 })];
+    for (waits, requests, count) in
+        [(true, &requests[..], 1), (true, &requests[1..], 2), (false, &requests[..], 2)]
+    {
+        let (output, log) = serve_requests::<Neighbourly>(waits, requests);
+        assert!(output.text.contains(&format!(r#""echo": {count}"#)), "{}", output.text);
+        assert_eq!(log.contains("wait_for_topology"), !waits);
+    }
+}
+
 #[cfg(not(tokio_unstable))]
 #[test]
 #[should_panic = "under `[build]` in .cargo/config.toml"]
