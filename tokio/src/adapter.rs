@@ -228,7 +228,8 @@ impl<A: AsyncNode> Node for Async<A> {
     type Durable = A::Durable;
 
     fn start(_: &A::Config, disk: A::Durable, ctx: &mut Context<'_, Self>) -> Self {
-        let runtime = Runtime::new(HostKind::of(ctx), ctx.monotonic_now(), ctx.rng().next_word());
+        let runtime =
+            Runtime::new(HostKind::of(ctx), ctx.monotonic_now(), ctx.rng().next_word(), A::ALLOWED_PANICS);
         let spawner = runtime.spawner();
         let host = Host::new(disk.clone(), runtime.host_waker(), ctx);
         let instance = Rc::new(Instance {

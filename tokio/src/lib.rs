@@ -118,6 +118,12 @@ pub trait AsyncNode: Sized + 'static {
     /// If the node or its dependencies use them, set this to `rumormill_ambient::VIRTUAL`.
     const AMBIENT: Ambient = Ambient::REAL;
 
+    /// The beginnings of the messages of panics that the node handles, as through a `JoinError`.
+    ///
+    /// In a simulation, such a panic ends only the task that the node has spawned. If the list is not empty,
+    /// any other panic fails the run, even one that the node catches.
+    const ALLOWED_PANICS: &'static [&'static str] = &[];
+
     /// The time for which a peer may be silent before all streams to it fail.
     /// Lost data is sent again after a tenth of it.
     const STREAM_TIMEOUT: Duration = Duration::from_secs(2);

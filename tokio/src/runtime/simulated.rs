@@ -13,7 +13,7 @@ use rumormill_node::internal::BlockingWait;
 use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
 use tokio::runtime::event_loop::LocalEventLoop;
-use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, RuntimeMetrics, UnhandledPanic};
+use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, RuntimeMetrics};
 use tokio::task::coop::poll_proceed;
 
 use super::Turn;
@@ -22,7 +22,7 @@ mod panics;
 mod tasks;
 mod threads;
 
-use panics::{PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
+use panics::{AllowedPanics, PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
 use tasks::{Origin, Tasks};
 use threads::{Failure, Shared, check_blocking_task, control_threads};
 
@@ -64,26 +64,26 @@ pub(crate) struct Simulated {
 }
 
 impl Simulated {
-    pub(super) fn start(now: Time, seed: u64) -> Simulated {
+    pub(super) fn start(now: Time, seed: u64, allowed_panics: &'static [&'static str]) -> Simulated {
         assert!(
             Handle::try_current().is_err(),
             "a simulation cannot run inside a runtime of tokio. Use `#[test]` instead of `#[tokio::test]`, \
              and no `#[tokio::main]`"
         );
         assert!(BUDGET.is_some(), "{MISFIT}");
-        Simulated::new(now, seed)
+        Simulated::new(now, seed, AllowedPanics(allowed_panics))
     }
 
-    fn new(now: Time, seed: u64) -> Simulated {
+    fn new(now: Time, seed: u64, allowed_panics: AllowedPanics) -> Simulated {
         let (permits, receiver) = mpsc::channel();
-        let shared = Arc::new(Shared::new(receiver));
+        let shared = Arc::new(Shared::new(receiver, allowed_panics));
 
         let mut builder = Builder::new_current_thread();
         builder
             .enable_time()
             .start_paused(true)
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
-            .unhandled_panic(UnhandledPanic::ShutdownRuntime)
+            .unhandled_panic(allowed_panics.to_policy())
             .on_before_task_poll(|task| begin_poll(task.id(), task.spawned_at()))
             .on_after_task_poll(|_| end_poll())
             .on_task_terminate(|task| {
@@ -179,8 +179,9 @@ impl Simulated {
     /// Runs one batch of tasks, and returns their number. If one panics, so does this, with its text.
     fn tick(&mut self, max_polls: usize, begin: &mut dyn FnMut()) -> usize {
         let remote_wakes = self.metrics.remote_schedule_count();
-        let (poll_count, ()) =
-            self.tasks.record(|| propagate_panics(|| self.tokio.tick_with(max_polls, begin)));
+        let (poll_count, ()) = self.tasks.record(|| {
+            propagate_panics(self.shared.allowed_panics, || self.tokio.tick_with(max_polls, begin))
+        });
         if self.metrics.remote_schedule_count() != remote_wakes {
             Failure::Wake.raise();
         }
@@ -256,7 +257,7 @@ fn probe_tokio() -> Option<u64> {
     const MAX_BUDGET: u64 = 10_000;
     const SLEEP: Duration = Duration::from_millis(10);
 
-    let mut runtime = Simulated::new(Time::ZERO, 0);
+    let mut runtime = Simulated::new(Time::ZERO, 0, AllowedPanics(&[]));
     let (sender, budget) = mpsc::channel();
     runtime.tokio.spawn_local(tokio::task::coop::unconstrained(async { tokio::time::sleep(SLEEP).await }));
     runtime.tokio.spawn_local(async move { sender.send(spend_budget(MAX_BUDGET)) });

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::Poll;
 
 use rumormill_core::cluster::ms;
-use rumormill_core::run::{of, read};
-use rumormill_core::workload::echo::Echo;
+use rumormill_core::run::{assert_seeds_pass, of, read};
+use rumormill_core::workload::echo::{Echo, Request, Response};
 use rumormill_tokio::prelude::*;
 use tokio::sync::oneshot;
 use tokio::task::{spawn_blocking, yield_now};
@@ -37,6 +37,71 @@ fn a_caught_panic_is_no_failure() {
     let in_task =
         async |_| tokio::spawn(async { std::panic::catch_unwind(|| panic!("caught")).is_err() }).await;
     assert!(run(0, in_task).unwrap());
+}
+
+#[test]
+fn a_panic_in_the_destructor_of_an_aborted_task_fails_the_run() {
+    struct Guard;
+
+    impl Drop for Guard {
+        fn drop(&mut self) {
+            panic!("half done");
+        }
+    }
+
+    let text = report(async |_| {
+        let task = tokio::spawn(async {
+            let _guard = Guard;
+            sleep_ms(1_000).await;
+        });
+        sleep_ms(10).await;
+        task.abort();
+    });
+    assert_says(&text, &[&format!("n0 panicked at {}", file!()), "half done"]);
+}
+
+/// A node that handles the panics of two workers, and then makes the mistake that its setting names.
+struct Supervisor;
+
+impl AsyncNode for Supervisor {
+    const ALLOWED_PANICS: &[&str] = &["a bad job"];
+
+    type Workload = Echo;
+    type Config = Option<String>;
+    type Message = ();
+    type Durable = ();
+
+    async fn start(host: Host<Self>) -> Self {
+        assert!(spawn_blocking(|| panic!("a bad job: 1")).await.is_err());
+        let result: Result<(), _> = tokio::spawn(async { panic!("a bad job: 2") }).await;
+        match host.config().as_deref() {
+            Some("the planted bug") => drop(tokio::spawn(panic_as_planted())),
+            Some("not handled") => drop(tokio::spawn(async { result.expect("not handled") })),
+            Some(text) => panic!("{text}"),
+            None => assert!(result.is_err()),
+        }
+        Supervisor
+    }
+
+    async fn on_request(&self, Request::Echo { echo }: Request) -> Result<Response, Rejection> {
+        Ok(Response::EchoOk { echo })
+    }
+}
+
+#[test]
+fn only_the_listed_panics_of_spawned_tasks_are_allowed() {
+    fn supervise(mistake: Option<&str>) {
+        let scenario = ONE_REQUEST.replace("null", &serde_json::json!(mistake).to_string());
+        assert_seeds_pass::<Async<Supervisor>>(&scenario, 0..1);
+    }
+
+    supervise(None);
+    for mistake in ["the planted bug", "not handled", "a bad job in `start`"] {
+        assert_says(
+            &catch_failure(|| supervise(Some(mistake))),
+            &[&format!("panicked at {}", file!()), mistake],
+        );
+    }
 }
 
 const PLANTED_LINE: u32 = line!() + 2;

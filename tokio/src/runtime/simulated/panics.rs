@@ -1,5 +1,6 @@
 //! Turns the panic of a task into one of the handler, with its own text and line.
 
+use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, resume_unwind};
@@ -7,6 +8,7 @@ use std::pin::pin;
 use std::task::Poll;
 
 use rumormill_node::internal::PANIC_FILTER;
+use tokio::runtime::UnhandledPanic;
 
 use super::threads::{Failure, find_owner};
 
@@ -14,12 +16,50 @@ const NO_MESSAGE: &str = "without a message";
 const SOCKETS: &str = "`tokio::net`, `tokio::process` and `tokio::signal` cannot be simulated. Use \
     `Host::listen` and `Host::connect` for TCP, and `Host::send` for UDP";
 
+/// The beginnings of the messages of panics that a node handles.
+#[derive(Clone, Copy)]
+pub(super) struct AllowedPanics(pub(super) &'static [&'static str]);
+
+impl AllowedPanics {
+    /// tokio tells that a task has not caught its panic only by shutting down. If some tasks may panic, the
+    /// hook must decide instead.
+    pub(super) fn to_policy(self) -> UnhandledPanic {
+        if self.0.is_empty() { UnhandledPanic::ShutdownRuntime } else { UnhandledPanic::Ignore }
+    }
+
+    /// Only the beginning counts, because the `unwrap` of a `JoinError` quotes the first panic.
+    fn contains(self, text: &str) -> bool {
+        self.0.iter().any(|beginning| text.starts_with(beginning))
+    }
+}
+
+/// A panic of a task that may still be caught.
+struct TaskPanic {
+    text: String,
+    stack: Backtrace,
+}
+
+impl TaskPanic {
+    /// Returns whether tokio was dropping the task or its output, as after an abort.
+    ///
+    /// tokio catches such a panic, and no hook tells it from one that the task has caught itself. Only the
+    /// names on the stack do, so it stays unnoticed in a program without symbols.
+    fn is_in_destructor(&self) -> bool {
+        const NAMES: [&str; 4] = ["::Stage<", "::set_stage", "::drop_future_or_output", "::cancel_task"];
+        let stack = self.stack.to_string();
+        let mut frames = stack.lines().filter(|frame| frame.contains("tokio::runtime::task::"));
+        frames.any(|frame| NAMES.iter().any(|name| frame.contains(name)))
+    }
+}
+
 /// What the thread of a simulation is doing.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Phase {
     Outside,
     InScheduler,
     InTask(tokio::task::Id),
+    /// The task that is being polled has begun a panic that is not among the allowed ones.
+    Unwinding,
     /// [`catch_panic`] has caught the panic of the task that is being polled.
     Panicked,
     Crashing,
@@ -27,25 +67,31 @@ pub(super) enum Phase {
 
 thread_local! {
     pub(super) static PHASE: Cell<Phase> = const { Cell::new(Phase::Outside) };
+    static ALLOWED: Cell<AllowedPanics> = const { Cell::new(AllowedPanics(&[])) };
+    /// The panics of the present batch of tasks, about which tokio decides.
+    static UNDECIDED: RefCell<Vec<TaskPanic>> = const { RefCell::new(Vec::new()) };
     static PANIC_TEXT: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 /// Calls `poll`, which polls tasks. If one of them panics, so does this, with its text.
-pub(super) fn propagate_panics<T>(poll: impl FnOnce() -> T) -> T {
+pub(super) fn propagate_panics<T>(allowed: AllowedPanics, poll: impl FnOnce() -> T) -> T {
+    ALLOWED.set(allowed);
     PHASE.set(Phase::InScheduler);
     let result = catch_unwind(AssertUnwindSafe(poll));
     PHASE.set(Phase::Outside);
 
-    match (result, PANIC_TEXT.take()) {
-        (Ok(result), _) => result,
-        (Err(_), Some(text)) => resume_unwind(Box::new(explain_panic(text))),
-        (Err(panic), None) => resume_unwind(panic),
+    let Some(text) = PANIC_TEXT.take() else { return result.unwrap_or_else(|panic| resume_unwind(panic)) };
+    let undecided = UNDECIDED.take();
+    let Ok(result) = result else { resume_unwind(Box::new(explain_panic(text))) };
+    match undecided.into_iter().find(TaskPanic::is_in_destructor) {
+        Some(panic) => resume_unwind(Box::new(panic.text)),
+        None => result,
     }
 }
 
 /// Notes that a poll has ended. After a panic it unwinds to `tick`, so that no other task is polled.
 pub(super) fn end_poll() {
-    if PHASE.replace(Phase::InScheduler) == Phase::Panicked {
+    if matches!(PHASE.replace(Phase::InScheduler), Phase::Unwinding | Phase::Panicked) {
         resume_unwind(Box::new(()));
     }
 }
@@ -90,18 +136,35 @@ pub(super) fn install_panic_filter() {
 fn filter_panic(info: &PanicHookInfo<'_>) -> bool {
     let text = info.payload_as_str().unwrap_or(NO_MESSAGE);
     if let Some(owner) = find_owner() {
-        let place = info.location().map(ToString::to_string).unwrap_or_default();
-        _ = owner.failure.set(Failure::Panic { place, text: text.to_owned() });
+        if !owner.allowed_panics.contains(text) {
+            let place = info.location().map(ToString::to_string).unwrap_or_default();
+            _ = owner.failure.set(Failure::Panic { place, text: text.to_owned() });
+        }
         return true;
     }
 
     match PHASE.get() {
-        Phase::Outside => false,
+        Phase::Outside | Phase::Unwinding => false,
         Phase::InTask(id) if tokio::task::try_id() == Some(id) => {
-            PANIC_TEXT.set(Some(text.to_owned()));
+            note_task_panic(text);
             false
         }
         Phase::InTask(_) | Phase::InScheduler => PANIC_TEXT.with_borrow(Option::is_some),
         Phase::Panicked | Phase::Crashing => true,
+    }
+}
+
+fn note_task_panic(text: &str) {
+    let allowed = ALLOWED.get();
+    if allowed.contains(text) {
+        return;
+    }
+
+    PANIC_TEXT.set(Some(text.to_owned()));
+    if allowed.0.is_empty() {
+        let panic = TaskPanic { text: text.to_owned(), stack: Backtrace::force_capture() };
+        UNDECIDED.with_borrow_mut(|panics| panics.push(panic));
+    } else {
+        PHASE.set(Phase::Unwinding);
     }
 }

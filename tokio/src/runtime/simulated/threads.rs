@@ -10,6 +10,7 @@ use std::thread;
 use rumormill_node::internal::{BlockingThread, forward_panic};
 use tokio::runtime::Builder;
 
+use super::panics::AllowedPanics;
 use crate::lock;
 
 const LOOKUPS: &str = "`tokio::net` cannot be simulated, and has looked up a real name. Use `Host::connect`";
@@ -48,15 +49,17 @@ pub(super) struct Shared {
     is_clock_held: AtomicBool,
     /// The blocking thread waits for a permit before it works through its queue.
     permits: Mutex<mpsc::Receiver<()>>,
+    pub(super) allowed_panics: AllowedPanics,
     pub(super) thread: BlockingThread,
     pub(super) failure: OnceLock<Failure>,
 }
 
 impl Shared {
-    pub(super) fn new(permits: mpsc::Receiver<()>) -> Shared {
+    pub(super) fn new(permits: mpsc::Receiver<()>, allowed_panics: AllowedPanics) -> Shared {
         Shared {
             is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
             permits: Mutex::new(permits),
+            allowed_panics,
             thread: BlockingThread::default(),
             failure: OnceLock::new(),
         }
