@@ -369,7 +369,7 @@ impl<A: AsyncNode> Host<A> {
 }
 
 /// Waits for a result. If the node is dropped first, it waits forever, so that no code goes on after a crash.
-async fn wait_unless_crashed<T>(result: oneshot::Receiver<T>) -> T {
+pub(crate) async fn wait_unless_crashed<T>(result: oneshot::Receiver<T>) -> T {
     match result.await {
         Ok(result) => result,
         Err(_) => pending().await,

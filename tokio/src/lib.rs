@@ -73,12 +73,14 @@ mod envelope;
 mod host;
 mod runtime;
 mod streams;
+mod workloads;
 
 pub use adapter::{Async, Timer};
 pub use calls::Replies;
 pub use envelope::Envelope;
 pub use host::Host;
 pub use streams::{ByteStream, Listener};
+pub use workloads::{Inbox, Proposals};
 
 /// The names that most async nodes need: `use rumormill_tokio::prelude::*`.
 pub mod prelude {

@@ -382,6 +382,17 @@ impl Members {
         self.present_count
     }
 
+    /// Returns the number of nodes that are present, as a `usize`.
+    /// Ids can have gaps, so a table by id needs [`id_count`](Members::id_count) entries instead.
+    pub const fn len(&self) -> usize {
+        self.present_count as usize
+    }
+
+    /// Returns whether no node is present.
+    pub const fn is_empty(&self) -> bool {
+        self.present_count == 0
+    }
+
     #[doc(hidden)]
     pub const fn present(&self) -> u32 {
         self.present_count()

@@ -62,6 +62,11 @@ impl Time {
         self.0
     }
 
+    /// Returns the whole milliseconds since the run began, rounded down.
+    pub const fn as_millis(self) -> u64 {
+        self.0 / 1_000_000
+    }
+
     /// Returns the duration from `earlier` to this instant, or zero if `earlier` is later.
     #[inline]
     pub const fn since(self, earlier: Time) -> Span {

@@ -99,9 +99,14 @@ pub struct Inbox(Vec<u8>);
 impl Inbox {
     /// Takes the next bytes from the transport, in pieces of any length, and reports each whole message.
     pub fn receive<N: Node<Workload = Channel>>(&mut self, bytes: &[u8], ctx: &mut Context<'_, N>) {
+        self.receive_with(bytes, |event| ctx.emit(event));
+    }
+
+    /// Like [`receive`](Inbox::receive), for code without a context. `emit` must report each event.
+    pub fn receive_with(&mut self, bytes: &[u8], mut emit: impl FnMut(Event)) {
         self.0.extend_from_slice(bytes);
         while let Some(event) = self.take_event() {
-            ctx.emit(event);
+            emit(event);
         }
     }
 

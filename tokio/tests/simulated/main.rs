@@ -8,3 +8,4 @@ mod roles;
 mod script;
 mod streams;
 mod tasks;
+mod workloads;
