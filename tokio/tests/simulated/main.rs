@@ -3,6 +3,7 @@
 
 mod calls;
 mod failures;
+mod guide;
 mod reports;
 mod roles;
 mod script;
