@@ -13,20 +13,23 @@ use nix::libc;
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::id::NodeId;
 use rumormill_node::internal::ResetMoment;
+use rumormill_node::internal::tcp::{
+    self, Arrival, ConnectionFaults, Connections, Endpoints, Failure, Packet, PacketType, Peer,
+    SocketEnd as _, SocketId, Transition, Written,
+};
 use rumormill_node::node::wire::JsonBody as Body;
 
 use crate::{
-    Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, MachineOptions, Subnet, message_bytes,
+    FIRST_CLIENT_HOST, Gap, Incarnation, MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, MachineOptions, Subnet,
+    message_bytes,
 };
 
 mod activity;
 mod addresses;
 mod caller;
 mod calls;
-mod connections;
 mod content;
 mod datagrams;
-mod faults;
 mod groups;
 mod interfaces;
 mod listing;
@@ -41,22 +44,16 @@ mod peers;
 mod ports;
 mod socket;
 mod streams;
-mod tcp;
 
 pub(crate) use caller::SocketCaller;
 pub(crate) use calls::SocketOutcome;
-pub use faults::{ConnectionEffect, ConnectionFault};
 pub use names::LookupFault;
 pub use orphans::OrphanedSockets;
-pub use tcp::DataCut;
+pub use tcp::{ConnectionEffect, ConnectionFault, DataCut};
 
-use activity::{SocketActivity, Written};
-use connections::{Connections, Transition};
-use faults::ConnectionFaults;
+use activity::{SimulatorEnd, SocketActivity};
 use groups::{Membership, is_group_address};
-use packet::{Packet, PacketType};
 use socket::{Socket, SocketState};
-use tcp::{Connection, Phase};
 
 /// Distance between a node's first ephemeral ports before and after a restart.
 const PORTS_PER_INCARNATION: u32 = 2_003;
@@ -77,11 +74,12 @@ const MAX_PAYLOAD_BYTES: usize = 65_507;
 
 const UNBOUND: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
-/// The index of a socket in [`SocketTable::sockets`].
-type SocketId = usize;
+type Connection = tcp::Connection<SimulatorEnd>;
 
-/// The local and the remote address of a connection.
-type Endpoints = (SocketAddr, SocketAddr);
+fn find_peer(address: IpAddr) -> Option<Peer> {
+    let host = names::address_to_node(address)?;
+    Some(if host.0 >= FIRST_CLIENT_HOST { Peer::Client } else { Peer::Node(host) })
+}
 
 /// The sockets of all processes of a node.
 #[derive(Debug)]
@@ -90,7 +88,7 @@ pub(crate) struct SocketTable {
     address: Ipv4Addr,
     machine: Arc<MachineOptions>,
     pub(crate) subnet: Subnet,
-    /// All sockets ever created.
+    /// All sockets ever created, by their id.
     /// None is removed, because the program may keep a socket open after its connection has ended.
     sockets: Vec<Socket>,
     /// Sockets by the name of their file, such as `socket:[7]`.
@@ -98,7 +96,7 @@ pub(crate) struct SocketTable {
     /// The bound sockets that are open and have no TCP connection, each after its port.
     ports: BTreeSet<(u16, SocketId)>,
     memberships: Vec<Membership>,
-    connections: Connections,
+    connections: Connections<SimulatorEnd>,
     pub(crate) faults: ConnectionFaults,
     pub(crate) name_server: names::NameServer,
     activity: SocketActivity,
@@ -138,7 +136,7 @@ impl SocketTable {
             ports: BTreeSet::new(),
             memberships: Vec::new(),
             connections: Connections::default(),
-            faults: ConnectionFaults::default(),
+            faults: ConnectionFaults::new(find_peer),
             name_server: names::NameServer::default(),
             activity: SocketActivity::default(),
             trapped_writers: BTreeSet::new(),
@@ -158,12 +156,18 @@ impl SocketTable {
     /// Queues a packet from the network.
     /// The program sees the packet after the next [`exchange`](SocketTable::exchange).
     pub(crate) fn receive(&mut self, body: &str) {
-        let Some(packet) = Packet::parse(body) else { return };
+        let Some(packet) = packet::parse(body) else { return };
         // A packet for a former address of this node reaches no host.
         let is_for_node = self.is_local(packet.to.ip()) || is_group_address(packet.to.ip());
         if is_for_node && !self.faults.drops(&packet, (packet.to, packet.from)) {
             self.routing_queue.push_back(packet);
         }
+    }
+
+    /// Replaces the faults, and carries out those that wait for nothing. Returns whether one has hit.
+    pub(crate) fn set_faults(&mut self, faults: Vec<ConnectionFault>) -> bool {
+        self.faults.active = faults;
+        self.faults.break_at_once(&mut self.connections, &mut self.routing_queue)
     }
 
     /// Moves data between the program's sockets and the network, and sends what is due.
@@ -285,7 +289,7 @@ impl SocketTable {
             if self.is_in_backlog(&packet)
                 && let Some(connection) = self.connections.activate((packet.to, packet.from))
             {
-                connection.reset(libc::ECONNRESET, &mut self.routing_queue);
+                connection.reset(Failure::Reset, &mut self.routing_queue);
             }
         }
     }
@@ -319,7 +323,7 @@ impl SocketTable {
         }
 
         if !self.is_local(packet.to.ip()) {
-            if !self.loses_to_fault(&packet) {
+            if !self.faults.loses(&packet, &mut self.connections, &mut self.routing_queue) {
                 self.note_contact(&packet);
                 let host = names::address_to_node(packet.to.ip()).filter(|host| *host != self.node);
                 self.send_to_hosts(&packet, host);
@@ -356,7 +360,7 @@ impl SocketTable {
             if self.is_flooded {
                 return;
             }
-            let body = packet.to_body();
+            let body = packet::to_body(packet);
             self.outgoing_bytes += message_bytes(&body);
             self.is_flooded = self.outgoing_bytes > MAX_BYTES_IN_FLIGHT;
             self.outgoing.push((host, body));
@@ -382,37 +386,32 @@ impl SocketTable {
 
     fn receive_segment(&mut self, packet: Packet, now: u64) -> bool {
         let endpoints = (packet.to, packet.from);
-        if let Some(connection) = self.connections.activate(endpoints) {
-            let is_passive = connection.phase == Phase::Accepting && connection.socket.is_none();
-            let was_established = connection.phase == Phase::Established;
-            self.faults.prepare_split(connection, &packet);
-            connection.receive(packet, now, &mut self.routing_queue);
+        let is_in_backlog =
+            match self.connections.receive(packet, now, &mut self.faults, &mut self.routing_queue) {
+                Arrival::Handled => return false,
+                Arrival::Stray(packet) => {
+                    self.receive_without_connection(&packet);
+                    return false;
+                }
+                Arrival::Connected => false,
+                Arrival::Accepted { initial_seq } => self.add_to_backlog(endpoints, initial_seq),
+            };
 
-            let has_completed_handshake = is_passive && connection.phase == Phase::Established;
-            let initial_seq = connection.initial_seq;
-            let is_in_backlog = has_completed_handshake && self.add_to_backlog(endpoints, initial_seq);
-            if !was_established {
-                self.break_at(ResetMoment::Open, endpoints);
-            }
+        self.faults.break_at(ResetMoment::Open, endpoints, &mut self.connections, &mut self.routing_queue);
+        is_in_backlog
+    }
 
-            return is_in_backlog;
-        }
-
-        if self.connections.receive_in_time_wait(&packet, &mut self.routing_queue) {
-            return false;
-        }
-
+    fn receive_without_connection(&mut self, packet: &Packet) {
+        let endpoints = (packet.to, packet.from);
         match (packet.kind, self.find_receiver(SocketState::Listening, endpoints)) {
-            (PacketType::Reset, _) => {}
             // The peer will try again.
             (PacketType::Open, Some(id)) if self.sockets[id].queue.len() > self.sockets[id].backlog => {}
             (PacketType::Open, Some(id)) => {
-                let connection = self.open_connection(id, endpoints, Some(&packet));
+                let connection = self.open_connection(id, endpoints, Some(packet));
                 self.connections.insert(connection);
             }
             _ => self.routing_queue.push_back(packet.to_reset()),
         }
-        false
     }
 
     /// Begins a handshake with the options of a socket, or answers `peer_open`.
@@ -436,7 +435,7 @@ impl SocketTable {
         let is_queued =
             self.find_receiver(SocketState::Listening, endpoints).is_some_and(|id| self.enqueue(id, entry));
         if !is_queued && let Some(connection) = self.connections.activate(endpoints) {
-            connection.reset(libc::ECONNRESET, &mut self.routing_queue);
+            connection.reset(Failure::Reset, &mut self.routing_queue);
         }
         is_queued
     }

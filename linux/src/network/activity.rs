@@ -9,6 +9,7 @@ use std::net::Shutdown;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 
+use rumormill_node::internal::tcp::{SocketEnd, Written};
 use rustix::event::Timespec;
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use rustix::io::{Errno, ioctl_fionread};
@@ -84,34 +85,9 @@ pub(super) struct SimulatorEnd {
     write_count: u32,
 }
 
-/// The result of [`SimulatorEnd::read`].
-#[derive(Debug)]
-pub(super) enum Written {
-    Bytes(Vec<u8>),
-    Nothing,
-    /// The program will write no more.
-    End,
-}
-
 impl SimulatorEnd {
     pub(super) fn record(&mut self, events: EventFlags) {
         self.events |= events;
-    }
-
-    /// Returns whether the program has closed its end, or both directions are shut down.
-    pub(super) fn has_hung_up(&self) -> bool {
-        self.events.contains(EventFlags::HUP)
-    }
-
-    /// Returns whether the program has closed its end without reading all that was written to it.
-    pub(super) fn has_left_data_unread(&self) -> bool {
-        self.events.contains(EventFlags::ERR)
-    }
-
-    /// Returns the number of bytes that the program has written, and that have not been read.
-    pub(super) fn unread_bytes(&self) -> usize {
-        (ioctl_fionread(&self.stream).unwrap_or(0) as usize).saturating_sub(self.padding_bytes)
-            + self.collected.len()
     }
 
     /// Makes room for a write of the program to a stream.
@@ -133,8 +109,52 @@ impl SimulatorEnd {
         rustix::fs::fstat(&self.stream).map_or(0, |status| status.st_uid)
     }
 
+    /// Makes the program's end readable with one marker byte.
+    /// If the buffer is full, the end is readable anyway.
+    pub(super) fn write_marker(&self) {
+        _ = (&self.stream).write(&[0]);
+    }
+
+    /// Fills the send buffer of `program_end`, which must not block, so that the program cannot write.
+    /// Earlier writes become padding, too.
+    pub(super) fn pad(&mut self, mut program_end: &UnixStream) {
+        static PADDING: [u8; 1 << 18] = [0; 1 << 18];
+        while program_end.write(&PADDING).is_ok() {}
+        self.padding_bytes += self.unread_bytes();
+    }
+
+    /// Closes the end with unread data, which makes the kernel report POLLERR at the program's end.
+    pub(super) fn close_with_error(mut self, program_end: Option<UnixStream>) {
+        self.collected.clear();
+        // The write cannot block, because the buffer is empty.
+        if let Some(mut program_end) = program_end.filter(|_| self.padding_bytes + self.unread_bytes() == 0) {
+            _ = program_end.write(&[0]);
+        }
+    }
+}
+
+impl SocketEnd for SimulatorEnd {
+    /// Lets the program write again after [`pad`](SimulatorEnd::pad). Returns whether there was padding.
+    fn allow_writes(&mut self) -> bool {
+        let count = std::mem::take(&mut self.padding_bytes);
+        count > 0 && self.stream.read_exact(&mut vec![0; count]).is_ok()
+    }
+
+    fn has_hung_up(&self) -> bool {
+        self.events.contains(EventFlags::HUP)
+    }
+
+    fn has_left_data_unread(&self) -> bool {
+        self.events.contains(EventFlags::ERR)
+    }
+
+    fn unread_bytes(&self) -> usize {
+        (ioctl_fionread(&self.stream).unwrap_or(0) as usize).saturating_sub(self.padding_bytes)
+            + self.collected.len()
+    }
+
     /// Reads the next datagram, or at most [`MAX_PAYLOAD_BYTES`] of a stream.
-    pub(super) fn read(&mut self) -> Written {
+    fn read(&mut self) -> Written {
         if !self.collected.is_empty() {
             let length = self.collected.len().min(MAX_PAYLOAD_BYTES);
             return Written::Bytes(self.collected.drain(..length).collect());
@@ -156,9 +176,8 @@ impl SimulatorEnd {
         Written::Nothing
     }
 
-    /// Writes as much as fits, and returns the number of bytes.
     /// Data for a program that has shut down reading counts as written.
-    pub(super) fn write(&mut self, data: &[u8]) -> usize {
+    fn write(&mut self, data: &[u8]) -> usize {
         if !self.events.contains(EventFlags::OUT) {
             return 0;
         }
@@ -172,38 +191,8 @@ impl SimulatorEnd {
         count
     }
 
-    /// Makes the program's end readable with one marker byte.
-    /// If the buffer is full, the end is readable anyway.
-    pub(super) fn write_marker(&self) {
-        _ = (&self.stream).write(&[0]);
-    }
-
-    /// Lets the program read the end of the stream, after the data that has been written.
-    pub(super) fn finish_writing(&self) {
+    fn finish_writing(&mut self) {
         _ = self.stream.shutdown(Shutdown::Write);
-    }
-
-    /// Fills the send buffer of `program_end`, which must not block, so that the program cannot write.
-    /// Earlier writes become padding, too.
-    pub(super) fn pad(&mut self, mut program_end: &UnixStream) {
-        static PADDING: [u8; 1 << 18] = [0; 1 << 18];
-        while program_end.write(&PADDING).is_ok() {}
-        self.padding_bytes += self.unread_bytes();
-    }
-
-    /// Lets the program write again after [`pad`](SimulatorEnd::pad). Returns whether there was padding.
-    pub(super) fn discard_padding(&mut self) -> bool {
-        let count = std::mem::take(&mut self.padding_bytes);
-        count > 0 && self.stream.read_exact(&mut vec![0; count]).is_ok()
-    }
-
-    /// Closes the end with unread data, which makes the kernel report POLLERR at the program's end.
-    pub(super) fn close_with_error(mut self, program_end: Option<UnixStream>) {
-        self.collected.clear();
-        // The write cannot block, because the buffer is empty.
-        if let Some(mut program_end) = program_end.filter(|_| self.padding_bytes + self.unread_bytes() == 0) {
-            _ = program_end.write(&[0]);
-        }
     }
 }
 

@@ -5,12 +5,12 @@ use std::mem::offset_of;
 use std::net::{Shutdown, SocketAddr};
 
 use nix::libc::{self, mmsghdr, msghdr};
+use rumormill_node::internal::tcp::{Packet, PacketType};
 
 use super::caller::{SocketCaller, fail};
 use super::calls::{encode_netlink_address, netlink_port};
 use super::groups::is_group_address;
 use super::names::DNS_PORT;
-use super::packet::{Packet, PacketType};
 use super::packet_info::Origin;
 use super::socket::SocketState;
 use super::{MAX_PAYLOAD_BYTES, SocketId, SocketOutcome, SocketTable, UNBOUND};

@@ -8,13 +8,13 @@ use std::fmt::Write as _;
 use std::net::SocketAddr;
 
 use nix::libc::{self, IPPROTO_TCP, IPPROTO_UDP};
+use rumormill_node::internal::tcp::Phase;
 
 use super::activity::SimulatorEnd;
 use super::addresses::Family;
 use super::netlink::find_attribute;
 use super::socket::SocketState;
-use super::tcp::{Connection, Phase};
-use super::{SocketId, SocketTable};
+use super::{Connection, SocketId, SocketTable};
 use crate::Gap;
 
 /// The gap of a program that lists Unix sockets, and finds none.

@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use rumormill_node::base::id::NodeId;
 use rumormill_node::base::time::Span;
 use rumormill_node::internal::LookupError;
+use rumormill_node::internal::tcp::Packet;
 
-use super::packet::Packet;
 use super::{MAX_QUEUED_PACKETS, SocketTable};
 use crate::Gap;
 

@@ -7,11 +7,10 @@ use std::io;
 
 use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use rumormill_node::base::hash::IndexMap;
+use rumormill_node::internal::tcp::{Keepalive, Reuse, Settings, Timeouts};
 
 use super::caller::fail;
 use super::option_names::find_gap;
-use super::ports::Reuse;
-use super::tcp::{Keepalive, Settings, Timeouts};
 use crate::Gap;
 use crate::ptrace::memory::NANOS_PER_SECOND;
 

@@ -1,45 +1,13 @@
-//! Packets, and their form as messages between nodes.
-
-use std::net::SocketAddr;
+//! The form of packets as messages between nodes.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rumormill_node::internal::tcp::{Packet, PacketType, TCP_HEADER_BYTES};
 use rumormill_node::node::wire::JsonBody as Body;
 use serde::{Deserialize, Serialize};
 
 use super::content;
 use crate::PACKET_SENDER;
-
-/// A datagram, or a segment of a connection.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Packet {
-    pub(super) kind: PacketType,
-    pub(super) from: SocketAddr,
-    pub(super) to: SocketAddr,
-    /// Sequence and acknowledgement numbers as in TCP, except that they count segments, not bytes.
-    pub(super) seq: u64,
-    pub(super) ack: u64,
-    pub(super) data: Vec<u8>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum PacketType {
-    Udp,
-    /// A datagram from a connected socket.
-    /// Only such a socket notices `Unreachable`, so only this type is answered with it.
-    ConnectedUdp,
-    /// A multicast or broadcast for the other hosts. The copy that returns to the sender's own host is `Udp`.
-    GroupUdp,
-    /// ICMP's "port unreachable".
-    Unreachable,
-    Open,
-    Accept,
-    Data,
-    Ack,
-    Keepalive,
-    Close,
-    Reset,
-}
 
 /// The name of each type, in the order of the variants.
 const TYPE_NAMES: [(PacketType, &str); 11] = [
@@ -63,8 +31,6 @@ const GROUP_SUFFIX: &str = " group";
 
 /// Combined length of the IPv4 and UDP headers.
 const UDP_HEADER_BYTES: u32 = 28;
-/// Combined length of the IPv4 and TCP headers.
-const TCP_HEADER_BYTES: u32 = 40;
 
 /// A packet as the JSON body of a message between nodes.
 /// Its data is in `text` if it is short, readable text, and otherwise in `base64`.
@@ -86,66 +52,49 @@ struct PacketBody {
     packet_header: String,
 }
 
-impl Packet {
-    pub(super) fn datagram(from: SocketAddr, to: SocketAddr, data: Vec<u8>) -> Packet {
-        Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, data }
-    }
+pub(super) fn to_body(packet: &Packet) -> Body {
+    let Packet { kind, from, to, seq, ack, data } = packet;
+    let (packet_header, header_bytes) = match kind {
+        PacketType::Udp | PacketType::Unreachable => (format!("{from} > {to}"), UDP_HEADER_BYTES),
+        PacketType::ConnectedUdp => (format!("{from} > {to}{CONNECTED_SUFFIX}"), UDP_HEADER_BYTES),
+        PacketType::GroupUdp => (format!("{from} > {to}{GROUP_SUFFIX}"), UDP_HEADER_BYTES),
+        _ => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
+    };
 
-    pub(super) fn is_datagram(&self) -> bool {
-        matches!(self.kind, PacketType::Udp | PacketType::ConnectedUdp | PacketType::GroupUdp)
-    }
+    let text = content::as_text(data);
+    let body = PacketBody {
+        name: format!("{}:{}", TYPE_NAMES[*kind as usize].1, from.port().min(to.port())),
+        content: content::decode(data),
+        base64: (text.is_none() && !data.is_empty()).then(|| STANDARD.encode(data)),
+        text: text.map(str::to_owned),
+        packet_header,
+    };
 
-    /// Returns the reset that answers a segment which belongs to no connection.
-    pub(super) fn to_reset(&self) -> Packet {
-        let from = self.to;
-        let to = self.from;
-        Packet { kind: PacketType::Reset, from, to, seq: self.ack, ack: self.seq + 1, data: Vec::new() }
-    }
+    let text = serde_json::to_string(&body).expect("a packet can be written as JSON");
+    let line_length = Some(header_bytes + data.len() as u32);
+    Body { text, sender: Some(PACKET_SENDER.to_owned()), line_length }
+}
 
-    pub(super) fn to_body(&self) -> Body {
-        let Packet { kind, from, to, seq, ack, data } = self;
-        let (packet_header, header_bytes) = match kind {
-            PacketType::Udp | PacketType::Unreachable => (format!("{from} > {to}"), UDP_HEADER_BYTES),
-            PacketType::ConnectedUdp => (format!("{from} > {to}{CONNECTED_SUFFIX}"), UDP_HEADER_BYTES),
-            PacketType::GroupUdp => (format!("{from} > {to}{GROUP_SUFFIX}"), UDP_HEADER_BYTES),
-            _ => (format!("{from} > {to} seq {seq} ack {ack}"), TCP_HEADER_BYTES),
-        };
+/// Reads what [`to_body`] has written.
+pub(super) fn parse(body: &str) -> Option<Packet> {
+    let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
+    let (name, _) = name.split_once(':')?;
+    let (kind, _) = *TYPE_NAMES.iter().find(|(_, type_name)| *type_name == name)?;
+    let kind = match kind {
+        _ if packet_header.ends_with(CONNECTED_SUFFIX) => PacketType::ConnectedUdp,
+        _ if packet_header.ends_with(GROUP_SUFFIX) => PacketType::GroupUdp,
+        kind => kind,
+    };
 
-        let text = content::as_text(data);
-        let body = PacketBody {
-            name: format!("{}:{}", TYPE_NAMES[*kind as usize].1, from.port().min(to.port())),
-            content: content::decode(data),
-            base64: (text.is_none() && !data.is_empty()).then(|| STANDARD.encode(data)),
-            text: text.map(str::to_owned),
-            packet_header,
-        };
-
-        let text = serde_json::to_string(&body).expect("a packet can be written as JSON");
-        let line_length = Some(header_bytes + data.len() as u32);
-        Body { text, sender: Some(PACKET_SENDER.to_owned()), line_length }
-    }
-
-    /// Reads what [`to_body`](Packet::to_body) has written.
-    pub(super) fn parse(body: &str) -> Option<Packet> {
-        let PacketBody { name, text, base64, packet_header, .. } = serde_json::from_str(body).ok()?;
-        let (name, _) = name.split_once(':')?;
-        let (kind, _) = *TYPE_NAMES.iter().find(|(_, type_name)| *type_name == name)?;
-        let kind = match kind {
-            _ if packet_header.ends_with(CONNECTED_SUFFIX) => PacketType::ConnectedUdp,
-            _ if packet_header.ends_with(GROUP_SUFFIX) => PacketType::GroupUdp,
-            kind => kind,
-        };
-
-        // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
-        let mut fields = packet_header.split(' ').step_by(2);
-        let from = fields.next()?.parse().ok()?;
-        let to = fields.next()?.parse().ok()?;
-        let mut next_number = || fields.next().and_then(|number| number.parse().ok()).unwrap_or(0);
-        let seq = next_number();
-        let ack = next_number();
-        let data = text.map(String::into_bytes).or_else(|| STANDARD.decode(base64?).ok()).unwrap_or_default();
-        Some(Packet { kind, from, to, seq, ack, data })
-    }
+    // The header is "FROM > TO seq SEQ ack ACK", so every second word is a value.
+    let mut fields = packet_header.split(' ').step_by(2);
+    let from = fields.next()?.parse().ok()?;
+    let to = fields.next()?.parse().ok()?;
+    let mut next_number = || fields.next().and_then(|number| number.parse().ok()).unwrap_or(0);
+    let seq = next_number();
+    let ack = next_number();
+    let data = text.map(String::into_bytes).or_else(|| STANDARD.decode(base64?).ok()).unwrap_or_default();
+    Some(Packet { kind, from, to, seq, ack, data })
 }
 
 #[cfg(test)]
@@ -160,7 +109,7 @@ mod tests {
             for data in [&b""[..], b"say \"7\"\r\n", b"\xff\0[1]"] {
                 let (seq, ack) = if name.starts_with("udp") { (0, 0) } else { (3, 5) };
                 let packet = Packet { kind, from, to, seq, ack, data: data.to_vec() };
-                assert_eq!(Packet::parse(&packet.to_body().text), Some(packet));
+                assert_eq!(parse(&to_body(&packet).text), Some(packet));
             }
         }
     }

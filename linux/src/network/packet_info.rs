@@ -5,12 +5,12 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 
 use nix::libc::{self, IP_PKTINFO, IPPROTO_IP, IPPROTO_IPV6, IPV6_PKTINFO};
+use rumormill_node::internal::tcp::Packet;
 
 use super::addresses::Family;
 use super::caller::fail;
 use super::groups::is_group_address;
 use super::interfaces::{Interface, interface_for, list_interfaces};
-use super::packet::Packet;
 use super::{SocketId, SocketTable};
 use crate::Gap;
 

@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use nix::libc;
 use rumormill_node::base::hash::stable_hash;
+use rumormill_node::internal::tcp::Reuse;
 
 use super::addresses::Family;
 use super::caller::fail;
@@ -14,34 +15,6 @@ use super::{Endpoints, SocketId, SocketState, SocketTable, names};
 
 /// Linux's default range of ephemeral ports.
 const EPHEMERAL_PORTS: std::ops::Range<u32> = 32_768..61_000;
-
-/// With which other sockets a socket shares its address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Reuse {
-    /// With those that also have SO_REUSEADDR (`address`), unless they listen, or also have SO_REUSEPORT
-    /// (`port`).
-    ByOptions {
-        address: bool,
-        port: bool,
-    },
-    Always,
-}
-
-impl Reuse {
-    fn allows(self, other: Reuse) -> bool {
-        match (self, other) {
-            (
-                Reuse::ByOptions { address, port },
-                Reuse::ByOptions { address: other_address, port: other_port },
-            ) => (address && other_address) || (port && other_port),
-            (Reuse::Always, _) | (_, Reuse::Always) => true,
-        }
-    }
-
-    fn shares_load(self) -> bool {
-        matches!(self, Reuse::ByOptions { port: true, .. })
-    }
-}
 
 impl SocketTable {
     /// Emulates bind(2). Port 0 selects the next free ephemeral port.

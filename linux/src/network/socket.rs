@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::os::unix::net::UnixStream;
 
 use nix::libc;
+use rumormill_node::internal::tcp::{Failure, Packet, Phase};
 use rustix::io::ioctl_fionread;
 
 use super::activity::SimulatorEnd;
@@ -13,9 +14,7 @@ use super::addresses::Family;
 use super::caller::{SocketCaller, fail};
 use super::netlink::NetlinkProtocol;
 use super::options::Options;
-use super::packet::Packet;
-use super::tcp::{Connection, Phase};
-use super::{Endpoints, SocketOutcome};
+use super::{Connection, Endpoints, SocketOutcome};
 use crate::ptrace::tracee::duplicate_file;
 
 #[derive(Debug)]
@@ -185,9 +184,15 @@ impl Socket {
     /// Takes over the result of the socket's connection, which has ended.
     pub(super) fn end_connection(&mut self, connection: Connection) {
         let has_end_of_stream = connection.has_received_close;
-        if let Phase::Failed(errno) = connection.phase {
+        if let Phase::Failed(failure) = connection.phase {
             self.state = SocketState::Ended { has_end_of_stream };
-            self.error = Some(errno);
+            self.error = Some(match failure {
+                Failure::Refused => libc::ECONNREFUSED,
+                Failure::Reset => libc::ECONNRESET,
+                Failure::Unreachable => libc::EHOSTUNREACH,
+                Failure::BrokenPipe => libc::EPIPE,
+                Failure::TimedOut => libc::ETIMEDOUT,
+            });
             if let Some(simulator_end) = connection.simulator_end {
                 simulator_end.close_with_error(self.last_use.duplicate());
             }

@@ -6,6 +6,7 @@ use std::io;
 use std::net::{Shutdown, SocketAddr};
 
 use nix::libc;
+use rumormill_node::internal::tcp::{Failure, Phase, SocketEnd as _};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::ioctl_fionread;
 
@@ -15,8 +16,7 @@ use super::caller::{SocketCaller, fail};
 use super::calls::SOCKET_FLAGS;
 use super::listing::TcpState;
 use super::socket::SocketState;
-use super::tcp::{Connection, Phase};
-use super::{MAX_QUEUED_PACKETS, SocketId, SocketTable};
+use super::{Connection, MAX_QUEUED_PACKETS, SocketId, SocketTable};
 use crate::Gap;
 use crate::table::SocketAddress;
 
@@ -183,14 +183,14 @@ impl SocketTable {
             connection.socket = None;
             connection.simulator_end = None;
             match connection.phase {
-                Phase::Established => connection.reset(libc::ECONNRESET, &mut packets),
-                _ => connection.phase = Phase::Failed(libc::ECONNRESET),
+                Phase::Established => connection.reset(Failure::Reset, &mut packets),
+                _ => connection.phase = Phase::Failed(Failure::Reset),
             }
         }
 
         self.routing_queue.extend(packets);
         if let Some(simulator_end) = &mut self.sockets[id].simulator_end {
-            simulator_end.discard_padding();
+            simulator_end.allow_writes();
         }
 
         self.close_socket(id);

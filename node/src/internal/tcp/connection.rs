@@ -6,21 +6,11 @@
 
 use std::collections::VecDeque;
 
-use nix::libc::{ECONNREFUSED, ECONNRESET, EHOSTUNREACH, EPIPE, ETIMEDOUT};
-use rumormill_node::base::hash::IndexMap;
-
-use super::activity::{SimulatorEnd, Written};
 use super::packet::{Packet, PacketType};
-use super::ports::Reuse;
-use super::{Endpoints, SocketId};
-
-mod split;
-mod timers;
-
-pub use split::DataCut;
-use split::Split;
-use timers::{Awaited, Expiry, Timers};
-pub(super) use timers::{Keepalive, Timeouts};
+use super::split::Split;
+use super::timers::{Awaited, Expiry, Timeouts, Timers};
+use super::{Endpoints, Reuse, SocketEnd, SocketId, Written};
+use crate::base::hash::IndexMap;
 
 const MAX_UNACKED_BYTES: usize = 1 << 20;
 const MAX_UNACKED_SEGMENTS: u64 = 1_024;
@@ -33,15 +23,15 @@ const ARP_TIMEOUT_NANOS: u64 = 3_000_000_000;
 
 /// What the options of a socket mean for its connection.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Settings {
-    pub(super) timeouts: Timeouts,
+pub struct Settings {
+    pub timeouts: Timeouts,
     /// Whether close(2) resets the connection: SO_LINGER with a time of 0.
-    pub(super) resets_on_close: bool,
-    pub(super) reuse: Reuse,
+    pub resets_on_close: bool,
+    pub reuse: Reuse,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Phase {
+pub enum Phase {
     /// `Open` has been sent (SYN-SENT).
     Opening,
     /// The peer's `Open` has been answered (SYN-RECEIVED).
@@ -49,44 +39,54 @@ pub(super) enum Phase {
     Established,
     /// All data has been sent and acknowledged, and the program reads no more.
     Finished,
-    /// The connection was reset or has timed out, with this errno for the program.
-    Failed(i32),
+    Failed(Failure),
+}
+
+/// The error that a program gets from a connection that has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Failure {
+    Refused,
+    Reset,
+    /// A reset has followed the peer's close.
+    BrokenPipe,
+    TimedOut,
+    Unreachable,
 }
 
 #[derive(Debug)]
-pub(super) struct Connection {
-    pub(super) endpoints: Endpoints,
-    pub(super) phase: Phase,
-    pub(super) settings: Settings,
+pub struct Connection<E> {
+    pub endpoints: Endpoints,
+    pub phase: Phase,
+    pub settings: Settings,
     /// The program's socket.
     /// `None` until the program accepts the connection, and after the program has ended.
-    pub(super) socket: Option<SocketId>,
+    pub socket: Option<SocketId>,
     /// `None` until the program accepts the connection, and after it has closed its socket.
-    pub(super) simulator_end: Option<SimulatorEnd>,
+    pub simulator_end: Option<E>,
     /// Whether the connection is an orphan: the program has closed its socket, or has shut down both
     /// directions.
-    pub(super) is_orphan: bool,
+    pub is_orphan: bool,
     /// Whether this side has called connect(2).
-    pub(super) has_opened: bool,
+    pub has_opened: bool,
     /// Whether this side has sent its `Open` to an address that no host has.
-    pub(super) is_peer_missing: bool,
+    pub is_peer_missing: bool,
     /// When the program last sent data, unless data has arrived since.
-    pub(super) last_sent_at: Option<u64>,
-    pub(super) has_received_data: bool,
+    pub last_sent_at: Option<u64>,
+    pub has_received_data: bool,
     timers: Timers,
     /// When [`exchange`](Connection::exchange) has to be called at the latest.
     pub(super) deadline: Option<u64>,
 
-    pub(super) initial_seq: u64,
+    pub initial_seq: u64,
     next_seq: u64,
     /// The data that was still in the socket when the program closed it.
     unsent: VecDeque<Vec<u8>>,
     unacked: VecDeque<Packet>,
     unacked_bytes: usize,
-    pub(super) has_sent_close: bool,
+    pub has_sent_close: bool,
     /// Whether this side sent its `Close` before the peer's had arrived.
     /// That side remembers the connection (TIME-WAIT).
-    pub(super) has_closed_first: bool,
+    pub has_closed_first: bool,
 
     /// Sequence number of the peer's next segment.
     expected_seq: u64,
@@ -94,21 +94,21 @@ pub(super) struct Connection {
     /// Acknowledged data that the program's socket has not taken.
     undelivered: Vec<u8>,
     pub(super) split: Split,
-    pub(super) has_received_close: bool,
+    pub has_received_close: bool,
     has_delivered_close: bool,
     is_ack_pending: bool,
 }
 
-impl Connection {
+impl<E: SocketEnd> Connection<E> {
     /// Creates a connection, and sends the first segment of its handshake: the answer to `peer_open`, or
     /// without one an `Open`.
-    pub(super) fn new(
+    pub fn new(
         endpoints: Endpoints,
         settings: Settings,
         initial_seq: u64,
         peer_open: Option<&Packet>,
         outbox: &mut VecDeque<Packet>,
-    ) -> Connection {
+    ) -> Connection<E> {
         let (phase, handshake, expected_seq) = match peer_open {
             Some(open) => (Phase::Accepting, PacketType::Accept, open.seq + 1),
             None => (Phase::Opening, PacketType::Open, 0),
@@ -147,21 +147,21 @@ impl Connection {
         connection
     }
 
-    pub(super) fn has_ended(&self) -> bool {
+    pub fn has_ended(&self) -> bool {
         matches!(self.phase, Phase::Finished | Phase::Failed(_))
     }
 
     /// Returns the number of bytes that the program has written, and that the peer has not acknowledged.
-    pub(super) fn outstanding_bytes(&self) -> usize {
-        self.unacked_bytes + self.simulator_end.as_ref().map_or(0, SimulatorEnd::unread_bytes)
+    pub fn outstanding_bytes(&self) -> usize {
+        self.unacked_bytes + self.simulator_end.as_ref().map_or(0, E::unread_bytes)
     }
 
-    pub(super) fn is_all_acknowledged(&self) -> bool {
+    pub fn is_all_acknowledged(&self) -> bool {
         self.unacked.is_empty()
     }
 
     /// Returns the number of bytes that have arrived, but are not yet in the program's socket.
-    pub(super) fn undelivered_bytes(&self) -> usize {
+    pub fn undelivered_bytes(&self) -> usize {
         self.undelivered.len() - self.split.held_bytes
     }
 
@@ -174,7 +174,9 @@ impl Connection {
             (self.expected_seq..=self.expected_seq + MAX_UNACKED_SEGMENTS).contains(&packet.seq);
         match (self.phase, packet.kind) {
             (Phase::Finished | Phase::Failed(_), _) => {}
-            (Phase::Opening, PacketType::Reset) if is_ack_valid => self.phase = Phase::Failed(ECONNREFUSED),
+            (Phase::Opening, PacketType::Reset) if is_ack_valid => {
+                self.phase = Phase::Failed(Failure::Refused)
+            }
             (Phase::Opening, PacketType::Reset) => {}
             // A simultaneous open.
             (Phase::Opening, PacketType::Open) => {
@@ -185,9 +187,9 @@ impl Connection {
             }
             (_, PacketType::Reset) if packet.seq == self.expected_seq => {
                 self.phase = Phase::Failed(match self.phase {
-                    Phase::Accepting => ECONNREFUSED,
-                    _ if self.has_received_close => EPIPE,
-                    _ => ECONNRESET,
+                    Phase::Accepting => Failure::Refused,
+                    _ if self.has_received_close => Failure::BrokenPipe,
+                    _ => Failure::Reset,
                 });
             }
             // The reset may have overtaken data.
@@ -236,7 +238,7 @@ impl Connection {
     pub(super) fn exchange(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_changed = false;
         if self.phase == Phase::Established {
-            has_changed = self.simulator_end.as_mut().is_some_and(SimulatorEnd::discard_padding);
+            has_changed = self.simulator_end.as_mut().is_some_and(E::allow_writes);
         }
 
         if !self.has_ended()
@@ -267,9 +269,9 @@ impl Connection {
         match self.timers.expire(self.awaited(), &self.settings.timeouts, now) {
             Some(Expiry::Retransmit) => self.retransmit(1, outbox),
             Some(Expiry::Probe) => outbox.push_back(self.build_packet(PacketType::Keepalive)),
-            Some(Expiry::GiveUp) if self.is_peer_missing => self.phase = Phase::Failed(EHOSTUNREACH),
-            Some(Expiry::GiveUp) if self.unacked.is_empty() => self.reset(ETIMEDOUT, outbox),
-            Some(Expiry::GiveUp) => self.phase = Phase::Failed(ETIMEDOUT),
+            Some(Expiry::GiveUp) if self.is_peer_missing => self.phase = Phase::Failed(Failure::Unreachable),
+            Some(Expiry::GiveUp) if self.unacked.is_empty() => self.reset(Failure::TimedOut, outbox),
+            Some(Expiry::GiveUp) => self.phase = Phase::Failed(Failure::TimedOut),
             None => {}
         }
 
@@ -297,10 +299,10 @@ impl Connection {
     }
 
     /// Handles the program's close(2). If data is lost, the peer gets a reset (RFC 9293, 3.6.1).
-    fn close(&mut self, mut simulator_end: SimulatorEnd, outbox: &mut VecDeque<Packet>) {
+    fn close(&mut self, mut simulator_end: E, outbox: &mut VecDeque<Packet>) {
         self.is_orphan = true;
         if self.phase != Phase::Established {
-            self.phase = Phase::Failed(ECONNRESET);
+            self.phase = Phase::Failed(Failure::Reset);
             return;
         }
 
@@ -318,7 +320,7 @@ impl Connection {
             {
                 self.send(PacketType::Data, data, outbox);
             }
-            self.reset(ECONNRESET, outbox);
+            self.reset(Failure::Reset, outbox);
         }
     }
 
@@ -331,7 +333,7 @@ impl Connection {
             && let Some(segment) = self.reorder_buffer.swap_remove(&self.expected_seq)
         {
             if self.is_orphan && !segment.data.is_empty() {
-                self.reset(ECONNRESET, outbox);
+                self.reset(Failure::Reset, outbox);
                 break;
             }
 
@@ -357,7 +359,7 @@ impl Connection {
     }
 
     /// Writes to the program's socket what fits. Returns whether the socket has changed.
-    pub(super) fn flush_undelivered(&mut self) -> bool {
+    pub fn flush_undelivered(&mut self) -> bool {
         let due = &self.undelivered[..self.undelivered_bytes()];
         let Some(simulator_end) = &mut self.simulator_end else { return false };
         let count = if due.is_empty() { 0 } else { simulator_end.write(due) };
@@ -416,10 +418,10 @@ impl Connection {
         self.deadline = self.timers.arm(self.awaited(), &self.settings.timeouts, 0);
     }
 
-    /// Aborts the connection with this errno, and sends the peer a reset.
-    pub(super) fn reset(&mut self, errno: i32, outbox: &mut VecDeque<Packet>) {
+    /// Aborts the connection, and sends the peer a reset.
+    pub fn reset(&mut self, failure: Failure, outbox: &mut VecDeque<Packet>) {
         outbox.push_back(self.build_packet(PacketType::Reset));
-        self.phase = Phase::Failed(errno);
+        self.phase = Phase::Failed(failure);
     }
 
     /// Sends a new segment, and keeps it for retransmission until it is acknowledged.

@@ -2,7 +2,7 @@
 //!
 //! What arrives meanwhile joins that end, so one read may also return parts of several writes.
 
-use rumormill_node::base::rng::{Key, Stream};
+use crate::base::rng::{Key, Stream};
 
 /// Maximum time for which a part is held back, in nanoseconds.
 /// It is far below any timeout, so a split is no outage.
@@ -29,15 +29,15 @@ pub struct DataCut {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Split {
+pub(super) struct Split {
     /// `Some` while a fault splits new data.
-    pub(crate) key: Option<Key>,
+    pub(super) key: Option<Key>,
     /// Number of bytes at the end of the received data that the program must not see yet.
     pub(super) held_bytes: usize,
     /// When it gets more of them.
     pub(super) deadline: Option<u64>,
     /// The cuts of which the observers have not been told.
-    pub(crate) cuts: Vec<DataCut>,
+    pub(super) cuts: Vec<DataCut>,
 }
 
 impl Split {

@@ -4,14 +4,12 @@
 //! of connections.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::net::{Ipv6Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::RangeInclusive;
 
+use super::connection::{Connection, Phase};
 use super::packet::{Packet, PacketType};
-use super::ports::Reuse;
-use super::tcp::{Connection, DataCut, Phase};
-use super::{Endpoints, SocketId, UNBOUND};
-use crate::ptrace::memory::NANOS_PER_SECOND;
+use super::{ConnectionFaults, DataCut, Endpoints, NANOS_PER_SECOND, Reuse, SocketEnd, SocketId};
 
 /// How long a closed connection is remembered, as in Linux's TIME-WAIT and FIN-WAIT-2.
 const TIME_WAIT_NANOS: u64 = 60 * NANOS_PER_SECOND;
@@ -19,9 +17,9 @@ const TIME_WAIT_NANOS: u64 = 60 * NANOS_PER_SECOND;
 /// The endpoints of a connection after its local port, so that the connections of a port are adjacent.
 type Key = (u16, Endpoints);
 
-#[derive(Debug, Default)]
-pub(super) struct Connections {
-    open: BTreeMap<Key, Connection>,
+#[derive(Debug)]
+pub struct Connections<E> {
+    open: BTreeMap<Key, Connection<E>>,
     /// The connections that the next exchange visits.
     active: BTreeSet<Key>,
     /// The deadlines of all open connections.
@@ -42,10 +40,24 @@ struct TimeWait {
 
 /// A change of a connection that its socket has to follow.
 #[derive(Debug)]
-pub(super) enum Transition {
+pub enum Transition<E> {
     Established(SocketId),
-    Ended(SocketId, Box<Connection>),
+    Ended(SocketId, Box<Connection<E>>),
     Cut(DataCut),
+}
+
+/// What remains to be done about a packet that has arrived.
+#[derive(Debug)]
+pub enum Arrival {
+    Handled,
+    /// It has completed a handshake that this side has begun.
+    Connected,
+    /// It has completed a handshake that the peer has begun, so a listener must take the connection.
+    Accepted {
+        initial_seq: u64,
+    },
+    /// It belongs to no connection. Unless it opens one at a listener, a reset must answer it.
+    Stray(Packet),
 }
 
 fn to_key(endpoints: Endpoints) -> Key {
@@ -54,12 +66,25 @@ fn to_key(endpoints: Endpoints) -> Key {
 
 fn keys_of_port(port: u16) -> RangeInclusive<Key> {
     let highest = SocketAddr::new(Ipv6Addr::from_bits(u128::MAX).into(), u16::MAX);
-    (port, (UNBOUND, UNBOUND))..=(port, (highest, highest))
+    let lowest = SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), 0);
+    (port, (lowest, lowest))..=(port, (highest, highest))
 }
 
-impl Connections {
+impl<E> Default for Connections<E> {
+    fn default() -> Connections<E> {
+        Connections {
+            open: BTreeMap::new(),
+            active: BTreeSet::new(),
+            deadlines: BTreeSet::new(),
+            time_waits: BTreeMap::new(),
+            expiries: VecDeque::new(),
+        }
+    }
+}
+
+impl<E: SocketEnd> Connections<E> {
     /// Adds a connection in place of any other with its endpoints.
-    pub(super) fn insert(&mut self, connection: Connection) {
+    pub fn insert(&mut self, connection: Connection<E>) {
         let key = to_key(connection.endpoints);
         self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
         if let Some(deadline) = self.open.insert(key, connection).and_then(|old| old.deadline) {
@@ -69,31 +94,31 @@ impl Connections {
         self.active.insert(key);
     }
 
-    pub(super) fn get(&self, endpoints: Endpoints) -> Option<&Connection> {
+    pub fn get(&self, endpoints: Endpoints) -> Option<&Connection<E>> {
         self.open.get(&to_key(endpoints))
     }
 
     /// Returns a connection for a change, and includes it in the next exchange.
-    pub(super) fn activate(&mut self, endpoints: Endpoints) -> Option<&mut Connection> {
+    pub fn activate(&mut self, endpoints: Endpoints) -> Option<&mut Connection<E>> {
         let connection = self.open.get_mut(&to_key(endpoints))?;
         self.active.insert(to_key(endpoints));
         Some(connection)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Connection> {
+    pub fn iter(&self) -> impl Iterator<Item = &Connection<E>> {
         self.open.values()
     }
 
-    pub(super) fn list_time_waits(&self) -> impl Iterator<Item = Endpoints> {
+    pub fn list_time_waits(&self) -> impl Iterator<Item = Endpoints> {
         self.time_waits.keys().map(|(_, endpoints)| *endpoints)
     }
 
-    pub(super) fn has_local_port(&self, port: u16) -> bool {
+    pub fn has_local_port(&self, port: u16) -> bool {
         self.open.range(keys_of_port(port)).next().is_some()
     }
 
     /// Returns the local addresses with this port of all connections, also of those in TIME-WAIT.
-    pub(super) fn bindings(&self, port: u16, now: u64) -> impl Iterator<Item = (SocketAddr, Reuse)> {
+    pub fn bindings(&self, port: u16, now: u64) -> impl Iterator<Item = (SocketAddr, Reuse)> {
         let open =
             self.open.range(keys_of_port(port)).map(|(key, connection)| (key, connection.settings.reuse));
         let time_waits =
@@ -102,9 +127,35 @@ impl Connections {
             .map(|((_, (local, _)), reuse)| (*local, reuse))
     }
 
+    /// Passes a packet to its connection. Its data reaches the program in the next exchange.
+    pub fn receive(
+        &mut self,
+        packet: Packet,
+        now: u64,
+        faults: &mut ConnectionFaults,
+        outbox: &mut VecDeque<Packet>,
+    ) -> Arrival {
+        let Some(connection) = self.activate((packet.to, packet.from)) else {
+            let is_handled = self.receive_in_time_wait(&packet, outbox) || packet.kind == PacketType::Reset;
+            return if is_handled { Arrival::Handled } else { Arrival::Stray(packet) };
+        };
+
+        let before = connection.phase;
+        faults.prepare_split(connection, &packet);
+        connection.receive(packet, now, outbox);
+
+        if before == Phase::Established || connection.phase != Phase::Established {
+            Arrival::Handled
+        } else if before == Phase::Accepting && connection.socket.is_none() {
+            Arrival::Accepted { initial_seq: connection.initial_seq }
+        } else {
+            Arrival::Connected
+        }
+    }
+
     /// Lets a connection in TIME-WAIT handle a packet.
     /// Returns false if there is none, or the packet has ended it.
-    pub(super) fn receive_in_time_wait(&mut self, packet: &Packet, outbox: &mut VecDeque<Packet>) -> bool {
+    fn receive_in_time_wait(&mut self, packet: &Packet, outbox: &mut VecDeque<Packet>) -> bool {
         let key = to_key((packet.to, packet.from));
         let Some(TimeWait { last_ack, .. }) = self.time_waits.get_mut(&key) else { return false };
         let is_new = packet.seq >= last_ack.ack;
@@ -123,7 +174,7 @@ impl Connections {
     }
 
     /// Forgets the connections whose TIME-WAIT is over.
-    pub(super) fn expire_time_waits(&mut self, now: u64) {
+    pub fn expire_time_waits(&mut self, now: u64) {
         while let Some(&(expires_at, key)) = self.expiries.front()
             && expires_at <= now
         {
@@ -134,13 +185,13 @@ impl Connections {
         }
     }
 
-    /// Calls [`Connection::exchange`] for the active connections and those whose deadline has passed, and
+    /// Calls `Connection::exchange` for the active connections and those whose deadline has passed, and
     /// removes those that have ended. Returns whether the program may see a change.
-    pub(super) fn exchange(
+    pub fn exchange(
         &mut self,
         now: u64,
         outbox: &mut VecDeque<Packet>,
-        transitions: &mut Vec<Transition>,
+        transitions: &mut Vec<Transition<E>>,
     ) -> bool {
         let due = self.deadlines.iter().take_while(|(deadline, _)| *deadline <= now);
         self.active.extend(due.map(|(_, key)| *key));
@@ -177,12 +228,12 @@ impl Connections {
     }
 
     /// Returns the time of the next retransmission or probe.
-    pub(super) fn first_deadline(&self) -> Option<u64> {
+    pub fn first_deadline(&self) -> Option<u64> {
         self.deadlines.first().map(|(deadline, _)| *deadline)
     }
 
     /// Restarts all timers at time 0.
-    pub(super) fn reset_time(&mut self) {
+    pub fn reset_time(&mut self) {
         self.deadlines.clear();
         for (key, connection) in &mut self.open {
             connection.reset_time();
@@ -194,7 +245,7 @@ impl Connections {
     /// close.
     ///
     /// They do not keep the new process from binding their ports.
-    pub(super) fn adopt(&mut self, previous: Connections) {
+    pub fn adopt(&mut self, previous: Connections<E>) {
         for (key, mut connection) in previous.open {
             if !self.open.contains_key(&key) {
                 connection.socket = None;
@@ -215,15 +266,42 @@ impl Connections {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::network::options::Options;
+    use crate::internal::tcp::{Settings, Timeouts, Written};
+
+    /// The socket of a program that does nothing.
+    struct Unused;
+
+    impl SocketEnd for Unused {
+        fn allow_writes(&mut self) -> bool {
+            false
+        }
+        fn has_hung_up(&self) -> bool {
+            false
+        }
+        fn has_left_data_unread(&self) -> bool {
+            false
+        }
+        fn unread_bytes(&self) -> usize {
+            0
+        }
+        fn read(&mut self) -> Written {
+            Written::Nothing
+        }
+        fn write(&mut self, _: &[u8]) -> usize {
+            0
+        }
+        fn finish_writing(&mut self) {}
+    }
 
     #[test]
     fn an_exchange_skips_idle_connections_until_their_retransmission() {
-        let mut connections = Connections::default();
+        let mut connections = Connections::<Unused>::default();
         let mut outbox = VecDeque::new();
         for port in 1..=100 {
-            let endpoints = (SocketAddr::new(Ipv6Addr::LOCALHOST.into(), port), UNBOUND);
-            let settings = Options::default().to_tcp_settings();
+            let endpoints =
+                (SocketAddr::new(Ipv6Addr::LOCALHOST.into(), port), "10.0.0.1:80".parse().unwrap());
+            let timeouts = Timeouts { connect: u64::MAX, unacknowledged: None, keepalive: None };
+            let settings = Settings { timeouts, resets_on_close: false, reuse: Reuse::Always };
             connections.insert(Connection::new(endpoints, settings, 0, None, &mut outbox));
             assert_eq!(connections.active.len(), 1);
             connections.exchange(port.into(), &mut outbox, &mut Vec::new());

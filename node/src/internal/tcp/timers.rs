@@ -3,7 +3,7 @@
 //! Limits apply to the sum of the timeouts that have expired, not to the clock.
 //! So a node that resumes after a pause first reads the acknowledgements that have waited for it.
 
-use crate::ptrace::memory::NANOS_PER_SECOND;
+use super::NANOS_PER_SECOND;
 
 /// The first retransmission timeout. It doubles after each retransmission.
 const INITIAL_RETRANSMIT_NANOS: u64 = NANOS_PER_SECOND * 2 / 5;
@@ -23,18 +23,18 @@ const ORPHAN_STALL_NANOS: u64 = 340 * NANOS_PER_SECOND;
 
 /// The timeouts that socket options set, in nanoseconds.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Timeouts {
-    pub(crate) connect: u64,
+pub struct Timeouts {
+    pub connect: u64,
     /// TCP_USER_TIMEOUT: how long data may stay unacknowledged.
-    pub(crate) unacknowledged: Option<u64>,
-    pub(crate) keepalive: Option<Keepalive>,
+    pub unacknowledged: Option<u64>,
+    pub keepalive: Option<Keepalive>,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Keepalive {
-    pub(crate) idle_nanos: u64,
-    pub(crate) interval_nanos: u64,
-    pub(crate) probe_count: u64,
+pub struct Keepalive {
+    pub idle_nanos: u64,
+    pub interval_nanos: u64,
+    pub probe_count: u64,
 }
 
 /// What a connection waits for.
