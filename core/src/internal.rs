@@ -110,6 +110,7 @@ pub use crate::sim::fault::scope::{ACTION_TIME, FaultScope, LinkSet};
 pub use crate::sim::fault::system::{Action, ClientCut, Direction, OneClient, Stop};
 pub use crate::sim::fault::table::{Drawn, KindRow};
 pub use crate::sim::fault::tcp::{ResetMoment, TcpFault};
+pub use crate::sim::fault::tcp::{TCP_KINDS, to_connection_fault};
 pub use crate::sim::in_flight::{count_in_flight, for_each_undelivered};
 pub use crate::sim::observer::WithoutLogs;
 pub use crate::sim::outcomes::LateAnswers;
@@ -140,11 +141,14 @@ pub use crate::workload::problem_titles::list_problem_kinds;
 pub use crate::workload::recovery::RecoveryPlan;
 pub use crate::workload::remarks::Remark;
 pub use crate::workload::synopsis::format_all_nodes;
+pub use rumormill_node::internal::tcp::Peer as TcpHost;
 
 /// What the seeds of a search run, and the measurements that decide it.
 pub mod plan {
     pub use crate::run::search::plan::deal::{Deal, SEEDS_PER_CYCLE, SEEDS_PER_SHARD, Turn};
-    pub use crate::run::search::plan::loads::{BATCH_SIZES, Load, choose_delay, find_open_settings};
+    pub use crate::run::search::plan::loads::{
+        BATCH_SIZES, Load, MAX_SIZE_KEY, choose_delay, find_open_settings,
+    };
     pub use crate::run::search::plan::mix::Strategy;
     pub use crate::run::search::plan::omissions::Omission;
     pub use crate::run::search::plan::pace::{Cost, Pace, RequestLog, to_time_limit};

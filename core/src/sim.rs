@@ -34,6 +34,7 @@ mod pending;
 mod prefetch;
 pub mod queue;
 mod setup;
+mod streams;
 pub(crate) mod teardown;
 mod timers;
 

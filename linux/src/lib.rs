@@ -37,7 +37,7 @@ pub use self::{
     files::disks::{Disks, KeptDisks, SpaceFault},
     files::fence::limit_writes_to,
     files::host::SharedHost,
-    network::{ConnectionEffect, ConnectionFault, DataCut, LookupFault, OrphanedSockets},
+    network::{ConnectionFault, DataCut, LookupFault, OrphanedSockets},
     ptrace::memory::{Mapping, read_mappings},
     table::{ATOMIC_WRITE_BYTES, trap_environment_calls, trap_file_calls, trap_socket_calls},
     tracer::{Fork, ForkPoint, PendingStep, Progress, Relative, StepEvents, Template, Tracer},

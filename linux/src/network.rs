@@ -49,7 +49,7 @@ pub(crate) use caller::SocketCaller;
 pub(crate) use calls::SocketOutcome;
 pub use names::LookupFault;
 pub use orphans::OrphanedSockets;
-pub use tcp::{ConnectionEffect, ConnectionFault, DataCut};
+pub use tcp::{ConnectionFault, DataCut};
 
 use activity::{SimulatorEnd, SocketActivity};
 use groups::{Membership, is_group_address};
@@ -424,14 +424,15 @@ impl SocketTable {
         let settings = self.sockets[id].options.to_tcp_settings();
         let initial_seq = self.next_initial_seq;
         self.next_initial_seq += SEQS_PER_CONNECTION;
-        Connection::new(endpoints, settings, initial_seq, peer_open, &mut self.routing_queue)
+        Connection::new(endpoints, settings, None, initial_seq, peer_open, &mut self.routing_queue)
     }
 
     /// Lets a new connection wait for accept(2), or resets it if its listener is gone.
     /// Returns whether it waits.
     fn add_to_backlog(&mut self, endpoints: Endpoints, initial_seq: u64) -> bool {
         let (to, from) = endpoints;
-        let entry = Packet { kind: PacketType::Ack, from, to, seq: initial_seq, ack: 0, data: Vec::new() };
+        let entry =
+            Packet { kind: PacketType::Ack, seq: initial_seq, ..Packet::datagram(from, to, Vec::new()) };
         let is_queued =
             self.find_receiver(SocketState::Listening, endpoints).is_some_and(|id| self.enqueue(id, entry));
         if !is_queued && let Some(connection) = self.connections.activate(endpoints) {

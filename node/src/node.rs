@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::base::id::NodeId;
+use crate::internal::streams::FindKernel;
 use crate::node::service::Answer;
 
 pub(crate) mod adapters;
@@ -145,6 +146,10 @@ pub trait Node: Sized + 'static {
     /// Lists the roles of the nodes. Only [`Roles`] sets this.
     #[doc(hidden)]
     const LIST_ROLES: Option<roles::layout::ListRoles<Self::Config>> = None;
+
+    /// Finds what acts for the node's byte streams while it is paused or killed. Only async nodes set this.
+    #[doc(hidden)]
+    const FIND_STREAM_KERNEL: Option<FindKernel<Self, Self::Message, Self::Timer>> = None;
 
     /// Starts a node, for the first time or after a crash, with the state that is on its disk.
     fn start(config: &Self::Config, durable: Self::Durable, ctx: &mut Context<'_, Self>) -> Self;

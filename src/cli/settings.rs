@@ -1,6 +1,6 @@
 //! Converts the options of `test` and `hunt` to [`Settings`], and loads the scenario of those.
 
-use rumormill_core::internal::{FaultNeed, check_fault_needs};
+use rumormill_core::internal::{FaultNeed, TCP_KINDS, check_fault_needs};
 
 use serde_json::{Value, json};
 
@@ -38,11 +38,14 @@ pub(super) fn load_settings<'a>(
     check_long_outage(settings)?;
     let loaded = load_document(protocols, COMMAND_LINE, settings.to_document()?, overrides)?;
     if matches!(settings.nodes, NodeKind::Rust) {
+        let has_streams = loaded.registry_entry.protocol.has_streams();
         loaded
             .scenario
             .reject_stalls(&loaded.document, "use --bin PROGRAM --virtual")
             .and_then(|()| {
-                check_fault_needs(&loaded.scenario, &loaded.document, |need| need == FaultNeed::VirtualTime)
+                check_fault_needs(&loaded.scenario, &loaded.document, |need, kind| {
+                    need == FaultNeed::VirtualTime || (has_streams && TCP_KINDS.contains(&kind))
+                })
             })
             .map_err(Failure::bad_scenario)?;
     }

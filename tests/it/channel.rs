@@ -6,6 +6,7 @@ use rumormill::node::{Call, Context, ErrorCode, Node};
 use rumormill::run::{Summary, assert_seeds_pass, of, read};
 use rumormill::workload::Verdict;
 use rumormill::workload::channel::{Channel, Inbox, Request, Response};
+use rumormill_core::internal::plan::{Plan, find_open_settings};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
@@ -141,6 +142,22 @@ fn run_with_loss(mut scenario: Json, at: &str) -> Summary {
 #[test]
 fn a_right_stream_passes() {
     assert_seeds_pass::<Stream>(&storm(Flaw::None), 0..20);
+}
+
+#[test]
+fn a_search_has_long_messages_unless_the_scenario_sets_a_size() {
+    let mut open = scenario(Flaw::RefusesAll);
+    open["nemesis"] = json!({ "kinds": ["pause"], "interval": "1s" });
+    open["workload"]["channel"] = json!({ "rate": 2.0, "time_limit": "2s" });
+    let mut chosen = open.clone();
+    chosen["workload"]["channel"]["max_size"] = json!(4_000);
+
+    for (text, is_open) in [(open.to_string(), true), (chosen.to_string(), false)] {
+        let given = read(of::<Stream>(), "channel", &text).unwrap();
+        let plan = Plan::new(of::<Stream>(), &given, find_open_settings(&text, &given));
+        let mut drawn = (0..20).map(|seed| json!(plan.draw(seed).scenario.workload));
+        assert_eq!(drawn.any(|workload| workload["channel"]["max_size"] != 4_000), is_open);
+    }
 }
 
 #[test]

@@ -5,12 +5,14 @@
 
 use std::any::Any;
 use std::cell::{OnceCell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::Deref;
 use std::rc::Rc;
+use std::task::Waker;
 
 use rumormill_node::NodeId;
+use rumormill_node::internal::streams::{FindKernel, StreamKernel};
 use rumormill_node::internal::{
     DROPPED_CALL_NOTE, HostKind, Starting, number_variant, without_starting_nodes,
 };
@@ -30,6 +32,8 @@ const MAX_SYNCS: u64 = 2;
 
 const EARLY_NEIGHBOURS: &str = "warning: `neighbours()` has returned all peers, because the topology has arrived \
     only now. If the node keeps that list, call `wait_for_topology().await` first";
+const OUTDATED_STREAMS: &str =
+    "has the byte streams of rumormill-tokio 0.1.8, which cannot reach this version. Upgrade that node";
 
 /// The [`Node`] that runs the [`AsyncNode`] `A`. It dereferences to `A`, for invariants and tests.
 pub struct Async<A: AsyncNode> {
@@ -43,6 +47,8 @@ pub struct Async<A: AsyncNode> {
     syncs: Syncs,
     questions: BTreeMap<u64, oneshot::Sender<Result<Answer, Rejection>>>,
     question_count: u64,
+    /// The peers whose streams have been reported as outdated.
+    outdated_peers: BTreeSet<NodeId>,
     /// Empty between handlers. It is kept so that they do not allocate.
     effects: Vec<Effect<A>>,
 }
@@ -167,6 +173,10 @@ impl<A: AsyncNode> Async<A> {
     fn run(&mut self, ctx: &mut Context<'_, Self>, deliver: impl FnOnce()) {
         let now = ctx.monotonic_now();
         self.host.begin_handler(ctx);
+        if let Some(streams) = self.host.used_streams() {
+            streams.begin_handler(ctx);
+        }
+
         let turn = Turn {
             now,
             host_time: ctx.host_time(),
@@ -187,6 +197,16 @@ impl<A: AsyncNode> Async<A> {
                 Some(delay) => ctx.set_timer(Timer::Wake, delay),
                 None => ctx.cancel_timer(Timer::Wake),
             }
+        }
+    }
+
+    /// Runs the tasks that streams have woken. Most acknowledgements wake none, and skip the runtime.
+    fn run_streams(&mut self, ctx: &mut Context<'_, Self>) {
+        let woken = std::mem::take(&mut self.host.streams().stack.lock().woken);
+        if woken.is_empty() {
+            self.host.streams().flush(ctx);
+        } else {
+            self.run(ctx, || woken.into_iter().for_each(Waker::wake));
         }
     }
 
@@ -220,6 +240,14 @@ impl<A: AsyncNode> Node for Async<A> {
     const ABOUT: &'static str = A::ABOUT;
     const DURABILITY: Durability = A::DURABILITY;
     const AMBIENT: Ambient = A::AMBIENT;
+    const FIND_STREAM_KERNEL: Option<FindKernel<Self, Self::Message, Timer>> = Some(|node| {
+        Some(StreamKernel {
+            stack: node.host.streams().stack.clone(),
+            timer: Timer::Streams,
+            as_segment: Envelope::as_segment,
+            to_message: Envelope::of_segment,
+        })
+    });
 
     type Workload = A::Workload;
     type Config = A::Config;
@@ -248,6 +276,7 @@ impl<A: AsyncNode> Node for Async<A> {
             syncs: Syncs::default(),
             questions: BTreeMap::new(),
             question_count: 0,
+            outdated_peers: BTreeSet::new(),
             effects: Vec::new(),
         };
         node.run(ctx, || spawner.spawn("start", instance.start()));
@@ -275,9 +304,14 @@ impl<A: AsyncNode> Node for Async<A> {
                     ctx.note(DROPPED_CALL_NOTE);
                 }
             }
-            Content::Stream(frame) => {
-                self.host.streams().receive(from, *frame, ctx);
-                self.run(ctx, || {});
+            Content::Stream(segment) => {
+                self.host.streams().stack.lock().receive(from, *segment, ctx.monotonic_now());
+                self.run_streams(ctx);
+            }
+            Content::OutdatedStream => {
+                if self.outdated_peers.insert(from) {
+                    ctx.note(format_args!("{from} {OUTDATED_STREAMS}"));
+                }
             }
         }
     }
@@ -286,7 +320,11 @@ impl<A: AsyncNode> Node for Async<A> {
         let mut synced = Vec::new();
         match timer {
             Timer::Wake => self.deadline = None,
-            Timer::Streams => self.host.streams().tick(ctx),
+            Timer::Streams => {
+                self.host.streams().stack.lock().handle_timer(ctx.monotonic_now());
+                self.run_streams(ctx);
+                return;
+            }
             Timer::Synced(number) => synced = self.syncs.finish(number),
         }
 

@@ -338,7 +338,10 @@ impl<A: AsyncNode> Host<A> {
     }
 
     pub(crate) fn streams(&self) -> &Streams {
-        self.0.streams.get_or_init(|| Streams::new(A::STREAM_TIMEOUT.into(), self.0.kind))
+        self.0.streams.get_or_init(|| {
+            let waker = self.0.sleeping.as_ref().map(|host| host.waker.clone());
+            Streams::new(self.me(), A::STREAM_TIMEOUT, self.0.kind, waker)
+        })
     }
 
     /// Returns `None` if the node has never used a stream.

@@ -79,7 +79,7 @@ pub use adapter::{Async, Timer};
 pub use calls::Replies;
 pub use envelope::Envelope;
 pub use host::Host;
-pub use streams::{ByteStream, Listener};
+pub use streams::{ByteStream, LINUX_TIMEOUTS, Listener};
 pub use workloads::{Inbox, Proposals};
 
 /// The names that most async nodes need: `use rumormill_tokio::prelude::*`.
@@ -127,7 +127,9 @@ pub trait AsyncNode: Sized + 'static {
     const ALLOWED_PANICS: &'static [&'static str] = &[];
 
     /// The time for which a peer may be silent before all streams to it fail.
-    /// Lost data is sent again after a tenth of it.
+    /// Lost data is sent again after a tenth of it, or after 400 ms if that is sooner.
+    ///
+    /// A real socket has no such limit. If your code will run on one, choose [`LINUX_TIMEOUTS`].
     const STREAM_TIMEOUT: Duration = Duration::from_secs(2);
 
     /// Starts the node, for the first time or after a crash.

@@ -2,19 +2,19 @@
 
 use super::Scenario;
 use super::document::{Document, ScenarioError};
-use crate::sim::fault::Fault;
 use crate::sim::fault::program::FaultNeed;
 use crate::sim::fault::table::KindRow;
+use crate::sim::fault::{Fault, NemesisKind};
 
 /// Returns an error for the first fault, or kind of the nemesis, whose need is not met.
 pub fn check_fault_needs(
     scenario: &Scenario,
     document: &Document,
-    is_met: impl Fn(FaultNeed) -> bool,
+    is_met: impl Fn(FaultNeed, NemesisKind) -> bool,
 ) -> Result<(), ScenarioError> {
     for (index, Fault { fault, .. }) in scenario.faults.iter().enumerate() {
         if let Some(need) = FaultNeed::of(fault)
-            && !is_met(need)
+            && !is_met(need, KindRow::of_fault(fault).kind)
         {
             return Err(document.locate_error(unmet_need(&format!("faults.{index}"), fault.name(), need)));
         }
@@ -22,7 +22,7 @@ pub fn check_fault_needs(
 
     for kind in scenario.nemesis.iter().flat_map(|nemesis| &nemesis.kinds) {
         if let Some(need) = KindRow::of(*kind).need
-            && !is_met(need)
+            && !is_met(need, *kind)
         {
             return Err(document.locate_error(unmet_need("nemesis.kinds", kind.name(), need)));
         }

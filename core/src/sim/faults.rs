@@ -50,6 +50,8 @@ pub(super) struct FaultSchedule {
     pub(super) from_aimed: Vec<usize>,
     /// Indices of the faults that the reactor added, ascending.
     pub(super) from_reactor: Vec<usize>,
+    /// Indices of the faults that may still hit byte streams.
+    pub(super) of_tcp: Vec<usize>,
     pub(super) untouched: UntouchedFaults,
     pub(super) wipes: Vec<(NodeId, Time)>,
     pub(super) crashes: Vec<(NodeId, Time)>,
@@ -207,6 +209,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         self.fault_targets().begin(index, &fault);
+        // The hosts of programs watch these faults themselves.
+        if const { !N::IS_EXTERNAL } && fault.fault.as_tcp_fault().is_some() {
+            self.faults.untouched.watch(index);
+        }
+        if const { Self::HAS_STREAMS } {
+            self.begin_tcp_fault(index);
+        }
+
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_) => {
                 sim.take_down(id, sim.faults.loss_of_crash(index));
@@ -236,6 +246,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         self.fault_targets().end(index, &fault);
+        if const { Self::HAS_STREAMS } {
+            self.end_tcp_fault(index);
+        }
+
         self.for_each_affected_host(index, &|sim, id, kind| match kind {
             FaultKind::Crash(_)
             | FaultKind::Wipe(_)
@@ -345,6 +359,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.hosts[id.index()].down_faults == 0 {
             self.notify_kernel(id, KernelEvent::Kill(None));
         }
+        let orphans = if const { Self::HAS_STREAMS } { self.take_orphans(id) } else { None };
 
         // If the node was running, `take_down` appends an entry to `crashes`. Copy that entry to `kills`.
         self.take_down(id, DataLoss::Nothing);
@@ -353,6 +368,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.backlogs.open_queue(id);
         // The kernel outlives the process, and learns here that the process is gone.
         self.notify_kernel(id, KernelEvent::Wake);
+        if const { Self::HAS_STREAMS }
+            && let Some(orphans) = orphans
+        {
+            self.keep_orphans(id, orphans);
+        }
     }
 
     /// Adds a pause to a host. Of several pauses that overlap, only the first is counted and recorded.
@@ -389,10 +409,14 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
-        let Some(input) = host.take_most_urgent_input() else { return };
+        let mut input = host.take_most_urgent_input();
+        if const { Self::HAS_STREAMS } && input.is_none() {
+            input = self.take_stream_input(id);
+        }
+        let Some(input) = input else { return };
 
         // Lift the pause for this one input.
-        host.pause_faults = 0;
+        self.hosts[id.index()].pause_faults = 0;
         self.handle_queued(id, input);
         self.hosts[id.index()].pause_faults += 1;
     }
@@ -457,6 +481,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         while let Some(input) = inbox.pop_front() {
             self.handle_queued(id, input);
+        }
+        if const { Self::HAS_STREAMS } {
+            self.wake_streams(id);
         }
     }
 

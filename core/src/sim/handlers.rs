@@ -197,6 +197,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         running.end();
 
         self.report_state(id, &outbox);
+        if const { Self::HAS_STREAMS } {
+            self.adopt_orphans(id);
+        }
         if incarnation > 0 {
             self.counters.restarts += 1;
         }
@@ -226,6 +229,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// The later effects wait until that sync has finished.
     #[inline(always)]
     fn apply_effects(&mut self, id: NodeId, mut outbox: Box<Outbox<N>>) {
+        if const { Self::HAS_STREAMS } {
+            self.follow_tcp_faults(id);
+        }
+
         if const { N::DURABILITY.needs_sync() } {
             let mut syncs = self.block_effects(id, &mut outbox);
             self.drain_outbox(id, outbox);

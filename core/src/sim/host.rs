@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use std::hash::Hash;
 
 use super::disk::Disk;
+use super::streams::KernelOf;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
@@ -92,6 +93,8 @@ pub(crate) struct HostColdState<N: Node> {
     pub(crate) inbox: VecDeque<QueuedInput<N>>,
     /// `None` if the node is down, or never syncs.
     pub(crate) disk: Option<Box<Disk<N>>>,
+    /// The byte streams of a node that was killed.
+    pub(crate) orphans: Option<Box<KernelOf<N>>>,
 }
 
 /// A running node, or the durable state of a node that is down.
@@ -127,13 +130,17 @@ impl<N: Node> Host<N> {
         };
 
         let mut cold_state = None;
-        if let Some(HostColdState { timers, inbox: inputs, .. }) = self.cold_state() {
+        if let Some(HostColdState { timers, inbox: inputs, orphans, .. }) = self.cold_state() {
+            if orphans.is_some() {
+                return None;
+            }
+
             // `VecDeque::clone` would be several times as much code for each node type.
             let mut inbox = VecDeque::new();
             for input in inputs {
                 inbox.push_back(input.clone());
             }
-            cold_state = Some(Box::new(HostColdState { timers: timers.clone(), inbox, disk }));
+            cold_state = Some(Box::new(HostColdState { timers: timers.clone(), inbox, disk, orphans: None }));
         }
 
         let Host { incarnation, last_input, down_faults, pause_faults, resume_pending, .. } = *self;
@@ -177,7 +184,12 @@ impl<N: Node> Host<N> {
     /// Returns the rarely used state, which is allocated on first use.
     pub(crate) fn cold_state_mut(&mut self) -> &mut HostColdState<N> {
         self.cold_state.get_or_insert_with(|| {
-            Box::new(HostColdState { timers: HostTimers::default(), inbox: VecDeque::new(), disk: None })
+            Box::new(HostColdState {
+                timers: HostTimers::default(),
+                inbox: VecDeque::new(),
+                disk: None,
+                orphans: None,
+            })
         })
     }
 

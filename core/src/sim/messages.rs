@@ -327,7 +327,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Handles a message that reaches its receiver: delivers, queues or drops it, depending on the receiver's
     /// state.
-    pub(super) fn handle_arrival(&mut self, envelope: Envelope, message: N::Message) {
+    pub(super) fn handle_arrival(&mut self, envelope: Envelope, mut message: N::Message) {
         let Envelope { src, dst, sent } = envelope;
         if self.fault_injector.is_some() {
             self.inject_input_fault(dst, InputSource::Peer(src));
@@ -335,7 +335,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let host = &self.hosts[dst.index()];
         if host.queues_inputs() {
-            if self.backlogs.try_admit(dst) {
+            let is_in_kernel = const { Self::HAS_STREAMS } && self.offer_segment(envelope, &mut message);
+            if is_in_kernel || self.backlogs.try_admit(dst) {
                 self.queue_input(dst, QueuedInput::Message { src, sent, message });
             } else {
                 self.drop_message(envelope, Cause::Unread, &message);
@@ -350,7 +351,8 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         // The receiver is down. Its kernel may consume the message, which then counts as dropped. Otherwise,
         // if the node was killed, a few messages wait for its restart.
-        let is_consumed = self.notify_kernel(dst, KernelEvent::Message(&message));
+        let is_consumed = self.notify_kernel(dst, KernelEvent::Message(&message))
+            || (const { Self::HAS_STREAMS } && self.offer_segment(envelope, &mut message));
         if !is_consumed && let Some(queue) = self.backlogs.queue(dst, CAPACITY) {
             queue.push(QueuedInput::Message { src, sent, message });
         } else {

@@ -258,7 +258,7 @@ impl StepFinder {
     }
 
     fn see_packet_type(&mut self, hosts: [PacketHost; 2], name: &str) {
-        let is_tcp = name.starts_with("tcp:") || name.starts_with("tcp_open:");
+        let is_tcp = name.starts_with("tcp:") || name.starts_with("tcp_open:") || name.starts_with("stream:");
         self.has_tcp |= is_tcp && !hosts.contains(&PacketHost::Checks);
     }
 
@@ -417,7 +417,7 @@ impl StepFinder {
             Some("udp") => Some(Transport::Datagram),
             Some("tcp_open") => Some(Transport::Handshake),
             Some("tcp_ack" | "tcp_keepalive") => return None,
-            Some("stream") if name == "stream:ack" => return None,
+            Some("stream") if name == "stream:ack" || name == "stream:probe" => return None,
             // These packets have no data, but programs go on when they arrive.
             Some("tcp_accept" | "tcp_close" | "tcp_reset" | "udp_refused") => None,
             Some(_) | None => Some(Transport::Message),

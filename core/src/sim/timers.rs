@@ -41,6 +41,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.inject_input_fault(id, InputSource::Timer);
         }
 
+        if const { Self::HAS_STREAMS }
+            && !self.hosts[id.index()].is_ready()
+            && self.offer_timer(id, timer, generation)
+        {
+            return;
+        }
+
         let host = &mut self.hosts[id.index()];
         if host.queues_inputs() {
             if host.cold_state_mut().timers.is_pending(timer, generation) {

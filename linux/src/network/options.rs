@@ -277,7 +277,12 @@ impl Options {
 
         let unacknowledged = Some(number(libc::TCP_USER_TIMEOUT) * 1_000_000).filter(|nanos| *nanos > 0);
         Settings {
-            timeouts: Timeouts { connect: connect_seconds * NANOS_PER_SECOND, unacknowledged, keepalive },
+            timeouts: Timeouts {
+                connect: connect_seconds * NANOS_PER_SECOND,
+                unacknowledged,
+                keepalive,
+                silence: None,
+            },
             resets_on_close: self.linger_seconds() == Some(0),
             reuse: self.reuse(),
         }

@@ -53,7 +53,7 @@ struct PacketBody {
 }
 
 pub(super) fn to_body(packet: &Packet) -> Body {
-    let Packet { kind, from, to, seq, ack, data } = packet;
+    let Packet { kind, from, to, seq, ack, data, .. } = packet;
     let (packet_header, header_bytes) = match kind {
         PacketType::Udp | PacketType::Unreachable => (format!("{from} > {to}"), UDP_HEADER_BYTES),
         PacketType::ConnectedUdp => (format!("{from} > {to}{CONNECTED_SUFFIX}"), UDP_HEADER_BYTES),
@@ -94,7 +94,7 @@ pub(super) fn parse(body: &str) -> Option<Packet> {
     let seq = next_number();
     let ack = next_number();
     let data = text.map(String::into_bytes).or_else(|| STANDARD.decode(base64?).ok()).unwrap_or_default();
-    Some(Packet { kind, from, to, seq, ack, data })
+    Some(Packet { kind, seq, ack, ..Packet::datagram(from, to, data) })
 }
 
 #[cfg(test)]
@@ -108,7 +108,7 @@ mod tests {
         for (kind, name) in TYPE_NAMES {
             for data in [&b""[..], b"say \"7\"\r\n", b"\xff\0[1]"] {
                 let (seq, ack) = if name.starts_with("udp") { (0, 0) } else { (3, 5) };
-                let packet = Packet { kind, from, to, seq, ack, data: data.to_vec() };
+                let packet = Packet { kind, seq, ack, ..Packet::datagram(from, to, data.to_vec()) };
                 assert_eq!(parse(&to_body(&packet).text), Some(packet));
             }
         }

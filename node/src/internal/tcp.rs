@@ -8,13 +8,16 @@ use std::net::SocketAddr;
 mod connection;
 mod connections;
 mod faults;
+mod flow;
 mod packet;
+mod silence;
 mod split;
 mod timers;
 
 pub use connection::{Connection, Failure, Phase, Settings};
 pub use connections::{Arrival, Connections, Transition};
 pub use faults::{ConnectionEffect, ConnectionFault, ConnectionFaults, Peer};
+pub use flow::{Flow, FlowHeader, MAX_SEGMENT_BYTES};
 pub use packet::{Packet, PacketType, TCP_HEADER_BYTES};
 pub use split::DataCut;
 pub use timers::{Keepalive, Timeouts};

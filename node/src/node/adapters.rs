@@ -58,6 +58,10 @@ impl DetachedContext {
         }
     }
 
+    pub(crate) fn has_notes(&self) -> bool {
+        self.notes.0.is_some()
+    }
+
     /// Does what [`Context::note`] does.
     pub fn note(&self, text: &dyn fmt::Display) {
         if let Some(log) = &self.notes.0 {

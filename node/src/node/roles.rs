@@ -12,6 +12,7 @@ use serde::Serialize;
 use super::service::Answer;
 use super::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
+use crate::internal::streams::FindKernel;
 
 mod disk;
 mod hosted;
@@ -114,6 +115,14 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     };
     const AMBIENT: Ambient = A::AMBIENT.or(B::AMBIENT);
     const LIST_ROLES: Option<ListRoles<A::Config>> = Some(|config| Self::to_layout(config, 0));
+    const FIND_STREAM_KERNEL: Option<FindKernel<Self, A::Message, Self::Timer>> =
+        match (A::FIND_STREAM_KERNEL, B::FIND_STREAM_KERNEL) {
+            (None, None) => None,
+            _ => Some(|roles| match &roles.0 {
+                Either::First(first) => Some(A::FIND_STREAM_KERNEL?(&first.node)?.map_timer(Either::First)),
+                Either::Rest(rest) => Some(B::FIND_STREAM_KERNEL?(&rest.node)?.map_timer(Either::Rest)),
+            }),
+        };
 
     type Workload = A::Workload;
     type Config = A::Config;

@@ -21,6 +21,7 @@ use serde_json::value::RawValue;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::value::{Value, ValueSizes, has_unreadable_parts, mentions};
+use crate::internal::streams::SegmentBody;
 use crate::node::Data;
 
 mod flat;
@@ -407,7 +408,7 @@ fn quote(text: &str) -> String {
 
 /// Returns the length in bytes of a message's JSON line, without the newline, and overwrites `body` with the
 /// serialized body. The line is the one that an external program printed, or else the one that `serve` would
-/// write.
+/// write. A segment of a byte stream has the length of its TCP packet.
 pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn Payload) -> u64 {
     /// The fixed part of a line: everything except the node numbers and the body.
     const FRAME: &str = r#"{"src": "n", "dest": "n", "body": , "msg_id": 1}}"#;
@@ -416,6 +417,9 @@ pub fn line_length(body: &mut Vec<u8>, src: NodeId, dst: NodeId, message: &dyn P
     message.write(body);
     if let Some(length) = message.printed_length() {
         return length.into();
+    }
+    if let Some(length) = SegmentBody::measure(body) {
+        return length;
     }
 
     (FRAME.len() + count_digits(src) + count_digits(dst) + body.len()) as u64

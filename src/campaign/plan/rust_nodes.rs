@@ -3,13 +3,14 @@
 
 use std::sync::Arc;
 
-use rumormill_core::internal::plan::{Case, Omission, Plan, Scenarios, Strategy};
+use rumormill_core::internal::plan::{Case, MAX_SIZE_KEY, Omission, Plan, Scenarios, Strategy};
 use rumormill_core::internal::{LastingOutage, OpenSettings, WarningKind};
 
 use crate::base::id::abbreviate_nodes;
 use crate::campaign::planning::PlannedRun;
 use crate::campaign::planning::planner::{Planner, TimedScenario};
 use crate::campaign::planning::strategy::{Refusal, require};
+use crate::campaign::save::has_key;
 use crate::campaign::settings::NodeKind;
 use crate::campaign::settings::kinds;
 use crate::report::warnings::WarningGroup;
@@ -53,6 +54,8 @@ pub(super) fn offer(planner: &Planner<'_>) -> Result<Plan, Refusal> {
             time_limit: planner.require_open_length().is_ok(),
             interval: given.faults.interval.is_none(),
             delay: given.faults.delay.is_none(),
+            max_size: !given.replaces(MAX_SIZE_KEY)
+                && !given.scenario_file.as_ref().is_some_and(|file| has_key(file, MAX_SIZE_KEY)),
         },
     };
 

@@ -4,6 +4,7 @@
 //! A setting that the user has given holds in every run. A strategy that needs another value is left out.
 
 use rumormill_core::internal::FaultScope;
+use rumormill_core::internal::TCP_KINDS;
 use rumormill_core::internal::plan::{
     BATCH_SIZES, Cost, Load, Pace, RequestLog, choose_delay, to_time_limit,
 };
@@ -47,9 +48,6 @@ const LIGHT_SHARE: f64 = 0.25;
 
 /// The least requests per second of a light load. Slower requests mostly wait for something else than a turn.
 const MIN_LIGHT_RATE: f64 = 0.25;
-
-/// The kinds that need TCP.
-const TCP_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Split, NemesisKind::SilentDrop];
 
 /// What a calibration has found.
 pub(crate) struct Measurements {

@@ -100,7 +100,7 @@ pub(super) fn test(
     }
 
     scenario.reject_stalls(document, "add --virtual").map_err(Failure::bad_scenario)?;
-    check_fault_needs(scenario, document, |_| false).map_err(Failure::bad_scenario)?;
+    check_fault_needs(scenario, document, |_, _| false).map_err(Failure::bad_scenario)?;
     scenario.reject_disks(document).map_err(Failure::bad_scenario)?;
 
     // A program has no settings in the scenario, so any key below `protocol` is an error.

@@ -75,7 +75,7 @@ impl Protocol for ExternalProtocol {
             check_references(&scenario, deployment).map_err(|error| document.locate_error(error))?;
         }
 
-        check_fault_needs(&scenario, document, |need| is_met(need, &self.pool.system))?;
+        check_fault_needs(&scenario, document, |need, _| is_met(need, &self.pool.system))?;
         match &self.pool.system.disk {
             None => scenario.reject_disks(document)?,
             Some(disk) if disk.grace.is_some() => check_grace(&scenario, &self.pool.system)?,
@@ -97,7 +97,7 @@ impl Protocol for ExternalProtocol {
         }
 
         if launcher.is_lockstep() {
-            check_fault_needs(&scenario, document, |need| need != FaultNeed::Tracer)?;
+            check_fault_needs(&scenario, document, |need, _| need != FaultNeed::Tracer)?;
             scenario
                 .reject_stalls(document, "this program speaks the lockstep protocol, so remove the fault")?;
         }

@@ -29,6 +29,8 @@ pub struct Counter {
 }
 
 impl AsyncNode for Counter {
+    const STREAM_TIMEOUT: Duration = rumormill_tokio::LINUX_TIMEOUTS;
+
     type Workload = UniqueIds;
     type Config = Config;
     type Message = ();

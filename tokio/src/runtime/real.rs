@@ -3,7 +3,7 @@
 //! That does not tell the next deadline, and a socket or a thread may wake a task at any time. So under
 //! `serve` the event loop sleeps inside the runtime, and under any other host the node polls.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::future::poll_fn;
 use std::panic::resume_unwind;
 use std::pin::{Pin, pin};
@@ -22,14 +22,8 @@ use tokio::time::{Instant, Sleep};
 /// The time after which a node that cannot sleep looks for work again.
 const POLL_INTERVAL: Span = Span::from_millis(1);
 
-/// Maximum length of a sleep. It bounds the delay of what wakes nothing, such as a stream that a thread
-/// drops.
+/// Maximum length of a sleep. It bounds the delay of what wakes nothing, such as the panic of a task.
 const MAX_SLEEP: Span = Span::from_millis(200);
-
-thread_local! {
-    /// Whether a task has polled a call or a stream since the runtime was last idle.
-    pub(super) static HAS_POLLED_HOST: Cell<bool> = const { Cell::new(false) };
-}
 
 /// The signal that ends a sleep, because a handler must run.
 #[derive(Default)]
@@ -133,15 +127,9 @@ impl Shared {
 
 /// Creates a runtime that notifies `idle` when no task is ready, and calls `waker` when a handler must run.
 fn build_runtime(idle: Arc<Notify>, waker: Waker) -> LocalRuntime {
-    let at_park = waker.clone();
     Builder::new_current_thread()
         .enable_all()
-        .on_thread_park(move || {
-            idle.notify_waiters();
-            if HAS_POLLED_HOST.take() {
-                at_park.wake_by_ref();
-            }
-        })
+        .on_thread_park(move || idle.notify_waiters())
         .on_thread_unpark(move || waker.wake_by_ref())
         .build_local(LocalOptions::default())
         .unwrap_or_else(|error| panic!("cannot create a runtime of tokio: {error}"))

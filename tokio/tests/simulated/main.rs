@@ -4,9 +4,11 @@
 mod calls;
 mod failures;
 mod guide;
+mod real_sockets;
 mod reports;
 mod roles;
 mod script;
+mod stream_faults;
 mod streams;
 mod tasks;
 mod workloads;

@@ -78,6 +78,16 @@ fn only_a_reply_that_nothing_has_waited_for_gets_a_note() {
     assert_eq!(cluster.notes().iter().filter(|note| note.text == DROPPED_CALL_NOTE).count(), 1);
 }
 
+#[test]
+fn a_diagram_has_binary_data_compactly_and_how_the_stream_has_ended_for_its_reader() {
+    let text = report(async |host| {
+        let mut listener = host.listen(80).unwrap();
+        host.connect(host.me(), 80).await.unwrap().write_all(&[0, 0, 0, 9, 255]).await.unwrap();
+        listener.accept().await.read_u64().await.unwrap();
+    });
+    assert_says(&text, &["data 5 bytes", "0x00000009ff", "reads the end after 5 bytes"]);
+}
+
 struct StepNames(StepFinder, Vec<String>);
 
 impl Observer for StepNames {

@@ -41,8 +41,12 @@ const LOSSY: &str = r#"{
 #[test]
 fn bytes_arrive_once_and_in_order_despite_loss_duplicates_and_reordering() {
     for seed in 0..5 {
-        let mut cluster =
-            Nodes::from_scenario(LOSSY).seed(seed).rare_path("split segments", 0.5).once().start();
+        let mut cluster = Nodes::from_scenario(LOSSY)
+            .seed(seed)
+            .rare_path("split segments", 0.5)
+            .rare_path("small buffers", 0.1)
+            .once()
+            .start();
         for node in 0..2 {
             begin(&mut cluster, node, serve_echo);
         }
@@ -82,9 +86,109 @@ fn a_writer_waits_for_its_reader_and_fails_when_the_reader_is_dropped() {
 
         server.read_exact(&mut bytes).await.unwrap();
         client.write_u8(0).await.unwrap();
+        sleep_ms(1).await;
         drop(server);
         assert_eq!(client.write_all(&bytes).await.unwrap_err().kind(), ErrorKind::ConnectionReset);
     });
+}
+
+#[test]
+fn each_byte_that_is_read_makes_room_for_one_although_reports_of_room_are_lost() {
+    let mut cluster = start_with(r#""latency": "5ms", "loss": 0.2"#, 0);
+    begin(&mut cluster, 1, async |host| {
+        let mut stream = host.listen(7).unwrap().accept().await;
+        for _ in 0..20 {
+            sleep_ms(3_000).await;
+            stream.read_u8().await.unwrap();
+        }
+        sleep_ms(100_000).await;
+    });
+    let writer = begin(&mut cluster, 0, async |host| {
+        let mut stream = host.connect(NodeId(1), 7).await.unwrap();
+        stream.write_all(&vec![0; (64 << 10) + 20]).await.unwrap();
+        timeout(Duration::from_secs(10), stream.write_u8(0)).await.is_err()
+    });
+    assert!(writer.wait(&mut cluster));
+}
+
+#[test]
+fn with_small_buffers_even_a_short_write_waits() {
+    let mut cluster = three_nodes().rare_path("small buffers", 1.0).start();
+    begin(&mut cluster, 1, serve_echo);
+    let writer = begin(&mut cluster, 0, async |host| {
+        let mut stream = host.connect(NodeId(1), 7).await.unwrap();
+        timeout(Duration::from_millis(5), stream.write_all(&[0; 100])).await.is_err()
+    });
+    assert!(writer.wait(&mut cluster));
+}
+
+fn start_with(network: &str, seed: u64) -> Nodes {
+    let scenario = format!(
+        r#"{{ "name": "link", "nodes": 2, "protocol": {{ "scripted": null }}, "timeout": "1h", "operations": [],
+              "workload": {{ "echo": {{ "time_limit": "1h" }} }}, "network": {{ {network} }} }}"#
+    );
+    Nodes::from_scenario(&scenario).seed(seed).once().start()
+}
+
+#[test]
+fn slow_and_shared_links_carry_their_data_at_nearly_their_rate() {
+    for (kilobits, stream_count, byte_count) in
+        [(10_000, 1, 500_000), (1_000, 8, 60_000), (1_000, 60, 10_000), (64, 1, 100_000)]
+    {
+        let mut cluster =
+            start_with(&format!(r#""latency": "5ms", "bandwidth": {{ "node": "{kilobits}kbit/s" }}"#), 0);
+        begin(&mut cluster, 1, async |host| {
+            let mut listener = host.listen(7).unwrap();
+            loop {
+                let mut stream = listener.accept().await;
+                tokio::spawn(async move { assert!(stream.read_to_end(&mut Vec::new()).await.is_ok()) });
+            }
+        });
+
+        let upload = async move |host: Host<Scripted>| {
+            let mut stream = host.connect(NodeId(1), 7).await?;
+            stream.write_all(&vec![0; byte_count]).await?;
+            stream.shutdown().await?;
+            stream.read_to_end(&mut Vec::new()).await
+        };
+        let uploads: Vec<_> = (0..stream_count).map(|_| begin(&mut cluster, 0, upload)).collect();
+        for outcome in uploads {
+            outcome.wait(&mut cluster).unwrap();
+        }
+
+        let least_millis = (8 * stream_count * byte_count / kilobits) as u64;
+        let time = cluster.now().since(Time::ZERO);
+        assert!(
+            (ms(least_millis)..ms(least_millis * 3 / 2)).contains(&time),
+            "{stream_count} at {kilobits}: {time}"
+        );
+    }
+}
+
+#[test]
+fn a_stream_whose_data_never_passes_the_network_times_out() {
+    let mut cluster = start_with(r#""latency": "5ms", "longest": "500B""#, 0);
+    begin(&mut cluster, 1, serve_echo);
+    let transfer = begin(&mut cluster, 0, async |host| echo(&host, 1, 10_000).await);
+    assert_eq!(transfer.wait(&mut cluster), Err(ErrorKind::TimedOut));
+}
+
+#[test]
+fn an_idle_stream_survives_loss_and_the_nodes_are_quiet_after_its_end() {
+    for seed in 0..10 {
+        let mut cluster = start_with(r#""latency": "5ms", "loss": 0.1"#, seed);
+        begin(&mut cluster, 1, serve_echo);
+        let client = begin(&mut cluster, 0, async |host| {
+            let mut stream = host.connect(NodeId(1), 7).await?;
+            sleep_ms(60_000).await;
+            stream.write_u8(1).await?;
+            stream.read_u8().await
+        });
+        assert_eq!(client.wait(&mut cluster).unwrap(), 1);
+
+        cluster.run_for(secs(10));
+        assert!(cluster.timers(0).is_empty() && cluster.timers(1).is_empty());
+    }
 }
 
 #[test]

@@ -179,9 +179,11 @@ impl FaultedRun<'_> {
             | FaultKind::Join(nodes)
             | FaultKind::PauseClients(nodes)
             | FaultKind::Suspend(nodes) => self.find_absence(nodes),
-            // A step of the nodes' clocks needs only virtual time. The other such faults need programs.
+            // A step of the nodes' clocks needs only virtual time, and async nodes have TCP, too.
             program_fault!()
-                if !self.has_programs && FaultNeed::of(&fault.fault) != Some(FaultNeed::VirtualTime) =>
+                if !self.has_programs
+                    && fault.fault.as_tcp_fault().is_none()
+                    && FaultNeed::of(&fault.fault) != Some(FaultNeed::VirtualTime) =>
             {
                 Some(NoEffectCause::NoPrograms)
             }

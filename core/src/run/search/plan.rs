@@ -96,7 +96,8 @@ impl Plan {
     }
 
     /// Returns the plan for a caller that has measured the pace itself.
-    pub fn from_scenarios(protocol: &'static dyn Protocol, scenarios: Scenarios) -> Plan {
+    pub fn from_scenarios(protocol: &'static dyn Protocol, mut scenarios: Scenarios) -> Plan {
+        loads::vary_sizes(&mut scenarios);
         Plan { protocol, mix: Mix::new(protocol, &scenarios), scenarios }
     }
 

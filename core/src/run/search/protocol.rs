@@ -175,6 +175,11 @@ pub trait Protocol: Sync {
         Vec::new()
     }
 
+    /// Returns whether the nodes are async ones, whose byte streams can have the faults of TCP.
+    fn has_streams(&self) -> bool {
+        false
+    }
+
     /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with
     /// the same nodes.
     fn arguments(&self) -> &str {

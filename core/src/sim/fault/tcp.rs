@@ -1,12 +1,17 @@
 //! The faults of TCP connections: resets, silent drops, and data that arrives in parts.
-//! The simulator records their times, and the sockets of the programs carry them out.
+//! The simulator records their times, and the sockets of the nodes carry them out.
 
 pub use rumormill_node::internal::ResetMoment;
+use rumormill_node::internal::tcp::{ConnectionEffect, ConnectionFault, Peer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::{FaultKind, NemesisKind};
 use crate::base::id::{NodeId, NodeSet};
-use crate::base::rng::Stream;
+use crate::base::rng::{Key, Stream};
+
+/// The kinds of faults that need a TCP connection.
+pub const TCP_KINDS: [NemesisKind; 3] = [NemesisKind::Reset, NemesisKind::Split, NemesisKind::SilentDrop];
 
 /// The TCP connections that a fault may hit.
 /// Without `peers` and `clients`, these are all that the nodes have with other hosts.
@@ -78,4 +83,38 @@ impl TcpFault {
             Some(ResetMoment::Send) => " at the next send",
         }
     }
+}
+
+impl FaultKind {
+    pub(crate) fn as_tcp_fault(&self) -> Option<(ConnectionEffect, &TcpFault)> {
+        match self {
+            FaultKind::Reset(target) => Some((ConnectionEffect::Reset(target.on), target)),
+            FaultKind::SilentDrop(target) => Some((ConnectionEffect::Drop(target.on), target)),
+            FaultKind::Split(target) => Some((ConnectionEffect::Split, target)),
+            _ => None,
+        }
+    }
+}
+
+/// Returns the part that a host has in a fault, if that is one of connections.
+/// Each end splits what it receives.
+pub fn to_connection_fault(
+    fault: &FaultKind,
+    id: usize,
+    host: Peer,
+    node_count: u32,
+    key: Key,
+) -> Option<ConnectionFault> {
+    let (effect, target) = fault.as_tcp_fault()?;
+    let is_target = matches!(host, Peer::Node(node) if target.nodes.contains(node));
+    let is_other_end = match host {
+        Peer::Node(node) => target.has_peer(node),
+        Peer::Client => target.has_clients(),
+    };
+
+    let peers = NodeSet::from_nodes((0..node_count).map(NodeId).filter(|peer| {
+        (is_target && target.has_peer(*peer))
+            || (effect == ConnectionEffect::Split && is_other_end && target.nodes.contains(*peer))
+    }));
+    Some(ConnectionFault { id, effect, peers, has_clients: is_target && target.has_clients(), key })
 }

@@ -31,8 +31,12 @@ impl UntouchedFaults {
     pub(in crate::sim) fn begin(&mut self, index: usize, kind: &FaultKind) {
         use FaultKind::{Aimed, Busy, Disk, Hold, Pause, Stall, Suspend};
         if matches!(kind, Pause(_) | Suspend(_) | Busy(_) | Disk(_) | Hold { .. } | Stall(_) | Aimed(_)) {
-            self.active.push(index);
+            self.watch(index);
         }
+    }
+
+    pub(in crate::sim) fn watch(&mut self, index: usize) {
+        self.active.push(index);
     }
 
     pub(in crate::sim) fn end(&mut self, index: usize) {

@@ -52,6 +52,7 @@ impl AsyncEnvelope<'_> {
     }
 
     /// Returns whether the message only acknowledges the bytes of streams, or asks for more.
+    /// Only the traces of version 0.1.8 have streams in such envelopes.
     pub(crate) fn is_flow_control(&self) -> bool {
         matches!(self.tag, "stream:ack" | "stream:window")
     }

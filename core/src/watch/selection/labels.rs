@@ -243,12 +243,18 @@ impl Labeller<'_> {
     }
 
     /// Labels a packet of a simulated socket, and says how readable its data is.
-    /// The packet has a type such as "tcp:2379". Its data is under "text" or "base64", and binary data that
-    /// could be decoded is also under "content".
+    /// The packet has a type such as "tcp:2379" or "stream:data". Its data is under "text" or "base64", and
+    /// binary data that could be decoded is also under "content".
     fn label_packet(self, packet: &Fields<'_>) -> (Label, Content) {
-        let name = short_text(&string_field(packet, "type").unwrap_or_default());
+        let name = short_text(string_field(packet, "type").unwrap_or_default().trim_start_matches("stream:"));
         match name.split(':').next().unwrap_or_default() {
-            "tcp" | "udp" => {}
+            "tcp" | "udp" | "data" => {}
+            "connect" => {
+                let header = string_field(packet, "packet_header").unwrap_or_default();
+                let port = short_text(header.split(' ').nth(1).unwrap_or_default());
+                return (Label { head: name, fields: vec![format!("port {port}")] }, Content::Readable);
+            }
+            "end" | "reset" => return (Label::plain(name), Content::Readable),
             "tcp_open" => return (Label::plain(name), Content::TcpOpen),
             "tcp_reset" | "udp_refused" => return (Label::plain(name), Content::Opaque),
             _ => return (Label::plain(name), Content::TcpControl),

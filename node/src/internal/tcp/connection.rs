@@ -1,12 +1,15 @@
 //! One side of a TCP connection, after RFC 9293: the handshake, acknowledgements, retransmissions, resets and
 //! the close.
 //!
-//! Sequence numbers count segments, not bytes. There is no congestion control and no window: a segment is
-//! acknowledged once there is room for it, so a peer that does not read slows the sender down.
+//! Sequence numbers count segments, not bytes. The windows of a [`Flow`] need to know what the program has
+//! read, which the tracer does not. Without them, a segment is acknowledged once there is room for it, so a
+//! peer that does not read still slows the sender down.
 
 use std::collections::VecDeque;
 
+use super::flow::{Flow, FlowHeader, MIN_FLIGHT_BYTES};
 use super::packet::{Packet, PacketType};
+use super::silence::Silence;
 use super::split::Split;
 use super::timers::{Awaited, Expiry, Timeouts, Timers};
 use super::{Endpoints, Reuse, SocketEnd, SocketId, Written};
@@ -73,13 +76,17 @@ pub struct Connection<E> {
     /// When the program last sent data, unless data has arrived since.
     pub last_sent_at: Option<u64>,
     pub has_received_data: bool,
+    /// Whether data has arrived or was acknowledged since the last exchange.
+    pub(super) has_progressed: bool,
+    pub flow: Option<Flow>,
     timers: Timers,
+    silence: Option<Silence>,
     /// When [`exchange`](Connection::exchange) has to be called at the latest.
     pub(super) deadline: Option<u64>,
 
     pub initial_seq: u64,
     next_seq: u64,
-    /// The data that was still in the socket when the program closed it.
+    /// The data that has left the socket, but is in no segment yet.
     unsent: VecDeque<Vec<u8>>,
     unacked: VecDeque<Packet>,
     unacked_bytes: usize,
@@ -99,12 +106,17 @@ pub struct Connection<E> {
     is_ack_pending: bool,
 }
 
+fn is_within_node((local, remote): Endpoints) -> bool {
+    local.ip() == remote.ip() || remote.ip().is_loopback()
+}
+
 impl<E: SocketEnd> Connection<E> {
     /// Creates a connection, and sends the first segment of its handshake: the answer to `peer_open`, or
     /// without one an `Open`.
     pub fn new(
         endpoints: Endpoints,
         settings: Settings,
+        flow: Option<Flow>,
         initial_seq: u64,
         peer_open: Option<&Packet>,
         outbox: &mut VecDeque<Packet>,
@@ -125,7 +137,10 @@ impl<E: SocketEnd> Connection<E> {
             is_peer_missing: false,
             last_sent_at: None,
             has_received_data: false,
+            has_progressed: false,
+            flow,
             timers: Timers::default(),
+            silence: settings.timeouts.silence.filter(|_| !is_within_node(endpoints)).map(Silence::new),
             deadline: None,
             initial_seq,
             next_seq: initial_seq,
@@ -143,6 +158,9 @@ impl<E: SocketEnd> Connection<E> {
             is_ack_pending: false,
         };
 
+        if let Some(open) = peer_open {
+            connection.note_timestamp(open);
+        }
         connection.send(handshake, Vec::new(), outbox);
         connection
     }
@@ -167,6 +185,8 @@ impl<E: SocketEnd> Connection<E> {
 
     /// Handles a packet from the peer (RFC 9293, 3.10.7). Its data reaches the program in the next exchange.
     pub(super) fn receive(&mut self, packet: Packet, now: u64, outbox: &mut VecDeque<Packet>) {
+        self.set_clock(now);
+
         // Each connection has sequence numbers of its own, so this is false for the packets of an earlier one
         // with the same endpoints.
         let is_ack_valid = (self.initial_seq + 1..=self.next_seq).contains(&packet.ack);
@@ -205,37 +225,88 @@ impl<E: SocketEnd> Connection<E> {
             (Phase::Opening, PacketType::Accept) => {
                 self.expected_seq = packet.seq + 1;
                 self.is_ack_pending = true;
-                self.acknowledge(packet.ack, now, outbox);
+                self.acknowledge(&packet, now, outbox);
             }
             (Phase::Opening, _) => {}
             (_, _) if !is_ack_valid => {}
             (_, kind) => {
-                self.acknowledge(packet.ack, now, outbox);
+                self.acknowledge(&packet, now, outbox);
                 self.is_ack_pending |= kind != PacketType::Ack;
                 if is_in_window && matches!(kind, PacketType::Data | PacketType::Close) {
                     self.last_sent_at = None;
                     self.has_received_data = true;
+                    self.has_progressed = true;
                     self.reorder_buffer.entry(packet.seq).or_insert(packet);
                 }
             }
         }
     }
 
-    /// Forgets the segments before `ack`.
-    fn acknowledge(&mut self, ack: u64, now: u64, outbox: &mut VecDeque<Packet>) {
+    fn set_clock(&mut self, now: u64) {
+        if let Some(flow) = &mut self.flow {
+            flow.header.sent_at = now;
+        }
+    }
+
+    fn note_timestamp(&mut self, packet: &Packet) {
+        if let Some(flow) = &mut self.flow
+            && packet.kind != PacketType::Ack
+        {
+            flow.header.echo = flow.header.echo.max(packet.flow.sent_at);
+        }
+    }
+
+    /// Forgets the segments that a packet acknowledges, and repeats those that it shows to be lost.
+    fn acknowledge(&mut self, packet: &Packet, now: u64, outbox: &mut VecDeque<Packet>) {
         self.phase = Phase::Established;
         self.timers.on_packet(now);
-        let count = self.unacked.partition_point(|segment| segment.seq < ack);
-        self.unacked_bytes -= self.unacked.drain(..count).map(|segment| segment.data.len()).sum::<usize>();
-        if count > 0 && self.timers.on_progress() {
-            // The link works again, and the later segments were probably lost as well.
-            self.retransmit(usize::MAX, outbox);
+        if let Some(silence) = &mut self.silence {
+            silence.on_packet();
         }
+
+        let count = self.unacked.partition_point(|segment| segment.seq < packet.ack);
+        let byte_count: usize = self.unacked.drain(..count).map(|segment| segment.data.len()).sum();
+        self.unacked_bytes -= byte_count;
+        self.has_progressed |= count > 0;
+        let had_timed_out = count > 0 && self.timers.on_progress();
+
+        let Some(flow) = &mut self.flow else {
+            if had_timed_out {
+                // The link works again, and the later segments were probably lost as well.
+                self.retransmit(usize::MAX, outbox);
+            }
+            return;
+        };
+
+        if flow.take_report(packet.flow) && self.unacked.is_empty() {
+            self.timers.on_progress();
+        }
+        if count > 0 {
+            flow.note_acknowledged(byte_count, byte_count + self.unacked_bytes, packet.flow);
+        }
+
+        // A segment is lost if the peer has got a packet that was sent much later (RFC 8985). Those behind it
+        // may wait at the peer, so they are repeated only once the first gap is closed.
+        let limit = packet.flow.echo.saturating_sub(self.settings.timeouts.first_retransmit() / 2);
+        let lost_count = self.unacked.iter().take_while(|segment| segment.flow.sent_at < limit).count();
+        if count > 0 {
+            self.retransmit(lost_count, outbox);
+        } else if lost_count > 0 {
+            flow.note_loss();
+            self.retransmit(1, outbox);
+        }
+        self.note_timestamp(packet);
     }
 
     /// Moves data from and to the program, and sends what is due.
     /// Returns whether the program may see a change.
-    pub(super) fn exchange(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
+    pub(super) fn exchange(
+        &mut self,
+        now: u64,
+        host_progress_at: Option<u64>,
+        outbox: &mut VecDeque<Packet>,
+    ) -> bool {
+        self.set_clock(now);
         let mut has_changed = false;
         if self.phase == Phase::Established {
             has_changed = self.simulator_end.as_mut().is_some_and(E::allow_writes);
@@ -259,6 +330,7 @@ impl<E: SocketEnd> Connection<E> {
             }
         }
 
+        self.is_ack_pending |= self.flow.as_ref().is_some_and(Flow::needs_report);
         if std::mem::take(&mut self.is_ack_pending) && !matches!(self.phase, Phase::Failed(_)) {
             outbox.push_back(self.build_packet(PacketType::Ack));
         }
@@ -266,13 +338,12 @@ impl<E: SocketEnd> Connection<E> {
             self.settings.timeouts.connect = ARP_TIMEOUT_NANOS;
         }
 
-        match self.timers.expire(self.awaited(), &self.settings.timeouts, now) {
-            Some(Expiry::Retransmit) => self.retransmit(1, outbox),
-            Some(Expiry::Probe) => outbox.push_back(self.build_packet(PacketType::Keepalive)),
-            Some(Expiry::GiveUp) if self.is_peer_missing => self.phase = Phase::Failed(Failure::Unreachable),
-            Some(Expiry::GiveUp) if self.unacked.is_empty() => self.reset(Failure::TimedOut, outbox),
-            Some(Expiry::GiveUp) => self.phase = Phase::Failed(Failure::TimedOut),
-            None => {}
+        if let Some(expiry) = self.timers.expire(self.awaited(), &self.settings.timeouts, now) {
+            self.handle_expiry(expiry, outbox);
+        }
+        if let Some(expiry) = self.watched_silence().and_then(|silence| silence.expire(now, host_progress_at))
+        {
+            self.handle_expiry(expiry, outbox);
         }
 
         // A split loses nothing: the program can read what was sent before a reset.
@@ -281,19 +352,38 @@ impl<E: SocketEnd> Connection<E> {
         }
 
         let timer = self.timers.arm(self.awaited(), &self.settings.timeouts, now);
-        self.deadline = timer.into_iter().chain(self.split.deadline).min();
+        let silence = self.watched_silence().map(|silence| silence.arm(now));
+        self.deadline = timer.into_iter().chain(silence).chain(self.split.deadline).min();
         has_changed || (self.has_ended() && self.simulator_end.is_some())
     }
 
+    fn watched_silence(&mut self) -> Option<&mut Silence> {
+        if self.has_ended() { None } else { self.silence.as_mut() }
+    }
+
+    fn handle_expiry(&mut self, expiry: Expiry, outbox: &mut VecDeque<Packet>) {
+        // A long segment may only wait in a queue. The echo of a probe tells, and costs the link little.
+        let is_short = self.unacked.front().is_some_and(|segment| segment.data.len() < MIN_FLIGHT_BYTES);
+        match expiry {
+            Expiry::Retransmit if is_short || self.flow.is_none() => self.retransmit(1, outbox),
+            Expiry::Probe if self.phase != Phase::Established => self.retransmit(1, outbox),
+            Expiry::Retransmit | Expiry::Probe => outbox.push_back(self.build_packet(PacketType::Keepalive)),
+            Expiry::GiveUp if self.is_peer_missing => self.phase = Phase::Failed(Failure::Unreachable),
+            Expiry::GiveUp if self.unacked.is_empty() => self.reset(Failure::TimedOut, outbox),
+            Expiry::GiveUp => self.phase = Phase::Failed(Failure::TimedOut),
+        }
+    }
+
     fn awaited(&self) -> Awaited {
-        let (local, remote) = self.endpoints;
-        let is_within_node = local.ip() == remote.ip() || remote.ip().is_loopback();
+        let lacks_room =
+            !self.has_sent_close && self.flow.as_ref().is_some_and(|flow| flow.room_bytes() == 0);
         match self.phase {
             Phase::Accepting if self.socket.is_none() => Awaited::Accept,
             Phase::Opening | Phase::Accepting => Awaited::Connect,
             Phase::Established if !self.unacked.is_empty() && self.is_orphan => Awaited::OrphanAck,
             Phase::Established if !self.unacked.is_empty() => Awaited::Ack,
-            Phase::Established if !is_within_node => Awaited::Peer,
+            Phase::Established if lacks_room => Awaited::Room,
+            Phase::Established if !is_within_node(self.endpoints) => Awaited::Peer,
             Phase::Established | Phase::Finished | Phase::Failed(_) => Awaited::Nothing,
         }
     }
@@ -340,6 +430,9 @@ impl<E: SocketEnd> Connection<E> {
             self.expected_seq += 1;
             self.is_ack_pending = true;
             self.has_received_close |= segment.kind == PacketType::Close;
+            if let Some(flow) = &mut self.flow {
+                flow.received_bytes += segment.data.len() as u64;
+            }
             self.undelivered.extend_from_slice(&segment.data);
             self.split.add(&segment.data, now);
             has_changed |= self.flush_undelivered();
@@ -379,13 +472,18 @@ impl<E: SocketEnd> Connection<E> {
     fn send_new_data(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         let mut has_read = false;
         while !self.has_sent_close && !self.is_window_full() {
-            let written = match &mut self.simulator_end {
-                Some(simulator_end) => simulator_end.read(),
-                None if self.is_orphan => self.unsent.pop_front().map_or(Written::End, Written::Bytes),
-                None => Written::Nothing,
+            let written = match (self.unsent.pop_front(), &mut self.simulator_end) {
+                (Some(data), _) => Written::Bytes(data),
+                (None, Some(simulator_end)) => simulator_end.read(),
+                (None, None) if self.is_orphan => Written::End,
+                (None, None) => Written::Nothing,
             };
             match written {
-                Written::Bytes(data) => {
+                Written::Bytes(mut data) => {
+                    let max_bytes = self.flow.as_ref().map_or(usize::MAX, Flow::max_segment_bytes);
+                    if data.len() > max_bytes {
+                        self.unsent.push_front(data.split_off(max_bytes));
+                    }
                     self.send(PacketType::Data, data, outbox);
                     has_read = !self.is_orphan;
                     self.last_sent_at = Some(now);
@@ -402,13 +500,17 @@ impl<E: SocketEnd> Connection<E> {
     }
 
     fn is_window_full(&self) -> bool {
-        self.unacked.len() as u64 >= MAX_UNACKED_SEGMENTS || self.unacked_bytes >= MAX_UNACKED_BYTES
+        let max_bytes = self.flow.as_ref().map_or(MAX_UNACKED_BYTES, |flow| flow.max_flight_bytes);
+        self.unacked.len() as u64 >= MAX_UNACKED_SEGMENTS || self.unacked_bytes >= max_bytes
     }
 
     /// Sends the oldest `count` unacknowledged segments again.
-    fn retransmit(&self, count: usize, outbox: &mut VecDeque<Packet>) {
-        let segments = self.unacked.iter().take(count);
-        outbox.extend(segments.map(|segment| Packet { ack: self.expected_seq, ..segment.clone() }));
+    fn retransmit(&mut self, count: usize, outbox: &mut VecDeque<Packet>) {
+        for segment in self.unacked.iter_mut().take(count) {
+            segment.ack = self.expected_seq;
+            segment.flow = self.flow.as_mut().map_or_else(FlowHeader::default, Flow::report);
+            outbox.push_back(segment.clone());
+        }
     }
 
     /// Restarts the timers, after virtual time has been reset to 0.
@@ -434,8 +536,9 @@ impl<E: SocketEnd> Connection<E> {
         outbox.push_back(segment);
     }
 
-    pub(super) fn build_packet(&self, kind: PacketType) -> Packet {
+    pub(super) fn build_packet(&mut self, kind: PacketType) -> Packet {
         let (from, to) = self.endpoints;
-        Packet { kind, from, to, seq: self.next_seq, ack: self.expected_seq, data: Vec::new() }
+        let flow = self.flow.as_mut().map_or_else(FlowHeader::default, Flow::report);
+        Packet { kind, from, to, seq: self.next_seq, ack: self.expected_seq, flow, data: Vec::new() }
     }
 }

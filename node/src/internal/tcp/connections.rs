@@ -4,7 +4,7 @@
 //! of connections.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::RangeInclusive;
 
 use super::connection::{Connection, Phase};
@@ -28,6 +28,8 @@ pub struct Connections<E> {
     /// The keys of `time_waits`, each after the time at which it expires, the earliest first.
     /// They need no timer.
     expiries: VecDeque<(u64, Key)>,
+    /// For each host, when data last arrived from it or at it. Only a limit on silence needs this.
+    progress: BTreeMap<IpAddr, u64>,
 }
 
 /// What remains of a connection that this side has closed first.
@@ -78,6 +80,7 @@ impl<E> Default for Connections<E> {
             deadlines: BTreeSet::new(),
             time_waits: BTreeMap::new(),
             expiries: VecDeque::new(),
+            progress: BTreeMap::new(),
         }
     }
 }
@@ -111,6 +114,11 @@ impl<E: SocketEnd> Connections<E> {
 
     pub fn list_time_waits(&self) -> impl Iterator<Item = Endpoints> {
         self.time_waits.keys().map(|(_, endpoints)| *endpoints)
+    }
+
+    /// Returns whether a connection has these endpoints, also one in TIME-WAIT.
+    pub fn remembers(&self, endpoints: Endpoints) -> bool {
+        self.open.contains_key(&to_key(endpoints)) || self.time_waits.contains_key(&to_key(endpoints))
     }
 
     pub fn has_local_port(&self, port: u16) -> bool {
@@ -202,7 +210,14 @@ impl<E: SocketEnd> Connections<E> {
                 self.deadlines.remove(&(deadline, key));
             }
 
-            has_changed |= connection.exchange(now, outbox);
+            let host = connection.endpoints.1.ip();
+            if std::mem::take(&mut connection.has_progressed)
+                && connection.settings.timeouts.silence.is_some()
+            {
+                self.progress.insert(host, now);
+            }
+
+            has_changed |= connection.exchange(now, self.progress.get(&host).copied(), outbox);
             transitions.extend(connection.split.cuts.drain(..).map(Transition::Cut));
             self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
             if connection.phase == Phase::Established {
@@ -300,9 +315,10 @@ mod tests {
         for port in 1..=100 {
             let endpoints =
                 (SocketAddr::new(Ipv6Addr::LOCALHOST.into(), port), "10.0.0.1:80".parse().unwrap());
-            let timeouts = Timeouts { connect: u64::MAX, unacknowledged: None, keepalive: None };
+            let timeouts =
+                Timeouts { connect: u64::MAX, unacknowledged: None, keepalive: None, silence: None };
             let settings = Settings { timeouts, resets_on_close: false, reuse: Reuse::Always };
-            connections.insert(Connection::new(endpoints, settings, 0, None, &mut outbox));
+            connections.insert(Connection::new(endpoints, settings, None, 0, None, &mut outbox));
             assert_eq!(connections.active.len(), 1);
             connections.exchange(port.into(), &mut outbox, &mut Vec::new());
         }

@@ -2,6 +2,8 @@
 
 use std::net::SocketAddr;
 
+use super::FlowHeader;
+
 /// Combined length of the IPv4 and TCP headers.
 pub const TCP_HEADER_BYTES: u32 = 40;
 
@@ -14,6 +16,7 @@ pub struct Packet {
     /// Sequence and acknowledgement numbers as in TCP, except that they count segments, not bytes.
     pub seq: u64,
     pub ack: u64,
+    pub flow: FlowHeader,
     pub data: Vec<u8>,
 }
 
@@ -38,7 +41,7 @@ pub enum PacketType {
 
 impl Packet {
     pub fn datagram(from: SocketAddr, to: SocketAddr, data: Vec<u8>) -> Packet {
-        Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, data }
+        Packet { kind: PacketType::Udp, from, to, seq: 0, ack: 0, flow: FlowHeader::default(), data }
     }
 
     pub fn is_datagram(&self) -> bool {
@@ -47,8 +50,7 @@ impl Packet {
 
     /// Returns the reset that answers a segment which belongs to no connection.
     pub fn to_reset(&self) -> Packet {
-        let from = self.to;
-        let to = self.from;
-        Packet { kind: PacketType::Reset, from, to, seq: self.ack, ack: self.seq + 1, data: Vec::new() }
+        let empty = Packet::datagram(self.to, self.from, Vec::new());
+        Packet { kind: PacketType::Reset, seq: self.ack, ack: self.seq + 1, ..empty }
     }
 }

@@ -21,6 +21,9 @@ const ORPHAN_TIMEOUT_NANOS: u64 = 102 * NANOS_PER_SECOND;
 /// Time after which a closed connection is given up whose peer replies, but does not read.
 const ORPHAN_STALL_NANOS: u64 = 340 * NANOS_PER_SECOND;
 
+/// The multiple of its limit on silence for which a connection with a live host may make no progress.
+pub(super) const STALL_FACTOR: u64 = 10;
+
 /// The timeouts that socket options set, in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 pub struct Timeouts {
@@ -28,6 +31,15 @@ pub struct Timeouts {
     /// TCP_USER_TIMEOUT: how long data may stay unacknowledged.
     pub unacknowledged: Option<u64>,
     pub keepalive: Option<Keepalive>,
+    /// How long the peer may leave all packets unanswered. Only byte streams have this.
+    pub silence: Option<u64>,
+}
+
+impl Timeouts {
+    /// Returns the first retransmission timeout.
+    pub(super) fn first_retransmit(&self) -> u64 {
+        self.silence.map_or(INITIAL_RETRANSMIT_NANOS, |limit| INITIAL_RETRANSMIT_NANOS.min(limit / 10))
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -47,6 +59,8 @@ pub(super) enum Awaited {
     Ack,
     /// An acknowledgement, after the program has closed its socket.
     OrphanAck,
+    /// A report that the peer has read data. It may be lost, so the writer asks again.
+    Room,
     /// Any sign of life, on an idle connection to another node.
     Peer,
     Nothing,
@@ -98,9 +112,9 @@ impl Timers {
                 let Keepalive { idle_nanos, interval_nanos, .. } = timeouts.keepalive?;
                 Some(self.idle_since + if self.probe_count == 0 { idle_nanos } else { interval_nanos })
             }
-            Awaited::Connect | Awaited::Accept | Awaited::Ack | Awaited::OrphanAck => {
+            Awaited::Connect | Awaited::Accept | Awaited::Ack | Awaited::OrphanAck | Awaited::Room => {
                 let backoff =
-                    (INITIAL_RETRANSMIT_NANOS << self.retransmit_count.min(8)).min(MAX_RETRANSMIT_NANOS);
+                    (timeouts.first_retransmit() << self.retransmit_count.min(8)).min(MAX_RETRANSMIT_NANOS);
                 let length = backoff.min(self.nanos_left(awaited, timeouts));
                 Some(self.retransmission.get_or_insert((now + length, length)).0)
             }
@@ -112,7 +126,7 @@ impl Timers {
         self.arm(awaited, timeouts, now).filter(|deadline| *deadline <= now)?;
         if let Some((_, length)) = self.retransmission.take() {
             self.retransmit_count += 1;
-            self.stalled_nanos += length;
+            self.stalled_nanos += if awaited == Awaited::Room { 0 } else { length };
             self.silent_nanos += length;
             return Some(if self.nanos_left(awaited, timeouts) == 0 {
                 Expiry::GiveUp
@@ -135,12 +149,14 @@ impl Timers {
 
     /// Returns how much longer the connection retransmits.
     fn nanos_left(&self, awaited: Awaited, timeouts: &Timeouts) -> u64 {
-        let user_timeout = timeouts.unacknowledged.unwrap_or(u64::MAX);
+        // A peer that answers probes but never gets the data is not silent.
+        let stall_limit = timeouts.silence.map(|limit| limit.saturating_mul(STALL_FACTOR));
+        let user_timeout = timeouts.unacknowledged.or(stall_limit).unwrap_or(u64::MAX);
         let (max_silent, max_stalled) = match awaited {
             Awaited::Connect => (u64::MAX, timeouts.connect.min(user_timeout)),
             Awaited::Accept => (u64::MAX, ACCEPT_TIMEOUT_NANOS),
             Awaited::OrphanAck => (ORPHAN_TIMEOUT_NANOS, ORPHAN_STALL_NANOS.min(user_timeout)),
-            Awaited::Ack | Awaited::Peer | Awaited::Nothing => {
+            Awaited::Ack | Awaited::Room | Awaited::Peer | Awaited::Nothing => {
                 (timeouts.unacknowledged.unwrap_or(DATA_TIMEOUT_NANOS), user_timeout)
             }
         };
@@ -154,7 +170,7 @@ mod tests {
     use super::*;
 
     const PLAIN: Timeouts =
-        Timeouts { connect: 127 * NANOS_PER_SECOND, unacknowledged: None, keepalive: None };
+        Timeouts { connect: 127 * NANOS_PER_SECOND, unacknowledged: None, keepalive: None, silence: None };
 
     /// Returns the seconds after which a connection gives up whose peer is silent.
     fn seconds_until_timeout(awaited: Awaited, timeouts: Timeouts) -> Option<u64> {

@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use rumormill_core::internal::{ChildKill, ClockStep, FaultTiming, Hosts, ProgramFault};
-use rumormill_linux::{
-    ConnectionEffect, ConnectionFault, Disks, LookupFault, PendingStep, Relative, SpaceFault, Subnet,
+use rumormill_core::internal::{
+    ChildKill, ClockStep, FaultTiming, Hosts, ProgramFault, TcpHost, to_connection_fault,
 };
+use rumormill_linux::{ConnectionFault, Disks, LookupFault, PendingStep, Relative, SpaceFault, Subnet};
 
 use super::TracedProcess;
 use super::excuses::Excuses;
@@ -275,29 +275,9 @@ impl HostFaults {
     }
 
     /// Returns the part that a host has in a fault, if that is one of connections.
-    /// Each end splits what it receives.
     fn to_connection_fault(&self, id: usize, host: Host, now: Time) -> Option<ConnectionFault> {
-        let (effect, target) = match &self.periods[id].fault {
-            FaultKind::Reset(target) => (ConnectionEffect::Reset(target.on), target),
-            FaultKind::SilentDrop(target) => (ConnectionEffect::Drop(target.on), target),
-            FaultKind::Split(target) => (ConnectionEffect::Split, target),
-            _ => return None,
-        };
-
-        let is_target = target.nodes.contains(host.id);
-        let is_other_end = if host.is_client() { target.has_clients() } else { target.has_peer(host.id) };
-        let is_peer = |peer: &NodeId| {
-            (is_target && target.has_peer(*peer))
-                || (effect == ConnectionEffect::Split && is_other_end && target.nodes.contains(*peer))
-        };
-
-        Some(ConnectionFault {
-            id,
-            effect,
-            peers: NodeSet::from_nodes((0..self.node_count).map(NodeId).filter(is_peer)),
-            has_clients: is_target && target.has_clients(),
-            key: self.key_at(host.id, now),
-        })
+        let end = if host.is_client() { TcpHost::Client } else { TcpHost::Node(host.id) };
+        to_connection_fault(&self.periods[id].fault, id, end, self.node_count, self.key_at(host.id, now))
     }
 
     /// Kills a child of a node's program for each fault that waits for one. Returns their names.

@@ -9,10 +9,12 @@ use crate::base::time::{Span, Time};
 use crate::run::search::protocol::Protocol;
 use crate::run::search::shrink::times::{set_storm_end, storm_end};
 use crate::run::search::walks::OpenSettings;
-use crate::run::search::walks::size::set_rate;
+use crate::run::search::walks::size::{set_key, set_rate};
 use crate::scenario::document::Document;
 use crate::scenario::{Scenario, default_max_events};
 use crate::sim::script::scale;
+use crate::workload::Workload as _;
+use crate::workload::channel::Channel;
 
 /// The bounds of the number of requests that are sent almost at once.
 /// So they overlap in most runs, whatever their rate.
@@ -26,6 +28,12 @@ const MIN_DELAYS: f64 = 4.0;
 
 /// The factor by which a chosen load may exceed a limit on events that was written for the default one.
 const EVENTS_FACTOR: u64 = 10;
+
+/// The key that limits the messages of `channel`.
+pub const MAX_SIZE_KEY: &str = "workload.channel.max_size";
+
+/// Its values for the first variants, which have the lowest open rates. They exceed usual windows and frames.
+const LARGE_SIZES: [u32; 2] = [200_000, 20_000];
 
 /// For how long clients send requests, and how many.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -82,6 +90,7 @@ pub fn find_open_settings(text: &str, scenario: &Scenario) -> OpenSettings {
         time_limit: is_open(&format!("workload.{workload}.time_limit")) && !has_listed_events,
         interval: is_open("nemesis.interval"),
         delay: is_open("nemesis.delay"),
+        max_size: is_open(MAX_SIZE_KEY),
     }
 }
 
@@ -111,6 +120,23 @@ pub(super) fn choose(protocol: &dyn Protocol, given: &Scenario, open: OpenSettin
 
     let usual = Load::usual(interval, nemesis.delay, given_time_limit, cost);
     Scenarios { usual: with_load(usual), variants: usual.list_variants().map(with_load).into(), open }
+}
+
+/// Gives some variants long messages, if the workload has a size that is open.
+/// A network with limits was written for the usual sizes, and longer messages would only overload it.
+pub(super) fn vary_sizes(scenarios: &mut Scenarios) {
+    let Scenario { workload, network, nemesis, .. } = &scenarios.usual;
+    let has_limits = network.bandwidth.is_some() || network.longest.is_some();
+    if !scenarios.open.max_size || workload.name != Channel::NAME || has_limits || nemesis.is_none() {
+        return;
+    }
+
+    if scenarios.variants.is_empty() {
+        scenarios.variants = vec![scenarios.usual.clone(); FACTORS.len()];
+    }
+    for (variant, size) in scenarios.variants.iter_mut().zip(LARGE_SIZES) {
+        set_key(variant, &format!("max_size={size}"));
+    }
 }
 
 /// Returns a scenario with twice its length and with batches of requests, as far as it allows them.

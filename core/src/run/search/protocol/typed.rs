@@ -67,6 +67,10 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
         roles::layout_of::<N>(protocol)
     }
 
+    fn has_streams(&self) -> bool {
+        N::FIND_STREAM_KERNEL.is_some()
+    }
+
     fn find_missing_durable(&self, scenario: &Scenario) -> Vec<MissingDurable> {
         probe_nodes::<N>(scenario, supervise::<N>)
     }

@@ -115,7 +115,11 @@ impl Move {
             NemesisKind::Pause => vec![Move::Pause, Move::AwaitTimer],
             NemesisKind::Suspend => vec![Move::Suspend],
             NemesisKind::SlowSync => vec![Move::SlowSync],
-            NemesisKind::Skew | NemesisKind::Disk => vec![Move::Drawn(kind)],
+            NemesisKind::Skew
+            | NemesisKind::Disk
+            | NemesisKind::Reset
+            | NemesisKind::SilentDrop
+            | NemesisKind::Split => vec![Move::Drawn(kind)],
             // The others are for programs, or have a schedule of their own.
             _ => Vec::new(),
         }

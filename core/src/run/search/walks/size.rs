@@ -44,6 +44,8 @@ pub struct OpenSettings {
     pub interval: bool,
     /// The time before its first fault.
     pub delay: bool,
+    /// The length of the messages of `channel`.
+    pub max_size: bool,
 }
 
 /// How long the walks of a batch are.
@@ -112,7 +114,7 @@ pub(crate) fn set_rate(scenario: &mut Scenario, rate: f64) {
     }
 }
 
-fn set_key(scenario: &mut Scenario, assignment: &str) {
+pub(crate) fn set_key(scenario: &mut Scenario, assignment: &str) {
     scenario.workload = edit_settings(&scenario.workload, |settings| {
         settings.set(assignment).expect("settings are an object");
     });

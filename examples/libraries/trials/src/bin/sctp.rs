@@ -59,11 +59,10 @@ impl Node for End {
             return ctx.reject(call, ErrorCode::TemporarilyUnavailable, "no connection");
         };
 
-        association
-            .stream(0)
-            .unwrap()
-            .write_with_ppi(&message.to_bytes(), PayloadProtocolIdentifier::Binary)
-            .unwrap();
+        let mut stream = association.stream(0).unwrap();
+        if let Err(error) = stream.write_with_ppi(&message.to_bytes(), PayloadProtocolIdentifier::Binary) {
+            return ctx.reject(call, ErrorCode::TemporarilyUnavailable, error.to_string());
+        }
 
         ctx.reply(call, Response::SendOk);
         self.flush(ctx);

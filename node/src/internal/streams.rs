@@ -1,0 +1,50 @@
+//! The kernel's side of the byte streams of an async node: ports, buffers and wakers around TCP.
+//!
+//! The node drives it in its handlers, and the simulator does while the node is paused or killed. This module
+//! knows no runtime, and wakes no task itself.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+mod pipe;
+mod segment;
+mod socket;
+mod stack;
+
+pub use segment::{Segment, SegmentBody};
+pub use socket::{Disturbance, SocketCall};
+pub use stack::{Output, Stack};
+
+/// The streams of a node. Clones share them.
+#[derive(Clone, Debug)]
+pub struct SharedStack(Arc<Mutex<Stack>>);
+
+impl SharedStack {
+    pub fn new(stack: Stack) -> SharedStack {
+        SharedStack(Arc::new(Mutex::new(stack)))
+    }
+
+    /// Locks the stack even after a panic, because the destructors of tasks then still need it.
+    pub fn lock(&self) -> MutexGuard<'_, Stack> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// What the simulator needs to act for a node whose messages have the type `M`, and whose timers have `T`.
+#[derive(Clone, Debug)]
+pub struct StreamKernel<M, T> {
+    pub stack: SharedStack,
+    /// The timer whose handler drives the stack, and wakes the tasks.
+    pub timer: T,
+    pub as_segment: fn(&mut M) -> Option<&mut Segment>,
+    pub to_message: fn(Segment) -> M,
+}
+
+/// A function that returns the kernel of a node, unless its role has no streams.
+pub type FindKernel<N, M, T> = fn(&N) -> Option<StreamKernel<M, T>>;
+
+impl<M, T> StreamKernel<M, T> {
+    pub(crate) fn map_timer<U>(self, convert: fn(T) -> U) -> StreamKernel<M, U> {
+        let StreamKernel { stack, timer, as_segment, to_message } = self;
+        StreamKernel { stack, timer: convert(timer), as_segment, to_message }
+    }
+}

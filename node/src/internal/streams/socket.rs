@@ -1,0 +1,234 @@
+//! One end of a stream, as its tasks see it: reads, writes, their errors, and the wakers of those that wait.
+//! This module knows no packet.
+
+use std::io::{self, ErrorKind, Read as _};
+use std::task::{Poll, Waker};
+
+use super::pipe::Pipe;
+use crate::base::id::NodeId;
+use crate::base::rng::{Key, Stream};
+use crate::base::text::format_count;
+use crate::internal::tcp::{Connection, Endpoints, Failure, Flow, MAX_SEGMENT_BYTES, Phase};
+use crate::node::adapters::DetachedContext;
+use crate::node::{Context, Node};
+
+/// In a simulation, one in this many reads and writes is cut at a random byte.
+const SHORT_SHARE: u64 = 4;
+
+/// The random choices and the notes of streams during one simulated handler.
+#[derive(Debug)]
+pub struct Disturbance {
+    context: DetachedContext,
+    rng: Stream,
+}
+
+impl Disturbance {
+    pub fn new<N: Node>(ctx: &mut Context<'_, N>) -> Disturbance {
+        let rng = Key::new(ctx.rng().next_word(), "streams").stream();
+        Disturbance { context: DetachedContext::new(ctx), rng }
+    }
+
+    /// Returns `length`, or sometimes a smaller number that is not 0.
+    fn shorten(&mut self, length: usize) -> usize {
+        if length > 1 && self.rng.below(SHORT_SHARE) == 0 { self.draw_length(length) } else { length }
+    }
+
+    fn draw_length(&mut self, max: usize) -> usize {
+        1 + self.rng.below(max as u64) as usize
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Socket {
+    pub(super) peer: NodeId,
+    /// `None` before its connection is opened, and after that has ended.
+    pub(super) endpoints: Option<Endpoints>,
+    /// What its connection has left behind.
+    rest: Pipe,
+    error: Option<ErrorKind>,
+    was_established: bool,
+    /// Whether writes wait until all data is acknowledged, as with a tiny send buffer.
+    is_buffer_full: bool,
+    read_bytes: u64,
+    has_noted_end: bool,
+    reader: Option<Waker>,
+    writer: Option<Waker>,
+}
+
+fn pipe_of(connection: &mut Connection<Pipe>) -> &mut Pipe {
+    connection.simulator_end.as_mut().expect("a connection has its pipe until the socket is closed")
+}
+
+fn flow_of(connection: &mut Connection<Pipe>) -> &mut Flow {
+    connection.flow.as_mut().expect("streams have windows")
+}
+
+impl Socket {
+    pub(super) fn new(peer: NodeId) -> Socket {
+        Socket {
+            peer,
+            endpoints: None,
+            rest: Pipe::default(),
+            error: None,
+            was_established: false,
+            is_buffer_full: false,
+            read_bytes: 0,
+            has_noted_end: false,
+            reader: None,
+            writer: None,
+        }
+    }
+
+    /// Adds the wakers of the tasks that an established connection lets go on.
+    pub(super) fn follow(&mut self, connection: &Connection<Pipe>, woken: &mut Vec<Waker>) {
+        self.was_established = true;
+        self.is_buffer_full = self.is_buffer_full && connection.outstanding_bytes() > 0;
+
+        let pipe = connection.simulator_end.as_ref();
+        if pipe.is_some_and(|pipe| pipe.has_peer_ended || !pipe.incoming.is_empty()) {
+            woken.extend(self.reader.take());
+        }
+        if !self.is_buffer_full && connection.flow.as_ref().is_some_and(|flow| flow.room_bytes() > 0) {
+            woken.extend(self.writer.take());
+        }
+    }
+
+    /// Keeps the unread bytes and the error of a connection that has ended.
+    pub(super) fn end_with(&mut self, connection: Connection<Pipe>, woken: &mut Vec<Waker>) {
+        let error = match connection.phase {
+            Phase::Failed(Failure::Refused) => ErrorKind::ConnectionRefused,
+            Phase::Failed(Failure::Reset) => ErrorKind::ConnectionReset,
+            Phase::Failed(Failure::TimedOut) => ErrorKind::TimedOut,
+            Phase::Failed(Failure::Unreachable) => ErrorKind::HostUnreachable,
+            Phase::Failed(Failure::BrokenPipe) | Phase::Finished => ErrorKind::BrokenPipe,
+            Phase::Opening | Phase::Accepting | Phase::Established => unreachable!("it has ended"),
+        };
+        self.rest = connection.simulator_end.unwrap_or_default();
+        self.end(error, woken);
+    }
+
+    pub(super) fn end(&mut self, error: ErrorKind, woken: &mut Vec<Waker>) {
+        self.endpoints = None;
+        self.error = Some(error);
+        woken.extend(self.reader.take());
+        woken.extend(self.writer.take());
+    }
+
+    fn to_error(&self, kind: ErrorKind) -> io::Error {
+        io::Error::new(kind, format!("stream to {}: {kind}", self.peer))
+    }
+}
+
+/// A socket with all that a call of its task needs.
+#[derive(Debug)]
+pub struct SocketCall<'a> {
+    pub(super) socket: &'a mut Socket,
+    pub(super) connection: Option<&'a mut Connection<Pipe>>,
+    pub(super) disturbance: Option<&'a mut Disturbance>,
+}
+
+impl SocketCall<'_> {
+    pub fn poll_connected(self, waker: &Waker) -> Poll<io::Result<()>> {
+        match self.socket.error {
+            _ if self.socket.was_established => Poll::Ready(Ok(())),
+            Some(kind) => Poll::Ready(Err(self.socket.to_error(kind))),
+            None => wait(&mut self.socket.writer, waker),
+        }
+    }
+
+    /// Returns the number of bytes that a read could return. They stay even after the stream has failed.
+    pub fn readable_bytes(&mut self) -> usize {
+        self.pipe().incoming.len()
+    }
+
+    /// Reads into a buffer that is not empty.
+    pub fn poll_read(mut self, waker: &Waker, buffer: &mut [u8]) -> Poll<io::Result<usize>> {
+        let mut length = self.readable_bytes().min(buffer.len());
+        if length == 0 && self.pipe().has_peer_ended {
+            self.note_end(&"the end");
+            return Poll::Ready(Ok(0));
+        }
+        if length == 0 {
+            let Some(kind) = self.socket.error else { return wait(&mut self.socket.reader, waker) };
+            self.note_end(&format_args!("`{kind}`"));
+            return Poll::Ready(Err(self.socket.to_error(kind)));
+        }
+
+        if let Some(disturbance) = &mut self.disturbance {
+            length = disturbance.shorten(length);
+        }
+        self.pipe().incoming.read_exact(&mut buffer[..length])?;
+        self.socket.read_bytes += length as u64;
+        if let Some(connection) = self.connection {
+            flow_of(connection).note_read(length);
+        }
+        Poll::Ready(Ok(length))
+    }
+
+    pub fn poll_write(self, waker: &Waker, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        let SocketCall { socket, mut connection, disturbance } = self;
+        let Some(connection) = connection.take_if(|connection| !pipe_of(connection).is_shut_down) else {
+            return Poll::Ready(Err(socket.to_error(socket.error.unwrap_or(ErrorKind::BrokenPipe))));
+        };
+        if bytes.is_empty() {
+            return Poll::Ready(Ok(0));
+        }
+
+        let mut length = bytes.len().min(flow_of(connection).room_bytes()).min(MAX_SEGMENT_BYTES);
+        if length == 0 || socket.is_buffer_full {
+            return wait(&mut socket.writer, waker);
+        }
+
+        let mut cut = None;
+        if let Some(disturbance) = disturbance {
+            socket.is_buffer_full = disturbance.context.rare_path("small buffers");
+            length = if socket.is_buffer_full {
+                disturbance.draw_length(length)
+            } else {
+                disturbance.shorten(length)
+            };
+            // The parts have latencies of their own, so the reader may wait in the middle of any write.
+            if length > 1 && disturbance.context.rare_path("split segments") {
+                cut = Some(disturbance.draw_length(length - 1));
+            }
+        }
+
+        pipe_of(connection).append(&bytes[..cut.unwrap_or(length)]);
+        if let Some(cut) = cut {
+            pipe_of(connection).begin_segment(&bytes[cut..length]);
+        }
+        flow_of(connection).note_write(length);
+        Poll::Ready(Ok(length))
+    }
+
+    pub fn shut_down(mut self) -> io::Result<()> {
+        if self.connection.is_none() && !self.pipe().is_shut_down {
+            return Err(self.socket.to_error(ErrorKind::NotConnected));
+        }
+        self.pipe().is_shut_down = true;
+        Ok(())
+    }
+
+    pub(super) fn pipe(&mut self) -> &mut Pipe {
+        match &mut self.connection {
+            Some(connection) => pipe_of(connection),
+            None => &mut self.socket.rest,
+        }
+    }
+
+    /// Tells reports how the stream has ended for its reader, which no single segment shows.
+    fn note_end(&mut self, end: &dyn std::fmt::Display) {
+        if let Some(Disturbance { context, .. }) = &self.disturbance
+            && context.has_notes()
+            && !std::mem::replace(&mut self.socket.has_noted_end, true)
+        {
+            let bytes = format_count(self.socket.read_bytes, "byte");
+            context.note(&format_args!("reads {end} after {bytes} from {}", self.socket.peer));
+        }
+    }
+}
+
+pub(super) fn wait<T>(slot: &mut Option<Waker>, waker: &Waker) -> Poll<T> {
+    *slot = Some(waker.clone());
+    Poll::Pending
+}

@@ -1,0 +1,350 @@
+//! The sockets, listeners and connections of one node, and the way of packets between them and the network.
+//! All times are those of the node's monotonic clock.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::ops::Range;
+use std::task::{Poll, Waker};
+
+use super::pipe::Pipe;
+use super::segment::Segment;
+use super::socket::{Disturbance, Socket, SocketCall, wait};
+use crate::base::id::NodeId;
+use crate::base::rng::Key;
+use crate::base::time::{Span, Time};
+use crate::internal::tcp::{
+    Arrival, Connection, ConnectionFaults, Connections, Endpoints, Failure, Flow, Packet, PacketType, Peer,
+    Reuse, Settings, SocketId, Timeouts, Transition,
+};
+use crate::node::machine_settings::ResetMoment;
+
+/// The ports from which connections are opened, as on Linux.
+const EPHEMERAL_PORTS: Range<u16> = 32_768..61_000;
+
+/// Minimum distance between the initial sequence numbers of two connections.
+const SEQS_PER_CONNECTION: u64 = 1_000;
+
+/// Time after which Linux gives up a handshake (`tcp_syn_retries`).
+const CONNECT_TIMEOUT: Span = Span::from_secs(127);
+
+/// The lower bound of a limit on silence, and of a timer. On a clock that drifts, less may be no time at all.
+const MIN_SILENCE: Span = Span::from_millis(1);
+const MIN_DELAY: Span = Span::from_nanos(1_000);
+
+#[derive(Debug)]
+pub struct Stack {
+    me: NodeId,
+    silence: Option<Span>,
+    connections: Connections<Pipe>,
+    pub faults: ConnectionFaults,
+    /// `Some` during a simulated handler.
+    pub disturbance: Option<Disturbance>,
+    sockets: BTreeMap<SocketId, Socket>,
+    last_socket: SocketId,
+    /// The sockets that the next exchange connects, each with the port of its peer.
+    unopened: Vec<(SocketId, u16)>,
+    listeners: BTreeMap<u16, Backlog>,
+    /// What initial sequence numbers add to the time, so that they also rise across restarts.
+    epoch: Time,
+    last_initial_seq: u64,
+    outbox: VecDeque<Packet>,
+    /// The tasks that can go on.
+    pub woken: Vec<Waker>,
+    /// When the timer fires, if it is set.
+    timer_deadline: Option<u64>,
+}
+
+/// The streams that a listener has not accepted yet.
+#[derive(Debug, Default)]
+struct Backlog {
+    sockets: VecDeque<SocketId>,
+    waker: Option<Waker>,
+}
+
+/// What the owner of a stack has to do.
+#[derive(Debug)]
+pub struct Output {
+    pub segments: Vec<(NodeId, Segment)>,
+    /// The delay to which it must set the timer. `None` leaves the timer as it is.
+    pub delay: Option<Span>,
+}
+
+fn to_address(node: NodeId, port: u16) -> SocketAddr {
+    SocketAddr::from((Ipv4Addr::from_bits(node.0), port))
+}
+
+fn to_node(address: IpAddr) -> NodeId {
+    let IpAddr::V4(address) = address else { unreachable!("nodes have addresses of IPv4") };
+    NodeId(address.to_bits())
+}
+
+impl Stack {
+    /// Creates a stack that gives up a peer after a `silence`, or else has the timeouts of Linux.
+    /// If the monotonic clock begins anew at each start, `epoch` must be the time on the wall clock.
+    pub fn new(me: NodeId, silence: Option<Span>, epoch: Time) -> Stack {
+        Stack {
+            me,
+            silence,
+            connections: Connections::default(),
+            faults: ConnectionFaults::new(|address| Some(Peer::Node(to_node(address)))),
+            disturbance: None,
+            sockets: BTreeMap::new(),
+            last_socket: 0,
+            unopened: Vec::new(),
+            listeners: BTreeMap::new(),
+            epoch,
+            last_initial_seq: 0,
+            outbox: VecDeque::new(),
+            woken: Vec::new(),
+            timer_deadline: None,
+        }
+    }
+
+    pub fn has_sockets(&self) -> bool {
+        !self.sockets.is_empty()
+    }
+
+    pub fn listen(&mut self, port: u16) -> io::Result<()> {
+        if self.listeners.contains_key(&port) {
+            return Err(io::Error::new(ErrorKind::AddrInUse, format!("port {port} already has a listener")));
+        }
+        self.listeners.insert(port, Backlog::default());
+        Ok(())
+    }
+
+    /// Frees a port, and resets the streams that were not accepted.
+    pub fn stop_listening(&mut self, port: u16) {
+        for id in self.listeners.remove(&port).unwrap_or_default().sockets {
+            if let Some(connection) = self.call(id).connection {
+                connection.settings.resets_on_close = true;
+            }
+            self.close(id);
+        }
+    }
+
+    pub fn poll_accept(&mut self, port: u16, waker: &Waker) -> Poll<(SocketId, NodeId)> {
+        // A kill has removed the listener.
+        let Some(backlog) = self.listeners.get_mut(&port) else { return Poll::Pending };
+        match backlog.sockets.pop_front() {
+            Some(id) => Poll::Ready((id, self.sockets[&id].peer)),
+            None => wait(&mut backlog.waker, waker),
+        }
+    }
+
+    pub fn connect(&mut self, peer: NodeId, port: u16) -> SocketId {
+        let id = self.add_socket(peer);
+        self.unopened.push((id, port));
+        id
+    }
+
+    pub fn call(&mut self, id: SocketId) -> SocketCall<'_> {
+        let socket = self.sockets.get_mut(&id).expect("a socket exists until it is closed");
+        let connection = socket.endpoints.and_then(|endpoints| self.connections.activate(endpoints));
+        SocketCall { socket, connection, disturbance: self.disturbance.as_mut() }
+    }
+
+    /// Removes a socket. Its connection still delivers what was written, unless bytes are unread.
+    pub fn close(&mut self, id: SocketId) {
+        self.call(id).pipe().is_dropped = true;
+        self.sockets.remove(&id);
+    }
+
+    /// Closes all sockets as a kill does, and moves their connections to a stack of their own.
+    /// So the destructors of the node, which a real kill would not run, cannot write to them.
+    #[must_use]
+    pub fn take_orphans(&mut self) -> Stack {
+        while let Some((&port, _)) = self.listeners.first_key_value() {
+            self.stop_listening(port);
+        }
+        for id in self.sockets.keys().copied().collect::<Vec<_>>() {
+            let mut call = self.call(id);
+            call.pipe().is_dropped = true;
+            call.socket.endpoints = None;
+        }
+
+        let mut orphans = Stack::new(self.me, self.silence, self.epoch);
+        orphans.adopt(self);
+        orphans
+    }
+
+    /// Continues the connections of the node's previous process.
+    pub fn adopt(&mut self, previous: &mut Stack) {
+        self.connections.adopt(std::mem::take(&mut previous.connections));
+        self.faults.dropped.append(&mut previous.faults.dropped);
+    }
+
+    /// Handles a segment, unless it has been handled before.
+    pub fn receive(&mut self, from: NodeId, Segment { mut packet, is_handled }: Segment, now: Time) {
+        packet.from = to_address(from, packet.from.port());
+        packet.to = to_address(self.me, packet.to.port());
+        let endpoints = (packet.to, packet.from);
+        if is_handled || self.faults.drops(&packet, endpoints) {
+            return;
+        }
+
+        let is_listening = self.listeners.contains_key(&packet.to.port());
+        self.connections.expire_time_waits(now.as_nanos());
+        match self.connections.receive(packet, now.as_nanos(), &mut self.faults, &mut self.outbox) {
+            Arrival::Handled => {}
+            Arrival::Stray(packet) if packet.kind == PacketType::Open && is_listening => {
+                let initial_seq = self.take_initial_seq(now);
+                self.open(endpoints, initial_seq, Some(&packet), now);
+            }
+            Arrival::Stray(packet) => self.outbox.push_back(packet.to_reset()),
+            Arrival::Connected => self.break_at_open(endpoints),
+            Arrival::Accepted { .. } => {
+                self.add_to_backlog(endpoints);
+                self.break_at_open(endpoints);
+            }
+        }
+        self.exchange(now);
+    }
+
+    /// Handles a segment that also waits for its paused node, which then only wakes its tasks.
+    pub fn receive_early(&mut self, from: NodeId, segment: &mut Segment, now: Time) {
+        self.receive(from, segment.clone(), now);
+        segment.is_handled = true;
+    }
+
+    pub fn handle_timer(&mut self, now: Time) {
+        self.timer_deadline = None;
+        self.exchange(now);
+    }
+
+    /// Sends what the tasks have written, and what else is due.
+    pub fn flush(&mut self, now: Time) -> Output {
+        for (id, port) in std::mem::take(&mut self.unopened) {
+            self.open_socket(id, port, now);
+        }
+        self.exchange(now);
+        self.drop_needless_ack();
+
+        let mut segments = Vec::new();
+        while let Some(packet) = self.outbox.pop_front() {
+            if self.faults.loses(&packet, &mut self.connections, &mut self.outbox) {
+                self.exchange(now);
+            } else {
+                segments.push((to_node(packet.to.ip()), Segment::new(packet)));
+            }
+        }
+
+        // A timer is overdue if the clock has become faster since it was set.
+        self.timer_deadline.take_if(|deadline| *deadline < now.as_nanos());
+
+        // Most packets postpone the deadline. A timer that fires early costs less than a new one for each.
+        let first = self.connections.first_deadline();
+        let earlier = first.filter(|first| self.timer_deadline.is_none_or(|set| *first < set));
+        self.timer_deadline = earlier.or(self.timer_deadline);
+        Output { segments, delay: earlier.map(|at| Time::from_nanos(at).since(now).max(MIN_DELAY)) }
+    }
+
+    /// Drops the acknowledgement of the segment that has just arrived, if a task's reply carries it.
+    fn drop_needless_ack(&mut self) {
+        let Some(ack) = self.outbox.front().filter(|first| first.kind == PacketType::Ack) else { return };
+        let is_repeated = self
+            .outbox
+            .iter()
+            .skip(1)
+            .any(|later| later.from == ack.from && later.to == ack.to && later.kind != PacketType::Reset);
+        if is_repeated {
+            self.outbox.pop_front();
+        }
+    }
+
+    /// Moves data between the connections and their sockets, and finds the tasks that can go on.
+    fn exchange(&mut self, now: Time) {
+        self.faults.break_at_once(&mut self.connections, &mut self.outbox);
+
+        let mut transitions = Vec::new();
+        self.connections.exchange(now.as_nanos(), &mut self.outbox, &mut transitions);
+        for transition in transitions {
+            match transition {
+                Transition::Established(id) => {
+                    if let Some(socket) = self.sockets.get_mut(&id)
+                        && let Some(connection) = socket.endpoints.and_then(|ends| self.connections.get(ends))
+                    {
+                        socket.follow(connection, &mut self.woken);
+                    }
+                }
+                Transition::Ended(id, connection) => {
+                    if let Some(socket) = self.sockets.get_mut(&id) {
+                        socket.end_with(*connection, &mut self.woken);
+                    }
+                }
+                Transition::Cut(_) => {}
+            }
+        }
+    }
+
+    fn add_socket(&mut self, peer: NodeId) -> SocketId {
+        self.last_socket += 1;
+        self.sockets.insert(self.last_socket, Socket::new(peer));
+        self.last_socket
+    }
+
+    /// Begins the handshake of a socket from a random free port, unless the socket was closed meanwhile.
+    fn open_socket(&mut self, id: SocketId, peer_port: u16, now: Time) {
+        let initial_seq = self.take_initial_seq(now);
+        let Some(socket) = self.sockets.get_mut(&id) else { return };
+        let remote = to_address(socket.peer, peer_port);
+
+        let Range { start, end } = EPHEMERAL_PORTS;
+        let first = start + Key::new(initial_seq, "port").stream().below(u64::from(end - start)) as u16;
+        let ports = (first..end).chain(start..first).filter(|port| !self.listeners.contains_key(port));
+        let mut candidates = ports.map(|port| (to_address(self.me, port), remote));
+        match candidates.find(|ends| ends.0 != remote && !self.connections.remembers(*ends)) {
+            Some(endpoints) => {
+                self.open(endpoints, initial_seq, None, now);
+                self.attach(id, endpoints);
+            }
+            None => socket.end(ErrorKind::AddrNotAvailable, &mut self.woken),
+        }
+    }
+
+    /// Returns a number that follows the clock, so that it exceeds those of earlier connections (RFC 9293,
+    /// 3.4.1).
+    fn take_initial_seq(&mut self, now: Time) -> u64 {
+        let clock = self.epoch.as_nanos() + now.as_nanos();
+        self.last_initial_seq = clock.max(self.last_initial_seq + SEQS_PER_CONNECTION);
+        self.last_initial_seq
+    }
+
+    fn open(&mut self, endpoints: Endpoints, initial_seq: u64, peer_open: Option<&Packet>, now: Time) {
+        let timeouts = Timeouts {
+            connect: if self.silence.is_some() { u64::MAX } else { CONNECT_TIMEOUT.as_nanos() },
+            unacknowledged: None,
+            keepalive: None,
+            silence: self.silence.map(|limit| limit.max(MIN_SILENCE).as_nanos()),
+        };
+        let settings = Settings { timeouts, resets_on_close: false, reuse: Reuse::Always };
+        let flow = Some(Flow::new(now.as_nanos()));
+        let connection = Connection::new(endpoints, settings, flow, initial_seq, peer_open, &mut self.outbox);
+        self.connections.insert(connection);
+    }
+
+    fn attach(&mut self, id: SocketId, endpoints: Endpoints) {
+        self.call(id).socket.endpoints = Some(endpoints);
+        let connection = self.call(id).connection.expect("the connection is new");
+        connection.socket = Some(id);
+        connection.simulator_end = Some(Pipe::default());
+    }
+
+    /// Lets a new connection wait for its listener, or resets it if that is gone.
+    fn add_to_backlog(&mut self, endpoints: Endpoints) {
+        let (local, remote) = endpoints;
+        let id = self.add_socket(to_node(remote.ip()));
+        if let Some(backlog) = self.listeners.get_mut(&local.port()) {
+            backlog.sockets.push_back(id);
+            self.woken.extend(backlog.waker.take());
+            self.attach(id, endpoints);
+        } else if let Some(connection) = self.connections.activate(endpoints) {
+            connection.reset(Failure::Reset, &mut self.outbox);
+            self.sockets.remove(&id);
+        }
+    }
+
+    fn break_at_open(&mut self, endpoints: Endpoints) {
+        self.faults.break_at(ResetMoment::Open, endpoints, &mut self.connections, &mut self.outbox);
+    }
+}
