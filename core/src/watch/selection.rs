@@ -1,11 +1,9 @@
 //! The events that explain a failure, as the rows of a sequence diagram.
 //! The terminal and the page both draw this one selection.
 //!
-//! A [`Timeline`] keeps the events of a run, and `events` indexes them. `cause_graph` divides them among
-//! handlers, and `ranking` goes back through those from the failure, or from where something should have
-//! happened. `rules` proposes rows, `choice` takes those that fit, and `rows` puts them into words. Rows keep
-//! the order of the run, so a cause always stands above its effects. If clients are programs, a reader of
-//! packets adds the calls that the cited requests cause, as `call_rows`. No module here knows a protocol.
+//! Each part uses only those before it. `wording` labels single events, a [`Timeline`] keeps those of a run,
+//! and `events` indexes them. `ranking` goes back from the failure to its causes, `choice` takes the events
+//! that fit, and `rows` writes them in the order of the run. No module here knows a protocol.
 
 use std::fmt;
 
@@ -17,57 +15,32 @@ use crate::workload::evidence::{CitedOperation, Proof};
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::{Evidence, Problem};
 
-mod absence;
-pub(crate) mod call_rows;
-pub(crate) mod candidates;
-mod cause_graph;
-mod changes;
-pub(crate) mod choice;
-pub(crate) mod contrast;
-mod delays;
-mod differing;
-pub(crate) mod event_kind;
-pub(crate) mod events;
-pub(crate) mod exchanges;
-mod fatal_line;
-mod fault_words;
-mod folding;
-mod followed;
-mod graph;
-pub(crate) mod grouping;
-mod handlers;
-pub(crate) mod identifiers;
-pub(crate) mod indices;
-pub(crate) mod labels;
-mod lives;
-pub(crate) mod log_lines;
-mod mentions;
-mod news;
-mod origins;
-pub(crate) mod ranking;
-pub(crate) mod remarks;
-mod repeats;
-pub(crate) mod requests;
-pub(crate) mod rows;
-pub(crate) mod rules;
-mod steady_state;
-mod syncs;
-mod texts;
-pub(crate) mod timeline;
+#[macro_use]
+mod index_type;
 
-use call_rows::{CallPlaces, CallRows};
+pub(crate) mod choice;
+pub(crate) mod events;
+pub(crate) mod ranking;
+pub(crate) mod rows;
+pub(crate) mod timeline;
+pub(crate) mod wording;
+
+use choice::call_rows::{CallPlaces, CallRows};
+use choice::{candidates, rules};
 use events::Events;
-pub use graph::LinkedStep;
-pub use labels::Label;
 use ranking::Ranking;
 use rows::Layout;
+pub use rows::graph::LinkedStep;
 pub use timeline::Timeline;
 use timeline::{Event, Note};
+pub use wording::labels::Label;
 
 /// Maximum number of values that a diagram follows.
 const MAX_FOLLOWED_VALUES: usize = 8;
 /// Maximum number of rows besides those of cited operations, whatever the caller allows.
 const MAX_ROWS: usize = 300;
+/// In a cluster of up to this many nodes, any node may have a lane. Larger ones get one more lane than this.
+const SMALL_CLUSTER: usize = 5;
 
 /// What a run lacks in the end, if that is its problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

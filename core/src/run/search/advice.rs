@@ -15,8 +15,8 @@ use crate::run::judging::Summary;
 use crate::run::judging::summary::programs::IgnoredOutput;
 use crate::sim::outcomes::describes_state;
 use crate::watch::selection::Timeline;
-use crate::watch::selection::exchanges::{Call, Exchanges, Message, parse_content};
-use crate::watch::selection::remarks::Remark;
+use crate::watch::selection::events::exchanges::{Call, Exchanges, Message, parse_content};
+use crate::watch::selection::events::remarks::Remark;
 use crate::watch::selection::timeline::Outcome;
 use crate::workload::{ReadOrWrite, Verdict};
 

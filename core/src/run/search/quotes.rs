@@ -17,7 +17,7 @@ use crate::scenario::Scenario;
 use crate::sim::outcomes::describes_state;
 use crate::sim::{Observer, TraceEvent};
 use crate::watch::selection::Timeline;
-use crate::watch::selection::event_kind::EventKind;
+use crate::watch::selection::wording::event_kind::EventKind;
 
 /// Number of different lines that are quoted from the beginning of a log, where a failed start shows.
 const FIRST_LINES: usize = 2;

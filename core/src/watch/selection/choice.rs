@@ -3,16 +3,23 @@
 //! The rules of a stage take turns.
 //! The first two stages each leave a third of the free rows at first, so that neither crowds out the other.
 
-use super::call_rows::CallPlaces;
-use super::candidates::{Candidate, Subject};
-use super::event_kind::EventKind;
+use super::SMALL_CLUSTER;
 use super::events::Events;
-use super::grouping::count_rows;
-use super::indices::Position;
-use super::rules::Proposals;
+use super::events::indices::Position;
 use super::timeline::Note;
+use super::wording::event_kind::EventKind;
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+
+pub(crate) mod call_rows;
+pub(crate) mod candidates;
+pub(crate) mod grouping;
+pub(crate) mod rules;
+
+use call_rows::CallPlaces;
+use candidates::{Candidate, Subject};
+use grouping::count_rows;
+use rules::Proposals;
 
 /// A diagram with this many rows also shows what no rule proposes, and has twice the lanes.
 const ROWS_FOR_ALL: usize = 40;
@@ -22,8 +29,6 @@ const MAX_MISFITS: usize = 24;
 /// Maximum number of rows for one kind of operation on one file, and for the splits at one node.
 /// Many servers write periodically.
 const MAX_EQUAL_FILE_ROWS: usize = 3;
-/// In a cluster of up to this many nodes, any node may have a lane. Larger ones get one more lane than this.
-pub(super) const SMALL_CLUSTER: usize = 5;
 
 struct RowChoice<'a, 's> {
     events: &'a Events<'a>,

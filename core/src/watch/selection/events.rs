@@ -3,21 +3,9 @@
 
 use std::cmp::Reverse;
 
-use super::changes::summarize_changes;
-use super::contrast::Contrast;
-use super::delays::{find_deviated, find_overtaken, find_usual_latency, is_sent_before};
-use super::fatal_line::find_fatal_line;
-use super::followed::{Followed, Sought};
-use super::identifiers::{find_owners, find_request_ids};
-use super::indices::{Position, RequestId};
-use super::labels::Labeller;
-use super::lives::Lives;
-use super::origins::{Origin, find_origins};
-use super::remarks::Remarks;
-use super::repeats::{Repeats, find_repeats};
-use super::requests::{Request, Role, find_chains, find_requests, mark_cited, mark_suspects};
-use super::texts::Texts;
 use super::timeline::{Entry, Event, Fate, Outcome, Timeline};
+use super::wording::changes::summarize_changes;
+use super::wording::labels::Labeller;
 use super::{Focus, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
@@ -25,6 +13,35 @@ use crate::base::time::{Span, Time};
 use crate::node::wire::{JsonBody, Payload as _};
 use crate::sim::Cause;
 use crate::sim::fault::Fault;
+
+pub(crate) mod contrast;
+mod delays;
+pub(crate) mod differing;
+pub(crate) mod exchanges;
+mod fatal_line;
+pub(crate) mod followed;
+pub(crate) mod identifiers;
+pub(crate) mod indices;
+pub(crate) mod lives;
+mod mentions;
+pub(crate) mod origins;
+pub(crate) mod remarks;
+pub(crate) mod repeats;
+pub(crate) mod requests;
+pub(crate) mod texts;
+
+use contrast::Contrast;
+use delays::{find_deviated, find_overtaken, find_usual_latency, is_sent_before};
+use fatal_line::find_fatal_line;
+use followed::{Followed, Sought};
+use identifiers::{find_owners, find_request_ids};
+use indices::{Position, RequestId};
+use lives::Lives;
+use origins::{Origin, find_origins};
+use remarks::Remarks;
+use repeats::{Repeats, find_repeats};
+use requests::{Request, Role, find_chains, find_requests, mark_cited, mark_suspects};
+use texts::Texts;
 
 /// Maximum length of the causal chain from a request to an event that is attributed to it.
 const MAX_DEPTH: u32 = 12;

@@ -4,19 +4,24 @@
 use std::cmp::Reverse;
 
 use super::Absence;
-use super::absence::list_chances;
-use super::cause_graph::links::{EARLIER, Link, list_earlier, walk_back, weigh};
-use super::cause_graph::{CauseGraph, HandlerStep, Influence};
-use super::choice::SMALL_CLUSTER;
-use super::contrast::FEW;
+use super::SMALL_CLUSTER;
 use super::events::Events;
-use super::indices::{Position, StepId};
-use super::repeats::Series;
-use super::requests::Role;
-use super::steady_state::SteadyState;
+use super::events::contrast::FEW;
+use super::events::indices::Position;
+use super::events::repeats::Series;
+use super::events::requests::Role;
 use super::timeline::{Event, Note};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
+
+mod absence;
+pub(crate) mod cause_graph;
+mod steady_state;
+
+use absence::list_chances;
+use cause_graph::links::{EARLIER, Link, list_earlier, walk_back, weigh};
+use cause_graph::{CauseGraph, HandlerStep, Influence, StepId};
+use steady_state::SteadyState;
 
 /// Maximum distance of a shown event. A small failure gets a small diagram, whatever room there is.
 const MAX_DISTANCE: u32 = 24;

@@ -1,20 +1,19 @@
 //! Puts the chosen events into rows and words, in the order of the run.
 //! A row says only what holds for all its events.
 
-use super::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
-use super::candidates::{Candidate, Subject};
-use super::contrast::Novelty;
+use super::choice::call_rows::{CHECK_LANE, CLIENT_LANE, CallPlaces, CallRows, name_lane};
+use super::choice::candidates::{Candidate, Subject};
+use super::choice::grouping::{Item, envelope_at, fate_at, group, list_receivers, message};
 use super::events::Events;
-use super::fault_words::{describe_beginning, describe_deviation, describe_end};
-use super::folding::fold_labels;
-use super::grouping::{Item, envelope_at, fate_at, group, list_receivers, message};
-use super::indices::{Position, RequestId};
-use super::labels::{Label, Labeller, is_http_flow, is_http_request};
-use super::log_lines::is_of_client;
-use super::news::label_news;
-use super::repeats::Series;
-use super::requests::{Request, Role};
+use super::events::contrast::Novelty;
+use super::events::indices::{Position, RequestId};
+use super::events::repeats::Series;
+use super::events::requests::{Request, Role};
 use super::timeline::{Event, Fate, Life, Note, Outcome};
+use super::wording::fault_words::{describe_beginning, describe_deviation, describe_end};
+use super::wording::folding::fold_labels;
+use super::wording::labels::{Label, Labeller, is_http_flow, is_http_request};
+use super::wording::log_lines::is_of_client;
 use super::{Arrow, LaneState, Mark, Row, Selection, Shape, Tally};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::{NodeId, NodeSet};
@@ -27,6 +26,11 @@ use crate::watch::descriptions::summarize_losses;
 use crate::workload::problem_kind::ProblemKind;
 use crate::workload::problem_title;
 use crate::workload::request_texts::{DescribeRequest, find_wording};
+
+pub(crate) mod graph;
+mod news;
+
+use news::label_news;
 
 /// Minimum time between two rows that is worth a row of its own.
 /// It must also be a third of the whole diagram's time.

@@ -6,14 +6,11 @@
 
 use rumormill_node::internal::is_log_file;
 
-use super::changes::Change;
-use super::contrast::{FEW, find_starts};
-use super::event_kind::EventKind;
-use super::handlers::Handlers;
-use super::syncs::BackgroundSyncs;
+use super::wording::changes::Change;
+use super::wording::event_kind::EventKind;
 use super::{Absence, Focus, Tally};
 use crate::base::hash::{IndexSet, hash_of};
-use crate::base::id::{ClientId, NodeId, NodeSet};
+use crate::base::id::{ClientId, NodeId};
 use crate::base::text::truncate_chars;
 use crate::base::time::{Span, Time};
 use crate::node::inspection::{InspectedState, Output};
@@ -27,6 +24,12 @@ use crate::watch::descriptions::{describe_stall, describe_wait, split_losses};
 use crate::watch::packets::{PacketReader, Passage};
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
+
+mod handlers;
+mod syncs;
+
+use handlers::Handlers;
+use syncs::BackgroundSyncs;
 
 /// Maximum number of messages and notes that are kept.
 const MAX_TRAFFIC: usize = 100_000;
@@ -161,7 +164,7 @@ enum Body<'a> {
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Event {
+pub(crate) enum Event {
     FaultBegins(usize, Box<Fault>),
     FaultEnds(usize),
     Deviates(Box<Deviation>),
@@ -357,14 +360,6 @@ impl Timeline {
 
     pub(crate) fn set_harmless_restarts(&mut self, run: Timeline) {
         self.harmless_restarts = run.entries;
-    }
-
-    /// Returns the nodes that log more than a few lines at a restart.
-    pub(crate) fn find_talkative_restarts(&self) -> NodeSet {
-        let starts = find_starts(&self.entries).into_iter();
-        NodeSet::from_nodes(
-            starts.filter(|start| start.is_restart && start.lines.len() > FEW).map(|start| start.node),
-        )
     }
 
     /// Adds an entry without a body, and keeps track of which nodes are down.

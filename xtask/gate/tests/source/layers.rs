@@ -100,6 +100,13 @@ fn the_parts_of_a_run_import_only_from_lower_layers() {
 }
 
 #[test]
+fn the_parts_of_a_diagram_import_only_from_lower_layers() {
+    let parts = parts_below("### The parts of a diagram");
+    let violations = violations(&LIBRARY, &parts, "core/src/watch/selection/");
+    assert!(violations.is_empty(), "{violations:#?}");
+}
+
+#[test]
 fn the_modules_of_a_campaign_import_only_from_lower_layers() {
     let violations = violations(&LIBRARY, &parts_below("## Many runs"), "src/campaign/");
     assert!(violations.is_empty(), "{violations:#?}");

@@ -1,0 +1,131 @@
+//! Finds the writes behind the difference between the final states of two replicas.
+//!
+//! It compares the bodies of the two reads, and then the data that differ with the bodies of the writes. It
+//! knows no workload, and does not read what a judge says about them.
+
+use serde_json::Value as Json;
+
+use super::contrast::FEW;
+use super::indices::Position;
+use super::requests::Request;
+use crate::base::hash::IndexSet;
+use crate::base::json_difference::{Difference, DifferenceKind, find_differences};
+use crate::watch::selection::Focus;
+use crate::watch::selection::timeline::Entry;
+use crate::watch::selection::wording::event_kind::words;
+use crate::watch::selection::wording::labels::ENVELOPE_KEYS;
+
+/// The writes whose data are at the first place in which two replicas differ.
+#[derive(Default)]
+pub(crate) struct DifferingWrites {
+    pub(crate) invokes: Vec<Position>,
+    /// The words of their data.
+    pub(crate) words: IndexSet<String>,
+    /// What only one replica has, if a single write has made it.
+    pub(crate) missing: Option<Json>,
+}
+
+impl DifferingWrites {
+    /// Returns `None` unless the problem cites two final reads that differ.
+    pub(crate) fn find(entries: &[Entry], requests: &[Request], focus: &Focus) -> Option<DifferingWrites> {
+        let mut states: Vec<Json> = Vec::new();
+        for request in requests {
+            if focus.cited(request.operation).is_some_and(|cited| cited.is_final) {
+                states.push(serde_json::from_str(&entries[request.end?].body).ok()?);
+            }
+        }
+        let [first, second] = &states[..] else { return None };
+
+        let differences = find_differences(first, second);
+        let difference = differences.iter().find(|difference| !ENVELOPE_KEYS.contains(&&*difference.path))?;
+        let items = list_items(difference);
+
+        let mut differing = DifferingWrites::default();
+        for item in &items {
+            for invoke in find_writes_of(item, &difference.path, entries, requests) {
+                differing.invokes.push(invoke);
+                differing.words.extend(list_data(&entries[invoke].body));
+            }
+        }
+
+        if let ([item], [_]) = (&items[..], &differing.invokes[..]) {
+            differing.missing = Some(item.clone());
+        }
+        Some(differing)
+    }
+}
+
+/// Returns what each side has at a difference. A side that has nothing there gives no item.
+fn list_items(difference: &Difference<'_>) -> Vec<Json> {
+    match &difference.kind {
+        // A state that is one number is usually a sum, which equals the number of a write only by chance.
+        DifferenceKind::Values(Some(Json::Number(_)), _) if !difference.path.contains(['.', '[']) => {
+            Vec::new()
+        }
+        DifferenceKind::Values(Some(Json::String(first)), Some(Json::String(second))) => {
+            let parts = [find_own_part(first, second), find_own_part(second, first)];
+            parts.into_iter().filter(|part| !part.is_empty()).map(Json::from).collect()
+        }
+        DifferenceKind::Values(first, second) => first.iter().chain(second).copied().cloned().collect(),
+        DifferenceKind::Elements(first, second) => {
+            let longer = if first.len() < second.len() { second } else { first };
+            vec![longer[0].clone()]
+        }
+        DifferenceKind::Order(_, rests) => rests.iter().map(|rest| rest[0].clone()).collect(),
+    }
+}
+
+/// Returns a text without the start and the end that it shares with another one.
+fn find_own_part<'a>(text: &'a str, other: &str) -> &'a str {
+    let start = count_equal_bytes(text.chars().zip(other.chars()));
+    let rest = &text[start..];
+    let end = count_equal_bytes(rest.chars().rev().zip(other[start..].chars().rev()));
+    &rest[..rest.len() - end]
+}
+
+fn count_equal_bytes(pairs: impl Iterator<Item = (char, char)>) -> usize {
+    pairs.take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum()
+}
+
+/// Returns the latest few of the writes that share the most data with an item and with its place.
+fn find_writes_of(item: &Json, path: &str, entries: &[Entry], requests: &[Request]) -> Vec<Position> {
+    // The keys in the path may come from a client, but the indices of lists do not.
+    let keys: Vec<&str> = path.split(['[', ']']).step_by(2).collect();
+    let text = format!("{} {item}", keys.concat());
+    let own: IndexSet<&str> = words(&text).collect();
+
+    let mut best_count = 1;
+    let mut best = Vec::new();
+    for write in requests.iter().rev().filter(|request| request.is_write()) {
+        let mut shared = list_data(&entries[write.invoke].body);
+        shared.retain(|word| {
+            own.contains(word.as_str()) || item.as_str().is_some_and(|text| text.contains(word))
+        });
+        if shared.len() > best_count {
+            best_count = shared.len();
+            best.clear();
+        }
+        if shared.len() == best_count && best.len() < FEW {
+            best.push(write.invoke);
+        }
+    }
+    best
+}
+
+/// Returns the numbers of a request and the words of its strings, without its type and the names of fields.
+fn list_data(body: &str) -> IndexSet<String> {
+    let mut data = IndexSet::default();
+    let mut open: Vec<Json> = serde_json::from_str(body).into_iter().collect();
+    while let Some(value) = open.pop() {
+        match value {
+            Json::Object(mut fields) => {
+                fields.retain(|key, _| key != "type" && !ENVELOPE_KEYS.contains(&key.as_str()));
+                open.extend(fields.into_values());
+            }
+            Json::Array(items) => open.extend(items),
+            Json::Number(_) | Json::String(_) => data.extend(words(&value.to_string()).map(str::to_owned)),
+            Json::Null | Json::Bool(_) => {}
+        }
+    }
+    data
+}

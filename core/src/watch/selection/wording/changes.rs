@@ -1,0 +1,293 @@
+//! Puts into a few words what a handler has changed in the state of its node, such as "term 5 → 7".
+//!
+//! This module knows states only as JSON. A `Debug` text in them, as of an `Opaque`, is read like JSON.
+
+use serde_json::Value as Json;
+
+use super::event_kind::EventKind;
+use super::labels::Labeller;
+use crate::base::hash::hash_of;
+use crate::base::json_difference::{Difference, DifferenceKind, find_differences};
+use crate::base::text::{format_count, truncate_chars};
+
+/// Maximum number of changes that are kept of one handler.
+const MAX_CHANGES: usize = 32;
+/// Maximum length of a value or of the name of its place, in characters.
+const MAX_CHARS: usize = 30;
+
+/// The items that a list gains or loses are only counted if they are longer than this, in characters.
+const MAX_ITEMS_CHARS: usize = 20;
+/// Further changes are only counted if a row's would be longer than this, in characters.
+const MAX_SUMMARY_CHARS: usize = 64;
+
+/// One place in a state that has changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Change {
+    /// A hash of the place without its numbers, and of the direction, such as up, down or away.
+    pub(crate) kind: u64,
+    pub(crate) path: String,
+    /// The number that the place now has, such as a version.
+    pub(crate) number: Option<serde_json::Number>,
+    pub(crate) text: String,
+    /// Whether something is taken back: a number falls, or an item is lost. States mostly grow.
+    pub(crate) is_setback: bool,
+}
+
+impl Change {
+    /// Returns whether this change equals `other`, except perhaps for a prefix of its place.
+    /// For example, "disk.term 5 → 7" is the same as "term 5 → 7", but not the reverse.
+    pub(crate) fn is_same_as(&self, other: &Change) -> bool {
+        self.text.strip_suffix(&other.text).is_some_and(|start| start.is_empty() || start.ends_with('.'))
+    }
+
+    /// Returns how many leading parts the places of two changes share: two for `a.b.c` and `a.b[3]`.
+    pub(crate) fn count_shared_parts(&self, other: &Change) -> usize {
+        let parts = self.path.split(['.', '[']).zip(other.path.split(['.', '[']));
+        parts.take_while(|(own, other)| own == other).count()
+    }
+
+    /// Creates the change of the place at `path`. `predicate` says what happens there, such as "5 → 7".
+    /// The text keeps only the end of a long path, and calls the empty path "state".
+    fn new(path: &str, direction: Direction, predicate: &str) -> Change {
+        let place = match path.char_indices().rev().nth(MAX_CHARS) {
+            Some((offset, _)) => format!("..{}", &path[offset..]),
+            None if path.is_empty() => "state".to_owned(),
+            None => path.to_owned(),
+        };
+
+        let is_setback = matches!(direction, Direction::Down | Direction::Disappears | Direction::Replaced);
+        Change {
+            is_setback,
+            path: path.to_owned(),
+            number: None,
+            kind: hash_of(&(EventKind::of_line(path), direction)),
+            text: format!("{place} {predicate}"),
+        }
+    }
+}
+
+#[derive(PartialEq, Hash)]
+enum Direction {
+    Up,
+    Down,
+    Appears,
+    Disappears,
+    Replaced,
+    /// The value becomes this word, as a role does.
+    To(EventKind),
+    Other,
+}
+
+/// Returns the changes from `old` to `new`, up to a limit.
+/// Several differences in one item of a list become one change, "is replaced", unless all are rising numbers.
+pub(crate) fn list_changes(old: &Json, new: &Json) -> Vec<Change> {
+    let differences = find_differences(old, new);
+    let mut changes = Vec::new();
+    for group in differences.chunk_by(is_of_one_item).take(MAX_CHANGES) {
+        match find_item(&group[0]) {
+            Some(item) if group.len() > 1 && !group.iter().all(is_rise) => {
+                changes.push(to_replacement(item, group))
+            }
+            Some(_) | None => changes.extend(group.iter().take(MAX_CHANGES).map(to_change)),
+        }
+    }
+    changes
+}
+
+fn is_of_one_item(a: &Difference<'_>, b: &Difference<'_>) -> bool {
+    find_item(a).is_some() && find_item(a) == find_item(b)
+}
+
+fn is_rise(difference: &Difference<'_>) -> bool {
+    let DifferenceKind::Values(old, new) = difference.kind else { return false };
+    find_direction(old, new) == Direction::Up
+}
+
+/// Returns the path of the item of a list in which a difference is, such as `log[4]`.
+fn find_item<'a>(difference: &'a Difference<'_>) -> Option<&'a str> {
+    Some(&difference.path[..=difference.path.find(']')?])
+}
+
+/// Returns one change for several differences in the list item at the path `item`.
+/// The text names the first changed number directly in the item, as in `log[4] is replaced (term 2 → 3)`.
+fn to_replacement(item: &str, differences: &[Difference<'_>]) -> Change {
+    for difference in differences {
+        if let DifferenceKind::Values(old @ Some(Json::Number(_)), new @ Some(Json::Number(_))) =
+            difference.kind
+            && let Some(field) = difference.path[item.len()..].strip_prefix('.')
+            && !field.contains(['.', '['])
+        {
+            let predicate = format!("is replaced ({field} {} → {})", show(old), show(new));
+            return Change::new(item, Direction::Replaced, &predicate);
+        }
+    }
+    Change::new(item, Direction::Replaced, "is replaced")
+}
+
+/// Returns the changes of one handler in one text, such as "term 5 → 7, 2 more".
+/// If they do not all fit, the text names those with the lowest `rank`, in their original order.
+pub(crate) fn summarize_changes<K: Ord>(changes: &[Change], rank: impl Fn(&Change) -> K) -> String {
+    let mut ranked: Vec<usize> = (0..changes.len()).collect();
+    ranked.sort_by_key(|index| rank(&changes[*index]));
+
+    // The first change is named, however long it is.
+    let mut named = Vec::new();
+    let mut length = 0;
+    for index in ranked {
+        length += changes[index].text.chars().count();
+        if length > MAX_SUMMARY_CHARS && !named.is_empty() {
+            break;
+        }
+        named.push(index);
+    }
+    named.sort_unstable();
+
+    let mut texts: Vec<_> = named.iter().map(|index| changes[*index].text.clone()).collect();
+    // A list of this length may have been cut off, so the true number is unknown.
+    if changes.len() >= MAX_CHANGES {
+        texts.push("many more".to_owned());
+    } else if texts.len() < changes.len() {
+        texts.push(format!("{} more", changes.len() - texts.len()));
+    }
+    texts.join(", ")
+}
+
+fn to_change(difference: &Difference<'_>) -> Change {
+    let (direction, predicate) = match &difference.kind {
+        DifferenceKind::Values(None, Some(new)) if is_long(new) => match find_first_number(new) {
+            Some((key, number)) => {
+                (Direction::Appears, format!("is added ({} {number})", show(Some(&Json::from(key)))))
+            }
+            None => (Direction::Appears, "is added".to_owned()),
+        },
+        DifferenceKind::Values(Some(old), None) if is_long(old) => {
+            (Direction::Disappears, "is removed".to_owned())
+        }
+        DifferenceKind::Values(old @ Some(Json::String(before)), new @ Some(Json::String(after))) => {
+            (find_direction(*old, *new), format!("{} → {}", show_end(before, after), show_end(after, before)))
+        }
+        DifferenceKind::Values(old, new) => {
+            (find_direction(*old, *new), format!("{} → {}", show(*old), show(*new)))
+        }
+        DifferenceKind::Elements(removed, added) => match (&removed[..], &added[..]) {
+            ([], added) => (Direction::Up, format!("gains {}", show_items(added))),
+            (removed, []) => (Direction::Down, format!("loses {}", show_items(removed))),
+            (removed, added) => (
+                Direction::Replaced,
+                format!("loses {} and gains {}", show_items(removed), show_items(added)),
+            ),
+        },
+        DifferenceKind::Order(..) => (Direction::Other, "is reordered".to_owned()),
+    };
+
+    let new = match difference.kind {
+        DifferenceKind::Values(_, Some(new)) => find_first_number(new).map_or(new, |(_, number)| number),
+        DifferenceKind::Values(_, None) | DifferenceKind::Elements(..) | DifferenceKind::Order(..) => {
+            &Json::Null
+        }
+    };
+    Change { number: new.as_number().cloned(), ..Change::new(&difference.path, direction, &predicate) }
+}
+
+/// Returns the first field of an object that is a number, such as its version.
+fn find_first_number(value: &Json) -> Option<(&str, &Json)> {
+    let (key, number) = value.as_object()?.iter().find(|(_, field)| field.is_number())?;
+    Some((key, number))
+}
+
+/// Returns how a value has changed. `None` stands for a place that does not exist.
+/// A value that becomes null does not count as disappearing; only one whose place is removed does.
+fn find_direction(old: Option<&Json>, new: Option<&Json>) -> Direction {
+    match (old.unwrap_or(&Json::Null), new.unwrap_or(&Json::Null)) {
+        (Json::Null, _) => Direction::Appears,
+        (_, Json::Null) if new.is_none() => Direction::Disappears,
+        (Json::Number(old), Json::Number(new)) if old.as_f64() < new.as_f64() => Direction::Up,
+        (Json::Number(_), Json::Number(_)) => Direction::Down,
+        (_, Json::Bool(_) | Json::String(_)) => Direction::To(EventKind::of_line(&show(new))),
+        _ => Direction::Other,
+    }
+}
+
+fn to_text(value: &Json) -> String {
+    Labeller::default().field(&value.to_string(), 1)
+}
+
+fn is_long(value: &Json) -> bool {
+    to_text(value).chars().count() > MAX_CHARS
+}
+
+fn show(value: Option<&Json>) -> String {
+    match value {
+        None | Some(Json::Null) => "none".to_owned(),
+        Some(value) => truncate_chars(&to_text(value), MAX_CHARS).into_owned(),
+    }
+}
+
+/// Shows a text from the word before its first difference from another one.
+fn show_end(text: &str, other: &str) -> String {
+    let shared_count = text.split(' ').zip(other.split(' ')).take_while(|(a, b)| a == b).count();
+    let end: Vec<&str> = text.split(' ').skip(shared_count.saturating_sub(1)).collect();
+    let dots = if shared_count > 1 { ".." } else { "" };
+    show(Some(&Json::from(format!("{dots}{}", end.join(" ")))))
+}
+
+/// Names the items if that is short, and otherwise counts them.
+fn show_items(items: &[&Json]) -> String {
+    let texts: Vec<String> = items.iter().take(MAX_ITEMS_CHARS).map(|item| to_text(item)).collect();
+    let text = texts.join(" and ");
+    if text.chars().count() <= MAX_ITEMS_CHARS { text } else { format_count(items.len() as u64, "item") }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::watch::descriptions::carried::expand_debug_texts;
+
+    fn describe(old: Json, new: Json) -> String {
+        let changes = list_changes(&expand_debug_texts(old), &expand_debug_texts(new));
+        changes.into_iter().map(|change| change.text).collect::<Vec<_>>().join(", ")
+    }
+
+    #[test]
+    fn a_change_names_its_place_and_both_values() {
+        assert_eq!(
+            describe(json!({ "term": 5, "vote": 1 }), json!({ "term": 7 })),
+            "term 5 → 7, vote 1 → none"
+        );
+        assert_eq!(describe(json!([1, 2]), json!([1])), "state loses 2");
+        assert_eq!(describe(json!([1, 2, []]), json!([2, 1, [7]])), "#0 1 → 2, #1 2 → 1, #2 gains 7");
+        assert_eq!(describe(json!({ "log": [] }), json!({ "log": ["x".repeat(50)] })), "log gains 1 item");
+    }
+
+    #[test]
+    fn a_debug_text_is_compared_field_by_field() {
+        let opaque = |text: &str| json!({ "Disk": { "rust_debug": text } });
+        let old = opaque("Disk { term: Term(5), vote: None, log: [], seen: {1: Alive} }");
+        let new = opaque("Disk { term: Term(7), vote: Some(2), log: [Noop], seen: {1: Dead} }");
+        assert_eq!(describe(old, new), "log gains Noop, seen.1 Alive → Dead, term 5 → 7, vote none → 2");
+    }
+
+    #[test]
+    fn another_variant_is_a_change_even_with_the_same_content() {
+        let opaque = |text: &str| json!({ "Disk": { "rust_debug": text } });
+        let text = describe(opaque("Disk { role: Candidate(3) }"), opaque("Disk { role: Leader(3) }"));
+        assert_eq!(text, "role.Candidate 3 → none, role.Leader none → 3");
+    }
+
+    #[test]
+    fn an_item_is_replaced_unless_its_numbers_only_rise() {
+        let peers = |next: u32, acked: u32| json!({ "peers": [{ "acked": acked, "next": next }] });
+        assert_eq!(describe(peers(3, 2), peers(4, 3)), "peers[0].acked 2 → 3, peers[0].next 3 → 4");
+        assert_eq!(describe(peers(3, 2), peers(4, 1)), "peers[0] is replaced (acked 2 → 1)");
+    }
+
+    #[test]
+    fn a_number_that_falls_is_another_kind_of_change_than_one_that_rises() {
+        let kind =
+            |key: &str, old: u32, new: u32| list_changes(&json!({ key: old }), &json!({ key: new }))[0].kind;
+        assert_eq!(kind("n1", 1, 2), kind("n2", 7, 9));
+        assert_ne!(kind("n1", 1, 2), kind("n1", 2, 1));
+    }
+}
