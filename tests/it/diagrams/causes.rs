@@ -130,12 +130,12 @@ fn an_overtaken_message_is_shown_with_what_it_takes_back_and_heartbeats_are_not(
         .
                    n0  n1  n2
           1.005 s  │   │   │  messages from n0 to n2 take about 500ms
-          1.010 s  ●   │   │  write key 0 = 7 → ok  ⇒ value none → 7, version 0 → 1
+          1.010 s  ●   │   │  write key 0 = 7 → ok  ⇒ value null → 7, version 0 → 1
           1.015 s  │   │   │  the network heals
-          1.020 s  ├──▶│   │  copy version 1, value 7  ⇒ value none → 7, version 0 → 1
+          1.020 s  ├──▶│   │  copy version 1, value 7  ⇒ value null → 7, version 0 → 1
           1.210 s  ●   │   │  write key 0 = 8 → ok  ⇒ value 7 → 8, version 1 → 2
           1.220 s  ├──▶│──▶│  copy version 2, value 8
-                   │   │   │    ⇒ n1: value 7 → 8, version 1 → 2; n2: value none → 8, version 0 → 2
+                   │   │   │    ⇒ n1: value 7 → 8, version 1 → 2; n2: value null → 8, version 0 → 2
           1.510 s  ├──────▶│  copy version 1, value 7  (overtaken, sent at 1.010 s)
                    │   │   │    ⇒ value 8 → 7, version 2 → 1
           3.010 s  │   │   ●  read key 0 → 7  ✗

@@ -164,10 +164,10 @@ fn to_change(difference: &Difference<'_>) -> Change {
             (Direction::Disappears, "is removed".to_owned())
         }
         DifferenceKind::Values(old @ Some(Json::String(before)), new @ Some(Json::String(after))) => {
-            (find_direction(*old, *new), format!("{} → {}", show_end(before, after), show_end(after, before)))
+            (find_direction(*old, *new), join_values(&show_end(before, after), &show_end(after, before)))
         }
         DifferenceKind::Values(old, new) => {
-            (find_direction(*old, *new), format!("{} → {}", show(*old), show(*new)))
+            (find_direction(*old, *new), join_values(&show(*old), &show(*new)))
         }
         DifferenceKind::Elements(removed, added) => match (&removed[..], &added[..]) {
             ([], added) => (Direction::Up, format!("gains {}", show_items(added))),
@@ -189,6 +189,11 @@ fn to_change(difference: &Difference<'_>) -> Change {
     Change { number: new.as_number().cloned(), ..Change::new(&difference.path, direction, &predicate) }
 }
 
+/// Returns "old → new", or "changes" if shortening has made the two texts equal.
+fn join_values(old: &str, new: &str) -> String {
+    if old == new { "changes".to_owned() } else { format!("{old} → {new}") }
+}
+
 /// Returns the first field of an object that is a number, such as its version.
 fn find_first_number(value: &Json) -> Option<(&str, &Json)> {
     let (key, number) = value.as_object()?.iter().find(|(_, field)| field.is_number())?;
@@ -199,8 +204,8 @@ fn find_first_number(value: &Json) -> Option<(&str, &Json)> {
 /// A value that becomes null does not count as disappearing; only one whose place is removed does.
 fn find_direction(old: Option<&Json>, new: Option<&Json>) -> Direction {
     match (old.unwrap_or(&Json::Null), new.unwrap_or(&Json::Null)) {
+        _ if new.is_none() => Direction::Disappears,
         (Json::Null, _) => Direction::Appears,
-        (_, Json::Null) if new.is_none() => Direction::Disappears,
         (Json::Number(old), Json::Number(new)) if old.as_f64() < new.as_f64() => Direction::Up,
         (Json::Number(_), Json::Number(_)) => Direction::Down,
         (_, Json::Bool(_) | Json::String(_)) => Direction::To(EventKind::of_line(&show(new))),
@@ -218,7 +223,7 @@ fn is_long(value: &Json) -> bool {
 
 fn show(value: Option<&Json>) -> String {
     match value {
-        None | Some(Json::Null) => "none".to_owned(),
+        None => "nothing".to_owned(),
         Some(value) => truncate_chars(&to_text(value), MAX_CHARS).into_owned(),
     }
 }
@@ -254,7 +259,7 @@ mod tests {
     fn a_change_names_its_place_and_both_values() {
         assert_eq!(
             describe(json!({ "term": 5, "vote": 1 }), json!({ "term": 7 })),
-            "term 5 → 7, vote 1 → none"
+            "term 5 → 7, vote 1 → nothing"
         );
         assert_eq!(describe(json!([1, 2]), json!([1])), "state loses 2");
         assert_eq!(describe(json!([1, 2, []]), json!([2, 1, [7]])), "#0 1 → 2, #1 2 → 1, #2 gains 7");
@@ -262,18 +267,25 @@ mod tests {
     }
 
     #[test]
+    fn the_two_sides_of_a_change_never_look_alike() {
+        assert_eq!(describe(json!({}), json!({ "key": null })), "key nothing → null");
+        assert_eq!(describe(json!({ "key": null }), json!({})), "key null → nothing");
+        assert_eq!(describe(json!("x".repeat(50)), json!("x".repeat(51))), "state changes");
+    }
+
+    #[test]
     fn a_debug_text_is_compared_field_by_field() {
         let opaque = |text: &str| json!({ "Disk": { "rust_debug": text } });
         let old = opaque("Disk { term: Term(5), vote: None, log: [], seen: {1: Alive} }");
         let new = opaque("Disk { term: Term(7), vote: Some(2), log: [Noop], seen: {1: Dead} }");
-        assert_eq!(describe(old, new), "log gains Noop, seen.1 Alive → Dead, term 5 → 7, vote none → 2");
+        assert_eq!(describe(old, new), "log gains Noop, seen.1 Alive → Dead, term 5 → 7, vote null → 2");
     }
 
     #[test]
     fn another_variant_is_a_change_even_with_the_same_content() {
         let opaque = |text: &str| json!({ "Disk": { "rust_debug": text } });
         let text = describe(opaque("Disk { role: Candidate(3) }"), opaque("Disk { role: Leader(3) }"));
-        assert_eq!(text, "role.Candidate 3 → none, role.Leader none → 3");
+        assert_eq!(text, "role.Candidate 3 → nothing, role.Leader nothing → 3");
     }
 
     #[test]
