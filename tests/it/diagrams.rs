@@ -15,6 +15,7 @@ mod remarks;
 mod replicas;
 mod scripted;
 mod services;
+mod states;
 mod truth;
 
 /// Returns the diagram of a run of `flood` on a line of nodes, in which n0 broadcasts 3.

@@ -155,7 +155,7 @@ fn with_puts(mistake: &str, puts: impl IntoIterator<Item = [u32; 3]>) -> Json {
 }
 
 /// Returns the sentence of a failure with its diagram.
-fn draw(protocol: &dyn Protocol, scenario: &Json) -> String {
+pub(super) fn draw(protocol: &dyn Protocol, scenario: &Json) -> String {
     let scenario = read(protocol, "a test's scenario", &scenario.to_string()).unwrap();
     let mut facts = Facts::default();
     let summary = protocol.run(&scenario, None, Some(&mut facts));

@@ -15,13 +15,19 @@ use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 
 mod absence;
+mod bursts;
 pub(crate) mod cause_graph;
+mod lost_state;
 mod steady_state;
+mod wrong_state;
 
 use absence::list_chances;
+use bursts::find_bursts;
 use cause_graph::links::{EARLIER, Link, list_earlier, walk_back, weigh};
 use cause_graph::{CauseGraph, HandlerStep, Influence, StepId};
+use lost_state::list_sent_from_lost_state;
 use steady_state::SteadyState;
+use wrong_state::list_last_writers;
 
 /// Maximum distance of a shown event. A small failure gets a small diagram, whatever room there is.
 const MAX_DISTANCE: u32 = 24;
@@ -36,6 +42,8 @@ pub struct Ranking {
     pub(super) causes: Vec<Position>,
     /// All series of repeats, split so that each of those events can have a row.
     pub(super) series: Vec<Series>,
+    /// For each message or arrival of a request that shares the row of its burst: the first one of that row.
+    pub(super) bursts: IndexMap<Position, Position>,
 }
 
 impl Ranking {
@@ -63,7 +71,11 @@ impl Ranking {
             *distance < 2 * EARLIER || !round.iter().any(|message| is_idle_copy(events, *cause, *message))
         });
 
-        let mut series = split_series(events, &with_copies(events, &graph, &absence), &causes);
+        causes.extend(list_pivots(events, &graph));
+        causes.sort_by_key(|(distance, _)| *distance);
+        let bursts = fold_bursts(events, &absence, &mut causes);
+
+        let mut series = split_series(events, &with_copies(events, &graph, &absence), &causes, &bursts);
         // The count of a livelock's messages would only be that of the kept ones.
         let mut repeating =
             with_copies(events, &graph, if events.focus.is_livelock() { &absence } else { &round });
@@ -72,8 +84,74 @@ impl Ranking {
         for series in &mut series {
             series.keeps_repeating = repeating.contains(&series.position);
         }
-        Ranking { absence, causes: causes.into_iter().map(|(_, cause)| cause).collect(), series }
+        Ranking { absence, causes: causes.into_iter().map(|(_, cause)| cause).collect(), series, bursts }
     }
+}
+
+/// Returns the events that matter whatever their age and their request, each with its distance.
+/// These are the last changes of the wrong state, the messages from lost state, and the ignored replies. Each
+/// comes with the few inputs that have led to it.
+fn list_pivots(events: &Events<'_>, graph: &CauseGraph) -> Vec<(u32, Position)> {
+    let Events { entries, remarks, .. } = events;
+    let failing = find_failing_step(events, graph).and_then(|step| graph.steps[step].input);
+    let writers = list_last_writers(events, failing);
+    let from_lost_state = list_sent_from_lost_state(events, graph);
+    let positions = (0..entries.len()).rev().map(Position);
+    let ignored: Vec<Position> =
+        positions.filter(|reply| remarks.is_ignored_reply(&entries[*reply])).collect();
+
+    // The more there are of a sort, the less each says: a quorum ignores replies all the time.
+    let mut pivots: Vec<(u32, Position)> = (1..).step_by(EARLIER as usize).zip(writers).collect();
+    pivots.extend(from_lost_state.iter().map(|message| (EARLIER + weigh(from_lost_state.len()), *message)));
+    pivots.extend(ignored.iter().take(FEW).map(|reply| (EARLIER + weigh(ignored.len()), *reply)));
+
+    let mut ranked = pivots.clone();
+    for (distance, pivot) in pivots {
+        let chain = std::iter::successors(graph.find_step(pivot), |step| {
+            graph.steps[*step].callee.or(graph.steps[*step].sender)
+        });
+        let inputs = chain.take(FEW).filter_map(|step| graph.steps[step].input);
+        ranked.extend(
+            (distance..)
+                .zip(inputs.filter(|input| !matches!(entries[*input].event, Event::Note(_, Note::Timer)))),
+        );
+    }
+    ranked
+}
+
+/// Returns the events that [share the row of a burst](Ranking::bursts), and ranks each such row directly
+/// after the nearest cause in its burst. That cause keeps its own row, as does all that shows the failure.
+fn fold_bursts(
+    events: &Events<'_>,
+    absence: &[Position],
+    causes: &mut Vec<(u32, Position)>,
+) -> IndexMap<Position, Position> {
+    let direct = causes.iter().filter(|(distance, _)| *distance <= EARLIER).map(|(_, cause)| *cause);
+    let mut singles: IndexSet<Position> =
+        direct.chain(absence.iter().chain(&events.deviated).copied()).collect();
+    singles.extend(
+        events
+            .requests
+            .iter()
+            .filter(|request| request.role > Role::Other)
+            .filter_map(|request| request.arrival),
+    );
+
+    let mut folded = IndexMap::default();
+    for mut burst in find_bursts(events) {
+        let nearest = causes.iter().position(|(_, cause)| burst.binary_search(cause).is_ok());
+        singles.extend(nearest.map(|index| causes[index].1));
+        burst.retain(|member| !singles.contains(member) && !events.has_mention(*member));
+        if burst.len() < FEW {
+            continue;
+        }
+
+        folded.extend(burst.iter().map(|member| (*member, burst[0])));
+        if let Some(index) = nearest {
+            causes.insert(index + 1, (causes[index].0, burst[0]));
+        }
+    }
+    folded
 }
 
 /// Returns whether a message changes nothing, and has the text, the sender and the receiver of another one.
@@ -143,7 +221,12 @@ fn choose_round(events: &Events<'_>, steady: &SteadyState<'_>) -> Vec<Position> 
 /// Splits the series of repeats so that each of these messages begins a series, and so a row.
 /// A shared row would fold numbers into a range. So a repeat with other numbers begins a series, too, if the
 /// event shows the absence, leads directly to the failure or serves a request.
-fn split_series(events: &Events<'_>, absence: &[Position], causes: &[(u32, Position)]) -> Vec<Series> {
+fn split_series(
+    events: &Events<'_>,
+    absence: &[Position],
+    causes: &[(u32, Position)],
+    bursts: &IndexMap<Position, Position>,
+) -> Vec<Series> {
     let Events { entries, repeats, texts, .. } = events;
     let messages = causes.iter().copied().filter(|(_, cause)| entries[*cause].event.is_message());
 
@@ -155,6 +238,10 @@ fn split_series(events: &Events<'_>, absence: &[Position], causes: &[(u32, Posit
             firsts.extend(later.find(|next| texts.at(*next).hash != texts.at(position).hash));
         }
     }
+
+    // The row of a burst counts its messages itself, so each is a series of its own.
+    firsts.extend(bursts.keys().copied());
+    firsts.extend(bursts.keys().filter_map(|message| repeats.find_next(*message)));
     repeats.split_at(&firsts)
 }
 
@@ -256,8 +343,7 @@ fn list_starts(events: &Events<'_>, graph: &CauseGraph, leads: &[Position]) -> V
     starts.extend(fatal_step.into_iter().chain(find_failing_step(events, graph)).map(|step| (step, 0)));
 
     for &lead in leads {
-        let step = graph.find_by_input(lead).or_else(|| graph.find_by_effect(lead));
-        starts.extend(step.map(|step| (step, EARLIER)));
+        starts.extend(graph.find_step(lead).map(|step| (step, EARLIER)));
     }
     // Shrinking keeps only the deviations that the failure needs.
     for step in events.deviated.iter().filter_map(|message| graph.find_by_input(*message)) {

@@ -337,6 +337,7 @@ impl<'a> RowWriter<'a> {
                 Subject::Request(index) if events.requests[index].invoke == item.position => {
                     events.requests[index].arrival
                 }
+                Subject::Burst(_) => None,
                 _ => Some(item.position),
             };
 
@@ -351,7 +352,7 @@ impl<'a> RowWriter<'a> {
 
         let mut parts = Vec::new();
         for (text, mut nodes) in nodes_by_text {
-            if receivers.len() == 1 {
+            if receivers.len() <= 1 {
                 parts.push(text);
             } else {
                 nodes.sort_unstable();
@@ -383,6 +384,7 @@ impl<'a> RowWriter<'a> {
             Subject::Life(node, life) => self.life(node, life, items),
             Subject::Note(_, note, _) => self.note(note, items),
             Subject::Messages(_) => self.messages(items),
+            Subject::Burst(ref burst) => self.burst(burst),
         }
     }
 
@@ -807,6 +809,22 @@ impl<'a> RowWriter<'a> {
         let remarks = self.remark_on_messages(items, &undrawn, &fold);
         let label = label_news(events, &fold.positions).unwrap_or_else(|| fold.to_label(events));
         self.new_row(position, Shape::Arrows(arrows), label, &remarks)
+    }
+
+    /// Returns the row that counts the messages of a burst.
+    fn burst(&mut self, burst: &[Series]) -> Row {
+        let events = self.events;
+        let fold =
+            Fold { count: burst.len(), positions: burst.iter().map(|series| series.position).collect() };
+        self.shown.messages += fold.count;
+
+        let (Envelope { src, dst, .. }, fate) = message(events, burst[0].position);
+        let mut remarks: Vec<String> = describe_fate(fate, dst).into_iter().collect();
+        remarks.extend(self.describe_repeats(&fold));
+        remarks.extend(events.remarks.describe(fold.positions.iter().map(|at| &events.entries[*at])));
+
+        let shape = Shape::Arrows(vec![Arrow { src, dst, is_dropped: fate != Fate::Delivered }]);
+        self.new_row(burst[0].position, shape, fold.to_label(events), &remarks)
     }
 
     /// Returns what the label of a row of messages does not say: a missing value, drops, undrawn copies,

@@ -43,6 +43,8 @@ const WINDOW_EVENTS: u64 = 10_000;
 const MAX_ERROR_CHARS: usize = 200;
 /// Maximum length of a lost change of a node's state, in characters.
 const MAX_CHANGE_CHARS: usize = 60;
+/// The note of a handler that discards a reply, because no task waits for it any longer.
+const DROPPED_CALL_NOTE: &str = "ignores the reply: its call was dropped";
 
 /// An observer that keeps the events of a run, for the diagram of its failure.
 #[derive(Clone, Debug, Default)]
@@ -59,6 +61,10 @@ pub struct Timeline {
     pub(super) harmless_restarts: Vec<Entry>,
     /// Whether the network is known to have duplicated a message.
     pub(crate) has_duplicates: bool,
+    /// The serial numbers of the replies that have arrived after their calls were dropped.
+    pub(super) ignored_replies: IndexSet<u64>,
+    /// The serial number of the latest message that was delivered.
+    last_delivery: u64,
     focus: Option<Focus>,
     traffic: Usage,
     pinned: Usage,
@@ -138,6 +144,14 @@ impl Entry {
             send_number: None,
             changes: Box::default(),
             is_pinned: false,
+        }
+    }
+
+    /// Returns when a message was sent, or when any other event happened.
+    pub(super) fn departure(&self) -> Time {
+        match self.event {
+            Event::Message(envelope, _) => envelope.sent,
+            _ => self.at,
         }
     }
 
@@ -270,6 +284,11 @@ impl Event {
             | Event::Note(node, Note::Timer | Note::Told(_)) => Some(node),
             _ => None,
         }
+    }
+
+    /// Returns the node at which the event happens: for a delivered message, its receiver.
+    pub(super) fn handler(&self) -> Option<NodeId> {
+        self.receiver().or(self.actor())
     }
 
     /// Returns whether the event begins or ends a fault, or starts or stops a node.
@@ -599,6 +618,13 @@ impl Timeline {
         Some(position)
     }
 
+    /// Records that the latest message is a reply whose call was dropped, if that message has an entry.
+    fn mark_ignored_reply(&mut self) {
+        if self.entries.binary_search_by_key(&self.last_delivery, |entry| entry.serial).is_ok() {
+            self.ignored_replies.insert(self.last_delivery);
+        }
+    }
+
     /// Adds a line about a lost change to the last entry, if that entry is a loss of writes.
     fn push_lost_change(&mut self, change: &str) {
         if let Some(Entry { event: Event::Life(_, Life::LosesWrites), body, .. }) = self.entries.last_mut() {
@@ -692,6 +718,7 @@ impl Observer for Timeline {
                 });
             }
             TraceEvent::Deliver(envelope, message) => {
+                self.last_delivery = self.serial;
                 self.push_message(now, envelope, Fate::Delivered, message);
             }
             TraceEvent::Packet { src, dst, sent, body } => self.keep_packet(now, src, dst, sent, body),
@@ -699,6 +726,7 @@ impl Observer for Timeline {
                 let fate = message.send_failure().map_or(Fate::Dropped(cause), Fate::Unsent);
                 self.push_message(now, envelope, fate, message);
             }
+            TraceEvent::Log(_, DROPPED_CALL_NOTE) => self.mark_ignored_reply(),
             TraceEvent::Log(node, line) if !line.trim().is_empty() => {
                 self.last_line = Some((now, node));
                 self.push_note(now, node, Note::Log, Body::Text(line));

@@ -28,7 +28,7 @@ pub struct Candidate {
 pub enum Subject {
     /// A request with its outcome.
     Request(RequestId),
-    /// Similar requests to one node that only make load, with the same outcome.
+    /// Similar requests to one node that only make load or are a burst, with the same outcome.
     Load(Vec<RequestId>),
     /// The beginning of a fault, by its index in the schedule.
     FaultBegins(usize),
@@ -38,6 +38,8 @@ pub enum Subject {
     Note(NodeId, Note, Series),
     /// The copies of a message that a node sends at once.
     Messages(Vec<Series>),
+    /// The messages of a burst that need no rows of their own. Each series has one.
+    Burst(Vec<Series>),
 }
 
 /// Returns the candidates in the order of the run.
@@ -71,7 +73,7 @@ pub fn find_candidates(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate>
     candidates
 }
 
-/// Returns a candidate for each request, or one for several that only make load between two faults.
+/// Returns a candidate for each request, or one for several that are a burst or only make load.
 fn find_requests(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     let Events { entries, requests, texts, .. } = events;
     let faults = Position::enumerate(entries).filter(|(_, entry)| entry.event.is_of_fault());
@@ -79,9 +81,12 @@ fn find_requests(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     let causes = ranking.absence.iter().chain(&ranking.causes).copied().collect();
 
     let mut singles = Vec::new();
+    let mut bursts: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     let mut loads: IndexMap<_, Vec<RequestId>> = IndexMap::default();
     for (index, request) in RequestId::enumerate(requests) {
-        if is_load(events, &causes, request) {
+        if let Some(burst) = request.arrival.and_then(|arrival| ranking.bursts.get(&arrival)) {
+            bursts.entry((burst, events.outcome_of(request))).or_default().push(index);
+        } else if is_load(events, &causes, request) {
             let phase = faults.partition_point(|fault| *fault < request.invoke);
             let likeness = (request.node, texts.at(request.invoke).frame, events.outcome_of(request), phase);
             loads.entry(likeness).or_default().push(index);
@@ -91,7 +96,7 @@ fn find_requests(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     }
 
     let mut candidates = Vec::new();
-    for load in loads.into_values() {
+    for load in loads.into_values().chain(bursts.into_values()) {
         if load.len() < FEW {
             singles.extend(load);
         } else {
@@ -137,13 +142,14 @@ fn has_effect(events: &Events<'_>, period: &FaultPeriod<'_>) -> bool {
     }
 }
 
-/// Returns a candidate for each series of notes, and one for all copies of each message.
+/// Returns a candidate for each series of notes, for all copies of each message, and for each burst.
 fn find_traffic(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
     let Events { entries, texts, origins, focus, .. } = events;
     let mut candidates: Vec<Candidate> = Vec::new();
 
     // For each send: the index of its candidate, and its receivers.
     let mut sends: IndexMap<_, (usize, IndexSet<NodeId>)> = IndexMap::default();
+    let mut bursts: IndexMap<_, Vec<Series>> = IndexMap::default();
     for &series in &ranking.series {
         let position = series.position;
         match entries[position].event {
@@ -152,6 +158,9 @@ fn find_traffic(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
                     let subject = Subject::Note(node, note, series);
                     candidates.push(Candidate { position, subject, nodes: vec![node] });
                 }
+            }
+            Event::Message(Envelope { src, dst, .. }, _) if ranking.bursts.contains_key(&position) => {
+                bursts.entry((ranking.bursts[&position], [src, dst])).or_default().push(series);
             }
             Event::Message(Envelope { src, dst, sent }, fate) => {
                 // In real time, the copies are sent a few microseconds apart, so times are compared in units
@@ -173,6 +182,10 @@ fn find_traffic(events: &Events<'_>, ranking: &Ranking) -> Vec<Candidate> {
             }
             _ => unreachable!("a series consists of messages or notes"),
         }
+    }
+
+    for ((position, ends), messages) in bursts {
+        candidates.push(Candidate { position, subject: Subject::Burst(messages), nodes: ends.to_vec() });
     }
     candidates
 }
@@ -213,11 +226,11 @@ impl Candidate {
         }
     }
 
-    /// Returns its series: one for a note, one for each copy of a message, and none for other events.
+    /// Returns its series: one for a note, one for each of its messages, and none for other events.
     pub(crate) fn series(&self) -> &[Series] {
         match &self.subject {
             Subject::Note(.., series) => std::slice::from_ref(series),
-            Subject::Messages(copies) => copies,
+            Subject::Messages(series) | Subject::Burst(series) => series,
             _ => &[],
         }
     }

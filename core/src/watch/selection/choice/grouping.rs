@@ -128,7 +128,9 @@ fn move_immediate_answers_up(events: &Events<'_>, items: &mut [Item<'_>]) {
             Subject::Request(other) => {
                 item.position != answer.candidate.position && events.requests[other].role < Role::Cited
             }
-            _ => matches!(item.candidate.subject, Subject::Messages(_) | Subject::Load(_)),
+            _ => {
+                matches!(item.candidate.subject, Subject::Messages(_) | Subject::Burst(_) | Subject::Load(_))
+            }
         });
         let passed_count = passed.count();
         items[index - passed_count..=index].rotate_right(1);
@@ -196,7 +198,7 @@ fn joins(events: &Events<'_>, row: &[Item<'_>], item: Item<'_>) -> bool {
             let is_answer = events.origins[asked.position].input == events.origins[told.position].input;
             a == b && row.len() == 1 && is_answer
         }
-        (Subject::Note(_, Note::Timer, _), _) => false,
+        (Subject::Note(_, Note::Timer | Note::HasSynced, _), _) => false,
         (Subject::Note(_, a, _), Subject::Note(_, b, _)) => a == b && is_same_text && is_soon && is_new_node,
         // Equal messages from several nodes to one node.
         (Subject::Messages(a), Subject::Messages(b)) => {

@@ -291,10 +291,10 @@ impl<'a> Rules<'a> {
     fn is_telling(&self, candidate: &Candidate) -> bool {
         match candidate.subject {
             Subject::Note(_, Note::Log, _) => !is_noise(&self.entry(candidate).body),
-            Subject::Note(_, note, _) => {
-                !matches!(note, Note::BeginsSync | Note::HasSynced | Note::Stalls(_) | Note::Waits)
-            }
-            Subject::Messages(_) => {
+            // An async node may change its state at the end of a sync.
+            Subject::Note(_, Note::HasSynced, _) => !self.entry(candidate).changes.is_empty(),
+            Subject::Note(_, note, _) => !matches!(note, Note::BeginsSync | Note::Stalls(_) | Note::Waits),
+            Subject::Messages(_) | Subject::Burst(_) => {
                 self.is_binary || self.events.texts.at(candidate.position).content != Content::Opaque
             }
             _ => false,

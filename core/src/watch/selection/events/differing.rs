@@ -12,6 +12,7 @@ use crate::base::hash::IndexSet;
 use crate::base::json_difference::{Difference, DifferenceKind, find_differences};
 use crate::watch::selection::Focus;
 use crate::watch::selection::timeline::Entry;
+use crate::watch::selection::wording::changes::{list_data, list_keys, parse_data};
 use crate::watch::selection::wording::event_kind::words;
 use crate::watch::selection::wording::labels::ENVELOPE_KEYS;
 
@@ -23,6 +24,16 @@ pub(crate) struct DifferingWrites {
     pub(crate) words: IndexSet<String>,
     /// What only one replica has, if a single write has made it.
     pub(crate) missing: Option<Json>,
+    pub(crate) part: WrongPart,
+}
+
+/// The words by which the wrong part of a state can be known.
+#[derive(Default)]
+pub(crate) struct WrongPart {
+    /// The keys under which a map would have it.
+    pub(crate) keys: IndexSet<String>,
+    /// The data that is wrong or missing there.
+    pub(crate) values: IndexSet<String>,
 }
 
 impl DifferingWrites {
@@ -41,10 +52,16 @@ impl DifferingWrites {
         let items = list_items(difference);
 
         let mut differing = DifferingWrites::default();
+        differing.part.values = items.iter().flat_map(list_data).collect();
+        if let DifferenceKind::Values(..) = difference.kind {
+            // The first key is the field of the response that holds the state.
+            differing.part.keys = list_keys(&difference.path).skip(1).map(str::to_owned).collect();
+        }
+
         for item in &items {
             for invoke in find_writes_of(item, &difference.path, entries, requests) {
                 differing.invokes.push(invoke);
-                differing.words.extend(list_data(&entries[invoke].body));
+                differing.words.extend(parse_data(&entries[invoke].body));
             }
         }
 
@@ -97,7 +114,7 @@ fn find_writes_of(item: &Json, path: &str, entries: &[Entry], requests: &[Reques
     let mut best_count = 1;
     let mut best = Vec::new();
     for write in requests.iter().rev().filter(|request| request.is_write()) {
-        let mut shared = list_data(&entries[write.invoke].body);
+        let mut shared = parse_data(&entries[write.invoke].body);
         shared.retain(|word| {
             own.contains(word.as_str()) || item.as_str().is_some_and(|text| text.contains(word))
         });
@@ -110,22 +127,4 @@ fn find_writes_of(item: &Json, path: &str, entries: &[Entry], requests: &[Reques
         }
     }
     best
-}
-
-/// Returns the numbers of a request and the words of its strings, without its type and the names of fields.
-fn list_data(body: &str) -> IndexSet<String> {
-    let mut data = IndexSet::default();
-    let mut open: Vec<Json> = serde_json::from_str(body).into_iter().collect();
-    while let Some(value) = open.pop() {
-        match value {
-            Json::Object(mut fields) => {
-                fields.retain(|key, _| key != "type" && !ENVELOPE_KEYS.contains(&key.as_str()));
-                open.extend(fields.into_values());
-            }
-            Json::Array(items) => open.extend(items),
-            Json::Number(_) | Json::String(_) => data.extend(words(&value.to_string()).map(str::to_owned)),
-            Json::Null | Json::Bool(_) => {}
-        }
-    }
-    data
 }

@@ -3,7 +3,9 @@
 //! These are the writes of the values that the problem names, or those in which replicas differ, or else the
 //! cited ones.
 
-use super::differing::DifferingWrites;
+use serde_json::Value as Json;
+
+use super::differing::{DifferingWrites, WrongPart};
 use super::indices::Position;
 use super::mentions::{Written, find_mentions, may_contain};
 use super::requests::{FEW_WRITES, Request, Role};
@@ -13,7 +15,7 @@ use crate::base::id::NodeId;
 use crate::watch::descriptions::Fields;
 use crate::watch::descriptions::carried::strip_frame;
 use crate::watch::selection::timeline::{Entry, Event};
-use crate::watch::selection::wording::changes::Change;
+use crate::watch::selection::wording::changes::{Change, list_data, parse_data};
 use crate::watch::selection::wording::event_kind::{has_digit, words};
 use crate::watch::selection::wording::labels::{Content, Labeller};
 use crate::watch::selection::{Absence, Focus, MAX_FOLLOWED_VALUES};
@@ -79,6 +81,7 @@ pub(crate) struct Followed {
     pub(crate) mentions: Vec<Vec<usize>>,
     /// For each node, the first request or message that gave it one of the writes.
     pub(crate) holders: IndexMap<NodeId, Position>,
+    pub(crate) wrong_part: WrongPart,
     /// A message with one of `values` has all words of one of these texts.
     data: Vec<String>,
     /// Whether messages must show those texts, because the problem names them as the values of clients.
@@ -136,12 +139,24 @@ impl Followed {
             }
         }
 
+        let wrong_part = find_wrong_part(sought.differing.part, entries, requests, focus);
         let is_named = !sought.named.is_empty();
         let (values, data) = match sought.differing.missing {
             Some(item) => (vec![to_label(&item.to_string())], vec![sought.words.join(" "), item.to_string()]),
             None => (sought.named, focus.values.iter().map(|value| value.text().to_string()).collect()),
         };
-        Followed { writes, values, mentions, holders, data, is_named, data_kinds, visible, changes }
+        Followed {
+            writes,
+            values,
+            mentions,
+            holders,
+            wrong_part,
+            data,
+            is_named,
+            data_kinds,
+            visible,
+            changes,
+        }
     }
 
     /// Returns whether the messages that carry the write with this index show its data, and do not encode
@@ -167,6 +182,29 @@ impl Followed {
     /// changed.
     pub(crate) fn measure_closeness(&self, change: &Change) -> usize {
         self.changes.iter().map(|own| own.count_shared_parts(change)).max().unwrap_or(0)
+    }
+}
+
+/// Returns the value that the problem names, or else the part in which replicas differ, or else what the
+/// wrong answer is about.
+fn find_wrong_part(
+    differing: WrongPart,
+    entries: &[Entry],
+    requests: &[Request],
+    focus: &Focus,
+) -> WrongPart {
+    if let Some(value) = focus.values.first() {
+        return WrongPart { values: parse_data(&value.text()), ..WrongPart::default() };
+    }
+
+    match requests.iter().find(|request| request.role == Role::Offending) {
+        Some(&Request { invoke, end: Some(end), .. }) if focus.absence.is_none() => {
+            let request: Json = serde_json::from_str(&entries[invoke].body).unwrap_or_default();
+            let mut values = list_data(&request);
+            values.extend(parse_data(&entries[end].body));
+            WrongPart { keys: list_data(request.get("key").unwrap_or(&request)), values }
+        }
+        Some(_) | None => differing,
     }
 }
 

@@ -27,6 +27,8 @@ pub(crate) enum Remark {
     KeptDuringKill,
     /// A program that is killed will not learn its neighbours again.
     NoTopology,
+    /// An async node discards a reply, because no task waits for it any longer.
+    IgnoredReply,
 }
 
 impl Remark {
@@ -38,6 +40,7 @@ impl Remark {
             Remark::Duplicated => "duplicated by the network",
             Remark::KeptDuringKill => "queued during the kill",
             Remark::NoTopology => "as in Maelstrom it gets no new topology",
+            Remark::IgnoredReply => "ignored: its call was dropped",
         }
     }
 }
@@ -50,8 +53,14 @@ impl Remarks {
         let entries = timeline.gapless_entries();
         let mut remarks = Remarks(stores::check_answers(entries));
         remarks.add_kills(timeline, entries);
+        remarks.0.extend(timeline.ignored_replies.iter().map(|serial| (*serial, Remark::IgnoredReply)));
         remarks.add_duplicates(timeline, entries);
         remarks
+    }
+
+    /// Returns whether an event is a reply that has arrived after its call was dropped.
+    pub(crate) fn is_ignored_reply(&self, entry: &Entry) -> bool {
+        self.0.get(&entry.serial) == Some(&Remark::IgnoredReply)
     }
 
     /// Returns the remarks for a row that stands for these events. One that holds only for some has a count.

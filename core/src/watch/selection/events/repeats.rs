@@ -13,7 +13,7 @@ use super::texts::{Text, Texts};
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
-use crate::watch::selection::timeline::{Entry, Event, Fate, Life, Note};
+use crate::watch::selection::timeline::{Event, Fate, Life, Note};
 use crate::watch::selection::wording::labels::Content;
 
 /// A stream needs this many events before a number in it can count as always changing.
@@ -151,7 +151,7 @@ fn hash_request_ids(events: &Events<'_>, position: Position) -> u64 {
 fn split_stream(events: &Events<'_>, positions: &[Position], restarts: &[Position], repeats: &mut Repeats) {
     let Events { entries, texts, followed, .. } = events;
     let is_counter = find_counters(texts, positions);
-    let departures: Vec<Time> = positions.iter().map(|position| departure(&entries[*position])).collect();
+    let departures: Vec<Time> = positions.iter().map(|position| entries[*position].departure()).collect();
     let pace = Pace::new(&departures);
 
     let mut series = Series { is_on_schedule: pace.is_on_schedule(0), ..Series::single(positions[0]) };
@@ -239,14 +239,6 @@ fn stands_out(events: &Events<'_>, series: Series, previous: Position, next: Ser
     match events.request_behind(next.position) {
         None => old_request.is_some() && !is_equal,
         request => request != old_request || !is_equal,
-    }
-}
-
-/// Returns when a node sent a message or wrote a note.
-fn departure(entry: &Entry) -> Time {
-    match entry.event {
-        Event::Message(envelope, _) => envelope.sent,
-        _ => entry.at,
     }
 }
 

@@ -150,6 +150,11 @@ impl CauseGraph {
         self.by_effect.get(&position).copied()
     }
 
+    /// Returns the step that gets an event, or else the one that has it as an effect.
+    pub(crate) fn find_step(&self, position: Position) -> Option<StepId> {
+        self.find_by_input(position).or_else(|| self.find_by_effect(position))
+    }
+
     /// Iterates over a node's latest step of each kind and sender before the step at `index`.
     /// Each item is the index of such a step and its age: the number of the node's steps between the two.
     /// Routine steps are neither listed nor counted.

@@ -4,14 +4,16 @@
 
 use serde_json::Value as Json;
 
-use super::event_kind::EventKind;
-use super::labels::Labeller;
-use crate::base::hash::hash_of;
+use super::event_kind::{EventKind, words};
+use super::labels::{ENVELOPE_KEYS, Labeller};
+use crate::base::hash::{IndexSet, hash_of};
 use crate::base::json_difference::{Difference, DifferenceKind, find_differences};
 use crate::base::text::{format_count, truncate_chars};
 
 /// Maximum number of changes that are kept of one handler.
 const MAX_CHANGES: usize = 32;
+/// Maximum number of words that are kept of the data of one change.
+const MAX_DATA_WORDS: usize = 64;
 /// Maximum length of a value or of the name of its place, in characters.
 const MAX_CHARS: usize = 30;
 
@@ -29,8 +31,12 @@ pub(crate) struct Change {
     /// The number that the place now has, such as a version.
     pub(crate) number: Option<serde_json::Number>,
     pub(crate) text: String,
+    /// The hashes of the first words of what the place gains and loses. A rising number loses nothing.
+    pub(crate) data: Vec<u64>,
     /// Whether something is taken back: a number falls, or an item is lost. States mostly grow.
     pub(crate) is_setback: bool,
+    /// Whether it only adds something: a number rises, or an item or a value appears.
+    pub(crate) is_gain: bool,
 }
 
 impl Change {
@@ -46,6 +52,11 @@ impl Change {
         parts.take_while(|(own, other)| own == other).count()
     }
 
+    /// Returns whether two changes have the same place, or one place is inside the other.
+    pub(crate) fn overlaps(&self, other: &Change) -> bool {
+        self.path.split(['.', '[']).zip(other.path.split(['.', '['])).all(|(own, other)| own == other)
+    }
+
     /// Creates the change of the place at `path`. `predicate` says what happens there, such as "5 → 7".
     /// The text keeps only the end of a long path, and calls the empty path "state".
     fn new(path: &str, direction: Direction, predicate: &str) -> Change {
@@ -58,8 +69,10 @@ impl Change {
         let is_setback = matches!(direction, Direction::Down | Direction::Disappears | Direction::Replaced);
         Change {
             is_setback,
+            is_gain: matches!(direction, Direction::Up | Direction::Appears),
             path: path.to_owned(),
             number: None,
+            data: Vec::new(),
             kind: hash_of(&(EventKind::of_line(path), direction)),
             text: format!("{place} {predicate}"),
         }
@@ -86,7 +99,7 @@ pub(crate) fn list_changes(old: &Json, new: &Json) -> Vec<Change> {
     for group in differences.chunk_by(is_of_one_item).take(MAX_CHANGES) {
         match find_item(&group[0]) {
             Some(item) if group.len() > 1 && !group.iter().all(is_rise) => {
-                changes.push(to_replacement(item, group))
+                changes.push(Change { data: hash_data(group), ..to_replacement(item, group) })
             }
             Some(_) | None => changes.extend(group.iter().take(MAX_CHANGES).map(to_change)),
         }
@@ -186,7 +199,51 @@ fn to_change(difference: &Difference<'_>) -> Change {
             &Json::Null
         }
     };
-    Change { number: new.as_number().cloned(), ..Change::new(&difference.path, direction, &predicate) }
+    let data = hash_data(std::slice::from_ref(difference));
+    Change { number: new.as_number().cloned(), data, ..Change::new(&difference.path, direction, &predicate) }
+}
+
+/// Returns the [data](Change::data) of the change that has these differences.
+fn hash_data(differences: &[Difference<'_>]) -> Vec<u64> {
+    let mut values: Vec<&Json> = Vec::new();
+    for difference in differences {
+        match &difference.kind {
+            DifferenceKind::Values(_, new) if is_rise(difference) => values.extend(new),
+            DifferenceKind::Values(old, new) => values.extend(new.iter().chain(old)),
+            DifferenceKind::Elements(removed, added) => values.extend(removed.iter().chain(added)),
+            DifferenceKind::Order(..) => {}
+        }
+    }
+    values.into_iter().flat_map(list_data).take(MAX_DATA_WORDS).map(|word| hash_of(&word)).collect()
+}
+
+/// Iterates over the words of the keys in a path, without the indices of lists and tuples.
+pub(crate) fn list_keys(path: &str) -> impl Iterator<Item = &str> {
+    path.split(['.', '[']).filter(|part| !part.starts_with('#') && !part.ends_with(']')).flat_map(words)
+}
+
+/// Returns the numbers of a value and the words of its strings, without types, ids and the names of fields.
+pub(crate) fn list_data(value: &Json) -> IndexSet<String> {
+    let mut data = IndexSet::default();
+    let mut open = vec![value];
+    while let Some(value) = open.pop() {
+        match value {
+            Json::Object(fields) => {
+                let own =
+                    fields.iter().filter(|(key, _)| *key != "type" && !ENVELOPE_KEYS.contains(&key.as_str()));
+                open.extend(own.map(|(_, field)| field));
+            }
+            Json::Array(items) => open.extend(items),
+            Json::Number(_) | Json::String(_) => data.extend(words(&value.to_string()).map(str::to_owned)),
+            Json::Null | Json::Bool(_) => {}
+        }
+    }
+    data
+}
+
+/// Returns the [data](list_data) of a body in JSON.
+pub(crate) fn parse_data(body: &str) -> IndexSet<String> {
+    list_data(&serde_json::from_str(body).unwrap_or_default())
 }
 
 /// Returns "old → new", or "changes" if shortening has made the two texts equal.

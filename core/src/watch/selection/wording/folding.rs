@@ -1,6 +1,6 @@
 //! The label of a row that stands for several events, such as "beat 3..9".
 //!
-//! The events differ only in words with a digit. The label keeps such a word only if all events have it.
+//! The events differ only in some words. The label keeps a word only if all events have it.
 
 use super::event_kind::has_digit;
 use super::labels::Label;
@@ -34,18 +34,28 @@ fn is_in_word(text: &str, offset: usize, c: char) -> bool {
 /// Returns the hash of the frame of a label: its text with a placeholder for each word that has a digit.
 /// So "beat 3" and "beat 9" have the same frame.
 pub(crate) fn hash_frame(label: &Label) -> u64 {
+    hash_without(label, has_digit)
+}
+
+/// Returns the hash of the shape of a label: its text with a placeholder for each word.
+/// So "get key a" and "get key b" have the same shape.
+pub(crate) fn hash_shape(label: &Label) -> u64 {
+    hash_without(label, |piece| piece.contains(char::is_alphanumeric))
+}
+
+fn hash_without(label: &Label, is_variable: fn(&str) -> bool) -> u64 {
     let mut hash = 0_u64;
     for text in std::iter::once(&label.head).chain(&label.fields) {
         // This marks where a field begins.
         hash = hash_of(&hash);
         for piece in split_pieces(text) {
-            hash = hash_of(&(hash, if has_digit(piece) { "0" } else { piece }));
+            hash = hash_of(&(hash, if is_variable(piece) { "0" } else { piece }));
         }
     }
     hash
 }
 
-/// Returns one label for several that have the same [frame](hash_frame). There must be at least one.
+/// Returns one label for several that have the same [shape](hash_shape). There must be at least one.
 pub(crate) fn fold_labels(labels: &[&Label]) -> Label {
     let head = fold_texts(&mut labels.iter().map(|label| &label.head));
     let mut fields = Vec::new();
