@@ -378,7 +378,7 @@ fn of_many_crashes_those_near_the_write_are_shown() {
 }
 
 #[test]
-fn the_first_loss_after_a_write_outranks_nearer_kills_and_rare_lines() {
+fn a_loss_of_data_outranks_nearer_kills_and_rare_lines() {
     let mut script = Script::default();
     script.at(1_000).write(0).answer(0);
     for (index, word) in ["one", "two", "three", "four", "five", "six"].into_iter().enumerate() {

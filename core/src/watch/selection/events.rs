@@ -31,7 +31,7 @@ pub(crate) mod requests;
 pub(crate) mod texts;
 
 use contrast::Contrast;
-use delays::{find_deviated, find_overtaken, find_usual_latency, is_sent_before};
+use delays::{find_deviated, find_overtaken, find_usual_latency};
 use fatal_line::find_fatal_line;
 use followed::{Followed, Sought};
 use identifiers::{find_owners, find_request_ids};
@@ -315,12 +315,6 @@ impl<'a> Events<'a> {
         self.entries[position].event.is_in_flight()
             && !self.is_late(position)
             && !self.overtaken.contains(&position)
-    }
-
-    /// Returns the first message that the one at `position` has overtaken.
-    pub(super) fn find_overtaken_by(&self, position: Position) -> Option<Position> {
-        let mut later = self.overtaken.iter().copied().filter(|other| *other > position);
-        later.find(|other| is_sent_before(&self.entries[*other], &self.entries[position]))
     }
 
     /// Returns the changes of the handler at `position` in one text. Those that come closest to the followed

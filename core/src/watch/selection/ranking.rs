@@ -58,10 +58,9 @@ impl Ranking {
             round = choose_round(events, steady);
         }
 
-        // Without progress, the round says the most, and the diagram also shows how it began.
+        // Without progress, the round says the most.
         let mut absence = Vec::new();
-        if let (Some(steady), Some(Absence::Progress)) = (&steady, events.focus.absence) {
-            leads.extend(round.iter().filter_map(|message| steady.find_onset(*message)).max());
+        if events.focus.absence == Some(Absence::Progress) {
             absence.extend(round.iter().take(2).chain(leads.first()).chain(&round));
         }
         absence.extend(leads.iter().chain(&round));
@@ -79,8 +78,7 @@ impl Ranking {
         // The count of a livelock's messages would only be that of the kept ones.
         let mut repeating =
             with_copies(events, &graph, if events.focus.is_livelock() { &absence } else { &round });
-        repeating
-            .retain(|message| steady.as_ref().is_some_and(|steady| steady.find_onset(*message).is_some()));
+        repeating.retain(|message| steady.as_ref().is_some_and(|steady| steady.keeps_repeating(*message)));
         for series in &mut series {
             series.keeps_repeating = repeating.contains(&series.position);
         }
@@ -311,11 +309,6 @@ fn list_events(
     }
 
     if let Some(input) = step.input {
-        // The receiver may have missed a message that a cause has overtaken, above all if that is rare.
-        if let Some(overtaken) = events.find_overtaken_by(input) {
-            ranked.push((distance + EARLIER + weigh(events.overtaken.len()), overtaken));
-        }
-
         let is_timer = matches!(entries[input].event, Event::Note(_, Note::Timer));
         if !is_timer || distance == 0 {
             ranked.push((distance, input));

@@ -8,8 +8,6 @@ use std::hash::Hash;
 
 use super::candidates::{Candidate, Subject};
 use crate::base::hash::IndexMap;
-use crate::base::id::NodeId;
-use crate::base::time::Time;
 use crate::watch::selection::events::Events;
 use crate::watch::selection::events::contrast::{FEW, Novelty};
 use crate::watch::selection::events::indices::Position;
@@ -17,7 +15,6 @@ use crate::watch::selection::events::requests::{Request, Role};
 use crate::watch::selection::events::texts::Number;
 use crate::watch::selection::ranking::Ranking;
 use crate::watch::selection::timeline::{Entry, Event, Fate, Life, Note, Outcome};
-use crate::watch::selection::wording::event_kind::words;
 use crate::watch::selection::wording::labels::Content;
 use crate::watch::selection::wording::log_lines::{is_loud, is_noise};
 
@@ -55,20 +52,18 @@ pub fn propose<'a>(events: &'a Events<'a>, ranking: &Ranking, candidates: &'a [C
     let other_faults = fault_groups.split_off(FIRST_FAULTS.min(fault_groups.len())).concat();
     let first_faults = [fault_groups.concat(), rules.hang()].concat();
     let absence = rules.causes(&ranking.absence);
-    let (lines, more_lines) = rules.new_kinds(is_line);
-    let (notes, _) = rules.new_kinds(is_use_of_resource);
 
     let stages = [
         in_turns([
             in_turns(first_faults.iter().map(|fault| list_disk_steps(&rules, fault))),
             rules.at_positions(&events.fatal_line),
-            lines,
-            notes,
+            rules.new_kinds(is_line),
+            rules.new_kinds(is_use_of_resource),
             [absence.clone(), rules.causes(&ranking.causes)].concat(),
             rules.stalls(),
             rules.carriers(),
         ]),
-        in_turns([rules.suspects(), more_lines, rules.rare_lines(), other_faults, rules.related_requests()]),
+        in_turns([rules.suspects(), rules.rare_lines(), other_faults, rules.related_requests()]),
         rules.ends_of(&first_faults),
     ];
 
@@ -138,17 +133,6 @@ fn group_by<'a, K: Hash + Eq>(list: List<'a>, key: impl Fn(&Candidate) -> K) -> 
     groups.into_values().collect()
 }
 
-/// Candidates that count as one piece of news.
-#[derive(PartialEq, Eq, Hash)]
-enum Burst {
-    /// The lines that a node logs at one time.
-    Lines(NodeId, Time),
-    /// The file operations and splits of a node.
-    Files(NodeId),
-    /// The candidate at this position.
-    Single(Position),
-}
-
 struct Rules<'a> {
     events: &'a Events<'a>,
     /// The candidates in the order of the run.
@@ -210,11 +194,6 @@ impl<'a> Rules<'a> {
         &self.events.entries[candidate.position]
     }
 
-    /// Returns the candidates after a position, in the order of the run.
-    fn after(&self, position: Position) -> &'a [Candidate] {
-        &self.all[self.all.partition_point(|candidate| candidate.position <= position)..]
-    }
-
     /// Lets the kinds of a list take turns, so that one kind does not fill the diagram.
     fn vary(&self, list: List<'a>) -> List<'a> {
         in_turns(group_by(list, |candidate| self.events.texts.at(candidate.position).kind))
@@ -261,16 +240,10 @@ impl<'a> Rules<'a> {
     }
 
     /// Returns whether a message or a note has a value or an id of a request with a role in the failure.
-    /// If the evidence cites no request, an event that a node emits counts if it names a node of the
-    /// evidence.
     fn is_carrier(&self, candidate: &Candidate) -> bool {
         let events = self.events;
         let position = candidate.position;
         match candidate.subject {
-            Subject::Note(_, Note::Emits, _) if events.focus.cited.is_empty() => {
-                let text = events.texts.at(position).label.to_string();
-                words(&text).any(|word| word.parse().is_ok_and(|node| events.focus.nodes.contains(&node)))
-            }
             Subject::Note(
                 _,
                 Note::Timer | Note::File { .. } | Note::Waits | Note::Stalls(_) | Note::Split,
@@ -301,46 +274,16 @@ impl<'a> Rules<'a> {
         }
     }
 
-    /// Returns the faults in groups that begin at the same time, the most telling group first.
-    /// The first loss of data after a cited write leads, because later ones find the damage done. Then come
-    /// the faults during cited requests. Among equals, losses of data come first.
+    /// Returns the faults in groups that begin at the same time: losses of data first, and then the nearest.
     fn faults(&self) -> Vec<List<'a>> {
-        let cited: Vec<&Request> =
-            self.events.requests.iter().filter(|request| request.role >= Role::Cited).collect();
-        let mut first_losses: Vec<Time> = Vec::new();
-        for write in cited.iter().filter(|request| request.is_write()) {
-            if let Some(loss) = self.after(write.invoke).iter().find(|candidate| is_loss(candidate)) {
-                first_losses.push(self.entry(loss).at);
-            }
-        }
-
         let mut list = self.filter(|candidate| match candidate.subject {
             Subject::FaultBegins(_) | Subject::Deviation => true,
             Subject::Life(_, life) => !matches!(life, Life::Restarts | Life::Resumes),
             _ => false,
         });
 
-        list.sort_by_cached_key(|candidate| {
-            let is_first_loss = first_losses.contains(&self.entry(candidate).at);
-            (!is_first_loss, !self.overlaps_any(candidate, &cited), !is_loss(candidate))
-        });
-
+        list.sort_by_key(|candidate| !is_loss(candidate));
         group_by(list, |candidate| self.entry(candidate).at)
-    }
-
-    /// Returns whether a fault is active during one of these requests.
-    fn overlaps_any(&self, fault: &Candidate, requests: &[&Request]) -> bool {
-        let end = match fault.subject {
-            Subject::FaultBegins(index) => self.events.faults[&index].end,
-            Subject::Life(node, _) => self.events.lives.recovery_after(node, fault.position),
-            _ => Some(fault.position),
-        };
-
-        let end_of_run = Position(self.events.entries.len());
-        let end = end.unwrap_or(end_of_run);
-        requests
-            .iter()
-            .any(|request| fault.position < request.end.unwrap_or(end_of_run) && request.invoke < end)
     }
 
     /// Returns the first request that hung, and a few notes about threads that wait until the end of the run.
@@ -350,10 +293,8 @@ impl<'a> Rules<'a> {
         request.into_iter().chain(waits.into_iter().take(FEW)).collect()
     }
 
-    /// Returns the wanted candidates that are new compared with a passing run, in two lists.
-    /// The first list has one example for each template and novelty. The second has all further ones.
-    fn new_kinds(&self, is_wanted: impl Fn(&Candidate) -> bool) -> (List<'a>, List<'a>) {
-        let Events { texts, entries, .. } = self.events;
+    /// Returns the wanted candidates that a passing run lacks, one for each template and novelty.
+    fn new_kinds(&self, is_wanted: impl Fn(&Candidate) -> bool) -> List<'a> {
         let mut list = self.filter(|candidate| {
             is_wanted(candidate) && self.novelty(candidate).is_some() && self.is_telling(candidate)
         });
@@ -366,23 +307,10 @@ impl<'a> Rules<'a> {
             (is_foreign, !is_loud, !is_tied, self.novelty(candidate))
         });
 
-        let mut groups =
-            group_by(list, |candidate| (texts.at(candidate.position).template, self.novelty(candidate)));
-        // The first of each group is its example. What stays in `groups` becomes the second list.
-        let examples = self.vary(groups.iter_mut().map(|group| group.remove(0)).collect());
-
-        // The lines that a node logs at once count as one piece of news, and so do its file operations.
-        let bursts = group_by(examples, |candidate| match candidate.subject {
-            Subject::Note(node, Note::Log, _) => Burst::Lines(node, entries[candidate.position].at),
-            Subject::Note(node, Note::File { .. } | Note::Split, _) => Burst::Files(node),
-            _ => Burst::Single(candidate.position),
+        let groups = group_by(list, |candidate| {
+            (self.events.texts.at(candidate.position).template, self.novelty(candidate))
         });
-
-        groups.retain(|group| !group.is_empty());
-        // Examples that are tied to a request take turns with the others. Without a passing run, all that the
-        // cited requests cause is new, and would crowd the others out.
-        let tied_and_others = group_by(in_turns(bursts), |candidate| self.is_tied(candidate));
-        (in_turns(tied_and_others), in_turns(groups))
+        self.vary(groups.iter().map(|group| group[0]).collect())
     }
 
     /// Returns whether a candidate carries something of a request that matters, or serves a cited one.

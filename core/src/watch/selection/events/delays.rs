@@ -23,17 +23,6 @@ impl Departure {
     }
 }
 
-/// Returns whether two events are messages on one link, of which the first was sent before the second.
-pub(super) fn is_sent_before(first: &Entry, second: &Entry) -> bool {
-    let (Event::Message(one, _), Event::Message(other, _)) = (&first.event, &second.event) else {
-        return false;
-    };
-
-    let departure = Departure { at: one.sent, number: first.send_number };
-    (one.src, one.dst) == (other.src, other.dst)
-        && departure.is_certainly_before(Departure { at: other.sent, number: second.send_number })
-}
-
 /// Returns the positions of the messages that arrive after a message which was sent later on the same link.
 pub(super) fn find_overtaken(entries: &[Entry]) -> IndexSet<Position> {
     let mut number_counts: IndexMap<u64, usize> = IndexMap::default();

@@ -9,7 +9,6 @@ use crate::base::id::NodeId;
 use crate::base::time::Time;
 use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc};
 use crate::watch::selection::events::Events;
-use crate::watch::selection::events::contrast::FEW;
 use crate::watch::selection::events::indices::Position;
 use crate::watch::selection::events::repeats::Series;
 use crate::watch::selection::timeline::{Event, Fate, Life, Note, Outcome};
@@ -189,7 +188,6 @@ impl CauseGraph {
         let mut count_keys = Vec::with_capacity(self.steps.len());
         let mut counts: IndexMap<u64, usize> = IndexMap::default();
         let mut previous_kinds = IndexMap::default();
-        let mut copy_counts: IndexMap<_, usize> = IndexMap::default();
         for (index, step) in (0..).map(StepId).zip(&mut self.steps) {
             let input_kind = step.input.map_or(0, |input| find_input_kind(events, input));
             let sender = step.input.and_then(|input| events.entries[input].event.actor());
@@ -209,17 +207,7 @@ impl CauseGraph {
                 {
                     false
                 }
-                Some(message) => {
-                    // A late or overtaken message is no news if equal ones have often had the same outcome,
-                    // unless it carries a followed value.
-                    let copy = (step.node, sender, events.texts.at(message).hash, outcome_kind);
-                    let count = copy_counts.entry(copy).or_default();
-                    *count += 1;
-                    let is_stale =
-                        *count > FEW && is_out_of_turn(events, message) && !events.has_mention(message);
-                    let begins_series = series.contains_key(&message);
-                    !is_stale && (begins_series || !is_as_before)
-                }
+                Some(message) => series.contains_key(&message) || !is_as_before,
                 None => has_local_news(events, step, &series),
             };
             step.is_routine = !has_news && !has_changes(events, step);

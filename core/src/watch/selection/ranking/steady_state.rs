@@ -64,10 +64,11 @@ impl<'a> SteadyState<'a> {
         positions
     }
 
-    /// Returns the first message of a flow that keeps repeating, if this one belongs to it.
-    pub(super) fn find_onset(&self, message: Position) -> Option<Position> {
-        let flow = to_flow(self.events, &self.graph.steps[self.graph.find_by_input(message)?])?;
-        self.graph.steps[self.flows.get(&flow)?[0]].input.filter(|onset| *onset <= message)
+    /// Returns whether a message belongs to a flow that keeps repeating.
+    pub(super) fn keeps_repeating(&self, message: Position) -> bool {
+        let Some(step) = self.graph.find_by_input(message) else { return false };
+        let flow = to_flow(self.events, &self.graph.steps[step]);
+        flow.and_then(|flow| self.flows.get(&flow)).is_some_and(|steps| steps[0] <= step)
     }
 
     /// Returns one late message of each flow that keeps repeating and whose ends include all of `nodes`.

@@ -55,10 +55,7 @@ pub(in crate::watch::selection) fn list_causes(graph: &CauseGraph, index: StepId
     let step = &graph.steps[index];
     let mut causes = Vec::new();
     if let Some(sender) = step.sender {
-        // A routine reply gets a longer link. Otherwise an endless exchange of the same two messages would
-        // fill the diagram.
-        let is_echo = graph.steps[sender].is_routine && graph.steps[sender].sender.is_some();
-        causes.push((sender, if is_echo { SENT + EARLIER } else { SENT }));
+        causes.push((sender, SENT));
     }
 
     if let Some(callee) = step.callee.filter(|callee| step.sender != Some(*callee)) {
