@@ -88,6 +88,17 @@ fn a_diagram_has_binary_data_compactly_and_how_the_stream_has_ended_for_its_read
     assert_says(&text, &["data 5 bytes", "0x00000009ff", "reads the end after 5 bytes"]);
 }
 
+#[test]
+fn a_diagram_has_the_reply_to_a_dropped_call() {
+    let text = report(async |host| {
+        let call = host.call(NodeId(1), Message::Sleep(30));
+        let reply = tokio::time::timeout(std::time::Duration::from_millis(10), call).await;
+        sleep_ms(100).await;
+        reply.unwrap();
+    });
+    assert_says(&text, &["slept millis 30", "call was dropped"]);
+}
+
 struct StepNames(StepFinder, Vec<String>);
 
 impl Observer for StepNames {

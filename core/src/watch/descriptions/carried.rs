@@ -79,6 +79,36 @@ impl AsyncEnvelope<'_> {
     }
 }
 
+/// The place of a segment in a byte stream, from the header that `Segment` writes.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct StreamPlace {
+    source_port: u64,
+    pub(crate) port: u64,
+    seq: u64,
+}
+
+impl StreamPlace {
+    /// Returns `None` unless the body is a segment that a task can notice.
+    pub(crate) fn parse(fields: &Fields<'_>) -> Option<StreamPlace> {
+        let name = string_field(fields, "type")?;
+        if !matches!(name.strip_prefix("stream:")?, "connect" | "data" | "end" | "reset") {
+            return None;
+        }
+
+        let header = string_field(fields, "packet_header")?;
+        let mut numbers = header.split(' ').map_while(|word| word.parse().ok());
+        Some(StreamPlace { source_port: numbers.next()?, port: numbers.next()?, seq: numbers.next()? })
+    }
+
+    pub(crate) fn to_previous(self) -> StreamPlace {
+        StreamPlace { seq: self.seq.wrapping_sub(1), ..self }
+    }
+
+    pub(crate) fn to_next(self) -> StreamPlace {
+        StreamPlace { seq: self.seq.wrapping_add(1), ..self }
+    }
+}
+
 /// Removes the framing from the JSON body of a message of an async node or of a simulated connection.
 /// A frame with `content` is replaced by that content. A frame without content loses only its field `ends`,
 /// which identifies the connection. A body that is not a frame is returned unchanged.

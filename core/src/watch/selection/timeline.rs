@@ -9,6 +9,8 @@ use rumormill_node::internal::is_log_file;
 use super::wording::changes::Change;
 use super::wording::event_kind::EventKind;
 use super::{Absence, Focus, Tally};
+use rumormill_node::internal::DROPPED_CALL_NOTE;
+
 use crate::base::hash::{IndexSet, hash_of};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::text::truncate_chars;
@@ -43,8 +45,6 @@ const WINDOW_EVENTS: u64 = 10_000;
 const MAX_ERROR_CHARS: usize = 200;
 /// Maximum length of a lost change of a node's state, in characters.
 const MAX_CHANGE_CHARS: usize = 60;
-/// The note of a handler that discards a reply, because no task waits for it any longer.
-const DROPPED_CALL_NOTE: &str = "ignores the reply: its call was dropped";
 
 /// An observer that keeps the events of a run, for the diagram of its failure.
 #[derive(Clone, Debug, Default)]

@@ -7,7 +7,7 @@
 use crate::base::hash::{IndexMap, IndexSet, hash_of};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
-use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc};
+use crate::watch::descriptions::carried::{AsyncEnvelope, Rpc, StreamPlace};
 use crate::watch::selection::events::Events;
 use crate::watch::selection::events::indices::Position;
 use crate::watch::selection::events::repeats::Series;
@@ -36,6 +36,8 @@ pub(crate) struct HandlerStep {
     pub(crate) sender: Option<StepId>,
     /// If its input is the reply of an async node: the step that has received the call.
     pub(crate) callee: Option<StepId>,
+    /// If its input is a segment of a byte stream: the earlier steps that have received those next to it.
+    pub(crate) adjacent: Vec<StepId>,
     pub(crate) influence: Influence,
     /// A hash of the kinds of its input, effects and changes. Unlike its kind, it ignores delays and values.
     pub(crate) action: u64,
@@ -118,6 +120,7 @@ impl CauseGraph {
         }
 
         graph.link_replies(events);
+        graph.link_segments(events);
         graph.classify(events);
         graph
     }
@@ -135,6 +138,25 @@ impl CauseGraph {
                 }
                 Some(Rpc::Reply(id)) => step.callee = calls.get(&(envelope.dst, envelope.src, id)).copied(),
                 Some(Rpc::Call(_) | Rpc::Send) | None => {}
+            }
+        }
+    }
+
+    /// Sets `adjacent` of each step. A task reads a segment as the continuation of the one before it, and
+    /// reads one that has come too early only when the gap is closed.
+    fn link_segments(&mut self, events: &Events<'_>) {
+        let mut arrivals: IndexMap<_, StepId> = IndexMap::default();
+        for (index, step) in (0..).map(StepId).zip(&mut self.steps) {
+            if let Some(entry) = step.input.map(|input| &events.entries[input])
+                && let Event::Message(envelope, Fate::Delivered) = entry.event
+                && entry.body.contains("\"stream:")
+                && let Some(place) =
+                    StreamPlace::parse(&serde_json::from_str(&entry.body).unwrap_or_default())
+            {
+                for other in [place.to_previous(), place.to_next()] {
+                    step.adjacent.extend(arrivals.get(&(envelope.src, envelope.dst, other)));
+                }
+                arrivals.entry((envelope.src, envelope.dst, place)).or_insert(index);
             }
         }
     }
@@ -250,6 +272,7 @@ impl HandlerStep {
             effects: Vec::new(),
             sender: None,
             callee: None,
+            adjacent: Vec::new(),
             influence: Influence::Unseen,
             action: 0,
             frequency: 1,

@@ -54,7 +54,8 @@ impl Change {
 
     /// Returns whether two changes have the same place, or one place is inside the other.
     pub(crate) fn overlaps(&self, other: &Change) -> bool {
-        self.path.split(['.', '[']).zip(other.path.split(['.', '['])).all(|(own, other)| own == other)
+        let mut parts = self.path.split(['.', '[']).zip(other.path.split(['.', '[']));
+        self.path.is_empty() || other.path.is_empty() || parts.all(|(own, other)| own == other)
     }
 
     /// Creates the change of the place at `path`. `predicate` says what happens there, such as "5 → 7".

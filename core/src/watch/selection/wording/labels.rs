@@ -15,7 +15,7 @@ use crate::base::id::NodeId;
 use crate::base::text::{format_count, printable, truncate_chars};
 use crate::watch::descriptions::Fields;
 use crate::watch::descriptions::carried::{
-    AsyncEnvelope, CarriedText, describe_bytes, read_text, strip_frame,
+    AsyncEnvelope, CarriedText, StreamPlace, describe_bytes, read_text, strip_frame,
 };
 
 /// Keys that match a reply with its request.
@@ -250,9 +250,8 @@ impl Labeller<'_> {
         match name.split(':').next().unwrap_or_default() {
             "tcp" | "udp" | "data" => {}
             "connect" => {
-                let header = string_field(packet, "packet_header").unwrap_or_default();
-                let port = short_text(header.split(' ').nth(1).unwrap_or_default());
-                return (Label { head: name, fields: vec![format!("port {port}")] }, Content::Readable);
+                let port = StreamPlace::parse(packet).map(|place| format!("port {}", place.port));
+                return (Label { head: name, fields: port.into_iter().collect() }, Content::Readable);
             }
             "end" | "reset" => return (Label::plain(name), Content::Readable),
             "tcp_open" => return (Label::plain(name), Content::TcpOpen),
