@@ -4,7 +4,7 @@
 use std::future::pending;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, TryLockError};
 use std::task::Waker;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use std::{fmt, io};
 
 use rumormill_node::internal::{
@@ -23,6 +23,9 @@ use crate::streams::Streams;
 use crate::{
     Async, AsyncNode, AsyncRole, ByteStream, Envelope, EventOf, Listener, Replies, ResponseOf, lock,
 };
+
+/// Maximum time for which a real node waits for its topology.
+const MAX_TOPOLOGY_WAIT: Duration = Duration::from_secs(5);
 
 /// A node's access to its settings, the network and its disk.
 ///
@@ -104,15 +107,15 @@ impl<A: AsyncNode> Host<A> {
 
     /// Waits until the [neighbours](Host::neighbours) are known. It may be called in `start`.
     ///
-    /// A simulated node knows them at once. A real one waits for Maelstrom's `topology`, or for its first
-    /// request, because some workloads have no topology.
+    /// A simulated node knows them at once. A real one waits for Maelstrom's `topology`. That may never come,
+    /// so the wait also ends at the node's first request, or after 5 s.
     pub async fn wait_for_topology(&self) {
         let (sender, known) = oneshot::channel();
         match &mut self.state().topology_waiters {
             Some(waiters) => waiters.push(sender),
             None => return,
         }
-        wait_unless_crashed(known).await;
+        _ = tokio::time::timeout(MAX_TOPOLOGY_WAIT, wait_unless_crashed(known)).await;
     }
 
     /// Returns the members that have the role `R` in a cluster of the type `C`.

@@ -115,18 +115,6 @@ impl From<tokio::time::error::Elapsed> for Rejection {
     }
 }
 
-/// The code is [`Timeout`](ErrorCode::Timeout) or [`Crash`](ErrorCode::Crash), so the request may or may not
-/// have been executed.
-impl From<std::io::Error> for Rejection {
-    fn from(error: std::io::Error) -> Rejection {
-        let is_timeout = error.kind() == std::io::ErrorKind::TimedOut;
-        Rejection {
-            code: if is_timeout { ErrorCode::Timeout } else { ErrorCode::Crash },
-            text: error.to_string(),
-        }
-    }
-}
-
 /// Splits a text of the form `error 1001: ...` into the code and the rest.
 /// Returns `None` for Maelstrom's standard codes other than `Crash`.
 fn parse_custom_code(text: &str) -> Option<(u64, &str)> {

@@ -1,7 +1,6 @@
 //! What saves an async node from writing glue for its workload.
 
 use std::future::pending;
-use std::io;
 use std::time::Duration;
 
 use rumormill_core::run::assert_seeds_pass;
@@ -74,11 +73,10 @@ fn a_commit_answers_its_proposal() {
 }
 
 #[test]
-fn timeouts_and_errors_of_streams_become_indefinite_rejections() {
+fn a_timeout_becomes_an_indefinite_rejection() {
     let result: Result<(), Rejection> =
         run(0, async |_| Ok(timeout(Duration::from_secs(1), pending()).await?));
     assert_eq!(result.unwrap_err().code, ErrorCode::Timeout);
-    assert!(!Rejection::from(io::Error::from(io::ErrorKind::ConnectionReset)).code.is_definite());
 }
 
 #[test]

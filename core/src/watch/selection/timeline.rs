@@ -6,11 +6,11 @@
 
 use rumormill_node::internal::is_log_file;
 
+use rumormill_node::internal::DROPPED_CALL_NOTE;
+
 use super::wording::changes::Change;
 use super::wording::event_kind::EventKind;
 use super::{Absence, Focus, Tally};
-use rumormill_node::internal::DROPPED_CALL_NOTE;
-
 use crate::base::hash::{IndexSet, hash_of};
 use crate::base::id::{ClientId, NodeId};
 use crate::base::text::truncate_chars;

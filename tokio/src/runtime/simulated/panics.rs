@@ -45,10 +45,13 @@ impl TaskPanic {
     /// tokio catches such a panic, and no hook tells it from one that the task has caught itself. Only the
     /// names on the stack do, so it stays unnoticed in a program without symbols.
     fn is_in_destructor(&self) -> bool {
-        const NAMES: [&str; 4] = ["::Stage<", "::set_stage", "::drop_future_or_output", "::cancel_task"];
+        const NAMES: [&str; 3] = ["::set_stage", "::drop_future_or_output", "::cancel_task"];
         let stack = self.stack.to_string();
         let mut frames = stack.lines().filter(|frame| frame.contains("tokio::runtime::task::"));
-        frames.any(|frame| NAMES.iter().any(|name| frame.contains(name)))
+        frames.any(|frame| {
+            let drops_stage = frame.contains("::Stage<") && frame.contains("ptr::drop_");
+            drops_stage || NAMES.iter().any(|name| frame.contains(name))
+        })
     }
 }
 
