@@ -28,8 +28,13 @@ pub use crate::node::wall_clock::{note_wall_clock_read, peek_wall_clock, take_wa
 pub use crate::node::wire::round_trip::{RESERVED_TYPES, mark_variant, number_variant};
 use crate::node::{Context, Node, QueuedEffect};
 
-pub mod streams;
-pub mod tcp;
+pub mod streams {
+    pub use crate::node::streams::*;
+}
+
+pub mod tcp {
+    pub use crate::node::tcp::*;
+}
 
 /// Returns the queue to which a handler's notes go, if they are read.
 pub fn log_queue<N: Node>(ctx: &Context<'_, N>) -> Option<LogQueue> {

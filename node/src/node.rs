@@ -12,7 +12,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::base::id::NodeId;
-use crate::internal::streams::FindKernel;
 use crate::node::service::Answer;
 
 pub(crate) mod adapters;
@@ -51,6 +50,10 @@ mod settings;
 pub mod solo;
 #[doc(hidden)]
 pub mod stdio;
+#[doc(hidden)]
+pub(crate) mod streams;
+#[doc(hidden)]
+pub(crate) mod tcp;
 pub(crate) mod wall_clock;
 #[doc(hidden)]
 pub mod wire;
@@ -149,7 +152,7 @@ pub trait Node: Sized + 'static {
 
     /// Finds what acts for the node's byte streams while it is paused or killed. Only async nodes set this.
     #[doc(hidden)]
-    const FIND_STREAM_KERNEL: Option<FindKernel<Self, Self::Message, Self::Timer>> = None;
+    const FIND_STREAM_KERNEL: Option<streams::KernelFinder<Self>> = None;
 
     /// Starts a node, for the first time or after a crash, with the state that is on its disk.
     fn start(config: &Self::Config, durable: Self::Durable, ctx: &mut Context<'_, Self>) -> Self;

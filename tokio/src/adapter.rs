@@ -12,7 +12,7 @@ use std::rc::Rc;
 use std::task::Waker;
 
 use rumormill_node::NodeId;
-use rumormill_node::internal::streams::{FindKernel, StreamKernel};
+use rumormill_node::internal::streams::{KernelFinder, StreamKernel, to_kernel_finder};
 use rumormill_node::internal::{
     DROPPED_CALL_NOTE, HostKind, Starting, number_variant, without_starting_nodes,
 };
@@ -240,14 +240,14 @@ impl<A: AsyncNode> Node for Async<A> {
     const ABOUT: &'static str = A::ABOUT;
     const DURABILITY: Durability = A::DURABILITY;
     const AMBIENT: Ambient = A::AMBIENT;
-    const FIND_STREAM_KERNEL: Option<FindKernel<Self, Self::Message, Timer>> = Some(|node| {
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|node| {
         Some(StreamKernel {
             stack: node.host.streams().stack.clone(),
             timer: Timer::Streams,
             as_segment: Envelope::as_segment,
             to_message: Envelope::of_segment,
         })
-    });
+    }));
 
     type Workload = A::Workload;
     type Config = A::Config;

@@ -6,8 +6,9 @@
 use std::collections::VecDeque;
 use std::hash::Hash;
 
+use rumormill_node::internal::streams::KernelOf;
+
 use super::disk::Disk;
-use super::streams::KernelOf;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;

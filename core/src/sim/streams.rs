@@ -3,7 +3,7 @@
 //!
 //! This module runs no code of a node, and is compiled only for nodes that can have streams.
 
-use rumormill_node::internal::streams::{Output, SharedStack, Stack, StreamKernel};
+use rumormill_node::internal::streams::{KernelOf, Output, SharedStack, Stack, StreamKernel, find_kernel};
 use rumormill_node::internal::tcp::Peer;
 
 use super::fault::program::FaultTiming;
@@ -15,15 +15,13 @@ use crate::base::time::{Span, Time};
 use crate::node::{EventOf, Node};
 use crate::workload::EventCollector;
 
-pub(crate) type KernelOf<N> = StreamKernel<<N as Node>::Message, <N as Node>::Timer>;
-
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) const HAS_STREAMS: bool = N::FIND_STREAM_KERNEL.is_some();
 
     fn find_stream_kernel(&self, id: NodeId) -> Option<KernelOf<N>> {
         let host = &self.hosts[id.index()];
         match &host.state {
-            NodeState::Up(node) => N::FIND_STREAM_KERNEL?(node),
+            NodeState::Up(node) => find_kernel(node),
             NodeState::Down(_) => host.cold_state()?.orphans.as_deref().cloned(),
         }
     }

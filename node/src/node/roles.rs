@@ -10,9 +10,9 @@ use std::fmt;
 use serde::Serialize;
 
 use super::service::Answer;
+use super::streams::{KernelFinder, find_kernel, to_kernel_finder};
 use super::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
-use crate::internal::streams::FindKernel;
 
 mod disk;
 mod hosted;
@@ -115,13 +115,13 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
     };
     const AMBIENT: Ambient = A::AMBIENT.or(B::AMBIENT);
     const LIST_ROLES: Option<ListRoles<A::Config>> = Some(|config| Self::to_layout(config, 0));
-    const FIND_STREAM_KERNEL: Option<FindKernel<Self, A::Message, Self::Timer>> =
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =
         match (A::FIND_STREAM_KERNEL, B::FIND_STREAM_KERNEL) {
             (None, None) => None,
-            _ => Some(|roles| match &roles.0 {
-                Either::First(first) => Some(A::FIND_STREAM_KERNEL?(&first.node)?.map_timer(Either::First)),
-                Either::Rest(rest) => Some(B::FIND_STREAM_KERNEL?(&rest.node)?.map_timer(Either::Rest)),
-            }),
+            _ => Some(to_kernel_finder::<Self>(|roles| match &roles.0 {
+                Either::First(first) => Some(find_kernel(&first.node)?.map_timer(Either::First)),
+                Either::Rest(rest) => Some(find_kernel(&rest.node)?.map_timer(Either::Rest)),
+            })),
         };
 
     type Workload = A::Workload;

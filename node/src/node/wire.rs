@@ -21,8 +21,8 @@ use serde_json::value::RawValue;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::value::{Value, ValueSizes, has_unreadable_parts, mentions};
-use crate::internal::streams::SegmentBody;
 use crate::node::Data;
+use crate::node::streams::SegmentBody;
 
 mod flat;
 mod json_body;

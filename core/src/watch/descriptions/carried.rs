@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 
+use rumormill_node::internal::streams::STREAM_PREFIX;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
@@ -91,7 +92,7 @@ impl StreamPlace {
     /// Returns `None` unless the body is a segment that a task can notice.
     pub(crate) fn parse(fields: &Fields<'_>) -> Option<StreamPlace> {
         let name = string_field(fields, "type")?;
-        if !matches!(name.strip_prefix("stream:")?, "connect" | "data" | "end" | "reset") {
+        if !matches!(name.strip_prefix(STREAM_PREFIX)?, "connect" | "data" | "end" | "reset") {
             return None;
         }
 

@@ -8,6 +8,7 @@ use std::fmt;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rumormill_node::internal::streams::STREAM_PREFIX;
 use serde_json::value::RawValue;
 
 use super::event_kind::{TYPE_KEYS, words};
@@ -246,7 +247,8 @@ impl Labeller<'_> {
     /// The packet has a type such as "tcp:2379" or "stream:data". Its data is under "text" or "base64", and
     /// binary data that could be decoded is also under "content".
     fn label_packet(self, packet: &Fields<'_>) -> (Label, Content) {
-        let name = short_text(string_field(packet, "type").unwrap_or_default().trim_start_matches("stream:"));
+        let name =
+            short_text(string_field(packet, "type").unwrap_or_default().trim_start_matches(STREAM_PREFIX));
         match name.split(':').next().unwrap_or_default() {
             "tcp" | "udp" | "data" => {}
             "connect" => {

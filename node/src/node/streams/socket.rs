@@ -8,8 +8,8 @@ use super::pipe::Pipe;
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
-use crate::internal::tcp::{Connection, Endpoints, Failure, Flow, MAX_SEGMENT_BYTES, Phase};
 use crate::node::adapters::DetachedContext;
+use crate::node::tcp::{Connection, Endpoints, Failure, Flow, MAX_SEGMENT_BYTES, Phase};
 use crate::node::{Context, Node};
 
 /// In a simulation, one in this many reads and writes is cut at a random byte.

@@ -3,8 +3,8 @@
 //! The plain version visits every connection whenever the program is idle, which is quadratic in the number
 //! of connections.
 
+use core::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::RangeInclusive;
 
 use super::connection::{Connection, Phase};
@@ -281,7 +281,7 @@ impl<E: SocketEnd> Connections<E> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::internal::tcp::{Settings, Timeouts, Written};
+    use crate::node::tcp::{Settings, Timeouts, Written};
 
     /// The socket of a program that does nothing.
     struct Unused;

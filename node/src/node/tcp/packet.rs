@@ -1,6 +1,6 @@
 //! The packets of TCP and UDP. This module does not know their form as messages.
 
-use std::net::SocketAddr;
+use core::net::SocketAddr;
 
 use super::FlowHeader;
 

@@ -4,18 +4,21 @@
 //! Only the length of the data is part of a run's digest. Streams carry dates and nonces that have no effect
 //! on a run, and that no seed can control: hyper keeps its `Date` header in a cache for each thread.
 
+use core::net::{Ipv4Addr, SocketAddr};
 use std::hash::{Hash, Hasher};
-use std::net::{Ipv4Addr, SocketAddr};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::ser::SerializeStruct as _;
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::internal::tcp::{FlowHeader, Packet, PacketType, TCP_HEADER_BYTES};
 use crate::node::library;
+use crate::node::tcp::{FlowHeader, Packet, PacketType, TCP_HEADER_BYTES};
 
-/// The type of each message. The colon keeps it apart from the names of the node's variants.
+/// The beginning of each type of message. The colon keeps it apart from the names of the node's variants.
+pub const STREAM_PREFIX: &str = "stream:";
+
+/// The type of each message.
 const TYPE_NAMES: [(PacketType, &str); 7] = [
     (PacketType::Data, "stream:data"),
     (PacketType::Ack, "stream:ack"),

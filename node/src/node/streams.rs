@@ -5,12 +5,14 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use super::Node;
+
 mod pipe;
 mod segment;
 mod socket;
 mod stack;
 
-pub use segment::{Segment, SegmentBody};
+pub use segment::{STREAM_PREFIX, Segment, SegmentBody};
 pub use socket::{Disturbance, SocketCall};
 pub use stack::{Output, Stack};
 
@@ -39,8 +41,19 @@ pub struct StreamKernel<M, T> {
     pub to_message: fn(Segment) -> M,
 }
 
+pub type KernelOf<N> = StreamKernel<<N as Node>::Message, <N as Node>::Timer>;
+
 /// A function that returns the kernel of a node, unless its role has no streams.
-pub type FindKernel<N, M, T> = fn(&N) -> Option<StreamKernel<M, T>>;
+/// It is opaque, so that `Node` leads users to no other type of this module.
+pub struct KernelFinder<N: Node>(fn(&N) -> Option<KernelOf<N>>);
+
+pub const fn to_kernel_finder<N: Node>(find: fn(&N) -> Option<KernelOf<N>>) -> KernelFinder<N> {
+    KernelFinder(find)
+}
+
+pub fn find_kernel<N: Node>(node: &N) -> Option<KernelOf<N>> {
+    N::FIND_STREAM_KERNEL?.0(node)
+}
 
 impl<M, T> StreamKernel<M, T> {
     pub(crate) fn map_timer<U>(self, convert: fn(T) -> U) -> StreamKernel<M, U> {

@@ -1,9 +1,9 @@
 //! The sockets, listeners and connections of one node, and the way of packets between them and the network.
 //! All times are those of the node's monotonic clock.
 
+use core::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::task::{Poll, Waker};
 
@@ -13,11 +13,11 @@ use super::socket::{Disturbance, Socket, SocketCall, wait};
 use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::time::{Span, Time};
-use crate::internal::tcp::{
+use crate::node::machine_settings::ResetMoment;
+use crate::node::tcp::{
     Arrival, Connection, ConnectionFaults, Connections, Endpoints, Failure, Flow, Packet, PacketType, Peer,
     Reuse, Settings, SocketId, Timeouts, Transition,
 };
-use crate::node::machine_settings::ResetMoment;
 
 /// The ports from which connections are opened, as on Linux.
 const EPHEMERAL_PORTS: Range<u16> = 32_768..61_000;

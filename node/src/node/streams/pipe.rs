@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::internal::tcp::{MAX_SEGMENT_BYTES, SocketEnd, Written};
+use crate::node::tcp::{MAX_SEGMENT_BYTES, SocketEnd, Written};
 
 #[derive(Debug, Default)]
 pub(super) struct Pipe {

@@ -3,7 +3,7 @@
 //! It knows no system call, no task, no listener and no network. Its user owns the sockets, passes packets in
 //! and out, and tells the time in nanoseconds.
 
-use std::net::SocketAddr;
+use core::net::SocketAddr;
 
 mod connection;
 mod connections;

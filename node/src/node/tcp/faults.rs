@@ -1,8 +1,8 @@
 //! The faults that hit the TCP connections of one host during a step.
 //! This module knows no scenario, and no times of faults.
 
+use core::net::IpAddr;
 use std::collections::{BTreeSet, VecDeque};
-use std::net::IpAddr;
 
 use super::connection::{Connection, Failure, Phase};
 use super::packet::{Packet, PacketType};
