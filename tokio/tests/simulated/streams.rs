@@ -122,6 +122,21 @@ fn with_small_buffers_even_a_short_write_waits() {
     assert!(writer.wait(&mut cluster));
 }
 
+#[test]
+fn small_buffers_do_not_block_a_short_write_to_an_unreachable_peer_for_good() {
+    let mut cluster = three_nodes().rare_path("small buffers", 1.0).start();
+    begin(&mut cluster, 1, serve_echo);
+    let writer = begin(&mut cluster, 0, async |host| {
+        let mut stream = host.connect(NodeId(1), 7).await?;
+        sleep_ms(100).await;
+        stream.write_u8(1).await?;
+        stream.write_u8(2).await
+    });
+    cluster.run_for(ms(50));
+    cluster.isolate(1);
+    writer.wait(&mut cluster).unwrap();
+}
+
 fn start_with(network: &str, seed: u64) -> Nodes {
     let scenario = format!(
         r#"{{ "name": "link", "nodes": 2, "protocol": {{ "scripted": null }}, "timeout": "1h", "operations": [],

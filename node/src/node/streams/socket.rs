@@ -47,8 +47,9 @@ pub(super) struct Socket {
     rest: Pipe,
     error: Option<ErrorKind>,
     was_established: bool,
-    /// Whether writes wait until all data is acknowledged, as with a tiny send buffer.
-    is_buffer_full: bool,
+    /// While writes wait as for a tiny send buffer: the connection's count of timeouts when that began.
+    /// The next timeout ends the wait, because no real socket blocks a short write for good.
+    full_since: Option<u32>,
     read_bytes: u64,
     has_noted_end: bool,
     reader: Option<Waker>,
@@ -71,7 +72,7 @@ impl Socket {
             rest: Pipe::default(),
             error: None,
             was_established: false,
-            is_buffer_full: false,
+            full_since: None,
             read_bytes: 0,
             has_noted_end: false,
             reader: None,
@@ -82,13 +83,14 @@ impl Socket {
     /// Adds the wakers of the tasks that an established connection lets go on.
     pub(super) fn follow(&mut self, connection: &Connection<Pipe>, woken: &mut Vec<Waker>) {
         self.was_established = true;
-        self.is_buffer_full = self.is_buffer_full && connection.outstanding_bytes() > 0;
+        self.full_since
+            .take_if(|count| connection.outstanding_bytes() == 0 || connection.count_timeouts() != *count);
 
         let pipe = connection.simulator_end.as_ref();
         if pipe.is_some_and(|pipe| pipe.has_peer_ended || !pipe.incoming.is_empty()) {
             woken.extend(self.reader.take());
         }
-        if !self.is_buffer_full && connection.flow.as_ref().is_some_and(|flow| flow.room_bytes() > 0) {
+        if self.full_since.is_none() && connection.flow.as_ref().is_some_and(|flow| flow.room_bytes() > 0) {
             woken.extend(self.writer.take());
         }
     }
@@ -175,18 +177,19 @@ impl SocketCall<'_> {
         }
 
         let mut length = bytes.len().min(flow_of(connection).room_bytes()).min(MAX_SEGMENT_BYTES);
-        if length == 0 || socket.is_buffer_full {
+        if length == 0 || socket.full_since.is_some() {
             return wait(&mut socket.writer, waker);
         }
 
         let mut cut = None;
         if let Some(disturbance) = disturbance {
-            socket.is_buffer_full = disturbance.context.rare_path("small buffers");
-            length = if socket.is_buffer_full {
-                disturbance.draw_length(length)
+            if disturbance.context.rare_path("small buffers") {
+                socket.full_since = Some(connection.count_timeouts());
+                length = disturbance.draw_length(length);
             } else {
-                disturbance.shorten(length)
-            };
+                length = disturbance.shorten(length);
+            }
+
             // The parts have latencies of their own, so the reader may wait in the middle of any write.
             if length > 1 && disturbance.context.rare_path("split segments") {
                 cut = Some(disturbance.draw_length(length - 1));

@@ -174,6 +174,11 @@ impl<E: SocketEnd> Connection<E> {
         self.unacked_bytes + self.simulator_end.as_ref().map_or(0, E::unread_bytes)
     }
 
+    /// Returns the number of retransmission timeouts since the last progress.
+    pub(crate) fn count_timeouts(&self) -> u32 {
+        self.timers.retransmit_count
+    }
+
     pub fn is_all_acknowledged(&self) -> bool {
         self.unacked.is_empty()
     }

@@ -79,7 +79,7 @@ pub(super) struct Timers {
     /// The deadline of the running retransmission timer, and its length.
     retransmission: Option<(u64, u64)>,
     /// Number of retransmissions since the last new acknowledgement.
-    retransmit_count: u32,
+    pub(super) retransmit_count: u32,
     /// Sum of the expired retransmission timeouts since the last new acknowledgement.
     stalled_nanos: u64,
     /// Sum of the expired retransmission timeouts since the peer's last packet.
