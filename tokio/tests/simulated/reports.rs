@@ -91,7 +91,7 @@ fn a_diagram_has_binary_data_compactly_and_how_the_stream_has_ended_for_its_read
 #[test]
 fn a_diagram_has_the_reply_to_a_dropped_call() {
     let text = report(async |host| {
-        let call = host.call(NodeId(1), Message::Sleep(30));
+        let call = host.call(host.me(), Message::Sleep(30));
         let reply = tokio::time::timeout(std::time::Duration::from_millis(10), call).await;
         sleep_ms(100).await;
         reply.unwrap();

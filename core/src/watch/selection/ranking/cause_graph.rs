@@ -370,7 +370,7 @@ fn is_of_transport(events: &Events<'_>, position: Position) -> bool {
     match events.texts.at(position).content {
         Content::TcpControl => true,
         Content::TcpOpen => events.entries[position].event.receiver().is_some(),
-        Content::Readable | Content::Words | Content::Opaque => false,
+        Content::Readable | Content::Words | Content::Opaque | Content::StreamBytes => false,
     }
 }
 

@@ -74,6 +74,8 @@ pub enum Content {
     Words,
     /// Bytes in an unknown encoding, whose numbers mean nothing.
     Opaque,
+    /// Such bytes on the stream of an async node. They are its own data, so they are shown all the same.
+    StreamBytes,
     /// A packet that opens a TCP connection. It matters only if it is dropped.
     TcpOpen,
     /// A packet that accepts, acknowledges, probes or closes a TCP connection.
@@ -255,7 +257,7 @@ impl Labeller<'_> {
                 let port = StreamPlace::parse(packet).map(|place| format!("port {}", place.port));
                 return (Label { head: name, fields: port.into_iter().collect() }, Content::Readable);
             }
-            "end" | "reset" => return (Label::plain(name), Content::Readable),
+            "end" | "reset" => return (Label::plain(format!("{name} of stream")), Content::Readable),
             "tcp_open" => return (Label::plain(name), Content::TcpOpen),
             "tcp_reset" | "udp_refused" => return (Label::plain(name), Content::Opaque),
             _ => return (Label::plain(name), Content::TcpControl),
@@ -274,7 +276,12 @@ impl Labeller<'_> {
         let data = STANDARD.decode(base64).unwrap_or_default();
         match packet.get("content") {
             Some(content) => (self.label_decoded(name, &data, content.get()), Content::Readable),
-            None => label_binary(name, &data),
+            None => match label_binary(name, &data) {
+                (label, Content::Opaque) if StreamPlace::parse(packet).is_some() => {
+                    (label, Content::StreamBytes)
+                }
+                labelled => labelled,
+            },
         }
     }
 
