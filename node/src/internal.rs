@@ -36,6 +36,11 @@ pub mod tcp {
     pub use crate::node::tcp::*;
 }
 
+#[cfg(feature = "fs")]
+pub mod volume {
+    pub use crate::node::volume::*;
+}
+
 /// Returns the queue to which a handler's notes go, if they are read.
 pub fn log_queue<N: Node>(ctx: &Context<'_, N>) -> Option<LogQueue> {
     ctx.outbox.notes.0.clone()

@@ -54,6 +54,9 @@ pub mod stdio;
 pub(crate) mod streams;
 #[doc(hidden)]
 pub(crate) mod tcp;
+#[cfg(feature = "fs")]
+#[doc(hidden)]
+pub(crate) mod volume;
 pub(crate) mod wall_clock;
 #[doc(hidden)]
 pub mod wire;

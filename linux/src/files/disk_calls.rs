@@ -90,7 +90,7 @@ impl Mount {
         let disk = lock(&self.disk);
         let count = self.syncs.len();
         self.syncs.retain(|&(id, step)| {
-            let Some(outcome) = disk.find_sync_outcome(step) else { return true };
+            let Some(outcome) = disk.volume.find_sync_outcome(step) else { return true };
             // Its process may have been killed.
             if scheduler.threads.contains_key(&id) {
                 scheduler.wake(
@@ -168,7 +168,7 @@ impl DiskCall<'_, '_> {
 
     /// Tells the disk the time, and which files have been closed since the last call.
     pub(super) fn catch_up(&mut self) -> io::Result<()> {
-        self.disk().set_time(self.caller.process().clock.read(ClockKind::Wall));
+        self.disk().volume.set_time(self.caller.process().clock.read(ClockKind::Wall));
         self.report_closed_files()
     }
 

@@ -1,7 +1,7 @@
 //! The simulated disks of traced programs (`--disk`): one private folder for each node, which a crash treats
 //! like a power loss.
 //!
-//! The files are real, so the kernel serves reads, writes, locks and memory maps. Next to them, `disk` keeps
+//! The files are real, so the kernel serves reads, writes, locks and memory maps. Next to them, a volume has
 //! what a real disk would hold. Nothing here knows how long a sync takes or when a fault begins: the
 //! simulator decides that, as it does for Rust nodes.
 
@@ -14,6 +14,7 @@ use rumormill_node::base::rng::Stream;
 use rumormill_node::base::rounded::format_seconds;
 use rumormill_node::base::text::format_count;
 use rumormill_node::base::time::Time;
+use rumormill_node::internal::volume::EXPLORED_STATES;
 use rumormill_node::node::file_operation::FileOperation;
 use rumormill_node::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 
@@ -21,43 +22,32 @@ use crate::system::lock;
 use crate::{DiskOptions, Incarnation, MachineOptions, PrivatePaths};
 
 mod answers;
-mod content;
+mod changes;
 mod copies;
 mod disk;
-mod extents;
 mod full;
-mod image;
-mod journal;
 mod log_text;
 mod lower_layer;
 mod operations;
 mod paths;
-mod power_loss;
 mod project_path;
+mod real_files;
 mod real_folder;
+mod reboot;
 mod resolver;
 mod stand_ins;
-mod survival;
-mod syncs;
-mod write_back;
 
-pub(crate) use content::WHOLE_FILE;
 pub use copies::KeptDisks;
-pub(crate) use disk::{Disk, Inode};
+pub(crate) use disk::Disk;
 pub use full::SpaceFault;
-pub(crate) use journal::NameChange;
 pub(crate) use log_text::MAX_LOG_BYTES;
 pub(crate) use lower_layer::with_rights;
 pub(crate) use resolver::{Errno, Found, Lookup, Resolved, is_of_kernel, to_errno};
+pub(crate) use rumormill_node::internal::volume::{Inode, NameChange, SizeChange, SyncTarget, WHOLE_FILE};
 pub(crate) use stand_ins::{CONTROL_GROUPS, StandIns};
-pub(crate) use syncs::SyncTarget;
-pub(crate) use write_back::SizeChange;
 
 /// Maximum number of crashes whose losses a report lists.
 const MAX_LISTED_CRASHES: usize = 5;
-
-/// Number of partial losses that `explore` tries after each write.
-const EXPLORED_STATES: u32 = 16;
 
 pub(crate) type SharedDisk = Arc<Mutex<Disk>>;
 
@@ -146,7 +136,7 @@ impl Disks {
     /// Returns how many syncs the processes of a node have begun since the last call.
     /// The simulator must be told of each.
     pub fn take_new_syncs(&self, node: NodeId) -> usize {
-        self.find(node).map_or(0, |disk| std::mem::take(&mut lock(&disk).syncs.new_count))
+        self.find(node).map_or(0, |disk| std::mem::take(&mut lock(&disk).new_sync_count))
     }
 
     /// Returns what the processes of a node have done to its files since the last call.
@@ -170,7 +160,7 @@ impl Disks {
     pub fn end_syncs_of(&self, node: NodeId) {
         if let Some(disk) = self.find(node) {
             let disk = &mut *lock(&disk);
-            while !disk.syncs.pending.is_empty() {
+            while !disk.sync_operations.is_empty() {
                 disk.end_sync(SyncOutcome::Durable);
             }
         }
@@ -197,7 +187,7 @@ impl Disks {
 
     /// Returns whether a sync of this node has failed since its last start.
     pub fn has_failed(&self, node: NodeId) -> bool {
-        self.find(node).is_some_and(|disk| !lock(&disk).syncs.failed.is_empty())
+        self.find(node).is_some_and(|disk| lock(&disk).volume.has_failed_sync())
     }
 
     /// Returns the first error of the real file system.
@@ -246,10 +236,8 @@ impl ProgramDisks for Disks {
     }
 
     fn last_crash_state(&self, node: NodeId) -> u32 {
-        let has_unsynced = |disk: &Disk| {
-            disk.journal.change_count() > 0 || disk.files.values().any(|content| content.may_have_changed())
-        };
-        if self.find(node).is_some_and(|disk| has_unsynced(&lock(&disk))) { EXPLORED_STATES } else { 0 }
+        let has_unsynced = self.find(node).is_some_and(|disk| lock(&disk).volume.has_unsynced_changes());
+        if has_unsynced { EXPLORED_STATES } else { 0 }
     }
 
     fn take_down(&self, node: NodeId, now: Time, loss: DataLoss, stream: &mut Stream) -> Option<String> {
@@ -259,22 +247,23 @@ impl ProgramDisks for Disks {
 
         let disk = self.find(node)?;
         let disk = &mut *lock(&disk);
-        disk.abandon_syncs(loss);
+        disk.volume.abandon_syncs(loss);
+        disk.sync_operations.clear();
+        disk.new_sync_count = 0;
         disk.operations.clear();
         disk.log_text = log_text::LogText::default();
 
         let losses = match loss {
-            DataLoss::Nothing => disk.close_all().map(|()| None),
+            DataLoss::Nothing => disk.volume.close_all().map(|()| None),
             DataLoss::WholeDisk => {
                 let disks = &mut *lock(&self.0);
                 disks.by_node.swap_remove(&node);
                 disks.error = disks.error.take().or(disk.error.as_ref().map(|error| explain(node, error)));
                 return None;
             }
-            // In the other half of all cases, a crash loses all that was not synced.
-            DataLoss::SomeUnsynced if stream.below(2) == 1 => disk.lose_power(Some(stream)),
-            DataLoss::SomeUnsynced | DataLoss::AllUnsynced => disk.lose_power(None),
-            DataLoss::AllButState(number) => disk.lose_power_in_state(number),
+            DataLoss::SomeUnsynced | DataLoss::AllUnsynced | DataLoss::AllButState(_) => {
+                disk.lose_power(loss, stream)
+            }
         };
 
         let losses = losses.map_err(|error| _ = disk.error.get_or_insert(error)).ok()??;

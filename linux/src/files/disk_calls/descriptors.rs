@@ -30,7 +30,7 @@ impl DiskCall<'_, '_> {
         if attribute == Attribute::Rights
             && let Some(file) = self.find_open_file(fd)?
         {
-            self.disk().mark_changed(file.inode);
+            self.disk().volume.mark_changed(file.inode);
         }
         Ok(None)
     }

@@ -71,7 +71,7 @@ impl DiskCall<'_, '_> {
     /// Notes the descriptor that an open(2) with these flags has just returned, if any.
     pub(super) fn note_opened(&mut self, flags: i32) -> io::Result<()> {
         let is_nameless = flags & libc::O_TMPFILE == libc::O_TMPFILE;
-        if !is_nameless && flags & libc::O_DIRECT == 0 && !self.disk().has_truncated_files() {
+        if !is_nameless && flags & libc::O_DIRECT == 0 && !self.disk().volume.has_truncated_files() {
             return Ok(());
         }
 
@@ -93,7 +93,7 @@ impl DiskCall<'_, '_> {
 
     /// Watches all descriptors of a file that has been truncated to nothing.
     pub(super) fn watch_if_truncated(&mut self, fd: u64, file: &OpenFile) {
-        if self.disk().is_truncated(file.inode) {
+        if self.disk().volume.is_truncated(file.inode) {
             let descriptors = self.list_descriptors(self.to_descriptor(fd, file));
             self.mount.open_files.watched.extend(descriptors);
         }
@@ -122,7 +122,7 @@ impl DiskCall<'_, '_> {
             // A descriptor that is new was made by a dup or a fork.
             if !remaining.into_iter().any(|copy| watched.insert(copy)) {
                 watched.retain(|other| other.file != descriptor.file);
-                self.disk().close(descriptor.file)?;
+                self.disk().volume.close(descriptor.file)?;
             }
         }
         Ok(())

@@ -528,14 +528,14 @@ impl DiskCall<'_, '_> {
         let before = before?;
         let mut disk = self.disk();
         let file = disk.inode(before.ino());
-        let now = disk.now;
-        disk.mark_changed(file);
+        let now = disk.volume.now;
+        disk.volume.mark_changed(file);
 
         if let PathCall::Truncate(size) = usage {
             disk.change_size(file, &targets[0].place.real, SizeChange { from: before.len(), to: size });
         } else if let Some([accessed, modified]) = times {
             let after = targets[0].metadata()?;
-            let times = disk.times_mut(file);
+            let times = disk.volume.times_mut(file);
             let apply = |new_time, old_nanos, seconds: i64, nanos: i64| match new_time {
                 NewTime::Now => now,
                 NewTime::Given => seconds

@@ -88,7 +88,9 @@ impl DiskCall<'_, '_> {
         match (result, sync) {
             (Ok(_), None) if !is_direct => Ok(Some(Action::Continue)),
             (Ok(count), Some(sync)) => self.begin_sync(sync, &[&file.path], count),
-            (Ok(_), None) => self.disk().write_and_wait(file.inode, &bytes).map(|()| Some(Action::Continue)),
+            (Ok(_), None) => {
+                self.disk().volume.write_and_wait(file.inode, &bytes).map(|()| Some(Action::Continue))
+            }
             (Err(action), _) => Ok(Some(action)),
         }
     }
@@ -131,8 +133,8 @@ impl DiskCall<'_, '_> {
         self.disk().range_synced.insert(file.inode);
 
         match [libc::SYNC_FILE_RANGE_WRITE, libc::SYNC_FILE_RANGE_WAIT_AFTER].map(|flag| flags & flag != 0) {
-            [true, true] => self.disk().write_and_wait(file.inode, &bytes)?,
-            [true, false] => self.disk().start_write(file.inode, &bytes)?,
+            [true, true] => self.disk().volume.write_and_wait(file.inode, &bytes)?,
+            [true, false] => self.disk().volume.start_write(file.inode, &bytes)?,
             [false, _] => {}
         }
         Ok(Some(Action::Return(0)))
@@ -159,7 +161,7 @@ impl DiskCall<'_, '_> {
         // How much a pipe will give is not known.
         let length = source.as_ref().map_or(1, |source| length.min(source.len().saturating_sub(from)));
         if source.is_none() {
-            self.disk().expect_unseen_writes(file.inode);
+            self.disk().volume.expect_unseen_writes(file.inode);
         }
 
         if let Some(bytes) = to_range(to, length.min(MAX_TRANSFER_BYTES)) {
@@ -229,7 +231,7 @@ impl DiskCall<'_, '_> {
                     drop(disk);
                     return Ok(Some(self.resize(fd, &file, bytes.end)));
                 } else if !keeps_size {
-                    disk.confirm_size(file.inode, bytes.end);
+                    disk.volume.confirm_size(file.inode, bytes.end);
                 }
                 true
             }
@@ -237,13 +239,13 @@ impl DiskCall<'_, '_> {
             // The file has been removed for good.
             (libc::FALLOC_FL_PUNCH_HOLE, true) => return Ok(Some(Action::Continue)),
             (libc::FALLOC_FL_COLLAPSE_RANGE, false) if is_aligned && bytes.end < size => {
-                disk.move_tail(file.inode, bytes.end, start)?
+                disk.volume.move_tail(file.inode, bytes.end, start)?
             }
             (libc::FALLOC_FL_INSERT_RANGE, false) if is_aligned && start < size => {
                 if to_range(size, length).is_none() {
                     return Ok(Some(fail(libc::EFBIG)));
                 }
-                disk.move_tail(file.inode, start, bytes.end)?
+                disk.volume.move_tail(file.inode, start, bytes.end)?
             }
             (libc::FALLOC_FL_COLLAPSE_RANGE | libc::FALLOC_FL_INSERT_RANGE, false) => {
                 return Ok(Some(fail(libc::EINVAL)));
@@ -268,7 +270,7 @@ impl DiskCall<'_, '_> {
         }
         let Some((file, _)) = self.find_writable_file(fd)? else { return Ok(None) };
         if protection & libc::PROT_WRITE != 0 {
-            self.disk().expect_unseen_writes(file.inode);
+            self.disk().volume.expect_unseen_writes(file.inode);
             return Ok(None);
         }
 
@@ -286,7 +288,7 @@ impl DiskCall<'_, '_> {
         let overlaps = |map: &Range<u64>| map.start < addresses.end && addresses.start < map.end;
         let maps = self.mount.read_only_maps.iter().filter(|(map, _)| overlaps(map));
         for file in maps.map(|(_, file)| *file).collect::<Vec<_>>() {
-            self.disk().expect_unseen_writes(file);
+            self.disk().volume.expect_unseen_writes(file);
         }
         Some(Action::Continue)
     }

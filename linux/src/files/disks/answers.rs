@@ -8,9 +8,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use rumormill_node::base::hash::hash_of;
+use rumormill_node::internal::volume::PAGE;
 
 use super::disk::{Disk, sorted_names};
-use super::image::PAGE;
 use super::lower_layer::FIRST_REVEALED_INODE;
 use super::paths::UNLISTED;
 use crate::ptrace::memory::NANOS_PER_SECOND;
@@ -34,7 +34,7 @@ impl Disk {
         let sectors = size.div_ceil(PAGE) * (PAGE / 512);
         let minor = u64::from(self.node.0) % 256;
         let [mode, user, group] = [real.mode(), real.uid(), real.gid()].map(u64::from);
-        let times = *self.times_mut(inode);
+        let times = *self.volume.times_mut(inode);
         let [accessed, modified, changed] = [times.accessed, times.modified, times.changed]
             .map(|nanos| [nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND]);
 
@@ -139,7 +139,7 @@ impl Disk {
                     let real = fs::symlink_metadata(folder.join(name))?;
                     let inode = self.inode(real.ino());
                     let original =
-                        self.lower.original_of(inode).and_then(|original| fs::metadata(original).ok());
+                        self.lower().original_of(inode).and_then(|original| fs::metadata(original).ok());
                     original.map_or((inode, real.mode()), |original| (original.ino(), original.mode()))
                 }
             };

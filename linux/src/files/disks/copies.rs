@@ -8,13 +8,13 @@ use std::sync::Mutex;
 
 use rumormill_node::base::hash::IndexMap;
 use rumormill_node::base::text::printable;
+use rumormill_node::internal::volume::{PAGE, WHOLE_FILE, ZEROS, to_pages};
 
 use super::Disks;
-use super::content::WHOLE_FILE;
 use super::disk::{Disk, walk};
-use super::image::{PAGE, ZEROS, to_pages, visit_pages};
 use super::lower_layer::FIRST_REVEALED_INODE;
 use super::paths::{HELD, HOST, UNLISTED};
+use super::real_files::visit_pages;
 use super::real_folder::remove_tree;
 use crate::system::{lock, shortage};
 

@@ -3,8 +3,9 @@
 use std::ops::Range;
 use std::path::Path;
 
-use super::disk::{Disk, Inode};
-use super::image::{PAGE, to_pages};
+use rumormill_node::internal::volume::{Inode, PAGE, to_pages};
+
+use super::disk::Disk;
 use super::paths::is_volatile;
 
 /// A fault that leaves a disk little or no space. What a program frees meanwhile does not add to it.
@@ -26,7 +27,7 @@ impl Disk {
 
     /// Returns the pages that a program is told are free. It may act on that, so a fault has then hit.
     pub(super) fn show_free_pages(&mut self, path: &Path) -> u64 {
-        let free = self.capacity_pages.saturating_sub(self.used_pages);
+        let free = self.capacity_pages.saturating_sub(self.volume.used_pages());
         let Some(fault) = self.find_space_fault(path) else { return free };
         self.space_hit = Some(fault.id);
         free.min(fault.free_bytes / PAGE)
@@ -80,15 +81,15 @@ impl Disk {
         }
 
         let pages = to_pages(&bytes);
-        let count_missing = |disk: &Disk, end: u64| match disk.files.get(&file) {
-            Some(content) => content.extents.count_missing(&(pages.start..end)),
-            None => end.saturating_sub(pages.start.max(size.div_ceil(PAGE))),
+        let count_missing = |disk: &Disk, end: u64| {
+            let beyond_size = end.saturating_sub(pages.start.max(size.div_ceil(PAGE)));
+            disk.volume.count_missing(file, &(pages.start..end)).unwrap_or(beyond_size)
         };
         let missing = count_missing(self, pages.end);
 
         let mut granted = self.claim_pages(path, missing);
         if !self.has_room(granted) {
-            granted = self.capacity_pages.saturating_sub(self.used_pages);
+            granted = self.capacity_pages.saturating_sub(self.volume.used_pages());
         }
         if granted == missing {
             return bytes;

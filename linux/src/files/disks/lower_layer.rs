@@ -15,12 +15,11 @@ use std::path::{Path, PathBuf};
 
 use nix::libc::{EIO, ENOSPC, EPERM};
 use rumormill_node::base::hash::{IndexMap, IndexSet, hash_of};
+use rumormill_node::internal::volume::{Inode, NameChange, PAGE, ROOT};
 use rustix::fs::{CWD, Mode, mkfifoat};
 
 use super::copies::{copy_attributes, copy_file};
-use super::disk::{Disk, Inode, ROOT, sorted_names, walk};
-use super::image::PAGE;
-use super::journal::NameChange;
+use super::disk::{Disk, sorted_names, walk};
 use super::paths::{HELD, HOST};
 use super::real_folder::{is_name_of_disk, remove_tree};
 use super::resolver::Errno;
@@ -115,12 +114,20 @@ impl LowerLayer {
 }
 
 impl Disk {
+    pub(super) fn lower(&self) -> &LowerLayer {
+        &self.volume.cache.lower
+    }
+
+    pub(super) fn lower_mut(&mut self) -> &mut LowerLayer {
+        &mut self.volume.cache.lower
+    }
+
     /// Makes the folder `host` stand for the machine's root, and reveals the way to the working directory.
     pub(super) fn show_machine(&mut self) -> io::Result<()> {
-        self.lower.last_initial_file = self.files.keys().max().copied().unwrap_or(ROOT);
+        self.lower_mut().last_initial_file = self.volume.last_file().unwrap_or(ROOT);
         let mut folder = self.root().join(HOST);
         let inode = self.inode(fs::metadata(&folder)?.ino());
-        self.lower.add_folder(inode, PathBuf::from("/"));
+        self.lower_mut().add_folder(inode, PathBuf::from("/"));
 
         for name in self.project.real().to_owned().iter().skip(1) {
             // A process that drops its privileges keeps its working directory, even if it may not enter the
@@ -137,7 +144,7 @@ impl Disk {
     pub(super) fn reveal(&mut self, folder: &Path, name: &OsStr) -> io::Result<()> {
         let Ok(real) = fs::metadata(folder) else { return Ok(()) };
         let parent = self.inode(real.ino());
-        let Some(lower) = self.lower.folders.get_mut(&parent) else { return Ok(()) };
+        let Some(lower) = self.lower_mut().folders.get_mut(&parent) else { return Ok(()) };
         if !lower.decided.insert(name.to_owned()) {
             return Ok(());
         }
@@ -153,7 +160,7 @@ impl Disk {
         }
 
         let inode = with_rights(folder, 0o700, || self.create_entry(&path, original, &metadata))?;
-        self.journal.add_durable_name(parent, name.to_owned(), inode);
+        self.volume.journal.add_durable_name(parent, name.to_owned(), inode);
         Ok(())
     }
 
@@ -163,9 +170,9 @@ impl Disk {
         let shown = replaced.clone().or_else(|| self.project.to_fixed(&original));
         let hash = hash_of(&shown.as_ref().unwrap_or(&original).as_os_str().as_encoded_bytes()) >> 2;
 
-        let mut inode = FIRST_REVEALED_INODE | (hash ^ self.lower.boot_count);
+        let mut inode = FIRST_REVEALED_INODE | (hash ^ self.lower().boot_count);
         if replaced.is_some() {
-            self.lower.moved.insert(inode);
+            self.lower_mut().moved.insert(inode);
         }
 
         if metadata.is_dir() {
@@ -173,7 +180,7 @@ impl Disk {
             copy_attributes(metadata, path)?;
             fs::set_permissions(path, Permissions::from_mode(metadata.mode() | 0o700))?;
             self.adopt_as(inode, path, fs::metadata(path)?)?;
-            self.lower.add_folder(inode, original);
+            self.lower_mut().add_folder(inode, original);
         } else if metadata.is_symlink() {
             symlink(fs::read_link(&original)?, path)?;
             self.adopt_as(inode, path, fs::symlink_metadata(path)?)?;
@@ -182,15 +189,15 @@ impl Disk {
             copy_attributes(metadata, path)?;
             self.adopt_as(inode, path, fs::metadata(path)?)?;
         } else {
-            let known = self.lower.shared_by_original.get(&FileId::of(metadata));
+            let known = self.lower().shared_by_original.get(&FileId::of(metadata));
             if let Some(&known) = known.filter(|_| metadata.nlink() > 1) {
                 inode = known;
-                let file = &mut self.lower.shared[&inode];
+                let file = &mut self.lower_mut().shared[&inode];
                 file.unrevealed_names = file.unrevealed_names.saturating_sub(1);
             } else {
-                self.lower.stubs.insert(inode, original.clone());
+                self.lower_mut().stubs.insert(inode, original.clone());
                 if metadata.nlink() > 1 {
-                    self.lower.share(inode, original.clone(), metadata);
+                    self.lower_mut().share(inode, original.clone(), metadata);
                 }
             }
 
@@ -212,7 +219,7 @@ impl Disk {
         };
 
         let inode = self.inode(real.ino());
-        let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
+        let Some(lower) = self.lower().folders.get(&inode).filter(|lower| !lower.is_listed) else {
             return Ok(());
         };
 
@@ -223,7 +230,7 @@ impl Disk {
             }
         }
 
-        self.lower.folders[&inode].is_listed = true;
+        self.lower_mut().folders[&inode].is_listed = true;
         Ok(())
     }
 
@@ -235,7 +242,7 @@ impl Disk {
     pub(super) fn reveal_all_but_files(&mut self, folder: &Path) -> io::Result<IndexMap<OsString, Inode>> {
         let mut files = IndexMap::default();
         let inode = self.inode(fs::metadata(folder)?.ino());
-        let Some(lower) = self.lower.folders.get(&inode).filter(|lower| !lower.is_listed) else {
+        let Some(lower) = self.lower().folders.get(&inode).filter(|lower| !lower.is_listed) else {
             return Ok(files);
         };
 
@@ -264,7 +271,7 @@ impl Disk {
     /// Returns whether an entry of the disk stands for one of the machine, and has no other name than that.
     pub(super) fn is_in_place(&mut self, real: &Metadata) -> bool {
         let inode = self.inode(real.ino());
-        inode >= FIRST_REVEALED_INODE && !self.lower.moved.contains(&inode)
+        inode >= FIRST_REVEALED_INODE && !self.lower().moved.contains(&inode)
     }
 
     /// Undoes all changes in a folder of the machine, as a boot does.
@@ -291,7 +298,7 @@ impl Disk {
             }
 
             let inode = self.inode(real.ino());
-            if let Some(lower) = self.lower.folders.get_mut(&inode) {
+            if let Some(lower) = self.lower_mut().folders.get_mut(&inode) {
                 lower.decided = kept_names;
                 lower.is_listed = false;
             }
@@ -306,7 +313,7 @@ impl Disk {
     }
 
     pub(crate) fn original_of(&self, stub: Inode) -> Option<PathBuf> {
-        self.lower.original_of(stub).map(Path::to_owned)
+        self.lower().original_of(stub).map(Path::to_owned)
     }
 
     /// Records that a process gets a descriptor of a stub's original, or executes it.
@@ -314,14 +321,14 @@ impl Disk {
         if let Some(original) = self.original_of(stub)
             && let Ok(metadata) = fs::metadata(&original)
         {
-            self.lower.share(stub, original, &metadata);
+            self.lower_mut().share(stub, original, &metadata);
         }
     }
 
     /// If a link of /proc leads to an original that stands for a private file, returns that file.
     /// `real` describes what it leads to.
     pub(crate) fn find_lent(&self, link: &Path, real: &Metadata) -> Option<Inode> {
-        let inode = *self.lower.shared_by_original.get(&FileId::of(real))?;
+        let inode = *self.lower().shared_by_original.get(&FileId::of(real))?;
         // The link of a descriptor shows its rights, for the owner only.
         // A regular file that is writable has been opened by its real path.
         let is_writable = fs::symlink_metadata(link).ok()?.mode() & 0o222 == 0o200;
@@ -336,7 +343,7 @@ impl Disk {
             Err(_) => self.find_lent(link, &fs::metadata(link).ok()?),
         };
 
-        match shared.and_then(|inode| self.lower.shared.get(&inode)) {
+        match shared.and_then(|inode| self.lower().shared.get(&inode)) {
             Some(file) => self
                 .to_virtual(&file.original)
                 .or_else(|| Some(self.to_private(&file.original).into_os_string().into_vec())),
@@ -346,13 +353,13 @@ impl Disk {
 
     /// Returns whether the original of a stub has hard links, whose count a removal changes.
     pub(crate) fn has_several_names(&self, stub: Inode) -> bool {
-        self.lower.shared.get(&stub).is_some_and(|file| file.has_several_names)
+        self.lower().shared.get(&stub).is_some_and(|file| file.has_several_names)
     }
 
     /// Returns the number of names that a file of the disk has for the program.
     pub(super) fn count_names(&self, file: Inode, real: &Metadata) -> u64 {
-        let names = real.nlink().saturating_sub(self.files.contains_key(&file).into());
-        let shared = self.lower.shared.get(&file).filter(|_| real.is_file());
+        let names = real.nlink().saturating_sub(self.volume.has_file(file).into());
+        let shared = self.lower().shared.get(&file).filter(|_| real.is_file());
         shared.map_or(names, |shared| (names + shared.unrevealed_names).saturating_sub(1))
     }
 
@@ -360,18 +367,18 @@ impl Disk {
     /// The kernel does not know that, because the disk keeps hidden ones.
     pub(crate) fn is_removed(&mut self, real: &Metadata) -> bool {
         let file = self.inode(real.ino());
-        self.files.contains_key(&file) && !self.nameless.contains(&file) && self.count_names(file, real) == 0
+        self.volume.has_file(file) && !self.volume.is_nameless(file) && self.count_names(file, real) == 0
     }
 
     /// Returns the number of copies whose originals a process may have open.
     pub(crate) fn count_held_copies(&self) -> usize {
-        self.lower.held_count
+        self.lower().held_count
     }
 
     /// Returns the real path that the copy of a shared file has whatever happens to its names, or `None` if
     /// there is no copy.
     pub(crate) fn find_held_copy(&self, file: Inode) -> Option<PathBuf> {
-        let is_held = self.lower.shared.contains_key(&file) && !self.lower.stubs.contains_key(&file);
+        let is_held = self.lower().shared.contains_key(&file) && !self.lower().stubs.contains_key(&file);
         is_held.then(|| self.root().join(format!("{HELD}/{file}")))
     }
 
@@ -383,7 +390,7 @@ impl Disk {
             // A process that has dropped its privileges binds sockets in it.
             fs::set_permissions(&folder, Permissions::from_mode(0o777))?;
             let inode = self.adopt(&folder)?;
-            self.journal.add_durable_name(ROOT, HELD.into(), inode);
+            self.volume.journal.add_durable_name(ROOT, HELD.into(), inode);
         }
 
         let inode = self.inode(fs::metadata(&folder)?.ino());
@@ -408,7 +415,7 @@ impl Disk {
         self.replace_stub(stub, path, &original).map_err(|error| self.break_down(error))?;
         if let Some(metadata) = metadata {
             let seconds = metadata.mtime().max(0).cast_unsigned();
-            self.times_mut(stub).modified = seconds
+            self.volume.times_mut(stub).modified = seconds
                 .saturating_mul(NANOS_PER_SECOND)
                 .saturating_add(metadata.mtime_nsec().cast_unsigned());
         }
@@ -426,7 +433,7 @@ impl Disk {
                 .collect();
         }
 
-        let is_shared = self.lower.shared.contains_key(&stub);
+        let is_shared = self.lower().shared.contains_key(&stub);
         let (held_folder, held_inode) = self.open_held_folder()?;
         let copy = held_folder.join(stub.to_string());
         match copy_file(original, &copy) {
@@ -439,7 +446,7 @@ impl Disk {
             result => result?,
         }
 
-        self.lower.stubs.swap_remove(&stub);
+        self.lower_mut().stubs.swap_remove(&stub);
         self.adopt_as(stub, &copy, fs::metadata(&copy)?)?;
         for name in names {
             with_rights(name.parent().unwrap_or(&name), 0o700, || {
@@ -451,8 +458,8 @@ impl Disk {
             return fs::remove_file(copy);
         }
 
-        self.journal.add_durable_name(held_inode, stub.to_string().into(), stub);
-        self.lower.held_count += 1;
+        self.volume.journal.add_durable_name(held_inode, stub.to_string().into(), stub);
+        self.lower_mut().held_count += 1;
         Ok(())
     }
 

@@ -3,11 +3,11 @@
 
 use std::path::{Path, PathBuf};
 
+use rumormill_node::internal::volume::SyncTarget;
 use rumormill_node::node::file_operation::{FileCall, FileOperation};
 
 use super::disk::Disk;
 use super::paths::is_volatile;
-use super::syncs::SyncTarget;
 use crate::FIRST_CLIENT_HOST;
 
 /// An operation with its real paths.
@@ -72,8 +72,9 @@ impl Disk {
 
     /// Notes the beginning of a sync of these real paths. Returns its operations.
     pub(super) fn note_sync(&mut self, target: &SyncTarget, paths: &[&Path]) -> Vec<Operation> {
-        let to_call =
-            |inode| if self.folders.contains_key(inode) { FileCall::SyncFolder } else { FileCall::Sync };
+        let to_call = |inode| {
+            if self.volume.cache.folders.contains_key(inode) { FileCall::SyncFolder } else { FileCall::Sync }
+        };
         let operations = match target {
             SyncTarget::Inodes(ranges) | SyncTarget::Data(ranges) => ranges
                 .iter()

@@ -9,8 +9,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use rumormill_node::base::text::{printable, truncate_chars};
+use rumormill_node::internal::volume::Inode;
 
-use super::disk::{Disk, Inode};
+use super::disk::Disk;
 use crate::PrivatePaths;
 
 /// Where every node sees its own disk.

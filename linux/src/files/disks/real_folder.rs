@@ -11,10 +11,10 @@ use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use rumormill_node::internal::volume::Inode;
 use rustix::fs::{Access, FlockOperation, StatVfsMountFlags, access, flock, statvfs};
 use rustix::process::geteuid;
 
-use super::disk::Inode;
 use super::paths::SHARED_MEMORY_PATH;
 use crate::machine::private_names::random_word;
 use crate::system::shortage;

@@ -14,8 +14,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use nix::libc::{EIO, ELOOP, ENOENT, ENOTDIR};
+use rumormill_node::internal::volume::Inode;
 
-use super::disk::{Disk, Inode};
+use super::disk::Disk;
 use super::paths::{HOST, MOUNT_POINT, SHARED_MEMORY, SHARED_MEMORY_PATH, TEMPORARY};
 use super::project_path::find_distance;
 use crate::PrivatePaths;
@@ -327,7 +328,7 @@ impl Walk<'_> {
             let inode = self.disk.inode(link.ino());
             if self.disk.original_of(inode).is_some() {
                 self.place.found = Found::Stub(inode);
-            } else if self.is_followed(position) && self.disk.lower.is_made_by_node(inode) {
+            } else if self.is_followed(position) && self.disk.lower().is_made_by_node(inode) {
                 return self.follow(&path, position);
             } else if self.is_followed(position) {
                 return self.follow_and_claim(&path, position);
@@ -344,8 +345,10 @@ impl Walk<'_> {
         let result = self.follow(link, position);
         if matches!(result, Ok(()) | Err(ENOENT)) {
             match self.place.real.strip_prefix(&self.host) {
-                Ok(rest) if self.has_left_machine => self.disk.lower.claim(Path::new("/").join(rest)),
-                Err(_) if is_junction(&self.place.real) => self.disk.lower.claim(self.place.real.clone()),
+                Ok(rest) if self.has_left_machine => self.disk.lower_mut().claim(Path::new("/").join(rest)),
+                Err(_) if is_junction(&self.place.real) => {
+                    self.disk.lower_mut().claim(self.place.real.clone())
+                }
                 Ok(_) | Err(_) => {}
             }
         }
@@ -375,7 +378,7 @@ impl Walk<'_> {
 
         let is_usual = !self.disk.is_all_private();
         let becomes_private =
-            path.as_os_str() == "/var" || path.as_os_str() == "/run" || self.disk.lower.is_claimed(&path);
+            path.as_os_str() == "/var" || path.as_os_str() == "/run" || self.disk.lower().is_claimed(&path);
         if path.as_os_str() == MOUNT_POINT || path == self.disk.root() {
             self.divert(self.disk.root().to_owned());
         } else if is_usual && is_junction(&path) {

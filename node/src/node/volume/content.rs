@@ -6,14 +6,14 @@
 //! is compared with what was last written.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io;
 use std::ops::Range;
 
+use super::CachedFile;
 use super::extents::Extents;
-use super::image::{Image, PAGE, SharedPage, ZEROS, read_page, share, to_pages, to_whole_pages, visit_pages};
+use super::image::{Image, PAGE, SharedPage, ZEROS, to_pages, to_whole_pages};
 
-pub(crate) const WHOLE_FILE: Range<u64> = 0..u64::MAX;
+pub const WHOLE_FILE: Range<u64> = 0..u64::MAX;
 
 /// Maximum number of versions that are kept of a page that is not durable.
 const MAX_VERSIONS: usize = 4;
@@ -74,12 +74,12 @@ impl Update {
 
 impl Content {
     /// Returns the content of a file that is durable as it is.
-    pub(super) fn read(file: &File) -> io::Result<Content> {
+    pub(super) fn read(file: &dyn CachedFile) -> io::Result<Content> {
         let mut content = Content::default();
-        content.durable.size = file.metadata()?.len();
-        visit_pages(file, &to_pages(&WHOLE_FILE), |number, page| {
+        content.durable.size = file.size()?;
+        file.visit_pages(&to_pages(&WHOLE_FILE), &mut |number, page| {
             if *page != ZEROS {
-                content.durable.set_page(number, share(page));
+                content.durable.set_page(number, file.share(page));
             }
             Ok(())
         })?;
@@ -184,14 +184,14 @@ impl Content {
     /// Marks the pages with these bytes that have changed through a memory map.
     pub(super) fn find_unseen_writes(
         &mut self,
-        file: &File,
+        file: &dyn CachedFile,
         bytes: &Range<u64>,
         step: u64,
     ) -> io::Result<()> {
         if !self.has_unseen_writes {
             return Ok(());
         }
-        visit_pages(file, &to_pages(bytes), |number, page| {
+        file.visit_pages(&to_pages(bytes), &mut |number, page| {
             let known = match self.versions.get(&number).and_then(|versions| versions.last()) {
                 _ if !self.written.contains(number) && !self.dirty.contains_key(&number) => &ZEROS,
                 Some(version) => &*version.bytes,
@@ -207,13 +207,17 @@ impl Content {
 
     /// Adds the dirty pages with these bytes to their versions.
     /// Returns the update that a write of them makes.
-    pub(super) fn read_dirty_pages(&mut self, file: &File, bytes: &Range<u64>) -> io::Result<Update> {
-        let size = file.metadata()?.len();
+    pub(super) fn read_dirty_pages(
+        &mut self,
+        file: &dyn CachedFile,
+        bytes: &Range<u64>,
+    ) -> io::Result<Update> {
+        let size = file.size()?;
         let mut update = Update { min_size: self.size, ..Update::default() };
         for (&number, &step) in self.dirty.range(to_pages(bytes)).filter(|(number, _)| **number * PAGE < size)
         {
             let version =
-                Version { step, bytes: read_page(file, number)?, end: size.min((number + 1) * PAGE) };
+                Version { step, bytes: file.read_page(number)?, end: size.min((number + 1) * PAGE) };
             let versions = self.versions.entry(number).or_default();
             versions.retain(|earlier| earlier.step != step);
             if versions.len() == MAX_VERSIONS {

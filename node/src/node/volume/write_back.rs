@@ -6,15 +6,10 @@
 
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt as _;
-use std::path::Path;
-
-use rumormill_node::node::file_operation::FileCall;
-use rustix::fs::{AtFlags, CWD, FallocateFlags, fallocate, linkat};
 
 use super::content::{Content, Update, WHOLE_FILE};
-use super::disk::{Disk, Inode};
-use super::image::{PAGE, ZEROS, share, to_pages, visit_pages};
+use super::image::{PAGE, ZEROS, to_pages};
+use super::{Cache, Inode, Volume};
 
 /// Nanoseconds after which a write that nothing waits for has ended.
 /// An earlier commit has its size, but zeros in place of its data.
@@ -29,18 +24,14 @@ const GROUP_BYTES: u64 = 16 * PAGE;
 
 /// A call that sets the size of a file.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct SizeChange {
-    pub(crate) from: u64,
-    pub(crate) to: u64,
+pub struct SizeChange {
+    pub from: u64,
+    pub to: u64,
 }
 
-impl Disk {
-    /// Records a write that is about to be made to a file of this size. Returns false if the disk is full.
-    pub(crate) fn write(&mut self, file: Inode, bytes: &Range<u64>, size: u64) -> io::Result<bool> {
-        if !self.take_space(file, bytes) {
-            return Ok(false);
-        }
-
+impl<C: Cache> Volume<C> {
+    /// Records a write that is about to be made to a file of this size.
+    pub fn write(&mut self, file: Inode, bytes: &Range<u64>, size: u64) -> io::Result<()> {
         self.keep_versions(file, bytes)?;
         let step = self.journal.next_step();
         let now = self.now;
@@ -60,12 +51,12 @@ impl Disk {
         if let Some(growth) = growth.flatten() {
             self.record_append(file, step, growth);
         }
-        Ok(true)
+        Ok(())
     }
 
     /// Keeps the dirty pages that are about to change, if anything has happened since their last change.
     /// The kernel may have written them.
-    fn keep_versions(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
+    pub fn keep_versions(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
         let step = self.journal.last_event();
         if self.files.get(&file).is_some_and(|content| content.is_dirty_since(bytes, step)) {
             self.change_opened(file, |content, opened| content.read_dirty_pages(opened, bytes))?;
@@ -73,14 +64,9 @@ impl Disk {
         Ok(())
     }
 
-    /// Records that a call has truncated or extended the file at this real path.
-    pub(crate) fn change_size(&mut self, file: Inode, path: &Path, change: SizeChange) {
-        let paths: &[&Path] = if change.to == change.from { &[] } else { &[path] };
-        if change.to != change.from {
-            let call = if change.to > change.from { FileCall::Extend } else { FileCall::Truncate };
-            self.note_operation(call, paths, Some(change.to));
-        }
-
+    /// Records that a call has truncated or extended the file at this path.
+    pub fn change_size(&mut self, file: Inode, path: String, change: SizeChange) {
+        let paths = if change.to == change.from { Vec::new() } else { vec![path] };
         if change.to > change.from {
             return self.extend(file, paths, change.to);
         }
@@ -91,7 +77,7 @@ impl Disk {
         }
     }
 
-    fn extend(&mut self, file: Inode, paths: &[&Path], size: u64) {
+    fn extend(&mut self, file: Inode, paths: Vec<String>, size: u64) {
         self.mark_modified(file);
         let step = self.journal.next_step();
         if let Some(update) = self.change_content(file, |content| content.grow(size, step)).flatten() {
@@ -99,7 +85,7 @@ impl Disk {
         }
     }
 
-    fn free(&mut self, file: Inode, paths: &[&Path], bytes: &Range<u64>) {
+    fn free(&mut self, file: Inode, paths: Vec<String>, bytes: &Range<u64>) {
         self.mark_modified(file);
         let step = self.journal.next_step();
         if let Some(update) = self.change_content(file, |content| content.free(bytes, step)) {
@@ -108,62 +94,50 @@ impl Disk {
         }
     }
 
-    /// Gives blocks to these bytes of a file, as fallocate(2) does. Returns false if the disk is full.
-    pub(crate) fn preallocate(&mut self, file: Inode, bytes: &Range<u64>) -> bool {
-        if !self.take_space(file, bytes) {
-            return false;
-        }
+    /// Gives blocks to these bytes of a file, as fallocate(2) does.
+    pub fn preallocate(&mut self, file: Inode, bytes: &Range<u64>) {
         self.mark_changed(file);
         let step = self.journal.next_step();
         self.change_content(file, |content| content.preallocate(&to_pages(bytes), step));
-        true
     }
 
     /// Records a size from fallocate(2) that the file has reached already.
     /// The size in the journal may be lower.
-    pub(crate) fn confirm_size(&mut self, file: Inode, size: u64) {
-        self.extend(file, &[], size);
+    pub fn confirm_size(&mut self, file: Inode, size: u64) {
+        self.extend(file, Vec::new(), size);
     }
 
-    /// Makes these bytes of a file of this size a hole. Returns false if the disk does not know the file.
-    pub(crate) fn punch_hole(&mut self, file: Inode, bytes: &Range<u64>, size: u64) -> io::Result<bool> {
-        self.keep_versions(file, bytes)?;
-        let mode = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
-        let is_punched = self.change_opened(file, |_, opened| {
-            Ok(fallocate(opened, mode, bytes.start, bytes.end - bytes.start)?)
-        })?;
-
+    /// Records that these bytes of a file of this size have become a hole. Call `keep_versions` before that.
+    pub fn record_hole(&mut self, file: Inode, bytes: &Range<u64>, size: u64) {
         if bytes.start < size {
             self.confirm_size(file, size.min(bytes.end));
         }
-
-        self.free(file, &[], bytes);
-        Ok(is_punched.is_some())
+        self.free(file, Vec::new(), bytes);
     }
 
     /// Moves the end of a file from one offset to another, which removes a range or inserts a hole.
     /// Both offsets are multiples of a page. Returns false if the disk does not know the file.
-    pub(crate) fn move_tail(&mut self, file: Inode, from: u64, to: u64) -> io::Result<bool> {
+    pub fn move_tail(&mut self, file: Inode, from: u64, to: u64) -> io::Result<bool> {
         let tail = from.min(to)..u64::MAX;
         self.write_and_wait(file, &(from..u64::MAX))?;
         self.mark_modified(file);
         let step = self.journal.next_step();
         let update = self.change_opened(file, |content, opened| {
-            let size = opened.metadata()?.len() - from + to;
+            let size = opened.size()? - from + to;
             let mut pages = Vec::new();
-            visit_pages(opened, &to_pages(&(from..u64::MAX)), |number, page| {
-                pages.extend((*page != ZEROS).then(|| (number * PAGE - from + to, share(page))));
+            opened.visit_pages(&to_pages(&(from..u64::MAX)), &mut |number, page| {
+                pages.extend((*page != ZEROS).then(|| (number * PAGE - from + to, opened.share(page))));
                 Ok(())
             })?;
 
-            opened.set_len(tail.start)?;
+            opened.resize(tail.start)?;
             content.free(&tail, step);
             for (offset, page) in pages {
-                opened.write_all_at(&*page, offset)?;
+                opened.write_at(&*page, offset)?;
                 content.mark_dirty(&(offset..offset + PAGE), step);
             }
 
-            opened.set_len(size)?;
+            opened.resize(size)?;
             content.grow(size, step);
             let write = content.read_dirty_pages(opened, &tail)?;
             content.mark_clean(&write, step);
@@ -172,7 +146,7 @@ impl Disk {
 
         let Some(update) = update else { return Ok(false) };
         self.syncs.cancel_cleaning(file);
-        self.record_update(file, step, &[], update);
+        self.record_update(file, step, Vec::new(), update);
         Ok(true)
     }
 
@@ -203,7 +177,7 @@ impl Disk {
 
     /// Begins to write the dirty pages with these bytes.
     /// Their blocks and the size join the journal at once, and their data when it is written.
-    pub(crate) fn start_write(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
+    pub fn start_write(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
         let Some(write) = self.prepare_write(file, bytes)? else { return Ok(()) };
         let step = self.journal.next_step();
         let min_size = write.min_size;
@@ -213,13 +187,13 @@ impl Disk {
         });
 
         self.write_ends.insert(file, self.now + WRITE_NANOS);
-        self.record_update(file, step, &[], Update { min_size, ..Update::default() });
+        self.record_update(file, step, Vec::new(), Update { min_size, ..Update::default() });
         Ok(())
     }
 
     /// Writes the pages with these bytes.
     /// They are durable with the next commit, or the next sync of this file.
-    pub(crate) fn write_and_wait(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
+    pub fn write_and_wait(&mut self, file: Inode, bytes: &Range<u64>) -> io::Result<()> {
         self.start_write(file, bytes)?;
         self.end_writes(file, bytes);
         Ok(())
@@ -234,12 +208,12 @@ impl Disk {
         };
         if !update.pages.is_empty() {
             let step = self.journal.next_step();
-            self.record_update(file, step, &[], update);
+            self.record_update(file, step, Vec::new(), update);
         }
     }
 
     /// Sets the wall clock, in nanoseconds, and ends the writes that are due.
-    pub(crate) fn set_time(&mut self, now: u64) {
+    pub fn set_time(&mut self, now: u64) {
         self.now = now;
         let due: Vec<_> = self.write_ends.extract_if(.., |_, end| *end <= now).collect();
         for (file, _) in due {
@@ -262,29 +236,29 @@ impl Disk {
         Ok(())
     }
 
-    /// Adds a file that was opened with O_TMPFILE, by the link of its descriptor in /proc.
-    /// It exists until it is closed.
-    pub(crate) fn adopt_nameless(&mut self, file: Inode, link: &Path) {
-        // This fails if the file was opened with O_EXCL, and so can never get a name.
-        if linkat(CWD, link, CWD, self.real.hidden_link(file), AtFlags::SYMLINK_FOLLOW).is_ok() {
-            self.files.insert(file, Content::default());
-            self.mark_created(file);
-            self.journal.add_reference(file);
-            self.nameless.insert(file);
-        }
+    /// Adds an empty file without a name. It exists until it is closed.
+    pub fn add_nameless(&mut self, file: Inode) {
+        self.add_empty_file(file);
+        self.mark_created(file);
+        self.journal.add_reference(file);
+        self.nameless.insert(file);
+    }
+
+    pub fn is_nameless(&self, file: Inode) -> bool {
+        self.nameless.contains(&file)
     }
 
     /// Returns whether a file has been truncated to nothing since it was last closed.
-    pub(crate) fn is_truncated(&self, file: Inode) -> bool {
+    pub fn is_truncated(&self, file: Inode) -> bool {
         self.truncated.contains(&file)
     }
 
-    pub(crate) fn has_truncated_files(&self) -> bool {
+    pub fn has_truncated_files(&self) -> bool {
         !self.truncated.is_empty()
     }
 
     /// Records that the last descriptor from one opening of a file has been closed.
-    pub(crate) fn close(&mut self, file: Inode) -> io::Result<()> {
+    pub fn close(&mut self, file: Inode) -> io::Result<()> {
         if self.nameless.remove(&file) {
             self.release(vec![file]);
         }
@@ -292,7 +266,7 @@ impl Disk {
     }
 
     /// Records that all processes of the node have ended.
-    pub(super) fn close_all(&mut self) -> io::Result<()> {
+    pub fn close_all(&mut self) -> io::Result<()> {
         let files: Vec<_> = self.nameless.union(&self.truncated).copied().collect();
         files.into_iter().try_for_each(|file| self.close(file))
     }

@@ -1,18 +1,16 @@
-//! Draws which unsynced data of one file survives a power loss, and makes the real file hold the result.
+//! Draws which unsynced data of one file survives a power loss, and makes the cached file hold the result.
 //!
 //! The kernel may have written any dirty page at any time.
 //! In a block that was durable, that is enough; a new block also needs a commit.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::io;
-use std::os::unix::fs::FileExt as _;
 
-use rumormill_node::base::rng::Stream;
-use rumormill_node::internal::DiskModel;
-
+use super::CachedFile;
 use super::content::{Content, Update, Version, WHOLE_FILE};
-use super::image::{Image, PAGE, read_page, share, to_pages, to_whole_pages, visit_pages};
+use super::image::{Image, PAGE, share, to_pages, to_whole_pages};
+use crate::base::rng::Stream;
+use crate::node::machine_settings::DiskModel;
 
 /// Number of bytes that the strict model writes atomically.
 const SECTOR: usize = 512;
@@ -70,13 +68,13 @@ impl Content {
         freeing.map_or(u64::MAX, |(step, _)| *step)
     }
 
-    /// Makes the real file hold what is durable.
+    /// Makes the cached file hold what is durable.
     /// Returns the number of bytes that are lost, without zeros that only fill up the file.
-    pub(super) fn restore(&mut self, file: &File) -> io::Result<u64> {
+    pub(super) fn restore(&mut self, file: &mut dyn CachedFile) -> io::Result<u64> {
         let durable = &self.durable;
-        let written_size = file.metadata()?.len();
+        let written_size = file.size()?;
         let mut numbers: BTreeSet<_> = durable.list_pages().collect();
-        visit_pages(file, &to_pages(&WHOLE_FILE), |number, page| {
+        file.visit_pages(&to_pages(&WHOLE_FILE), &mut |number, page| {
             _ = if page == durable.page(number) { numbers.remove(&number) } else { numbers.insert(number) };
             Ok(())
         })?;
@@ -85,7 +83,7 @@ impl Content {
         for number in numbers {
             let offset = number * PAGE;
             let old = durable.page(number);
-            let new = read_page(file, number)?;
+            let new = file.read_page(number)?;
             if *old == *new {
                 continue;
             }
@@ -94,10 +92,10 @@ impl Content {
                 [written_size, durable.size].map(|end| end.saturating_sub(offset).min(PAGE) as usize);
             let compared = written.min(kept);
             lost_bytes += written.saturating_sub(kept) + (0..compared).filter(|i| old[*i] != new[*i]).count();
-            file.write_all_at(&old[..kept], offset)?;
+            file.write_at(&old[..kept], offset)?;
         }
 
-        file.set_len(durable.size)?;
+        file.resize(durable.size)?;
         self.restart();
         Ok(lost_bytes as u64)
     }

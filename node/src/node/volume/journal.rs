@@ -6,15 +6,11 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs::{self, Metadata};
 use std::io;
-use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
-
-use rumormill_node::base::hash::IndexMap;
 
 use super::content::Update;
-use super::disk::{Disk, Inode};
+use super::{Cache, Inode, Volume};
+use crate::base::hash::IndexMap;
 
 /// Number of changes at which the journal is committed without a sync.
 /// It limits memory, and the time that a sync takes to compute.
@@ -24,7 +20,7 @@ const MAX_CHANGES: usize = 4_096;
 const MAX_PAGES: usize = 16_384;
 
 #[derive(Debug, Default)]
-pub(super) struct Journal {
+pub struct Journal {
     step: u64,
     /// The step of the last sync, or of the last change other than an append.
     last_event: u64,
@@ -55,16 +51,17 @@ pub(super) enum Effect {
     Content(Inode, Update),
 }
 
-#[derive(Debug)]
-pub(super) struct Entry {
-    folder: Inode,
-    name: OsString,
-    target: Option<Inode>,
+/// A name in a folder, and what it leads to after a change.
+#[derive(Clone, Debug)]
+pub struct Entry {
+    pub folder: Inode,
+    pub name: OsString,
+    pub target: Option<Inode>,
 }
 
 /// What a successful call has done to its paths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NameChange {
+pub enum NameChange {
     Create,
     Link,
     Remove,
@@ -110,17 +107,21 @@ impl Journal {
         *self.references.entry(target).or_default() += 1;
     }
 
+    pub fn has_reference(&self, target: Inode) -> bool {
+        self.references.contains_key(&target)
+    }
+
     pub(super) fn change_count(&self) -> usize {
         self.changes.len()
     }
 
     /// Adds an entry that was there before the run.
-    pub(super) fn add_durable_name(&mut self, folder: Inode, name: OsString, target: Inode) {
+    pub fn add_durable_name(&mut self, folder: Inode, name: OsString, target: Inode) {
         self.names.entry(folder).or_default().insert(name, (0, Some(target)));
         self.add_reference(target);
     }
 
-    pub(super) fn list_durable_names(&self, folder: Inode) -> Vec<(OsString, Inode)> {
+    pub fn list_durable_names(&self, folder: Inode) -> Vec<(OsString, Inode)> {
         let entries = self.names.get(&folder).into_iter().flatten();
         entries.filter_map(|(name, (_, target))| Some((name.clone(), (*target)?))).collect()
     }
@@ -166,22 +167,14 @@ impl Journal {
     }
 }
 
-impl Disk {
-    /// Records what a call has done to these real paths.
-    pub(crate) fn change_names(&mut self, change: NameChange, paths: &[&Path]) -> io::Result<()> {
-        let mut entries = Vec::new();
-        for path in paths {
-            let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else { return Ok(()) };
-            let target = match fs::symlink_metadata(path) {
-                Ok(real) => Some(self.find_target(change, path, real)?),
-                Err(_) => None,
-            };
-
-            let folder = self.inode(fs::metadata(folder)?.ino());
-            self.mark_modified(folder);
-            entries.push(Entry { folder, name: name.to_owned(), target });
-        }
-
+impl<C: Cache> Volume<C> {
+    /// Records what a call has done to these entries. A report names it by the paths.
+    pub fn change_names(
+        &mut self,
+        change: NameChange,
+        paths: Vec<String>,
+        entries: Vec<Entry>,
+    ) -> io::Result<()> {
         // After an exchange, both names lead somewhere.
         if let (NameChange::Replace, [Entry { target: None, .. }, Entry { target: Some(file), .. }]) =
             (change, &entries[..])
@@ -218,26 +211,8 @@ impl Disk {
         Ok(())
     }
 
-    /// Returns the number of what a changed entry leads to.
-    fn find_target(&mut self, change: NameChange, path: &Path, real: Metadata) -> io::Result<Inode> {
-        if change == NameChange::Create {
-            let inode = self.adopt(path)?;
-            self.mark_created(inode);
-            return Ok(inode);
-        }
-
-        let inode = self.inode(real.ino());
-        self.lower.note_new_name(inode);
-
-        // A file without a name has been passed on in a way that has made it look closed.
-        if !self.journal.references.contains_key(&inode) {
-            self.adopt_as(inode, path, real)?;
-        }
-        Ok(inode)
-    }
-
-    /// Records a change of the content of a file. A report names it by these real paths.
-    pub(super) fn record_update(&mut self, file: Inode, step: u64, paths: &[&Path], update: Update) {
+    /// Records a change of the content of a file. A report names it by these paths.
+    pub(super) fn record_update(&mut self, file: Inode, step: u64, paths: Vec<String>, update: Update) {
         let has_pages = !update.pages.is_empty();
         self.journal.next_event();
         self.record(step, paths, Effect::Content(file, update));
@@ -248,18 +223,17 @@ impl Disk {
 
     /// Records the size after an append.
     pub(super) fn record_append(&mut self, file: Inode, step: u64, growth: Update) {
-        self.record(step, &[], Effect::Content(file, growth));
+        self.record(step, Vec::new(), Effect::Content(file, growth));
     }
 
-    fn record(&mut self, step: u64, paths: &[&Path], effect: Effect) {
-        let paths = paths.iter().map(|path| self.describe(path)).collect();
+    fn record(&mut self, step: u64, paths: Vec<String>, effect: Effect) {
         self.journal.changes.push(Change { step, paths, effect });
         if self.journal.changes.len() >= MAX_CHANGES {
             self.commit_all();
         }
     }
 
-    pub(super) fn commit_all(&mut self) {
+    pub fn commit_all(&mut self) {
         self.journal.committed_step = self.journal.next_event();
         self.commit(&mut |_| true);
     }
@@ -299,7 +273,7 @@ impl Disk {
         old?.1
     }
 
-    pub(super) fn drop_durable_name(&mut self, folder: Inode, name: OsString) {
+    pub fn drop_durable_name(&mut self, folder: Inode, name: OsString) {
         let step = self.journal.next_step();
         let target = self.commit_entry(Entry { folder, name, target: None }, step);
         self.release(target.into_iter().collect::<Vec<_>>());
@@ -329,15 +303,13 @@ impl Disk {
             }
 
             self.journal.references.swap_remove(&inode);
-            self.folders.swap_remove(&inode);
-            self.lower.forget(inode);
+            self.cache.forget(inode);
             self.truncated.remove(&inode);
 
             let entries = self.journal.names.swap_remove(&inode).unwrap_or_default();
             inodes.extend(entries.into_values().filter_map(|(_, target)| target));
             if let Some(content) = self.files.remove(&inode) {
                 self.used_pages -= content.extents.count();
-                _ = fs::remove_file(self.real.hidden_link(inode));
             }
         }
     }

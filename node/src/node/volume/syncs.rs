@@ -6,19 +6,16 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::ops::Range;
-use std::path::Path;
-
-use rumormill_node::internal::DiskModel;
-use rumormill_node::node::program_disks::{DataLoss, SyncOutcome};
 
 use super::content::{Update, WHOLE_FILE};
-use super::disk::{Disk, Inode};
 use super::journal::Change;
-use super::operations::Operation;
+use super::{Cache, Inode, Volume};
+use crate::node::machine_settings::DiskModel;
+use crate::node::program_disks::{DataLoss, SyncOutcome};
 
 /// What a sync makes durable.
 #[derive(Debug)]
-pub(crate) enum SyncTarget {
+pub enum SyncTarget {
     /// Folders, or ranges of bytes in files with all of their inodes, as for fsync(2).
     Inodes(Vec<(Inode, Range<u64>)>),
     /// The same, but of the inode of a file only its size and blocks, as for fdatasync(2).
@@ -28,15 +25,13 @@ pub(crate) enum SyncTarget {
 
 #[derive(Debug, Default)]
 pub(super) struct Syncs {
-    pub(super) pending: VecDeque<PendingSync>,
-    /// Number of syncs of which the simulator has not been told.
-    pub(super) new_count: usize,
+    pending: VecDeque<PendingSync>,
     /// The steps of the syncs that have failed since the node started.
-    pub(super) failed: BTreeSet<u64>,
+    failed: BTreeSet<u64>,
 }
 
 #[derive(Debug)]
-pub(super) struct PendingSync {
+struct PendingSync {
     step: u64,
     /// The files and folders that it names, or `None` for all.
     inodes: Option<Vec<Inode>>,
@@ -45,7 +40,6 @@ pub(super) struct PendingSync {
     writes: Vec<Write>,
     /// Whether it follows a failed sync and has nothing to write, so that it cannot fail.
     is_empty_retry: bool,
-    operations: Vec<Operation>,
 }
 
 /// The dirty pages of one file that a sync writes.
@@ -69,22 +63,20 @@ impl Syncs {
     }
 }
 
-impl Disk {
-    /// Reads what a sync of these real paths will make durable. Returns the step of the sync.
-    pub(crate) fn begin_sync(&mut self, target: SyncTarget, paths: &[&Path]) -> io::Result<u64> {
-        let operations = self.note_sync(&target, paths);
-        let (ranges, inodes) = match &target {
+impl<C: Cache> Volume<C> {
+    /// Reads what a sync will make durable. Returns the step of the sync.
+    pub fn begin_sync(&mut self, target: &SyncTarget) -> io::Result<u64> {
+        let (ranges, inodes) = match target {
             SyncTarget::Inodes(ranges) | SyncTarget::Data(ranges) => {
                 (ranges.clone(), Some(ranges.iter().map(|(inode, _)| *inode).collect::<Vec<_>>()))
             }
             SyncTarget::Everything => (self.files.keys().map(|file| (*file, WHOLE_FILE)).collect(), None),
         };
 
-        let has_folder = ranges.iter().any(|(inode, _)| self.folders.contains_key(inode));
+        let has_folder = ranges.iter().any(|(inode, _)| self.cache.is_folder(*inode));
         let mut needed_step = if has_folder || inodes.is_none() { u64::MAX } else { 0 };
         let mut writes = Vec::new();
         for (file, bytes) in ranges {
-            self.range_synced.remove(&file);
             self.end_writes(file, &bytes);
             let write = self.prepare_write(file, &bytes)?;
             let Some(content) = self.files.get(&file) else { continue };
@@ -102,23 +94,15 @@ impl Disk {
 
         let is_empty_retry = !self.syncs.failed.is_empty() && writes.is_empty() && !has_folder;
         let step = self.journal.next_event();
-        self.syncs.pending.push_back(PendingSync {
-            step,
-            inodes,
-            needed_step,
-            writes,
-            is_empty_retry,
-            operations,
-        });
+        self.syncs.pending.push_back(PendingSync { step, inodes, needed_step, writes, is_empty_retry });
 
-        self.syncs.new_count += 1;
         Ok(step)
     }
 
-    /// Ends the oldest sync.
+    /// Ends the oldest sync, and returns the outcome that its caller gets.
     /// If it fails, its pages count as clean although they have not been written, as in Linux.
-    pub(super) fn end_sync(&mut self, outcome: SyncOutcome) {
-        let Some(sync) = self.syncs.pending.pop_front() else { return };
+    pub fn end_sync(&mut self, outcome: SyncOutcome) -> SyncOutcome {
+        let Some(sync) = self.syncs.pending.pop_front() else { return SyncOutcome::Durable };
         let has_failed = outcome == SyncOutcome::Failed && !sync.is_empty_retry;
         for write in &sync.writes {
             if let Some(update) = &write.update {
@@ -131,7 +115,7 @@ impl Disk {
 
         if has_failed {
             self.syncs.failed.insert(sync.step);
-            return self.note_failed_sync(sync.operations);
+            return SyncOutcome::Failed;
         }
 
         if sync.needed_step > self.journal.committed_step {
@@ -146,11 +130,17 @@ impl Disk {
         self.commit(&mut |change| {
             change.step < committed_step || (change.step < sync.step && is_named(change))
         });
+        SyncOutcome::Durable
+    }
+
+    /// Returns whether a sync has failed since the node started.
+    pub fn has_failed_sync(&self) -> bool {
+        !self.syncs.failed.is_empty()
     }
 
     /// Forgets the syncs of a node that goes down.
     /// A kill comes before they write anything, and a power loss while they do.
-    pub(super) fn abandon_syncs(&mut self, loss: DataLoss) {
+    pub fn abandon_syncs(&mut self, loss: DataLoss) {
         let syncs = std::mem::take(&mut self.syncs);
         if loss == DataLoss::Nothing {
             for write in syncs.pending.iter().flat_map(|sync| &sync.writes) {
@@ -160,7 +150,7 @@ impl Disk {
     }
 
     /// Returns how the sync with this step has ended, or `None` if it is still going on.
-    pub(crate) fn find_sync_outcome(&self, step: u64) -> Option<SyncOutcome> {
+    pub fn find_sync_outcome(&self, step: u64) -> Option<SyncOutcome> {
         let has_ended = self.syncs.pending.front().is_none_or(|oldest| oldest.step > step);
         let has_failed = self.syncs.failed.contains(&step);
         has_ended.then_some(if has_failed { SyncOutcome::Failed } else { SyncOutcome::Durable })
