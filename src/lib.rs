@@ -167,7 +167,7 @@ pub use rumormill_core::rand;
 pub use rumormill_core::strategy;
 #[doc(inline)]
 pub use rumormill_core::{
-    ByteSize, Members, NodeId, Value, ValueSet, cluster, data_folder, driver, library, solo, time,
+    ByteSize, Members, NodeId, Value, ValueSet, cluster, data_folder, driver, fs, library, solo, time,
 };
 #[doc(hidden)]
 pub use rumormill_core::{hash, stdio, text, topology, watch, why};
@@ -182,7 +182,8 @@ pub mod prelude {
         Members, NodeId, Value, ValueSet,
         library::{Opaque, Portable},
         node::{
-            Ambient, Call, Context, Durability, ErrorCode, Interface, Invariants, Node, Role, Roles, View,
+            Ambient, Call, Context, Durability, ErrorCode, Files, Interface, Invariants, Node, Role, Roles,
+            View,
         },
         ratio::Chance,
         rng::{Key, Stream},
@@ -210,9 +211,9 @@ pub mod node {
     pub use rumormill_core::node::*;
     #[doc(inline)]
     pub use rumormill_core::node::{
-        Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Holds,
-        Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles,
-        View,
+        Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Files,
+        Holds, Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role,
+        Roles, View,
     };
 }
 

@@ -135,7 +135,7 @@ pub use node::solo;
 #[doc(hidden)]
 pub use node::{service, stdio, wire};
 pub use rand;
-pub use rumormill_node::{data_folder, driver};
+pub use rumormill_node::{data_folder, driver, fs};
 #[doc(hidden)]
 pub use rumormill_node::{former_name, identifiers};
 #[cfg(any(test, feature = "proptest"))]
@@ -154,7 +154,8 @@ pub mod prelude {
         Members, NodeId, Value, ValueSet,
         library::{Opaque, Portable},
         node::{
-            Ambient, Call, Context, Durability, ErrorCode, Interface, Invariants, Node, Role, Roles, View,
+            Ambient, Call, Context, Durability, ErrorCode, Files, Interface, Invariants, Node, Role, Roles,
+            View,
         },
         ratio::Chance,
         rng::{Key, Stream},

@@ -8,9 +8,9 @@ pub(crate) mod torn_writes;
 pub(crate) mod unsent;
 
 pub use rumormill_node::node::{
-    Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Holds,
-    Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles, View,
-    library, solo,
+    Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Files,
+    Holds, Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role, Roles,
+    View, library, solo,
 };
 #[doc(hidden)]
 pub use rumormill_node::node::{

@@ -14,6 +14,7 @@
 use std::sync::Arc;
 
 use rumormill_node::base::date::Date;
+use rumormill_node::internal::files::FileDisk;
 use rumormill_node::internal::{RarePathSwitch, ambient_values_at, begin_ambient, with_rare_paths};
 use serde::Serialize;
 
@@ -104,6 +105,7 @@ use clock::Clocks;
 use deliverer::Deliverers;
 use digest::RunningDigest;
 use disk::Disks;
+use disk::file_faults::NodeFiles;
 use faults::FaultSchedule;
 use faults::injection::FaultInjector;
 use guards::handler_status::HandlerStatus;
@@ -256,12 +258,18 @@ impl<'a, N: Node, W: EventCollector<EventOf<N>>> Sim<'a, N, W> {
             clients = clients.in_closed_loop(setup.load_start..setup.storm_end);
         }
 
-        let hosts = {
+        let mut hosts = {
             // A new host creates the node's default durable state. That is node code, which may read the
             // ambient clock or random numbers.
             let _ambient = begin_ambient::<N>(|| ambient_values_at(Time::ZERO, setup.seed, start_date));
             Hosts::new((0..node_count).map(|_| Host::new()).collect())
         };
+
+        if const { Self::HAS_FILES } {
+            let to_files =
+                |node| FileDisk::of_node::<N>(&setup.config, NodeId(node), setup.seed).map(NodeFiles::new);
+            hosts.all_files = (0..node_count).map(to_files).collect();
+        }
 
         let pipes = Pipes::new(setup.profile, &setup.members, setup.seed, setup.reseed);
         let env = NodeEnvironment {

@@ -28,6 +28,19 @@ pub use crate::node::wall_clock::{note_wall_clock_read, peek_wall_clock, take_wa
 pub use crate::node::wire::round_trip::{RESERVED_TYPES, mark_variant, number_variant};
 use crate::node::{Context, Node, QueuedEffect};
 
+pub mod files {
+    pub use crate::node::files::order::{OrderedEffects, offer_sync_timer, pin_calls};
+    pub use crate::node::files::{
+        FileDisk, PREVENTED, Root, Scope, count_calls, enter, has_files, has_waiting_writers, wait_for_calls,
+        wake_tasks,
+    };
+    #[cfg(feature = "fs")]
+    pub use crate::node::fs::{
+        calls::{Call, CallTiming},
+        faults::{DiskFaults, FailingSyncs, LackOfSpace},
+    };
+}
+
 pub mod streams {
     pub use crate::node::streams::*;
 }

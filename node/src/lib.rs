@@ -61,6 +61,7 @@
 //! | serve it on stdin and stdout | [`stdio`] |
 //! | run it in your own event loop | [`driver`] |
 //! | keep its state on disk | [`data_folder`] |
+//! | write its log and snapshots yourself | the module `fs`, with the feature of that name |
 
 #[doc(hidden)]
 pub mod base;
@@ -79,6 +80,8 @@ pub use base::value::{Value, ValueSet};
 pub use base::{hash, topology};
 #[doc(inline)]
 pub use base::{id, ratio, rng, time, value};
+#[cfg(feature = "fs")]
+pub use node::fs;
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub use node::notes;
 pub use node::{Context, Node, data_folder, driver, library, solo};
@@ -97,7 +100,8 @@ pub mod prelude {
         Members, NodeId, Value, ValueSet,
         library::{Opaque, Portable},
         node::{
-            Ambient, Call, Context, Durability, ErrorCode, Interface, Invariants, Node, Role, Roles, View,
+            Ambient, Call, Context, Durability, ErrorCode, Files, Interface, Invariants, Node, Role, Roles,
+            View,
         },
         ratio::Chance,
         rng::{Key, Stream},

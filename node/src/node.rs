@@ -26,6 +26,9 @@ mod effect;
 mod error;
 #[doc(hidden)]
 pub mod file_operation;
+pub(crate) mod files;
+#[cfg(feature = "fs")]
+pub mod fs;
 mod host;
 mod input;
 pub(crate) mod invariants;
@@ -70,6 +73,7 @@ pub use durability::SyncRequest;
 pub use effect::Effect;
 pub use effect::EffectOf;
 pub use error::{ErrorCode, Rejection};
+pub use files::Files;
 #[doc(hidden)]
 pub use host::{EarlierInputs, HandlerEnv, Outbox, QueuedEffect, RngScope, Source, dispatch, start};
 pub use input::Call;
@@ -141,7 +145,13 @@ pub trait Node: Sized + 'static {
     type Durable: Data + Default;
 
     /// When the durable state reaches the disk. A node that calls [`Context::sync`] must set this.
-    const DURABILITY: Durability = Durability::AtOnce;
+    /// The default is `AtOnce`, or `OnSync` for a node with [files](Node::FILES).
+    const DURABILITY: Durability =
+        if Self::FILES.0.is_some() { Durability::OnSync } else { Durability::AtOnce };
+
+    /// Whether the node has files. Set this to `Files::STRICT` to use the module `fs` in place of `std::fs`.
+    /// `docs/guides/disks.md` has an example.
+    const FILES: Files = Files::NONE;
 
     /// Where `Instant::now()`, `rand::rng()` and the order of a `HashMap` come from in a simulation.
     ///

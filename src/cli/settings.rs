@@ -38,13 +38,15 @@ pub(super) fn load_settings<'a>(
     check_long_outage(settings)?;
     let loaded = load_document(protocols, COMMAND_LINE, settings.to_document()?, overrides)?;
     if matches!(settings.nodes, NodeKind::Rust) {
-        let has_streams = loaded.registry_entry.protocol.has_streams();
+        let protocol = &loaded.registry_entry.protocol;
         loaded
             .scenario
             .reject_stalls(&loaded.document, "use --bin PROGRAM --virtual")
             .and_then(|()| {
                 check_fault_needs(&loaded.scenario, &loaded.document, |need, kind| {
-                    need == FaultNeed::VirtualTime || (has_streams && TCP_KINDS.contains(&kind))
+                    need == FaultNeed::VirtualTime
+                        || (protocol.has_streams() && TCP_KINDS.contains(&kind))
+                        || (protocol.has_files() && need == FaultNeed::Disk)
                 })
             })
             .map_err(Failure::bad_scenario)?;

@@ -12,13 +12,14 @@ use std::rc::Rc;
 use std::task::Waker;
 
 use rumormill_node::NodeId;
+use rumormill_node::internal::files::{self, has_files};
 use rumormill_node::internal::streams::{KernelFinder, StreamKernel, to_kernel_finder};
 use rumormill_node::internal::{
     DROPPED_CALL_NOTE, HostKind, Starting, number_variant, without_starting_nodes,
 };
-use rumormill_node::node::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, Role};
+use rumormill_node::node::{Ambient, Call, Context, Durability, Files, Invariants, Node, Rejection, Role};
 use rumormill_node::service::Answer;
-use rumormill_node::time::Time;
+use rumormill_node::time::{Span, Time};
 use serde::Serialize;
 use tokio::sync::oneshot;
 
@@ -63,6 +64,8 @@ pub enum Timer {
     Streams,
     /// The sync with this number has finished.
     Synced(u64),
+    /// Calls on files have finished, for which tasks wait.
+    Files,
 }
 
 /// What the tasks of requests and messages share.
@@ -183,7 +186,12 @@ impl<A: AsyncNode> Async<A> {
             seed: ctx.rng().next_word(),
             is_slow: &mut || ctx.rare_path("slow tasks"),
         };
-        let delay = self.runtime.run(turn, deliver);
+        let delay = self.runtime.run(turn, || {
+            if const { has_files::<Self>() } {
+                files::wake_tasks();
+            }
+            deliver();
+        });
 
         if self.started().is_some() {
             self.starting = None;
@@ -211,6 +219,15 @@ impl<A: AsyncNode> Async<A> {
     }
 
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
+        if const { has_files::<Self>() } {
+            files::offer_sync_timer(ctx, Timer::Files);
+            // Streams take no bytes after the first call on files, so theirs precede all calls.
+            files::pin_calls(ctx, Some(0));
+            if let Some(streams) = self.host.used_streams() {
+                streams.flush(ctx);
+            }
+        }
+
         self.host.end_handler(&mut self.effects);
         for effect in self.effects.drain(..) {
             match effect {
@@ -218,6 +235,7 @@ impl<A: AsyncNode> Async<A> {
                 Effect::Respond(call, Ok(response)) => ctx.reply(call, response),
                 Effect::Respond(call, Err(error)) => ctx.reject(call, error.code, error.text),
                 Effect::Emit(event) => ctx.emit(event),
+                Effect::AfterFileCalls(count) => files::pin_calls(ctx, Some(count)),
                 Effect::Sync(waiter) => self.syncs.add_waiter(waiter),
                 Effect::Ask(service, ask, waiter) => {
                     self.question_count += 1;
@@ -227,7 +245,12 @@ impl<A: AsyncNode> Async<A> {
             }
         }
 
-        if let Some(streams) = self.host.used_streams() {
+        if const { has_files::<Self>() } {
+            files::pin_calls(ctx, None);
+            if files::has_waiting_writers() {
+                ctx.set_timer(Timer::Files, Span::ZERO);
+            }
+        } else if let Some(streams) = self.host.used_streams() {
             streams.flush(ctx);
         }
         if let Some(number) = self.syncs.begin_next() {
@@ -239,6 +262,7 @@ impl<A: AsyncNode> Async<A> {
 impl<A: AsyncNode> Node for Async<A> {
     const ABOUT: &'static str = A::ABOUT;
     const DURABILITY: Durability = A::DURABILITY;
+    const FILES: Files = A::FILES;
     const AMBIENT: Ambient = A::AMBIENT;
     const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|node| {
         Some(StreamKernel {
@@ -325,6 +349,7 @@ impl<A: AsyncNode> Node for Async<A> {
                 self.run_streams(ctx);
                 return;
             }
+            Timer::Files => {}
             Timer::Synced(number) => synced = self.syncs.finish(number),
         }
 
@@ -376,7 +401,7 @@ impl<A: AsyncNode> Node for Async<A> {
     /// The end of a sync has its own event. Without a timer after it, the steps that follow belong to the
     /// request that has begun the sync.
     fn is_tick(timer: &Timer) -> bool {
-        matches!(timer, Timer::Synced(_))
+        matches!(timer, Timer::Synced(_) | Timer::Files)
     }
 
     fn as_any_role(&self) -> &dyn Any {

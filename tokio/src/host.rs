@@ -7,6 +7,7 @@ use std::task::Waker;
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
+use rumormill_node::internal::files::{count_calls, has_files};
 use rumormill_node::internal::{
     DetachedContext, HostKind, list_nodes_of_role, log_queue, note_wall_clock_read, peek_wall_clock,
 };
@@ -65,12 +66,23 @@ pub(crate) struct State<A: AsyncNode> {
     next_seed: u64,
 }
 
+impl<A: AsyncNode> State<A> {
+    /// Makes the next effect wait for the calls on files so far.
+    fn follow_files(&mut self) {
+        if const { has_files::<Async<A>>() } {
+            self.effects.push(Effect::AfterFileCalls(count_calls()));
+        }
+    }
+}
+
 /// What a task has requested.
 pub(crate) enum Effect<A: AsyncNode> {
     Send(NodeId, Envelope<A::Message>),
     Respond(Call, Result<ResponseOf<A>, Rejection>),
     Emit(EventOf<A>),
     Sync(oneshot::Sender<()>),
+    /// The effects after this one wait for so many of the handler's calls on files.
+    AfterFileCalls(usize),
     Ask(Service, Box<Ask>, oneshot::Sender<Result<Answer, Rejection>>),
 }
 
@@ -197,6 +209,7 @@ impl<A: AsyncNode> Host<A> {
         let nodes: Vec<NodeId> = nodes.into_iter().collect();
         let mut state = self.state();
         let id = state.calls.next_id();
+        state.follow_files();
         for (&to, message) in nodes.iter().zip(std::iter::repeat_n(message, nodes.len())) {
             self.assert_node(to);
             state.effects.push(Effect::Send(to, Envelope::new(Rpc::Call(id), message)));
@@ -353,7 +366,10 @@ impl<A: AsyncNode> Host<A> {
     }
 
     pub(crate) fn push(&self, effect: Effect<A>) {
-        self.state().effects.push(effect);
+        let mut state = self.state();
+        state.follow_files();
+        state.effects.push(effect);
+        drop(state);
         self.request_handler();
     }
 

@@ -64,7 +64,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rumormill_node::NodeId;
-use rumormill_node::node::{Ambient, Data, Durability, ErrorCode, Interface, Invariants, Rejection};
+use rumormill_node::node::{Ambient, Data, Durability, ErrorCode, Files, Interface, Invariants, Rejection};
 use serde::Serialize;
 
 mod adapter;
@@ -88,7 +88,7 @@ pub mod prelude {
     pub use rumormill_node::{
         NodeId, Value, ValueSet,
         library::{Opaque, Packet, Portable},
-        node::{Ambient, Durability, ErrorCode, Invariants, Rejection, Roles, View},
+        node::{Ambient, Durability, ErrorCode, Files, Invariants, Rejection, Roles, View},
         time::{Span, Time},
     };
 
@@ -115,6 +115,9 @@ pub trait AsyncNode: Sized + 'static {
 
     /// What a crash does with unsynced writes: `OnSync` or `FilesOnSync`.
     const DURABILITY: Durability = Durability::OnSync;
+
+    /// Whether the node has files. Set this to `Files::STRICT` to use `rumormill_node::fs`.
+    const FILES: Files = Files::NONE;
 
     /// The source of std's clocks, `rand::rng()` and the order of a `HashMap` in a simulation.
     /// If the node or its dependencies use them, set this to `rumormill_ambient::VIRTUAL`.

@@ -1,17 +1,20 @@
 //! The disks of nodes that [sync](crate::node::Context::sync): their settings, their faults, and how long a
 //! sync takes.
 //!
-//! The submodule `syncs` executes the syncs of a node.
+//! The submodule `syncs` executes the syncs of a node, and `file_calls` its calls on files.
 //! `node::torn_writes` draws which unsynced writes survive a crash.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::fault::machine::FullDisk;
 use super::network::{FaultIndex, Latency};
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::rng::{DomainKeys, Key, Reseed};
 use crate::base::time::{Span, Time};
 
+mod file_calls;
+pub(super) mod file_faults;
 mod syncs;
 
 pub(super) use syncs::Disk;
@@ -48,7 +51,8 @@ pub struct DiskFault {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sync: Option<Latency>,
     /// Whether syncs fail, as on a full disk.
-    /// A node whose sync fails crashes, and restarts at the end of the fault.
+    /// A node whose sync fails crashes, and restarts at the end of the fault. If it has synced a file,
+    /// it gets an error instead, and loses power at the end of the fault.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub fails: bool,
 }
@@ -71,6 +75,10 @@ pub(super) struct Disks {
     active_faults: Vec<(FaultIndex, DiskFault)>,
     /// Nodes that are down because a fault made their sync fail.
     failed_nodes: Vec<(FaultIndex, NodeId)>,
+    /// The active faults that fill disks, oldest first.
+    full_disks: Vec<(FaultIndex, FullDisk)>,
+    /// A hash of the two calls on files between which a node has just stopped, if a walk should see that.
+    pub(super) file_step: Option<u64>,
     pub(super) counters: DiskCounters,
 }
 
@@ -78,7 +86,15 @@ impl Disks {
     pub(super) fn new(seed: u64, reseed: Option<Reseed>, config: DiskConfig) -> Disks {
         let keys = DomainKeys::new(seed, reseed, "disk");
         let counters = DiskCounters::default();
-        Disks { keys, config, active_faults: Vec::new(), failed_nodes: Vec::new(), counters }
+        Disks {
+            keys,
+            config,
+            active_faults: Vec::new(),
+            failed_nodes: Vec::new(),
+            full_disks: Vec::new(),
+            file_step: None,
+            counters,
+        }
     }
 
     pub(super) fn reseed(&mut self, reseed: Reseed) {
@@ -89,7 +105,12 @@ impl Disks {
         self.active_faults.push((index, fault.clone()));
     }
 
+    pub(super) fn fill(&mut self, index: FaultIndex, fault: &FullDisk) {
+        self.full_disks.push((index, fault.clone()));
+    }
+
     pub(super) fn end_fault(&mut self, index: FaultIndex) {
+        self.full_disks.retain(|(fault, _)| *fault != index);
         self.active_faults.retain(|(fault, _)| *fault != index);
     }
 
@@ -109,6 +130,16 @@ impl Disks {
         self.active_faults.iter().rev().filter(move |(_, fault)| fault.nodes.contains(node))
     }
 
+    /// Returns the newest fault that lets the syncs of a node fail.
+    fn find_failure(&self, node: NodeId) -> Option<FaultIndex> {
+        self.faults_of(node).find(|(_, fault)| fault.fails).map(|(index, _)| *index)
+    }
+
+    /// Returns the oldest fault that fills the disk of a node.
+    fn find_full_disk(&self, node: NodeId) -> Option<&(FaultIndex, FullDisk)> {
+        self.full_disks.iter().find(|(_, fault)| fault.nodes.contains(node))
+    }
+
     /// Draws the duration of a sync.
     /// `queued`, the number of pending syncs, is part of the key, so that simultaneous syncs differ.
     fn draw_sync_time(&self, node: NodeId, now: Time, queued: usize) -> Span {
@@ -119,7 +150,7 @@ impl Disks {
     /// Returns whether a sync of this node fails now.
     /// If so, remembers to restart the node at the end of the fault.
     fn check_sync_failure(&mut self, node: NodeId) -> bool {
-        let Some(&(index, _)) = self.faults_of(node).find(|(_, fault)| fault.fails) else { return false };
+        let Some(index) = self.find_failure(node) else { return false };
 
         // An external program keeps running after a failed sync, so it can fail again during the same fault.
         if !self.failed_nodes.contains(&(index, node)) {

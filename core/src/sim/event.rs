@@ -85,7 +85,7 @@ pub enum TraceEvent<'a> {
     },
     /// The crash of a node at this instant has lost writes that were not synced.
     WritesLost(NodeId),
-    /// Like `WritesLost`, for a program with a simulated disk. The text lists all that is lost, separated by
+    /// Like `WritesLost`, for a node with simulated files. The text lists all that is lost, separated by
     /// "; ", such as "3 unsynced bytes of data/log". It has no control characters, and is no part of the
     /// digest.
     FilesLost(NodeId, &'a str),
@@ -111,7 +111,7 @@ pub enum TraceEvent<'a> {
         /// How long the thread waits.
         lasts: Span,
     },
-    /// A program changes or syncs a file on its simulated disk. Writes to one file that follow each other in
+    /// A node changes or syncs a simulated file. A program's writes to one file that follow each other in
     /// one instant are merged. It follows the input that caused it, and is an
     /// [annotation](TraceEvent::is_annotation).
     File(NodeId, &'a FileOperation),

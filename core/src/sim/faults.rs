@@ -123,6 +123,7 @@ impl FaultTargets<'_> {
             FaultKind::Skew(skew) => self.env.clocks.begin_skew(index, skew, members.id_count(), self.now),
             FaultKind::ClockStep(step) => self.env.clocks.begin_step(index, step, members.id_count()),
             FaultKind::Disk(disks) => self.disks.begin_fault(index, disks),
+            FaultKind::FullDisk(full) => self.disks.fill(index, full),
             FaultKind::Aimed(_) => {
                 self.faults.waiting.push(WaitingFault { index, count: 0, since: self.now })
             }
@@ -190,6 +191,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                     self.restart_after_failed_sync(id);
                 }
             }
+            if const { Self::HAS_FILES } {
+                self.restart_after_file_errors(fault);
+            }
         }
 
         for slot in self.faults.take_held(&ended_faults) {
@@ -210,7 +214,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         self.fault_targets().begin(index, &fault);
         // The hosts of programs watch these faults themselves.
-        if const { !N::IS_EXTERNAL } && fault.fault.as_tcp_fault().is_some() {
+        if const { !N::IS_EXTERNAL }
+            && (fault.fault.as_tcp_fault().is_some() || matches!(fault.fault, FaultKind::FullDisk(_)))
+        {
             self.faults.untouched.watch(index);
         }
         if const { Self::HAS_STREAMS } {
@@ -286,6 +292,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     pub(super) fn take_down(&mut self, id: NodeId, loss: DataLoss) {
         let was_blocked = self.hosts[id.index()].waits_for_sync();
         let ambient = self.env.begin_ambient::<N>(id, self.now);
+        let files = self.hosts.enter_files(id);
         let surviving_disk =
             if const { N::DURABILITY.needs_sync() } { self.surviving_state(id, loss) } else { None };
         let may_be_older = surviving_disk.as_ref().is_some_and(|disk| disk.may_be_older);
@@ -296,20 +303,23 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         host.down_faults += 1;
 
         // Count a crash only if the node was running, or at time 0, when faults begin before the nodes start.
-        let goes_down =
-            host.down_faults == 1 && (matches!(host.state, NodeState::Up(_)) || self.now == Time::ZERO);
+        // A node that exits during its start is blocked, although it is not up.
+        let was_running = was_blocked || matches!(host.state, NodeState::Up(_));
+        let goes_down = host.down_faults == 1 && (was_running || self.now == Time::ZERO);
         let time = host.timestamp_after_inputs(self.now);
 
         let inbox = host.crash(surviving);
         if loss == DataLoss::WholeDisk {
             host.wipe();
         }
+        drop(files);
         drop(ambient);
 
         let state_loss = if loss == DataLoss::WholeDisk {
             StateLoss::Everything
-        } else if may_be_older || was_blocked {
+        } else if may_be_older || was_blocked || self.hosts.files(id).is_some() {
             // What a blocked handler has written after its sync never reaches the disk.
+            // With files, only the node knows which of its state they hold.
             StateLoss::Unsynced
         } else {
             StateLoss::Nothing
@@ -328,6 +338,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             self.record_rare(TraceEvent::Crash(id), &());
         }
 
+        if const { Self::HAS_FILES } {
+            self.report_prevented_call(id);
+        }
         if let Some(lost_writes) = lost_writes {
             self.record_lost_writes(id, &lost_writes);
         }
@@ -353,7 +366,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Kills the process of a node.
     /// Unlike after a crash, a limited number of inputs are queued for it until it restarts.
-    fn kill(&mut self, id: NodeId) {
+    pub(super) fn kill(&mut self, id: NodeId) {
         let crash_count_before = self.faults.crashes.len();
         // The kernel sees the running node once more, before `take_down` drops it.
         if self.hosts[id.index()].down_faults == 0 {

@@ -1,11 +1,14 @@
 //! Runs the handlers of nodes: starts a node or gives it an input, and then applies the effects that the
 //! handler requested.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use rumormill_node::base::date::Date;
 use rumormill_node::internal::{AmbientScope, ambient_values_at, begin_ambient, begin_handler};
 
 use super::clock::Clocks;
 use super::disk::Disk;
+use super::disk::file_faults::excuse;
 use super::guards::handler_status::InputKind;
 use super::host::NodeState;
 use super::{Observer as _, Sim, TraceEvent};
@@ -93,15 +96,30 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(never)]
     pub(super) fn dispatch_input(&mut self, id: NodeId, input: InputOf<N>, source: Source) {
         self.begin_input(id, source);
+        let files = if const { Self::HAS_FILES } { self.enter_files(id) } else { None };
 
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let host = &mut self.hosts[id.index()];
         let (env, ambient) = self.env.begin_handler(id, host.incarnation, source, self.now, &mut outbox);
         let running = self.handler.begin(id, InputKind::of(&input), self.now, self.counters.events);
-        node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
+        let mut exit = None;
+        if const { Self::HAS_FILES } {
+            let handler = || node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
+            exit = catch_unwind(AssertUnwindSafe(handler))
+                .err()
+                .map(|panic| excuse(self.hosts.files(id), panic));
+        } else {
+            node::dispatch(host.running_node(), &self.config, input, env, &mut outbox);
+        }
+        drop(files);
         drop(ambient);
         running.end();
 
+        if const { Self::HAS_FILES }
+            && let Some(reason) = exit
+        {
+            return self.exit_node(id, &reason, outbox);
+        }
         self.report_state(id, &outbox);
         self.apply_effects_rare(id, outbox);
     }
@@ -110,6 +128,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// The simulator cannot run afterwards.
     pub(crate) fn probe_durable(&mut self, id: NodeId) {
         self.begin_input(id, Source::Start);
+        let _files = self.hosts.enter_files(id);
 
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let (env, _ambient) = self.env.begin_handler(id, 0, Source::Start, self.now, &mut outbox);
@@ -180,6 +199,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         self.begin_input(id, Source::Start);
+        let files = if const { Self::HAS_FILES } { self.enter_files(id) } else { None };
         let host = &mut self.hosts[id.index()];
         let NodeState::Down(stored) = &mut host.state else {
             unreachable!("only a node that is down is started")
@@ -192,16 +212,30 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let mut outbox = self.outbox.take().expect(ONE_HANDLER);
         let (env, ambient) = self.env.begin_handler(id, incarnation, Source::Start, self.now, &mut outbox);
         let running = self.handler.begin(id, InputKind::Start, self.now, self.counters.events);
-        host.state = NodeState::Up(node::start(&self.config, durable, env, &mut outbox));
+        let start = || host.state = NodeState::Up(node::start(&self.config, durable, env, &mut outbox));
+        let mut exit = None;
+        if const { Self::HAS_FILES } {
+            exit =
+                catch_unwind(AssertUnwindSafe(start)).err().map(|panic| excuse(self.hosts.files(id), panic));
+        } else {
+            start();
+        }
+        drop(files);
         drop(ambient);
         running.end();
+
+        if incarnation > 0 {
+            self.counters.restarts += 1;
+        }
+        if const { Self::HAS_FILES }
+            && let Some(reason) = exit
+        {
+            return self.exit_node(id, &reason, outbox);
+        }
 
         self.report_state(id, &outbox);
         if const { Self::HAS_STREAMS } {
             self.adopt_orphans(id);
-        }
-        if incarnation > 0 {
-            self.counters.restarts += 1;
         }
         self.apply_effects_rare(id, outbox);
     }
@@ -218,7 +252,16 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// If the handler has left unsynced writes, a deviation may crash the node before this returns.
     #[inline(never)]
     pub(super) fn apply_effects_rare(&mut self, id: NodeId, outbox: Box<Outbox<N>>) {
-        self.apply_effects(id, outbox);
+        let due = if const { Self::HAS_FILES } { self.hold_for_files(id, outbox) } else { Some(outbox) };
+        if let Some(outbox) = due {
+            self.apply_effects(id, outbox);
+        }
+        self.check_and_inject(id);
+    }
+
+    /// Checks the invariants after a handler or a part of one, and lets a deviation crash the node there.
+    #[inline(always)]
+    pub(super) fn check_and_inject(&mut self, id: NodeId) {
         self.check_after_handler(id);
         if const { N::DURABILITY.needs_sync() } && self.fault_injector.is_some() && !self.is_stopped() {
             self.inject_write_fault(id);
@@ -237,7 +280,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             let mut syncs = self.block_effects(id, &mut outbox);
             self.drain_outbox(id, outbox);
             for sync in syncs.drain(..) {
-                self.begin_sync(id, sync);
+                self.begin_sync(id, Some(sync.state), sync.timer);
             }
 
             if let Some(outbox) = &mut self.outbox {

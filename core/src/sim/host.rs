@@ -6,9 +6,11 @@
 use std::collections::VecDeque;
 use std::hash::Hash;
 
+use rumormill_node::internal::files::has_files;
 use rumormill_node::internal::streams::KernelOf;
 
 use super::disk::Disk;
+use super::teardown::discard;
 use crate::base::hash::hash_of;
 use crate::base::id::NodeId;
 use crate::base::rng::MayRepeat;
@@ -242,7 +244,13 @@ impl<N: Node> Host<N> {
     /// node that is already down keeps the state that it has.
     pub(crate) fn crash(&mut self, surviving: Option<N::Durable>) -> VecDeque<QueuedInput<N>> {
         if let NodeState::Up(node) = &self.state {
-            self.state = NodeState::Down(surviving.unwrap_or_else(|| node.to_durable()));
+            let down = NodeState::Down(surviving.unwrap_or_else(|| node.to_durable()));
+            if const { has_files::<N>() } {
+                // A real crash runs no destructor, and that of a store may panic after an error.
+                discard(std::mem::replace(&mut self.state, down));
+            } else {
+                self.state = down;
+            }
             self.incarnation += 1;
         }
         self.cold_state.take().map(|cold| cold.inbox).unwrap_or_default()

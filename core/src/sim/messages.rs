@@ -271,7 +271,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     #[inline(always)]
     pub(super) fn deliver_fast_path(&mut self, slot: u32, dst: NodeId) {
         let is_direct = self.network.is_direct() && self.fault_injector.is_none();
-        if is_direct && self.hosts[dst.index()].is_ready() {
+        if const { !Self::HAS_FILES } && is_direct && self.hosts[dst.index()].is_ready() {
             let (envelope, message) = self.in_flight.get(slot);
             let envelope = *envelope;
             let event = TraceEvent::Deliver(envelope, message);

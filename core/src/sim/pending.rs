@@ -98,7 +98,7 @@ pub(super) enum ScheduledEvent {
     /// A marker for [livelock detection](super::guards::livelock): all events of this instant that were
     /// queued before it have been processed.
     WaveEnd,
-    /// The next sync of this node finishes.
+    /// The next sync of this node finishes, or the gap before its next change of a file.
     FinishSync(NodeId),
 }
 

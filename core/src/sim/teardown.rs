@@ -8,7 +8,10 @@ use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use rumormill_node::internal::files::{Scope, has_files};
+
 use super::Sim;
+use super::disk::file_faults::NodeFiles;
 use super::handler_status::{HandlerStatus, InputKind};
 use super::host::Host;
 use crate::base::id::NodeId;
@@ -23,16 +26,40 @@ pub(crate) fn is_discarding_nodes() -> bool {
     IS_DISCARDING.get()
 }
 
+/// Drops a value, and ignores a panic of its destructor.
+pub(super) fn discard(value: impl Sized) {
+    let was_discarding = IS_DISCARDING.replace(true);
+    _ = catch_unwind(AssertUnwindSafe(|| drop(value)));
+    IS_DISCARDING.set(was_discarding);
+}
+
 /// The hosts of a simulation, indexed by [`NodeId`]. Dropping them does not panic.
 pub(super) struct Hosts<N: Node> {
     list: Vec<Host<N>>,
+    /// The files of each node, which its destructor may use. Empty if no node has any.
+    pub(super) all_files: Vec<Option<NodeFiles>>,
     /// `None` if the simulation is not supervised.
     pub(super) handler: Option<Arc<HandlerStatus>>,
 }
 
 impl<N: Node> Hosts<N> {
     pub(super) fn new(list: Vec<Host<N>>) -> Hosts<N> {
-        Hosts { list, handler: None }
+        Hosts { list, all_files: Vec::new(), handler: None }
+    }
+
+    #[inline(always)]
+    pub(super) fn files(&self, id: NodeId) -> Option<&NodeFiles> {
+        if const { has_files::<N>() } { self.all_files.get(id.index())?.as_ref() } else { None }
+    }
+
+    pub(super) fn files_mut(&mut self, id: NodeId) -> Option<&mut NodeFiles> {
+        self.all_files.get_mut(id.index())?.as_mut()
+    }
+
+    /// Returns the guard during which code of a node can use its files.
+    #[inline(always)]
+    pub(super) fn enter_files(&self, id: NodeId) -> Option<Scope> {
+        Some(self.files(id)?.disk.enter())
     }
 }
 
@@ -57,11 +84,10 @@ impl<N: Node> Drop for Hosts<N> {
         // If a destructor aborts or hangs, the watchdog reports the handler that has panicked.
         let _running = self.handler.as_deref().and_then(HandlerStatus::resume_panicked);
 
-        let was_discarding = IS_DISCARDING.replace(true);
-        for host in self.list.drain(..) {
-            _ = catch_unwind(AssertUnwindSafe(|| drop(host)));
+        for (index, host) in std::mem::take(&mut self.list).into_iter().enumerate() {
+            let _files = self.enter_files(NodeId(index as u32));
+            discard(host);
         }
-        IS_DISCARDING.set(was_discarding);
     }
 }
 
@@ -77,6 +103,7 @@ impl<N: Node, W> Sim<'_, N, W> {
         while let Some(host) = self.hosts.pop() {
             let node = NodeId(self.hosts.len() as u32);
             let running = self.handler.begin(node, InputKind::End, self.now, self.counters.events);
+            let _files = self.hosts.enter_files(node);
             drop(host);
             running.end();
         }

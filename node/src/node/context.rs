@@ -191,6 +191,8 @@ impl<'a, N: Node> Context<'a, N> {
     /// Sends a message to `k` random peers, chosen as in [`pick_peers`](Context::pick_peers).
     /// Returns the number of receivers, which is less than `k` in a small cluster.
     pub fn send_to_peers(&mut self, k: usize, except: Option<NodeId>, message: N::Message) -> usize {
+        self.outbox.follow_files();
+
         // Append the receivers to those of earlier messages. The list is taken out of the outbox meanwhile,
         // because `sample_peers` borrows the whole context.
         let mut receivers = std::mem::take(&mut self.outbox.receivers);
@@ -249,6 +251,7 @@ impl<'a, N: Node> Context<'a, N> {
     /// Reports an event to observers of the run.
     #[inline]
     pub fn emit(&mut self, event: EventOf<N>) {
+        self.outbox.follow_files();
         self.outbox.effects.push(QueuedEffect::Emit(event));
     }
 

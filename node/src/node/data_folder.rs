@@ -14,6 +14,8 @@ use serde_json::value::RawValue;
 
 use crate::base::time::Span;
 use crate::node::Data;
+#[cfg(feature = "fs")]
+use crate::node::fs::Root;
 
 mod error;
 mod format;
@@ -130,6 +132,16 @@ impl DataFolder {
         self.write()
     }
 
+    /// Returns the root of the node's own [files](super::fs), which is the subfolder `files`.
+    ///
+    /// # Errors
+    /// If that folder cannot be created.
+    #[cfg(feature = "fs")]
+    pub fn files(&self) -> Result<Root, DataError> {
+        let path = self.path.join("files");
+        Root::open(&path).map_err(DataError::io(&path, "cannot be created as a folder"))
+    }
+
     /// Returns the time since the folder was first used, by the system's clock.
     /// A node's clock that starts at this value continues after a restart.
     pub fn age(&self) -> Span {
@@ -181,7 +193,7 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
 
 /// Makes the path to a folder durable, by syncing every folder above it.
 /// Any of those may be new and not yet synced, even if a script or an earlier start has created it.
-fn sync_ancestors(folder: &Path) -> io::Result<()> {
+pub(super) fn sync_ancestors(folder: &Path) -> io::Result<()> {
     for ancestor in folder.canonicalize()?.ancestors().skip(1) {
         // A folder that may not be read, or whose file system has no syncs, was not created for this node.
         if let Err(error) = sync_folder(ancestor)

@@ -124,6 +124,7 @@ impl<N: Node> Driver<N> {
     /// Starts a node from the state that it has stored last, or for the first time from the default state.
     ///
     /// Use another `seed` for each start, because nodes draw nonces that must not repeat.
+    /// Start a node with [files](Node::FILES) within `fs::Root::run`. It keeps that root.
     ///
     /// # Panics
     /// If `me` is not one of the `members`.
@@ -306,6 +307,7 @@ impl<N: Node> Driver<N> {
         // A task that has just become ready may run during the sleep, and write to the log.
         let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
         let _scope = NoteSink(Some(self.log.clone())).begin_scope(self.env.me, now);
+        let _files = self.node.enter_files();
         sleep();
 
         self.timers.set(timer, Span::ZERO, HandlerTime::on_time(now), self.stores.queued);
@@ -339,6 +341,7 @@ impl<N: Node> Driver<N> {
         let _names = show_role_names::<N>(&self.config, self.env.members.id_count());
         self.release_start(time.now);
         let mut outbox = Outbox::of_real_host(&self.log);
+        let _files = self.node.enter_files();
         node::dispatch(
             &mut *self.node,
             &self.config,

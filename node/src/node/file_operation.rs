@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::files::PREVENTED;
 use crate::base::text::format_thousands;
 
 crate::identifiers! {
@@ -62,7 +63,7 @@ pub struct FileOperation {
     /// The number of written bytes, or the size after a truncation or an extension.
     pub bytes: Option<u64>,
     /// `ENOSPC` if the disk is full, or `EIO` if a sync fails. Such a sync has a second event, at its end.
-    /// Other failed calls have none.
+    /// `ECANCELED` if a node in Rust has gone down before this call. Other failed calls have no event.
     pub error: Option<String>,
 }
 
@@ -88,6 +89,11 @@ impl fmt::Display for FileOperation {
         let path = &self.path;
         let size = self.bytes.map(format_bytes);
 
+        let is_prevented = self.error.as_deref() == Some(PREVENTED);
+        if is_prevented {
+            f.write_str("stops before it ")?;
+        }
+
         match (self.call, size) {
             (FileCall::Create, _) => write!(f, "creates {path}"),
             (FileCall::Write, Some(size)) => write!(f, "writes {size} to {path}"),
@@ -110,7 +116,9 @@ impl fmt::Display for FileOperation {
             (FileCall::Unlock, _) => write!(f, "unlocks {path}"),
         }?;
 
-        if let Some(error) = &self.error {
+        if let Some(error) = &self.error
+            && !is_prevented
+        {
             write!(f, ", which fails with {error}")?;
         }
         Ok(())

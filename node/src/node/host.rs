@@ -7,6 +7,8 @@ use std::hash::Hash;
 
 use super::adapters::HostKind;
 use super::file_operation::FileOperation;
+use super::files::has_files;
+use super::files::order::FileOrder;
 use super::kernel::ThreadStall;
 use super::log::{LogQueue, NoteSink};
 use super::rare_paths::SwitchSlot;
@@ -154,6 +156,7 @@ pub struct Outbox<N: Node> {
     /// How far the node's monotonic clock is ahead of the host's time.
     pub(crate) drift: Offset,
     pub(crate) host_kind: HostKind,
+    pub(crate) files: FileOrder<N::Timer>,
 }
 
 /// A requested effect. Frequent effects have their own variants, which the host can apply by reference.
@@ -168,7 +171,7 @@ pub enum QueuedEffect<N: Node> {
     /// Report that a thread stalls. Only traced programs have threads.
     #[doc(hidden)]
     Stall(Box<ThreadStall>),
-    /// Report an operation on a file. Only traced programs have files.
+    /// Report an operation of a traced program on a file.
     #[doc(hidden)]
     File(Box<FileOperation>),
 }
@@ -191,6 +194,7 @@ impl<N: Node> Outbox<N> {
             rare_paths: SwitchSlot(None),
             drift: Offset::from_nanos(0),
             host_kind: HostKind::Simulated,
+            files: FileOrder::new(),
         }
     }
 
@@ -209,8 +213,17 @@ impl<N: Node> Outbox<N> {
     /// and the drift of the clock. Effects and syncs are not copied.
     pub(super) fn inherit_from<M: Node>(&mut self, outer: &Outbox<M>) {
         // The pattern names every field, so that a new one cannot be forgotten here.
-        let Outbox { effects: _, receivers: _, next_reply: _, syncs: _, notes, rare_paths, drift, host_kind } =
-            outer;
+        let Outbox {
+            effects: _,
+            receivers: _,
+            next_reply: _,
+            syncs: _,
+            files: _,
+            notes,
+            rare_paths,
+            drift,
+            host_kind,
+        } = outer;
         self.notes = notes.clone();
         self.rare_paths = rare_paths.clone();
         self.drift = *drift;
@@ -226,15 +239,28 @@ impl<N: Node> Outbox<N> {
         let is_drained = self.effects.is_empty();
         assert!(is_drained, "a host applies the effects of one handler before it calls the next");
         self.next_reply = 0;
+        if const { has_files::<N>() } {
+            self.files = FileOrder::new();
+        }
+    }
+
+    /// Makes the next effects wait for the handler's calls on files so far. No reply moves ahead of those.
+    #[inline(always)]
+    pub(super) fn follow_files(&mut self) {
+        if const { has_files::<N>() } && self.mark_file_calls() {
+            self.next_reply = self.effects.len();
+        }
     }
 
     #[inline]
     pub(super) fn push(&mut self, effect: EffectOf<N>) {
+        self.follow_files();
         self.effects.push(QueuedEffect::Effect(Some(effect)));
     }
 
     /// Adds a reply to a client after the earlier replies, but before all other effects.
     pub(super) fn push_reply(&mut self, effect: EffectOf<N>) {
+        self.follow_files();
         self.effects.insert(self.next_reply, QueuedEffect::Effect(Some(effect)));
         self.next_reply += 1;
     }

@@ -1,16 +1,31 @@
-//! Keeps the destructor of a node from aborting a process that is already panicking.
+//! Keeps a node together with its files, and its destructor from aborting a process that is already panicking.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use super::Node;
+use super::files::{Root, Scope, enter, has_files};
+
 /// A node whose destructor may panic after a handler has, for example on a poisoned lock.
-/// It holds `None` only while it is dropped.
-pub(super) struct OwnedNode<N>(Option<N>);
+pub(super) struct OwnedNode<N> {
+    /// `None` only while it is dropped.
+    node: Option<N>,
+    files: Option<Root>,
+}
+
+impl<N: Node> OwnedNode<N> {
+    /// Takes a node that has just started. If it has files, they are those of the calling thread.
+    pub(super) fn new(node: N) -> OwnedNode<N> {
+        let files = if const { has_files::<N>() } { Root::current() } else { None };
+        OwnedNode { node: Some(node), files }
+    }
+}
 
 impl<N> OwnedNode<N> {
-    pub(super) fn new(node: N) -> OwnedNode<N> {
-        OwnedNode(Some(node))
+    /// Returns the guard during which the node's code must run.
+    pub(super) fn enter_files(&self) -> Option<Scope> {
+        self.files.as_ref().map(enter)
     }
 }
 
@@ -18,13 +33,13 @@ impl<N> Deref for OwnedNode<N> {
     type Target = N;
 
     fn deref(&self) -> &N {
-        self.0.as_ref().expect("the node has not been dropped")
+        self.node.as_ref().expect("the node has not been dropped")
     }
 }
 
 impl<N> DerefMut for OwnedNode<N> {
     fn deref_mut(&mut self) -> &mut N {
-        self.0.as_mut().expect("the node has not been dropped")
+        self.node.as_mut().expect("the node has not been dropped")
     }
 }
 
@@ -36,8 +51,10 @@ impl<N: fmt::Debug> fmt::Debug for OwnedNode<N> {
 
 impl<N> Drop for OwnedNode<N> {
     fn drop(&mut self) {
+        let _files = self.enter_files();
         if std::thread::panicking() {
-            _ = catch_unwind(AssertUnwindSafe(|| drop(self.0.take())));
+            _ = catch_unwind(AssertUnwindSafe(|| drop(self.node.take())));
         }
+        self.node = None;
     }
 }

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::service::Answer;
 use super::streams::{KernelFinder, find_kernel, to_kernel_finder};
-use super::{Ambient, Call, Context, Durability, Invariants, Node, Rejection, RequestOf};
+use super::{Ambient, Call, Context, Durability, Files, Invariants, Node, Rejection, RequestOf};
 use crate::base::id::NodeId;
 
 mod disk;
@@ -113,6 +113,7 @@ impl<A: Role, B: RoleList<Workload = A::Workload, Config = A::Config, Message = 
         (Durability::OnSync, _) | (_, Durability::OnSync) => Durability::OnSync,
         (Durability::AtOnce, Durability::AtOnce) => Durability::AtOnce,
     };
+    const FILES: Files = A::FILES.or(B::FILES);
     const AMBIENT: Ambient = A::AMBIENT.or(B::AMBIENT);
     const LIST_ROLES: Option<ListRoles<A::Config>> = Some(|config| Self::to_layout(config, 0));
     const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> =

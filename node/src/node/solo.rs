@@ -9,8 +9,10 @@ use crate::base::rng::{DomainKeys, OccurrenceCounter};
 use crate::base::time::{Span, Time};
 use crate::base::topology::Adjacency;
 use crate::base::value::ValueSizes;
+use crate::node::files::FileDisk;
 use crate::node::log::{LogLine, LogQueue};
 use crate::node::owned_node::OwnedNode;
+use crate::node::program_disks::DataLoss;
 use crate::node::roles::layout::show_role_names;
 use crate::node::service::{Answer, Service};
 use crate::node::{
@@ -32,6 +34,7 @@ pub struct Solo<N: Node> {
     open_requests: Vec<(u64, Service)>,
     /// The durable state as of the node's last sync.
     synced: N::Durable,
+    files: Option<FileDisk>,
     log: LogQueue,
 }
 
@@ -75,6 +78,8 @@ impl<N: Node> Solo<N> {
         let log = LogQueue::default();
         let mut outbox = Outbox::with_log(&log);
         let _names = show_role_names::<N>(&config, nodes);
+        let files = FileDisk::of_node::<N>(&config, me, seed);
+        let _files = files.as_ref().map(FileDisk::enter);
         let node = node::start(&config, N::Durable::default(), host.env(Source::Start, 0), &mut outbox);
         let mut solo = Solo {
             node: OwnedNode::new(node),
@@ -86,6 +91,7 @@ impl<N: Node> Solo<N> {
             start_effects: Vec::new(),
             open_requests: Vec::new(),
             synced: N::Durable::default(),
+            files,
             log,
         };
 
@@ -101,6 +107,16 @@ impl<N: Node> Solo<N> {
     /// Returns the node.
     pub fn node(&self) -> &N {
         &self.node
+    }
+
+    /// Returns a copy of the node's files: `solo.files().run(|| fs::read("log"))`.
+    ///
+    /// # Panics
+    /// If the node has not set [`Node::FILES`].
+    #[cfg(feature = "fs")]
+    #[track_caller]
+    pub fn files(&self) -> node::fs::Root {
+        self.files.as_ref().expect("the node has no files, because it does not set `FILES`").copy_files()
     }
 
     /// Returns the last 10,000 [notes](crate::node::Context::note) of the node, the oldest first.
@@ -164,27 +180,38 @@ impl<N: Node> Solo<N> {
     /// Returns the effects that the node requests when it starts.
     pub fn crash_and_restart(&mut self) -> &[EffectOf<N>] {
         let disk = if N::DURABILITY.needs_sync() { self.synced.clone() } else { self.node.to_durable() };
-        self.restart(disk)
+        self.restart(disk, DataLoss::AllUnsynced)
+    }
+
+    /// Kills and restarts the node. It keeps its unsynced writes, but a later crash can still lose those to
+    /// its files. Returns the effects that the node requests when it starts.
+    pub fn kill_and_restart(&mut self) -> &[EffectOf<N>] {
+        self.synced = self.node.to_durable();
+        self.restart(self.synced.clone(), DataLoss::Nothing)
     }
 
     /// Crashes and restarts the node with an empty disk.
     /// Returns the effects that the node requests when it starts.
     pub fn wipe_and_restart(&mut self) -> &[EffectOf<N>] {
         self.synced = N::Durable::default();
-        self.restart(N::Durable::default())
+        self.restart(N::Durable::default(), DataLoss::WholeDisk)
     }
 
     /// Starts a new incarnation from `disk`, without the timers and service requests of the old one.
     /// Returns the effects of the start.
-    fn restart(&mut self, disk: N::Durable) -> &[EffectOf<N>] {
+    fn restart(&mut self, disk: N::Durable, loss: DataLoss) -> &[EffectOf<N>] {
         self.host.incarnation += 1;
         self.timers.clear();
         self.open_requests.clear();
+        if let Some(files) = &mut self.files {
+            files.restart(loss);
+        }
 
         let mut outbox = Outbox::with_log(&self.log);
         let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(Source::Start, 0);
-        *self.node = node::start(&self.config, disk, env, &mut outbox);
+        let _files = self.files.as_ref().map(FileDisk::enter);
+        self.node = OwnedNode::new(node::start(&self.config, disk, env, &mut outbox));
         self.start_effects = self.take_effects(outbox);
         &self.start_effects
     }
@@ -202,6 +229,7 @@ impl<N: Node> Solo<N> {
         let mut outbox = Outbox::with_log(&self.log);
         let _names = show_role_names::<N>(&self.config, self.host.members.id_count());
         let env = self.host.env(source, earlier);
+        let _files = self.node.enter_files();
         node::dispatch(&mut *self.node, &self.config, input, env, &mut outbox);
         self.take_effects(outbox)
     }
@@ -212,7 +240,12 @@ impl<N: Node> Solo<N> {
             self.synced = sync.state.clone();
         }
 
-        let effects = outbox.effects();
+        let file_timer = outbox.files.timer;
+        let mut effects = outbox.effects();
+        if self.files.as_mut().is_some_and(FileDisk::finish_calls) {
+            effects.extend(file_timer.map(|timer| Effect::SetTimer(timer, Span::ZERO)));
+        }
+
         for effect in &effects {
             match effect {
                 Effect::SetTimer(timer, delay) => {

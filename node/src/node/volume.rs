@@ -22,9 +22,10 @@ mod write_back;
 
 use content::Content;
 pub use content::WHOLE_FILE;
-pub use image::{PAGE, Page, SharedPage, ZEROS, share, to_pages};
+pub use image::{Image, PAGE, Page, SharedPage, ZEROS, share, to_pages};
 pub use journal::{Entry, Journal, NameChange};
 pub use power_loss::{EXPLORED_STATES, Losses, LostFile};
+pub use survival::Tearing;
 pub use syncs::SyncTarget;
 use syncs::Syncs;
 pub use write_back::SizeChange;
@@ -89,6 +90,7 @@ pub struct Volume<C> {
     pub journal: Journal,
     /// The wall clock of the process that makes the current call, in nanoseconds.
     pub now: u64,
+    pub tearing: Tearing,
     model: DiskModel,
     /// The time of all that has not changed during the run.
     start_time: u64,
@@ -110,6 +112,7 @@ impl<C: Cache> Volume<C> {
             cache,
             journal: Journal::default(),
             now: start_time,
+            tearing: Tearing::USUAL,
             model,
             start_time,
             times: IndexMap::default(),

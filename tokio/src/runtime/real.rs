@@ -129,6 +129,7 @@ impl Shared {
 fn build_runtime(idle: Arc<Notify>, waker: Waker) -> LocalRuntime {
     Builder::new_current_thread()
         .enable_all()
+        .on_thread_start(super::share_files())
         .on_thread_park(move || idle.notify_waiters())
         .on_thread_unpark(move || waker.wake_by_ref())
         .build_local(LocalOptions::default())

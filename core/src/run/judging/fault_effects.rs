@@ -179,11 +179,14 @@ impl FaultedRun<'_> {
             | FaultKind::Join(nodes)
             | FaultKind::PauseClients(nodes)
             | FaultKind::Suspend(nodes) => self.find_absence(nodes),
-            // A step of the nodes' clocks needs only virtual time, and async nodes have TCP, too.
+            // A step of the nodes' clocks needs only virtual time. Nodes in Rust may have TCP and files, too.
             program_fault!()
                 if !self.has_programs
                     && fault.fault.as_tcp_fault().is_none()
-                    && FaultNeed::of(&fault.fault) != Some(FaultNeed::VirtualTime) =>
+                    && !matches!(
+                        FaultNeed::of(&fault.fault),
+                        Some(FaultNeed::VirtualTime | FaultNeed::Disk)
+                    ) =>
             {
                 Some(NoEffectCause::NoPrograms)
             }

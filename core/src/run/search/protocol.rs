@@ -180,6 +180,11 @@ pub trait Protocol: Sync {
         false
     }
 
+    /// Returns whether the nodes are in Rust, and any of them has [files](Node::FILES).
+    fn has_files(&self) -> bool {
+        false
+    }
+
     /// Returns the command-line arguments that are needed in addition to the scenario to repeat a run with
     /// the same nodes.
     fn arguments(&self) -> &str {

@@ -176,6 +176,16 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.view().nodes().map(|(_, node)| node)
     }
 
+    /// Returns a copy of the files of a node, which may be down: `cluster.files(0).run(|| fs::read("log"))`.
+    ///
+    /// # Panics
+    /// If the node has not set [`Node::FILES`].
+    #[track_caller]
+    pub fn files(&self, node: u32) -> rumormill_node::fs::Root {
+        self.assert_member(node);
+        self.sim.copy_files(NodeId(node)).expect("the node has no files, because it does not set `FILES`")
+    }
+
     /// Returns whether a node is up. A paused node is up, too.
     pub fn is_up(&self, node: u32) -> bool {
         node < self.scenario.nodes && self.sim.node(NodeId(node)).is_some()

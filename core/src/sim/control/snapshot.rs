@@ -16,6 +16,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns a copy of the cluster, which continues in the same way. Observers of this run do not see the
     /// copy. Returns `None` if the nodes, the clients or the event collector cannot be copied.
     pub fn snapshot(&self) -> Option<Sim<'static, N, W>> {
+        // The copy of a node would share its open files.
+        if const { Self::HAS_FILES } {
+            return None;
+        }
+
         let Sim { now, bounds, livelock, adjusts_deliveries, timeout, .. } = *self;
         let Sim { timer_generation, counters, has_started, .. } = *self;
         let mut hosts = Vec::with_capacity(self.hosts.len());

@@ -3,6 +3,8 @@
 //! This is all that a walk needs to know of a [step](crate::sim::step). It comes from the counters,
 //! because an observer that follows steps back to their causes would cost more than the nodes themselves.
 
+use rumormill_node::internal::files::has_files;
+
 use super::by_hand::ProcessedEvent;
 use crate::base::hash::hash_of;
 use crate::base::id::{Members, NodeId};
@@ -12,7 +14,7 @@ use crate::sim::Sim;
 use crate::sim::guards::handler_status::{HandlerCall, InputKind};
 use crate::workload::EventCollector;
 
-/// An event in which a node has handled an input, or has finished a sync.
+/// An event in which a node has handled an input, has finished a sync, or has changed a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct HandledStep {
     pub(crate) node: NodeId,
@@ -23,6 +25,8 @@ pub(crate) struct HandledStep {
     pub(crate) is_timer: bool,
     /// Whether the node has sent several messages, as a leader does.
     pub(crate) is_multicast: bool,
+    /// Whether the node has used its files. The kind then depends on its last and its next call, too.
+    pub(crate) uses_files: bool,
 }
 
 /// The counters that show what a node does.
@@ -88,14 +92,20 @@ impl Stepper {
             }
         }
 
+        let file_step = if const { has_files::<N>() } { sim.disks.file_step.take() } else { None };
         self.step = match event {
             _ if has_input => Some(self.to_step(call.node, Some(call.input), before)),
             // The end of a sync from before a crash records no event, and is no step.
-            ProcessedEvent::Sync(node) if activity.events > before.events => {
+            ProcessedEvent::Sync(node) if activity.events > before.events || file_step.is_some() => {
                 Some(self.to_step(node, None, before))
             }
             _ => None,
         };
+        if let (Some(step), Some(calls)) = (&mut self.step, file_step) {
+            step.kind ^= calls;
+            step.uses_files = true;
+        }
+
         self.has_changed_nodes = self.step.is_some() || matches!(event, ProcessedEvent::Faults);
         true
     }
@@ -122,6 +132,7 @@ impl Stepper {
             kind: hash_of(&(input_type, effects)),
             is_timer: input == Some(InputKind::Timer),
             is_multicast: sent > 1,
+            uses_files: false,
         }
     }
 

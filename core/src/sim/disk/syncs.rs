@@ -3,9 +3,11 @@
 
 use std::collections::VecDeque;
 
+use rumormill_node::internal::files::has_files;
 use rumormill_node::internal::has_opaque_parts;
 
 use super::DataLoss;
+use super::file_calls::{GAP, HeldHandler};
 use crate::base::hash::{hash_of, stable_hash};
 use crate::base::id::NodeId;
 use crate::base::json_difference::{Extent, list_changes};
@@ -34,13 +36,25 @@ pub(crate) struct SurvivingState<D> {
     pub(crate) may_be_older: bool,
 }
 
+/// A sync that has not finished.
+#[derive(Debug)]
+struct PendingSync<N: Node> {
+    due: Time,
+    /// `None` for the sync of a file.
+    state: Option<N::Durable>,
+    /// `None` if the sync blocks the node.
+    timer: Option<N::Timer>,
+}
+
 /// The disk of a node that is up.
 #[derive(Debug)]
 pub(crate) struct Disk<N: Node> {
     /// The state of the last finished sync.
-    synced: N::Durable,
-    /// Unfinished syncs with the times at which they finish, the next one first.
-    pending: VecDeque<(Time, SyncRequest<N>)>,
+    pub(super) synced: N::Durable,
+    /// Unfinished syncs, the next one first.
+    pending: VecDeque<PendingSync<N>>,
+    /// The handler whose calls on files are being performed.
+    pub(super) held_handler: Option<Box<HeldHandler<N>>>,
     /// The effects that the node requested after a blocking sync. They wait here until the sync finishes.
     blocked_effects: Option<Box<Outbox<N>>>,
     /// An empty outbox for the next blocking sync, which would otherwise allocate several times.
@@ -49,11 +63,17 @@ pub(crate) struct Disk<N: Node> {
 
 impl<N: Node> Disk<N> {
     pub(crate) fn new(synced: N::Durable) -> Box<Disk<N>> {
-        Box::new(Disk { synced, pending: VecDeque::new(), blocked_effects: None, spare_outbox: None })
+        Box::new(Disk {
+            synced,
+            pending: VecDeque::new(),
+            held_handler: None,
+            blocked_effects: None,
+            spare_outbox: None,
+        })
     }
 
     pub(crate) fn blocks_node(&self) -> bool {
-        self.blocked_effects.is_some()
+        self.blocked_effects.is_some() || (const { has_files::<N>() } && self.held_handler.is_some())
     }
 
     /// Returns a copy, or `None` during a sync, because the effects that wait for a sync cannot be copied.
@@ -68,7 +88,7 @@ impl<N: Node> Disk<N> {
     /// sync, and the current state.
     fn versions(&self, node: &N) -> Vec<N::Durable> {
         let current = self.current_version(node);
-        let pending = self.pending.iter().map(|(_, sync)| sync.state.clone());
+        let pending = self.pending.iter().filter_map(|sync| sync.state.clone());
         std::iter::once(self.synced.clone()).chain(pending).chain(current).collect()
     }
 
@@ -84,8 +104,10 @@ impl<N: Node> Disk<N> {
 
         let mut versions = Vec::with_capacity(self.pending.len() + 2);
         versions.push(self.synced);
-        for (_, sync) in self.pending {
-            versions.push(sync.state);
+        for sync in self.pending {
+            if let Some(state) = sync.state {
+                versions.push(state);
+            }
         }
         if let Some(current) = current {
             versions.push(current);
@@ -95,7 +117,7 @@ impl<N: Node> Disk<N> {
 }
 
 impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
-    fn disk_mut(&mut self, id: NodeId) -> Option<&mut Disk<N>> {
+    pub(super) fn disk_mut(&mut self, id: NodeId) -> Option<&mut Disk<N>> {
         self.hosts[id.index()].cold_state_mut().disk.as_deref_mut()
     }
 
@@ -109,21 +131,24 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         std::mem::take(&mut outbox.syncs)
     }
 
-    /// Queues a sync behind the node's pending syncs, and schedules its completion.
+    /// Queues a sync of a `state` or else of a file behind the pending ones, and schedules its completion.
     /// Also triggers the aimed faults that wait for a sync of this node.
-    pub(crate) fn begin_sync(&mut self, id: NodeId, sync: SyncRequest<N>) {
+    pub(crate) fn begin_sync(&mut self, id: NodeId, state: Option<N::Durable>, timer: Option<N::Timer>) {
         self.disks.counters.syncs += 1;
         self.faults.note_contact(id, Contact::SyncBegins);
-        let blocks = sync.timer.is_none();
+        let blocks = timer.is_none();
         self.record_rare(TraceEvent::Sync { node: id, blocks }, &());
 
         let disk = self.hosts[id.index()].cold_state_mut().disk.as_mut().expect("a running node has a disk");
-        let start = disk.pending.back().map_or(self.now, |(due, _)| *due);
-        let due = start + self.disks.draw_sync_time(id, self.now, disk.pending.len());
-        if let (Some(checks), Some(timer)) = (&mut self.invariant_checks, sync.timer) {
+        let start = disk.pending.back().map_or(self.now, |sync| sync.due);
+        let mut due = start + self.disks.draw_sync_time(id, self.now, disk.pending.len());
+        if const { Self::HAS_FILES } {
+            due = due.max(start + GAP);
+        }
+        if let (Some(checks), Some(timer)) = (&mut self.invariant_checks, timer) {
             checks.outputs.note_background_sync(id, timer, self.now..due);
         }
-        disk.pending.push_back((due, sync));
+        disk.pending.push_back(PendingSync { due, state, timer });
         self.queue.push(due, ScheduledEvent::FinishSync(id).into());
         self.aim_at(id, Activity::Sync, due);
     }
@@ -131,13 +156,18 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Finishes the node's oldest sync.
     /// A background sync then fires its timer; a blocking sync lets the node continue.
     ///
-    /// If a disk fault makes the sync fail, a node in Rust crashes, whereas an external program gets an
-    /// error.
+    /// If a disk fault makes the sync fail, a node in Rust crashes, unless it has synced a file.
+    /// An external program gets an error.
     pub(crate) fn finish_sync(&mut self, id: NodeId) {
+        if const { Self::HAS_FILES } && self.is_gap_over(id) {
+            self.wake_blocked(id);
+            return;
+        }
+
         let now = self.now;
         // If no sync is due, this event belongs to a sync from before a crash.
         let next_sync = self.disk_mut(id).and_then(|disk| disk.pending.front());
-        if next_sync.is_none_or(|(due, _)| *due > now) {
+        if next_sync.is_none_or(|sync| sync.due > now) {
             return;
         }
 
@@ -146,6 +176,13 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         // The injected fault may have crashed the node.
         let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk else { return };
+
+        if const { Self::HAS_FILES } && disk.pending[0].state.is_none() {
+            let timer = disk.pending.pop_front().and_then(|sync| sync.timer);
+            let outcome = self.end_file_sync(id);
+            self.announce_sync(id, outcome, timer);
+            return;
+        }
 
         self.faults.note_contact(id, Contact::SyncEnds);
         let outcome =
@@ -158,16 +195,34 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
 
-        let (_, sync) = disk.pending.pop_front().expect("a sync is due");
-        disk.synced = sync.state;
-        let blocks = sync.timer.is_none();
+        let sync = disk.pending.pop_front().expect("a sync is due");
+        disk.synced = sync.state.expect("it is no sync of a file");
+        self.announce_sync(id, outcome, sync.timer);
+    }
+
+    /// Records the end of a sync. Then fires its timer, or else lets the node continue.
+    #[inline(always)]
+    fn announce_sync(&mut self, id: NodeId, outcome: SyncOutcome, timer: Option<N::Timer>) {
+        let blocks = timer.is_none();
         if outcome == SyncOutcome::Durable {
             self.record_rare(TraceEvent::Synced { node: id, blocks }, &());
         }
 
-        if let Some(timer) = sync.timer {
+        if let Some(timer) = timer {
             self.set_timer(id, timer, Span::ZERO);
-        } else if self.hosts[id.index()].pause_faults == 0 {
+        } else {
+            self.wake_blocked(id);
+        }
+    }
+
+    /// Lets a node continue that has waited for its disk, unless it is paused.
+    #[inline(always)]
+    fn wake_blocked(&mut self, id: NodeId) {
+        if const { Self::HAS_FILES } {
+            self.end_wait_for_files(id);
+        }
+
+        if self.hosts[id.index()].pause_faults == 0 {
             self.unblock(id);
             self.drain_inbox(id);
         } else {
@@ -187,6 +242,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
     /// Applies the effects that have waited for a sync, if that sync has finished.
     pub(crate) fn unblock(&mut self, id: NodeId) {
+        if const { Self::HAS_FILES } && self.resume_held_handler(id) {
+            return;
+        }
+
         if let Some(disk) = &mut self.hosts[id.index()].cold_state_mut().disk
             && disk.pending.is_empty()
             && let Some(effects) = disk.blocked_effects.take()
@@ -211,12 +270,17 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         self.start_or_resume(id);
     }
 
-    /// Applies `loss` to the files of a program that is down.
+    /// Applies `loss` to the files of a node that is down.
     /// Unsynced files outlive a kill, so a later crash can still lose them.
     pub(crate) fn lose_files(&mut self, id: NodeId, loss: DataLoss) {
-        let Some(disks) = N::program_disks(&self.config) else { return };
-        let mut stream = self.disks.key(id, self.now).stream();
-        if let Some(text) = disks.take_down(id, self.now, loss, &mut stream) {
+        let lost = if const { Self::HAS_FILES } {
+            self.take_files_down(id, loss)
+        } else {
+            let Some(disks) = N::program_disks(&self.config) else { return };
+            disks.take_down(id, self.now, loss, &mut self.disks.key(id, self.now).stream())
+        };
+
+        if let Some(text) = lost {
             self.disks.counters.lossy_crashes += 1;
             self.record_rare(TraceEvent::FilesLost(id, &text), &());
         }
@@ -232,7 +296,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let _ambient = self.env.begin_ambient::<N>(id, self.now);
         match N::program_disks(&self.config) {
             Some(disks) => disks.last_crash_state(id),
-            None => CrashStates::new(disk.versions(node), N::DURABILITY).last_number(),
+            None => {
+                let of_files = self.hosts.files(id).map_or(0, |files| files.disk.last_crash_state());
+                CrashStates::new(disk.versions(node), N::DURABILITY).last_number().max(of_files)
+            }
         }
     }
 
@@ -270,6 +337,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             DataLoss::AllUnsynced => versions.swap_remove(0),
             // For an external program, the number refers to its files, and `lose_files` applies it.
             DataLoss::AllButState(_) if N::program_disks(&self.config).is_some() => versions.swap_remove(0),
+            // Files may have more states than the durable state.
+            DataLoss::AllButState(number) if const { Self::HAS_FILES } => {
+                let states = CrashStates::new(versions, N::DURABILITY);
+                states.get(number % (states.last_number() + 1))
+            }
             DataLoss::AllButState(number) => CrashStates::new(versions, N::DURABILITY).get(number),
             DataLoss::WholeDisk => return None,
         };

@@ -35,7 +35,8 @@ pub struct ClockStep {
 pub struct FullDisk {
     /// The nodes whose disks are full.
     pub nodes: NodeSet,
-    /// The space that is left on each disk, rounded down to blocks of 4 KiB. Without this key, none.
+    /// The space that is left on each disk, or none without this key.
+    /// For programs, it is rounded down to blocks of 4 KiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub free: Option<ByteSize>,
     /// Lets each write fail that makes a file longer, as it does if the file happens to end with its block.

@@ -145,7 +145,9 @@ impl FaultNeed {
             FaultNeed::Sockets => {
                 "simulated sockets; use a system file, or --bin PROGRAM --virtual --sockets"
             }
-            FaultNeed::Disk => "simulated files; use a system file, or --bin PROGRAM --virtual --disk",
+            FaultNeed::Disk => {
+                "simulated files; use a system file, or --bin PROGRAM --virtual --disk, or set `FILES` in a Rust node"
+            }
             FaultNeed::Server => {
                 "a server: a role with `run` in a system file, or --server; for other nodes use `kill`"
             }

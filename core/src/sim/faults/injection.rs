@@ -437,9 +437,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     /// Returns the hash of the state that a node keeps through a crash.
     fn durable_hash(&self, node: NodeId) -> u64 {
         let _ambient = self.env.begin_ambient::<N>(node, self.now);
-        match &self.hosts[node.index()].state {
+        let state = match &self.hosts[node.index()].state {
             NodeState::Up(node) => hash_of(&node.to_durable()),
             NodeState::Down(disk) => hash_of(disk),
-        }
+        };
+        state ^ self.hosts.files(node).map_or(0, |files| files.disk.change_count())
     }
 }

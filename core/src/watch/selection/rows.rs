@@ -602,6 +602,10 @@ impl<'a> RowWriter<'a> {
         {
             text += &format!(" during a {}", activity.name());
         }
+        let prevented_call = &self.events.entries[position].body;
+        if life == Life::Crashes && !prevented_call.is_empty() {
+            text += &format!(" before it {}", printable(prevented_call));
+        }
         if nodes.len() == 1 {
             for item in &items[1..] {
                 match item.candidate.subject {
@@ -636,7 +640,17 @@ impl<'a> RowWriter<'a> {
         if losses.is_empty() || self.has_change_at_restart(node, position) {
             return life_verb(Life::LosesWrites, 1).to_owned();
         }
-        format!("loses {}", printable(&summarize_losses(losses.into_iter())))
+
+        let entries = self.events.entries;
+        let crash = self
+            .events
+            .lives
+            .list_outage_before(node, position)
+            .find(|earlier| matches!(entries[*earlier].event, Event::Life(_, Life::Crashes)));
+        let was_down = crash
+            .is_some_and(|crash| entries[crash].at < entries[position].at || self.is_killed(node, crash));
+        let verb = if was_down { "then loses power, and with it" } else { "loses" };
+        format!("{verb} {}", printable(&summarize_losses(losses.into_iter())))
     }
 
     /// Says when the nodes of a row run again, as in "restarts at 3 s".

@@ -4,6 +4,7 @@
 //! run that passes pays little. Faults and operations are kept like the history of a run. Messages and log
 //! lines are kept up to a limit.
 
+use rumormill_node::internal::files::PREVENTED;
 use rumormill_node::internal::is_log_file;
 
 use rumormill_node::internal::DROPPED_CALL_NOTE;
@@ -625,6 +626,15 @@ impl Timeline {
         }
     }
 
+    /// Makes a call the body of the last entry, if that is the crash which has prevented it.
+    fn push_prevented_call(&mut self, operation: &FileOperation) {
+        if let Some(Entry { event: Event::Life(_, Life::Crashes), body, .. }) = self.entries.last_mut() {
+            let mut call = operation.clone();
+            call.error = None;
+            *body = call.to_string().into();
+        }
+    }
+
     /// Adds a line about a lost change to the last entry, if that entry is a loss of writes.
     fn push_lost_change(&mut self, change: &str) {
         if let Some(Entry { event: Event::Life(_, Life::LosesWrites), body, .. }) = self.entries.last_mut() {
@@ -748,6 +758,9 @@ impl Observer for Timeline {
             TraceEvent::Stall { node, thread, call, lasts } => {
                 let text = describe_stall(thread, call, lasts);
                 self.push_note(now, node, Note::Stalls(lasts), Body::Text(&text));
+            }
+            TraceEvent::File(_, operation) if operation.error.as_deref() == Some(PREVENTED) => {
+                self.push_prevented_call(operation)
             }
             TraceEvent::File(node, operation) => self.push_file(now, node, operation),
             TraceEvent::Wait { node, waiter, awaited, since } => {

@@ -2,6 +2,7 @@
 
 use super::list::RoleList;
 use crate::base::hash::hash_of;
+use crate::node::files::has_files;
 use crate::node::library::wrappers::has_inexact_hash;
 use crate::node::{Context, Effect, EffectOf, Node, Outbox, QueuedEffect, SyncRequest};
 
@@ -101,6 +102,11 @@ impl<R: RoleList> Hosted<R> {
                 state,
                 timer: timer.map(embedding.timer),
             });
+        }
+
+        if const { has_files::<R>() } {
+            outer.files.marks.append(&mut self.outbox.files.marks);
+            outer.files.timer = self.outbox.files.timer.map(embedding.timer);
         }
 
         outer.receivers.append(&mut self.outbox.receivers);

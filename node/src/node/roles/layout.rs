@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::Role;
 use crate::base::id::labels::NodeLabels;
 use crate::base::id::{Members, NodeId, NodeSet};
-use crate::node::Node;
+use crate::node::{Files, Node};
 
 /// A function from the settings of a protocol to its roles.
 pub(crate) type ListRoles<C> = fn(&C) -> RoleLayout;
@@ -20,6 +20,7 @@ pub(super) struct RoleIds {
     name: &'static str,
     has_clients: bool,
     has_disk: bool,
+    files: Files,
     /// The range of the last role has no end.
     ids: Range<u32>,
     disk: DiskPath,
@@ -47,9 +48,9 @@ impl Eq for DiskPath {}
 
 impl RoleIds {
     pub(super) fn of<R: Role>(ids: Range<u32>) -> RoleIds {
-        let has_disk = size_of::<R::Durable>() > 0;
+        let has_disk = size_of::<R::Durable>() > 0 || R::FILES != Files::NONE;
         let disk = DiskPath { role: TypeId::of::<R>(), steps: Vec::new() };
-        RoleIds { name: R::NAME, has_clients: R::HAS_CLIENTS, has_disk, ids, disk }
+        RoleIds { name: R::NAME, has_clients: R::HAS_CLIENTS, has_disk, files: R::FILES, ids, disk }
     }
 
     /// Records that the durable state of this role is within a part of a larger one.
@@ -89,7 +90,14 @@ pub fn show_to_handlers(layout: &RoleLayout, id_count: u32) -> NodeLabels {
     NodeLabels::show_to_handlers(layout.to_names(id_count))
 }
 
-/// Returns the nodes of the roles that have no durable state.
+/// Returns the files of a node, which are those of its role if it has one.
+#[cfg(feature = "fs")]
+pub(crate) fn find_files<N: Node>(config: &N::Config, node: NodeId) -> Files {
+    let Some(RoleLayout(roles)) = RoleLayout::of::<N>(config) else { return N::FILES };
+    roles.iter().find(|role| role.ids.contains(&node.0)).map_or(Files::NONE, |role| role.files)
+}
+
+/// Returns the nodes of the roles that have neither durable state nor files.
 pub fn list_diskless_nodes(layout: &RoleLayout, id_count: u32) -> NodeSet {
     NodeSet::from_nodes(layout.0.iter().filter(|role| !role.has_disk).flat_map(|role| role.nodes(id_count)))
 }

@@ -9,6 +9,7 @@ use crate::base::id::{ClientId, Members, NodeId};
 use crate::base::time::Time;
 use crate::node::data_folder::{DataError, DataFolder, encode_state};
 use crate::node::driver::{Action, Driver};
+use crate::node::files::{Root, enter};
 use crate::node::log::LogLine;
 use crate::node::missing_durable::detect_missing_durable;
 use crate::node::roles::layout::{RoleLayout, show_role_names};
@@ -140,6 +141,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
         let _names = show_role_names::<N>(&self.config, names.len() as u32);
         self.has_folder = folder.is_some();
         let earlier_starts = folder.as_deref().map_or(0, DataFolder::starts);
+        let files = Root::of_served::<N>(folder.as_deref())?;
         let stored = match folder {
             Some(folder) => folder.load(&names[me.index()], names)?,
             None => N::Durable::default(),
@@ -157,6 +159,7 @@ impl<N: Node> ErasedNode for HostedNode<N> {
             Driver::start(config, stored, me, members, hash_of(&(seed, earlier_starts)), now)
         };
 
+        let _files = files.as_ref().map(enter);
         self.driver = Some(if self.has_folder { start_storing(start)? } else { start() });
         Ok(())
     }

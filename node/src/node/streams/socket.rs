@@ -2,13 +2,14 @@
 //! This module knows no packet.
 
 use std::io::{self, ErrorKind, Read as _};
-use std::task::{Poll, Waker};
+use std::task::{Poll, Waker, ready};
 
 use super::pipe::Pipe;
 use crate::base::id::NodeId;
 use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
 use crate::node::adapters::DetachedContext;
+use crate::node::files::wait_for_calls;
 use crate::node::tcp::{Connection, Endpoints, Failure, Flow, MAX_SEGMENT_BYTES, Phase};
 use crate::node::{Context, Node};
 
@@ -168,6 +169,7 @@ impl SocketCall<'_> {
     }
 
     pub fn poll_write(self, waker: &Waker, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        ready!(wait_for_calls(waker));
         let SocketCall { socket, mut connection, disturbance } = self;
         let Some(connection) = connection.take_if(|connection| !pipe_of(connection).is_shut_down) else {
             return Poll::Ready(Err(socket.to_error(socket.error.unwrap_or(ErrorKind::BrokenPipe))));

@@ -13,20 +13,20 @@ pub type SharedPage = Arc<Page>;
 
 pub static ZEROS: Page = [0; PAGE as usize];
 
-#[derive(Debug, Default)]
-pub(super) struct Image {
-    pub(super) size: u64,
+#[derive(Clone, Debug, Default)]
+pub struct Image {
+    pub size: u64,
     /// Pages by their number. Bytes beyond `size` are zero.
     pages: BTreeMap<u64, SharedPage>,
 }
 
 impl Image {
-    pub(super) fn page(&self, number: u64) -> &Page {
+    pub fn page(&self, number: u64) -> &Page {
         self.pages.get(&number).map_or(&ZEROS, |page| page)
     }
 
     /// Returns whether a page has been set, even if to zeros.
-    pub(super) fn has_page(&self, number: u64) -> bool {
+    pub fn has_page(&self, number: u64) -> bool {
         self.pages.contains_key(&number)
     }
 
@@ -34,8 +34,47 @@ impl Image {
         self.pages.insert(number, page);
     }
 
-    pub(super) fn list_pages(&self) -> impl Iterator<Item = u64> {
+    pub fn list_pages(&self) -> impl Iterator<Item = u64> {
         self.pages.keys().copied()
+    }
+
+    pub fn count_pages(&self) -> u64 {
+        self.pages.len() as u64
+    }
+
+    pub fn pages_in(&self, numbers: &Range<u64>) -> impl Iterator<Item = (u64, &Page)> {
+        self.pages.range(numbers.clone()).map(|(number, page)| (*number, &**page))
+    }
+
+    pub fn share_page(&self, number: u64) -> SharedPage {
+        self.pages.get(&number).map_or_else(|| share(&ZEROS), Arc::clone)
+    }
+
+    /// Reads from an offset up to the end, and returns the number of bytes.
+    pub fn read(&self, buffer: &mut [u8], offset: u64) -> usize {
+        let length = self.size.saturating_sub(offset).min(buffer.len() as u64) as usize;
+        let mut done = 0;
+        while done < length {
+            let at = offset + done as u64;
+            let rest = &self.page(at / PAGE)[(at % PAGE) as usize..];
+            let count = rest.len().min(length - done);
+            buffer[done..][..count].copy_from_slice(&rest[..count]);
+            done += count;
+        }
+        length
+    }
+
+    pub fn write(&mut self, mut bytes: &[u8], mut offset: u64) {
+        while !bytes.is_empty() {
+            let page = self.pages.entry(offset / PAGE).or_insert_with(|| Arc::new(ZEROS));
+            let rest = &mut Arc::make_mut(page)[(offset % PAGE) as usize..];
+            let count = rest.len().min(bytes.len());
+            rest[..count].copy_from_slice(&bytes[..count]);
+
+            bytes = &bytes[count..];
+            offset += count as u64;
+            self.size = self.size.max(offset);
+        }
     }
 
     /// Makes the whole pages among these bytes a hole. If they have no upper bound, cuts the file off.
@@ -47,10 +86,12 @@ impl Image {
         }
     }
 
-    pub(super) fn resize(&mut self, size: u64) {
+    pub fn resize(&mut self, size: u64) {
         drop(self.pages.split_off(&size.div_ceil(PAGE)));
         if let Some(page) = self.pages.get_mut(&(size / PAGE)) {
-            Arc::make_mut(page)[(size % PAGE) as usize..].fill(0);
+            // `fill` is a loop over bytes without the optimiser.
+            let end = (size % PAGE) as usize;
+            Arc::make_mut(page)[end..].copy_from_slice(&ZEROS[end..]);
         }
         self.size = size;
     }

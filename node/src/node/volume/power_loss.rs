@@ -167,7 +167,10 @@ impl<C: Cache> Volume<C> {
             if let Some(stream) = stream.as_deref_mut() {
                 self.prepare_write(file, &WHOLE_FILE)?;
                 let lost = LostChanges { first_step, updates: &updates };
-                self.change_content(file, |content| content.keep_random_writes(model, &lost, stream));
+                let tearing = self.tearing;
+                self.change_content(file, |content| {
+                    content.keep_random_writes(model, tearing, &lost, stream)
+                });
             }
             let bytes = self.change_opened(file, Content::restore)?;
             losses.extend(bytes.filter(|bytes| *bytes > 0).map(|bytes| (file, bytes)));

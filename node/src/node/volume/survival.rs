@@ -12,8 +12,21 @@ use super::image::{Image, PAGE, share, to_pages, to_whole_pages};
 use crate::base::rng::Stream;
 use crate::node::machine_settings::DiskModel;
 
-/// Number of bytes that the strict model writes atomically.
+/// Number of bytes in the sector of a usual disk.
 const SECTOR: usize = 512;
+
+/// The units in which the strict model keeps unsynced data.
+#[derive(Clone, Copy, Debug)]
+pub struct Tearing {
+    /// Number of bytes that are written atomically. It divides a page.
+    pub sector_bytes: usize,
+    /// A file that keeps a part of its growth ends at a multiple of so many bytes.
+    pub size_unit: u64,
+}
+
+impl Tearing {
+    pub(super) const USUAL: Tearing = Tearing { sector_bytes: SECTOR, size_unit: 1 };
+}
 
 type Versions = BTreeMap<u64, Vec<Version>>;
 
@@ -30,6 +43,7 @@ impl Content {
     pub(super) fn keep_random_writes(
         &mut self,
         model: DiskModel,
+        tearing: Tearing,
         lost: &LostChanges<'_>,
         stream: &mut Stream,
     ) {
@@ -55,7 +69,7 @@ impl Content {
 
         match model {
             DiskModel::Ordered => keep_pages(&mut self.durable, &versions, lost.first_step, stream),
-            DiskModel::Strict => keep_sectors(&mut self.durable, &versions, stream),
+            DiskModel::Strict => keep_sectors(&mut self.durable, &versions, tearing, stream),
         }
     }
 
@@ -129,18 +143,27 @@ fn keep_pages(image: &mut Image, versions: &Versions, first_lost_step: u64, stre
 }
 
 /// Keeps any sectors of any versions, and any part of the size.
-fn keep_sectors(image: &mut Image, versions: &Versions, stream: &mut Stream) {
+fn keep_sectors(image: &mut Image, versions: &Versions, tearing: Tearing, stream: &mut Stream) {
     let full_size = versions.values().flatten().map(|version| version.end).fold(image.size, u64::max);
-    let size =
-        if stream.below(2) == 0 { full_size } else { image.size + stream.below(full_size - image.size + 1) };
+    let mut size = full_size;
+    if stream.below(2) == 1 {
+        size = image.size + stream.below(full_size - image.size + 1);
+    }
+    if size < full_size {
+        size = image.size.max(size - size % tearing.size_unit);
+    }
+    let Tearing { sector_bytes, .. } = tearing;
     let is_torn = stream.below(3) > 0;
 
     for (number, versions) in versions {
         let mut page = *versions[versions.len() - 1].bytes;
-        for (index, sector) in page.chunks_mut(SECTOR).enumerate().filter(|_| is_torn) {
+        // A page has many tiny sectors, and those beyond the end need no draw.
+        let end = if sector_bytes < SECTOR { size.saturating_sub(number * PAGE).min(PAGE) } else { PAGE };
+        let torn_count = if is_torn { (end as usize).div_ceil(sector_bytes) } else { 0 };
+        for (index, sector) in page.chunks_mut(sector_bytes).enumerate().take(torn_count) {
             let source =
                 if stream.below(2) == 0 { image.page(*number) } else { &pick(versions, stream).bytes };
-            sector.copy_from_slice(&source[index * SECTOR..][..SECTOR]);
+            sector.copy_from_slice(&source[index * sector_bytes..][..sector_bytes]);
         }
         image.set_page(*number, share(&page));
     }

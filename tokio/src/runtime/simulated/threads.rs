@@ -12,10 +12,11 @@ use tokio::runtime::Builder;
 
 use super::panics::AllowedPanics;
 use crate::lock;
+use crate::runtime::share_files;
 
 const LOOKUPS: &str = "`tokio::net` cannot be simulated, and has looked up a real name. Use `Host::connect`";
 const FILES: &str = "`tokio::fs` cannot be simulated, and has used a real file. Keep the node's state in \
-    `Host::disk`, and read fixed files with `std::fs`";
+    `Host::disk` or `rumormill_node::fs`, and read fixed files with `std::fs`";
 const THREADS: &str = "another thread has woken a task, which cannot be simulated. Look for `thread::spawn`, \
     rayon, a timer that is not tokio's, or a channel or lock in a static. `spawn_blocking` works";
 
@@ -84,7 +85,9 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
     });
 
     let owner = Arc::clone(shared);
+    let enter_files = share_files();
     builder.on_thread_start(move || {
+        enter_files();
         OWNER.with(|cell| _ = cell.set(Arc::clone(&owner)));
         if let Ok(folder) = Path::new("/proc/thread-self").canonicalize() {
             _ = owner.thread.0.set(folder);

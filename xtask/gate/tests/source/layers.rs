@@ -178,7 +178,9 @@ fn the_simulator_and_the_layers_below_it_use_no_files_sockets_or_environment() {
         let path = &mention.path;
         let is_ambient =
             path[0] == "std" && path.get(1).is_some_and(|it| ["fs", "net", "env"].contains(&it.as_str()));
-        let is_real_host = ["node/stdio", "node/data_folder", "linux/"].iter().any(|it| file.starts_with(it));
+        let is_real_host = ["node/stdio", "node/data_folder", "node/fs/real", "node/fs/tests", "linux/"]
+            .iter()
+            .any(|it| file.starts_with(it));
         if is_ambient && !is_real_host {
             assert!(part_of(&parts, file).layer > 3, "{file} uses {}", path.join("::"));
         }

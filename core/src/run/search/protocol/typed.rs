@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use rumormill_node::internal::files::has_files;
 use rumormill_node::internal::{AmbientKind, RoleLayout};
 
 use super::missing_durable::{MissingDurable, probe_nodes};
@@ -69,6 +70,10 @@ impl<N: Node<Workload: Workload>> Protocol for Typed<N> {
 
     fn has_streams(&self) -> bool {
         N::FIND_STREAM_KERNEL.is_some()
+    }
+
+    fn has_files(&self) -> bool {
+        const { has_files::<N>() }
     }
 
     fn find_missing_durable(&self, scenario: &Scenario) -> Vec<MissingDurable> {

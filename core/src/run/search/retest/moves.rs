@@ -7,6 +7,7 @@ use super::pauses::{end_of, extend_storm, is_outage};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::{Span, Time};
+use crate::run::search::protocol::Protocol;
 use crate::scenario::Scenario;
 use crate::sim::deviations::{
     Deviation, DiskEvent, InjectionPointId, InjectionTarget, InputSource, Late, NodeOutage, Sent, When,
@@ -26,11 +27,13 @@ const NANOSECOND: Span = Span::from_nanos(1);
 /// The times of a run at which a fault is most likely to do harm, each with its node.
 #[derive(Default)]
 pub(super) struct Moments {
-    /// Late in a sync or a stall, and just after an answer.
+    /// Late in a sync or a stall, and just after an answer or a call on a file.
     of_work: Vec<(Time, NodeId)>,
     /// Just after a request or a message has been sent.
     of_sending: Vec<(Time, NodeId)>,
     last_sync_starts: IndexMap<NodeId, Time>,
+    /// Whether a fault can fall between any two calls on files, as it can for nodes in Rust.
+    has_gaps: bool,
 }
 
 impl Observer for Moments {
@@ -45,6 +48,7 @@ impl Observer for Moments {
                 self.of_work.push((late_in(start, now.since(start)), node));
             }
             TraceEvent::Stall { node, lasts, .. } => self.of_work.push((late_in(now, lasts), node)),
+            TraceEvent::File(node, _) if self.has_gaps => self.of_work.push((now + NANOSECOND, node)),
             TraceEvent::Response(_, _, node, _) => self.of_work.push((now + NANOSECOND, node)),
             TraceEvent::Invoke(_, _, node, ..) => self.of_sending.push((now + NANOSECOND, node)),
             TraceEvent::Deliver(envelope, _) => {
@@ -61,6 +65,10 @@ impl Observer for Moments {
 }
 
 impl Moments {
+    pub(super) fn of(protocol: &dyn Protocol) -> Moments {
+        Moments { has_gaps: protocol.has_files(), ..Moments::default() }
+    }
+
     /// Returns the times to which a fault of the scenario may move, the most promising first.
     ///
     /// Two orders alternate: the work since the last request before the fault, and all moments by their

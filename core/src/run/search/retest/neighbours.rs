@@ -418,7 +418,7 @@ impl<'a> Search<'a> {
     fn list_times(&mut self, base: &Scenario, index: usize) -> &[Time] {
         self.fault_times.entry((stable_hash(base), index)).or_insert_with(|| {
             let mut without = base.clone();
-            let mut moments = Moments::default();
+            let mut moments = Moments::of(self.protocol);
             let fault = without.faults.remove(index);
             self.run_count += 1;
             self.protocol.run(&without, None, Some(&mut moments));

@@ -3,9 +3,11 @@
 
 use super::Walks;
 use super::style::{draw_between, draw_share};
+use crate::base::byte_size::ByteSize;
 use crate::base::id::{NodeId, NodeSet};
 use crate::base::ratio::Chance;
 use crate::base::rng::Stream;
+use crate::sim::fault::machine::FullDisk;
 use crate::sim::fault::table::KindRow;
 use crate::sim::fault::{
     DiskFault, FaultKind, Group, NemesisKind, Outage, Partition, draw_extreme_skew, draw_kind,
@@ -18,6 +20,9 @@ const BACKGROUND_SHARE: f64 = 0.3;
 
 /// The share of walks that have wrong clocks throughout, while no node has read its wall clock.
 const DRIFT_SHARE: f64 = 0.15;
+
+/// The most bytes that still fit on a disk that a turn has filled.
+const MAX_FREE_BYTES: f64 = 32_768.0;
 
 /// The fewest nodes of which a majority can do without one.
 pub(super) const MIN_VOTERS: usize = 3;
@@ -47,6 +52,8 @@ pub(super) enum Move {
     /// Pauses all other nodes until a timer fires, so that any node can win a race.
     AwaitTimer,
     SlowSync,
+    /// Leaves the files of a node room for a few bytes or a few blocks.
+    FillDisk,
     /// Replaces a fault that the nemesis could draw.
     Drawn(NemesisKind),
     /// Makes the clock of a node as wrong as the nemesis could, and sets the previous one right.
@@ -115,6 +122,7 @@ impl Move {
             NemesisKind::Pause => vec![Move::Pause, Move::AwaitTimer],
             NemesisKind::Suspend => vec![Move::Suspend],
             NemesisKind::SlowSync => vec![Move::SlowSync],
+            NemesisKind::FullDisk => vec![Move::FillDisk],
             NemesisKind::Skew
             | NemesisKind::Disk
             | NemesisKind::Reset
@@ -154,7 +162,8 @@ impl Move {
             | Move::TakeDown(_)
             | Move::Pause
             | Move::Suspend
-            | Move::SlowSync => Ending::AtSomeTurn,
+            | Move::SlowSync
+            | Move::FillDisk => Ending::AtSomeTurn,
         }
     }
 
@@ -208,6 +217,10 @@ impl Move {
                 FaultKind::Pause(walks.select(|other| other != awake))
             }
             Move::SlowSync => to_slow_sync(walks, own(), draw_between(0.05, 0.5, stream)),
+            Move::FillDisk => {
+                let free = ByteSize::from_bytes(draw_between(0.5, MAX_FREE_BYTES, stream) as u64);
+                FaultKind::FullDisk(FullDisk { nodes: own(), free: Some(free), refuses_appends: false })
+            }
             Move::Drawn(kind) => draw_kind(kind, &walks.scenario.members(), stream),
             Move::JumpClock => draw_extreme_skew(own(), stream),
             Move::Burst | Move::Depose => return None,

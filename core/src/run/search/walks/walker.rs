@@ -413,8 +413,18 @@ impl Course<'_> {
         if cluster.has_read_wall_clock() {
             self.style.moves.append(&mut self.style.deferred_moves);
         }
-        let chosen = self.draw_move(stream);
+        let mut chosen = self.draw_move(stream);
         let mut targets = self.draw_targets(cue, stream);
+        if let Cue::Step { step, .. } = cue
+            && step.uses_files
+            && let Some(restart) = self.draw_restart(stream)
+        {
+            chosen = restart;
+            targets = Targets {
+                node: step.node,
+                peer: if targets.node == step.node { targets.peer } else { targets.node },
+            };
+        }
         if chosen == Move::Wipe {
             targets.node = self.style.wiped;
         }
@@ -465,6 +475,14 @@ impl Course<'_> {
             moves.retain(|allowed| (allowed.ending() == Ending::AtOnce) == has_outage);
         }
         stream.pick_one(&moves)
+    }
+
+    /// Draws a restart for half of the turns between two calls on files, if this walk has any.
+    /// No other fault gains from that exact moment.
+    fn draw_restart(&self, stream: &mut Stream) -> Option<Move> {
+        let mut restarts = self.style.moves.clone();
+        restarts.retain(|allowed| matches!(allowed, Move::Restart(_) | Move::RestartAll(_)));
+        if restarts.is_empty() || stream.below(2) == 0 { None } else { Some(stream.pick_one(&restarts)) }
     }
 
     /// Begins the fault of a move, and ends it unless it lasts beyond its turn, which has this key.

@@ -16,6 +16,12 @@ impl<N: Node<Workload: Workload>> Cluster<N> {
         self.begin(FaultKind::Crash(single_node(node)));
     }
 
+    /// Kills the process of a node. Unlike a crash, that keeps its unsynced writes.
+    #[track_caller]
+    pub fn kill(&mut self, node: u32) {
+        self.begin(FaultKind::Kill(single_node(node)));
+    }
+
     /// Takes a node down and erases its disk.
     #[track_caller]
     pub fn wipe(&mut self, node: u32) {

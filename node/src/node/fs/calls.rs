@@ -1,0 +1,80 @@
+//! The calls of a handler, in the form in which its simulated disk performs them later.
+
+use std::sync::Arc;
+
+use super::file::SyncScope;
+use crate::node::file_operation::{FileCall, FileOperation};
+use crate::node::program_disks::SyncOutcome;
+use crate::node::volume::{Entry, Inode, NameChange};
+
+/// A call that has changed or synced a file, or that observers should see.
+#[derive(Debug)]
+pub struct Call {
+    /// `None` if observers do not see it.
+    pub name: Option<FileCall>,
+    /// The paths as reports write them. Only a renaming has the second one.
+    pub(super) path: Arc<str>,
+    pub(super) new_path: Option<Arc<str>>,
+    pub(super) work: Work,
+}
+
+#[derive(Debug)]
+pub(super) enum Work {
+    Edit(Edit),
+    Sync {
+        inode: Inode,
+        scope: SyncScope,
+        outcome: SyncOutcome,
+        timing: CallTiming,
+    },
+    Close(Inode),
+    /// The disk was full.
+    Refusal,
+    Read,
+}
+
+#[derive(Debug)]
+pub(super) enum Edit {
+    CreateFile(Entry),
+    CreateFolder(Entry),
+    Names(NameChange, Vec<Entry>),
+    Write { file: Inode, offset: u64, bytes: Vec<u8> },
+    Resize { file: Inode, size: u64 },
+}
+
+/// How a call takes time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CallTiming {
+    /// It changes a file or a name, so a crash just before it leaves another state.
+    Change,
+    /// The node waits until this sync has finished.
+    BlockingSync,
+    /// The node goes on during this sync.
+    BackgroundSync,
+    /// It takes no time.
+    Instant,
+}
+
+impl Call {
+    /// Returns how the call takes time.
+    pub fn timing(&self) -> CallTiming {
+        match self.work {
+            Work::Edit(_) if self.name.is_some() => CallTiming::Change,
+            Work::Sync { timing, .. } => timing,
+            Work::Edit(_) | Work::Close(_) | Work::Refusal | Work::Read => CallTiming::Instant,
+        }
+    }
+
+    /// Returns what observers see when the call begins.
+    pub fn to_operation(&self) -> Option<FileOperation> {
+        let mut operation = FileOperation::new(self.name?, self.path.to_string());
+        operation.new_path = self.new_path.as_deref().map(str::to_owned);
+        match &self.work {
+            Work::Edit(Edit::Write { bytes, .. }) => operation.bytes = Some(bytes.len() as u64),
+            Work::Edit(Edit::Resize { size, .. }) => operation.bytes = Some(*size),
+            Work::Refusal => operation.error = Some("ENOSPC".to_owned()),
+            Work::Edit(_) | Work::Sync { .. } | Work::Close(_) | Work::Read => {}
+        }
+        Some(operation)
+    }
+}

@@ -1,0 +1,40 @@
+//! Lets the tasks of an async node wait for their simulated disk. With real files, nothing here has an effect.
+
+use std::task::{Poll, Waker};
+
+use super::root::with_view;
+
+/// Returns the number of the running handler's calls that its disk has yet to perform.
+pub fn count_calls() -> usize {
+    with_view(|view| view.calls.len()).unwrap_or(0)
+}
+
+/// Makes a task wait for a later handler, if the disk has yet to perform any calls.
+///
+/// A write to a stream needs this. Its bytes cannot be held back like a message, because the kernel sends
+/// them even during a sync, and after a kill.
+pub fn wait_for_calls(waker: &Waker) -> Poll<()> {
+    if count_calls() == 0 {
+        return Poll::Ready(());
+    }
+    with_view(|view| view.writers.push(waker.clone()));
+    Poll::Pending
+}
+
+/// Returns whether [`wait_for_calls`] has left a task waiting, so that the node needs another handler.
+pub fn has_waiting_writers() -> bool {
+    with_view(|view| !view.writers.is_empty()).unwrap_or(false)
+}
+
+/// Wakes the tasks whose calls or syncs have finished. Call it when a handler begins.
+pub fn wake_tasks() {
+    let wakers = with_view(|view| {
+        let mut wakers = std::mem::take(&mut view.writers);
+        let synced = view.sync_waiters.extract_if(..=view.finished_syncs, |_, _| true);
+        wakers.extend(synced.map(|(_, waker)| waker));
+        wakers
+    });
+    for waker in wakers.unwrap_or_default() {
+        waker.wake();
+    }
+}

@@ -1,0 +1,201 @@
+//! The files in memory as one incarnation of a node sees them, with the results and errors of Linux.
+//!
+//! Each call takes effect here at once, and is listed for the disk. A crash discards the whole view, so what
+//! destructors do to it is lost. This module does not know what is durable.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Waker;
+
+use super::calls::{Call, Edit, Work};
+use super::faults::{DiskFaults, Errno};
+use super::file::LockKind;
+use super::listing::Kind;
+use super::settings::Settings;
+use super::tree::{ROOT_PATH, Tree};
+use super::{FileType, Metadata};
+use crate::base::rng::Key;
+use crate::base::text::format_thousands;
+use crate::node::file_operation::FileCall;
+use crate::node::volume::{Cache as _, Image, Inode, PAGE, ROOT};
+
+mod names;
+mod open_file;
+mod paths;
+
+#[derive(Clone)]
+pub(super) struct SharedView(Arc<Mutex<View>>);
+
+impl SharedView {
+    pub(super) fn lock(&self) -> MutexGuard<'_, View> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+pub(super) struct View {
+    settings: Settings,
+    /// The key for the order in which folders list their entries.
+    listing_key: Key,
+    tree: Tree,
+    usages: BTreeMap<Inode, Usage>,
+    /// The last number of a file, a folder or a handle.
+    pub(super) last_number: u64,
+    /// The pages of all files, and one more for each file and folder.
+    used_pages: u64,
+
+    /// Whether a disk takes the calls. Otherwise they are not listed, and syncs finish at once.
+    pub(super) has_disk: bool,
+    pub(super) calls: Vec<Call>,
+    /// The paths that have lost a change in a power loss, and have not been read since.
+    pub(super) unread_losses: BTreeSet<String>,
+    pub(super) faults: DiskFaults,
+    /// Whether a fault has made a call fail.
+    pub(super) has_met_fault: bool,
+    pub(super) is_over_limit: bool,
+
+    begun_syncs: u64,
+    pub(super) finished_syncs: u64,
+    /// The tasks that wait for a sync, by its number from 1.
+    pub(super) sync_waiters: BTreeMap<u64, Waker>,
+    /// The tasks that write to a stream once the disk has performed all calls.
+    pub(super) writers: Vec<Waker>,
+}
+
+/// What the view knows of a file or a folder besides its content.
+#[derive(Debug, Default)]
+struct Usage {
+    /// Its present or last path, as reports write it.
+    path: Arc<str>,
+    /// The number of its names and handles.
+    reference_count: u32,
+    /// The locks on it, by the numbers of their handles.
+    locks: BTreeMap<u64, LockKind>,
+    /// Whether a sync has failed since its last write. Linux then takes its pages for clean.
+    has_dropped_writes: bool,
+}
+
+impl View {
+    /// Creates a view of all that has a name in `tree`. New files get numbers above `last_number`.
+    pub(super) fn new(settings: Settings, listing_key: Key, mut tree: Tree, last_number: u64) -> View {
+        let mut usages: BTreeMap<Inode, Usage> = BTreeMap::new();
+        for (inode, path) in tree.list_paths(ROOT, ROOT_PATH.into()) {
+            usages.entry(inode).or_insert(Usage { path, ..Usage::default() }).reference_count += 1;
+        }
+        tree.folders.retain(|folder, _| usages.contains_key(folder));
+        tree.files.retain(|file, _| usages.contains_key(file));
+
+        View {
+            used_pages: usages.len() as u64 + tree.files.values().map(Image::count_pages).sum::<u64>(),
+            settings,
+            listing_key,
+            tree,
+            usages,
+            last_number,
+            has_disk: false,
+            calls: Vec::new(),
+            unread_losses: BTreeSet::new(),
+            faults: DiskFaults::default(),
+            has_met_fault: false,
+            is_over_limit: false,
+            begun_syncs: 0,
+            finished_syncs: 0,
+            sync_waiters: BTreeMap::new(),
+            writers: Vec::new(),
+        }
+    }
+
+    pub(super) fn without_disk(settings: Settings) -> View {
+        View::new(settings, Key::new(0, "listing"), Tree::new(), ROOT)
+    }
+
+    pub(super) fn into_shared(self) -> SharedView {
+        SharedView(Arc::new(Mutex::new(self)))
+    }
+
+    fn take_number(&mut self) -> u64 {
+        self.last_number += 1;
+        self.last_number
+    }
+
+    fn usage(&mut self, inode: Inode) -> &mut Usage {
+        self.usages.get_mut(&inode).expect("a name or a handle keeps it")
+    }
+
+    fn path_of(&self, inode: Inode) -> Arc<str> {
+        Arc::clone(&self.usages[&inode].path)
+    }
+
+    fn to_metadata(&self, inode: Inode) -> Metadata {
+        match self.tree.files.get(&inode) {
+            Some(image) => Metadata { file_type: FileType(Kind::File), length: image.size },
+            None => Metadata { file_type: FileType(Kind::Folder), length: PAGE },
+        }
+    }
+
+    /// Applies a call to this view, and lists it for the disk.
+    fn record(&mut self, call: Call) {
+        if let Work::Edit(edit) = &call.work {
+            self.tree.apply(edit);
+        }
+        if self.has_disk {
+            self.calls.push(call);
+        }
+    }
+
+    /// Records a call that has one path, and that observers see.
+    fn record_on(&mut self, path: Arc<str>, name: FileCall, work: Work) {
+        self.record(Call { name: Some(name), path, new_path: None, work });
+    }
+
+    /// Records a call that does not fit on the disk, and returns its error.
+    fn refuse(&mut self, path: Arc<str>, name: FileCall) -> io::Error {
+        self.has_met_fault = true;
+        self.record_on(path, name, Work::Refusal);
+        Errno::NoSpace.to_error()
+    }
+
+    fn resize(&mut self, file: Inode, size: u64) {
+        let name = match size.cmp(&self.tree.size_of(file)) {
+            std::cmp::Ordering::Less => Some(FileCall::Truncate),
+            std::cmp::Ordering::Equal => None,
+            std::cmp::Ordering::Greater => Some(FileCall::Extend),
+        };
+
+        self.used_pages -= self.tree.files[&file].count_pages();
+        let work = Work::Edit(Edit::Resize { file, size });
+        self.record(Call { name, path: self.path_of(file), new_path: None, work });
+        self.used_pages += self.tree.files[&file].count_pages();
+    }
+
+    /// Counts new pages of the file or folder at `path`.
+    ///
+    /// # Panics
+    /// If they exceed the limit. A node could hide an error, and its run would then test nothing.
+    fn take_pages(&mut self, path: &str, count: u64) -> io::Result<()> {
+        if self.used_pages + count <= self.settings.max_bytes / PAGE {
+            self.used_pages += count;
+            return Ok(());
+        }
+
+        self.is_over_limit = true;
+        assert!(
+            std::thread::panicking(),
+            "with {path}, the node's files exceed the limit of {} bytes in memory. Look for a file that is never \
+             cut or removed, or raise the limit with `Files::max_size`",
+            format_thousands(self.settings.max_bytes)
+        );
+        Err(Errno::NoSpace.to_error())
+    }
+
+    /// Drops a name or a handle, and frees what has neither.
+    fn release(&mut self, inode: Inode) {
+        let usage = self.usage(inode);
+        usage.reference_count -= 1;
+        if usage.reference_count == 0 {
+            self.usages.remove(&inode);
+            self.used_pages -= 1 + self.tree.files.get(&inode).map_or(0, Image::count_pages);
+            self.tree.forget(inode);
+        }
+    }
+}
