@@ -129,9 +129,9 @@ enum Colour {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run one scenario, and check the result.
+    /// Simulate the one run that a scenario or saved failure describes.
     Run(run::Args),
-    /// Check a history that Jepsen or another tool has recorded.
+    /// Give a verdict on a history that another tool has recorded.
     Judge(judge::Args),
     /// Print a run event by event.
     Replay(replay::Args),
@@ -147,7 +147,7 @@ enum Command {
     /// It measures how fast the system recovers, runs many seeds with faults that react to what the nodes do,
     /// and shrinks each different failure.
     Hunt(Box<hunt::Args>),
-    /// Test a program with the faults and load that you choose.
+    /// Test nodes with exactly the faults and load of your options.
     Test(Box<test::Args>),
     /// Run saved failures as regression tests.
     ///
@@ -169,7 +169,7 @@ enum Command {
     Compare(compare::Args),
     /// Find the smallest scenario that fails for the same reason.
     Shrink(shrink::Args),
-    /// Check a system file, or print a scenario with all defaults.
+    /// Validate a scenario or a system file, without running it.
     Check(check::Args),
     /// Create a system file, a scenario, a Rust crate, or the examples.
     New(new::Args),

@@ -23,6 +23,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
 
 const AFTER_HELP: &str = "\
 `rumormill COMMAND -h` lists the main options, and `--help` explains all.
+The manual begins at docs/README.md in the repository of rumormill.
 
 Exit codes: 0 as expected; 1 something failed; 2 verdict unknown;
 3 not deterministic; 64 wrong usage; 65 bad scenario; 70 internal error;
@@ -58,7 +59,8 @@ pub(super) fn format_first_steps(program: &str) -> String {
         "\
 Start here:
   {program} run quickstart           simulate 25 nodes with a partition
-  {program} new --crate my-node      write and test a node in Rust"
+  {program} new --crate my-node      write and test a node in Rust; for async
+                                     code, add --example tokio"
     );
     if !CAN_RUN_PROGRAMS {
         return for_rust + "\n";
@@ -156,7 +158,8 @@ pub(super) fn shorten_pages(mut command: Command) -> Command {
 fn shorten_option(arg: Arg, main_options: Option<&str>) -> Arg {
     let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
     let position = match (arg.get_long(), main_options) {
-        (None, _) => arg.is_required_set().then_some(0),
+        // What follows `--` belongs to the tested program.
+        (None, _) => (!arg.is_last_set()).then_some(0),
         (Some("help" | "color"), _) | (Some("verbose"), None) => None,
         (Some(long), Some(options)) => options.split(' ').position(|option| option == long),
         (Some(_), None) => Some(arg.get_display_order()),
@@ -200,6 +203,15 @@ mod tests {
             let (_, rest) = page.split_once("\nOptions:\n").unwrap();
             let first = rest.split_whitespace().find_map(|word| word.strip_prefix("--"));
             assert_eq!(first, options.split(' ').next(), "{page}");
+        }
+    }
+
+    #[test]
+    fn short_pages_name_optional_arguments() {
+        let mut program = shorten_pages(super::super::command());
+        for (name, argument) in [("hunt", "[SCENARIO]"), ("serve", "[PROTOCOL]"), ("check", "[SCENARIO]")] {
+            let page = program.find_subcommand_mut(name).unwrap().render_help().to_string();
+            assert!(page.contains(&format!("{name} [OPTIONS] {argument}\n")), "{page}");
         }
     }
 

@@ -60,8 +60,8 @@ const ALL_KEPT: &str = "; all failures were kept";
 const EXAMPLES: &str = "\
 Examples:
   rumormill hunt                             # 5 minutes, with ./rumormill.toml
+  rumormill hunt storm.json --for 1m         # the nodes of a scenario
   rumormill hunt --seed random --for 1h --fail-fast --junit hunt.xml
-  rumormill hunt my.json --for 1m
   rumormill hunt -w broadcast --bin ./node.py --virtual --for 1m
   rumormill hunt --for 1h --shard 1/4 --out part-1";
 

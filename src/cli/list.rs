@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::io::Write;
 
+use super::load::describe_rust_only_workload;
 use super::{CliResult, Failure, builtin, fault_tolerance, print};
 use crate::base::text::truncate_chars;
 use crate::registry::Protocols;
@@ -54,7 +55,12 @@ pub(super) fn list(protocols: &Protocols, args: &Args, terminal: Terminal, out: 
             sections.retain(|section| section.name == name);
         }
         Some(name) => {
-            check_name(&sections, name)?;
+            if let Err(unknown) = check_name(&sections, name) {
+                let text = describe_rust_only_workload(name).ok_or(unknown)?;
+                print(out, &(wrap(&text, terminal.width).join("\n") + "\n"))?;
+                return Ok(0);
+            }
+
             for section in &mut sections {
                 section.items.retain(|item| item.name == name);
             }

@@ -601,23 +601,29 @@ pub(super) fn unknown_protocol(protocols: &Protocols, name: &str) -> ScenarioErr
 
 /// Returns the error for a workload that no protocol serves.
 pub(super) fn unknown_workload(protocols: &Protocols, name: &str) -> ScenarioError {
-    if name == "convergence" {
-        let text = "the workload `convergence` is only for nodes in Rust, which supply its types. To compare the \
-                    replicas of a program, write a system file with a check that has `equal = true` \
-                    (docs/guides/crdts.md)";
-        return ScenarioError::at("", text);
-    }
-
-    if [Channel::NAME, ReplicatedLog::NAME].contains(&name) {
-        let text = format!(
-            "the workload `{name}` is only for your own nodes in Rust, whose events it judges \
-             (docs/reference/workloads.md)"
-        );
+    if let Some(text) = describe_rust_only_workload(name) {
         return ScenarioError::at("", text);
     }
 
     let names: Vec<_> = protocols.one_for_each_workload().map(|entry| entry.workload).collect();
     ScenarioError::unknown_name("workload", name, &names)
+}
+
+/// Explains a workload of the library that no built-in protocol serves. Returns `None` for other names.
+pub(super) fn describe_rust_only_workload(name: &str) -> Option<String> {
+    if name == "convergence" {
+        let text = "the workload `convergence` is only for nodes in Rust, which supply its types. To compare the \
+                    replicas of a program, write a system file with a check that has `equal = true` \
+                    (docs/guides/crdts.md)";
+        return Some(text.to_owned());
+    }
+
+    [Channel::NAME, ReplicatedLog::NAME].contains(&name).then(|| {
+        format!(
+            "the workload `{name}` is only for your own nodes in Rust, whose events it judges \
+             (docs/reference/workloads.md)"
+        )
+    })
 }
 
 /// Rejects `--set protocol.NAME...` or `--set workload.NAME...` if NAME is not the scenario's protocol or

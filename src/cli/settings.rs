@@ -131,7 +131,8 @@ impl ScenarioArgs {
             let to_failure = || Failure::usage(unknown_protocol(protocols, name).with_position("--protocol"));
             return Ok(protocols.find(name).ok_or_else(to_failure)?.workload);
         }
-        let text = "no workload is given; add --workload NAME (`list` shows them), or describe your servers in rumormill.toml (`new --system`)";
+        let text = "no workload is given; add --workload NAME (`list` shows them), or describe your \
+                    servers in rumormill.toml (`new --system`). For a scenario, use `hunt FILE` or `run FILE`";
         Ok(protocols.own_default().ok_or_else(|| Failure::usage(text))?.workload)
     }
 

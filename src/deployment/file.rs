@@ -98,11 +98,32 @@ fn to_json(bytes: Vec<u8>, lines: &mut BTreeMap<String, usize>) -> Result<String
         Ok(table) => converter.convert_table(table.get_ref(), ""),
         Err(error) => {
             let line = converter.record("", error.span().map_or(0, |span| span.start));
-            let quote =
-                truncate_chars(text.lines().nth(line - 1).unwrap_or_default().trim(), MAX_QUOTED_CHARS);
-            Err(ScenarioError::at("", format!("this is not TOML: {}\n  {quote}", error.message())))
+            let content = text.lines().nth(line - 1).unwrap_or_default();
+            let quote = truncate_chars(content.trim(), MAX_QUOTED_CHARS);
+            let hint = describe_lookalike(content).unwrap_or_default();
+            Err(ScenarioError::at("", format!("this is not TOML: {}{hint}\n  {quote}", error.message())))
         }
     }
+}
+
+/// Returns a hint at the first character of a line that only looks like a space or a quote of TOML.
+/// Text from a web page often has one, and the quoted line then seems to be right.
+fn describe_lookalike(line: &str) -> Option<String> {
+    for (index, c) in line.chars().enumerate() {
+        let (name, remedy) = match c {
+            '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => {
+                ("a space or mark without width", "delete it")
+            }
+            '‘'..='‟' => ("a typographic quote", "replace it with a plain one"),
+            _ if c.is_whitespace() && !c.is_ascii() => ("a special space", "replace it with a plain one"),
+            _ => continue,
+        };
+
+        let column = index + 1;
+        let code = u32::from(c);
+        return Some(format!(". Column {column} has {name} (U+{code:04X}); unless it is data, {remedy}"));
+    }
+    None
 }
 
 struct Converter<'a> {

@@ -49,6 +49,7 @@ mod forgiven;
 mod generated_files;
 #[cfg(unix)]
 mod growth;
+mod hints;
 mod histories;
 mod hosts;
 mod interrupted;
