@@ -129,7 +129,7 @@ fn a_pass_of_nodes_in_rust_is_thin_until_the_shards_have_a_hundred_runs() {
     assert_says(
         &hunt("--seeds 0..3 --out first"),
         0,
-        &["3 runs · thin: fewer than 100 runs", "Hunt for longer"],
+        &["3 runs · low coverage: fewer than 100 runs", "Hunt for longer"],
     );
     assert_eq!(hunt("--seeds 3..100 --out second --json").json()["thin"], true);
 

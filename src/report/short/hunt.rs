@@ -135,13 +135,13 @@ fn name_way(way: &Finding, smallest: &Finding) -> String {
     }
 }
 
-/// Returns words such as "thin: 12 % of steps tried", or none unless the pass is thin.
+/// Returns words such as "low coverage: 12 % of steps tried", or none unless the pass is thin.
 fn describe_thinness(result: &HuntResult) -> String {
     match result.reached.steps.to_percent() {
         _ if !result.is_thin() => String::new(),
-        _ if result.system.is_none() => format!("thin: fewer than {MIN_RUNS_OF_RUST_NODES} runs"),
-        100 => "thin: some strategies had no run".to_owned(),
-        percent => format!("thin: {percent} % of steps tried"),
+        _ if result.system.is_none() => format!("low coverage: fewer than {MIN_RUNS_OF_RUST_NODES} runs"),
+        100 => "low coverage: some strategies had no run".to_owned(),
+        percent => format!("low coverage: {percent} % of steps tried"),
     }
 }
 
@@ -303,7 +303,7 @@ fn list_rows(result: &HuntResult) -> Vec<Row> {
         ("not compared", describe_untested_runs(result)),
         ("each run", result.settings.as_ref().map(|settings| describe_settings(settings, reach))),
         ("not tried", describe_untried(result)),
-        ("thin", advise_on_few_runs(result)),
+        ("coverage", advise_on_few_runs(result)),
         ("no verdict", describe_unknown_runs(result)),
     ];
 

@@ -75,11 +75,11 @@ fn a_pass_is_thin_until_each_strategy_has_had_a_run_in_some_shard() {
     let Some(workspace) = planted("index") else { return };
     let options = "--system index.toml --nemesis kill";
     let first = hunt(&workspace, &format!("{options} --seeds 0..1 --out part-1"));
-    assert_says(&first, 0, &["no failure in 1 run · thin: ", "restarts", "(no run yet)"]);
+    assert_says(&first, 0, &["no failure in 1 run · low coverage: ", "restarts", "(no run yet)"]);
     assert_says(&hunt(&workspace, &format!("{options} --seeds 1..8 --out part-2")), 0, &[]);
 
     let merged = workspace.shell("$RUMORMILL merge part-1 part-2 --out all");
-    assert!(merged.code == 0 && !merged.contains("thin") && !merged.contains("no run yet"), "{merged:?}");
+    assert!(merged.code == 0 && !merged.contains("coverage") && !merged.contains("no run yet"), "{merged:?}");
     let stored: Value = serde_json::from_str(&workspace.read("all/hunt.json")).unwrap();
     assert_eq!([&stored["thin"], &stored["idle_strategies"]], [&json!(false), &json!([])]);
 }
