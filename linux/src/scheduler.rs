@@ -3,6 +3,10 @@
 //!
 //! No thread ever sleeps in the kernel. Sleeps and futexes are emulated, and any other call that may block is
 //! attempted (`attempts`). The layers above see a thread only as a [`Caller`](caller::Caller).
+//!
+//! Real time may notice that a thread spins, but must not decide where it stops, so `spins` parks it at a
+//! state that depends only on its loop. Virtual ids exceed all real ones (`real_ids`), so none can name a
+//! real process.
 
 use std::io;
 

@@ -3,6 +3,10 @@
 //!
 //! The kernel allows ptrace requests for a process only from the thread that began to trace it.
 //! All times are nanoseconds of virtual time.
+//!
+//! `turns` notices that the filter has stopped a thread, and `dispatch` passes its call to the owner that the
+//! table names. For a `write`, `descriptors` asks the disk and then the network whether the descriptor is
+//! theirs. Nodes are forked from a template at its `fork_point`, and `waiters` explains a node that hangs.
 
 use std::io;
 use std::net::SocketAddr;

@@ -3,6 +3,9 @@
 //!
 //! This module sends the requests of a flow in order, and logs in when that is needed.
 //! It knows nothing of the simulator.
+//!
+//! Faults and diagrams need no special case for it. Only this process fills in kept values and variables, so
+//! no scenario contains a secret.
 
 use std::ffi::OsString;
 use std::io::{self, Write};

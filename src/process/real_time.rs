@@ -9,6 +9,18 @@
 //! One thread runs the cluster. Each pipe has a thread of its own, so a process that does not read or write
 //! blocks nothing else. All nodes end with the run, even if the run fails. [`Guard`](super::Guard) decides
 //! what happens to the processes that the nodes have started.
+//!
+//! # Why this is not a mode of the simulator
+//!
+//! The simulator knows the effects of a handler before it takes the next event, whereas a process answers at
+//! any time. Each of these differences would need a second mode there, some on the path of every message:
+//!
+//! - Nodes use the network before time 0, until all have answered `init` and `topology`.
+//! - A delivery fails if stdin is full or the process has exited.
+//! - The sender of a message may be a client or a service, to which no fault of a link applies.
+//! - Pipes have real delays, and no message may arrive early.
+//! - After a kill, queued inputs wait for the answer to `init`.
+//! - A busy process runs for a millisecond at a time, and not for one input.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

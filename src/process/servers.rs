@@ -5,6 +5,10 @@
 //! share a [`Site`]. The servers start in a simulation of their own (`boot`). The scenario's time 0 is its
 //! end, so its times do not depend on how long a start takes. Clients, their packets, and all packets before
 //! time 0 are events of an agenda, which the simulator merges with its own queue.
+//!
+//! `preparation` runs `requests` and `prepare` before the boot. During the load, `faults` and `stops` carry
+//! out actions and signals. In the end, `examination` runs the checks and probes, and `recovery` judges the
+//! probes. Only `Servers` steps a node.
 
 use std::fmt::Display;
 use std::sync::Mutex;

@@ -1,7 +1,6 @@
 //! Finds the error in the last lines of a program's log, and chooses the lines that a report quotes.
 //!
-//! This module knows how runtimes print errors and stack traces, but no program. docs/reference/logs.md
-//! states its rules.
+//! This module knows how runtimes print errors and stack traces, but no program.
 
 /// Words that mark an error, besides those that end in "Error" or "Exception".
 const ERROR_WORDS: [&str; 9] =

@@ -28,6 +28,10 @@
 //! The modules: `stream`, `vector` and `disk` store values; `message` defines the messages; `peer` stores
 //! what is known of each peer; `incoming`, `outgoing` and `missing_values` receive, send and request values;
 //! `roles` chooses hubs and tracks suspected nodes; `schedule` decides when a node sends to its hub.
+//!
+//! Bringing all values to n nodes takes 2n - 2 messages a period on any tree. A star has the fewest hops, and
+//! so allows the longest period for a given latency. Relay sends fewer still, because a node without new
+//! values is silent. A third copy of each value from the start would cost one more message for each.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;

@@ -1,5 +1,8 @@
 //! Decides the verdict of one run, and builds its [`Summary`].
 //! It does not know who has asked for the run, or how its scenario was found.
+//!
+//! `pipeline` calls the stages in order. `summary` asks the judge, `patience` waits for what is only late,
+//! `recovery` sends further requests, and `warnings` says why a pass proves little.
 
 pub(crate) mod fault_effects;
 pub(crate) mod figures;

@@ -1,5 +1,8 @@
 //! Many runs of one scenario: searches for a failure, for a smaller one, and for its cause.
 //! A search knows no node type. It runs scenarios through [`protocol`], and never judges one itself.
+//!
+//! Commands and tests share three answers: `plan` says what a seed runs, `finding` what is saved of a shrunk
+//! failure, and `retest` whether a saved failure is fixed.
 
 pub(crate) mod advice;
 pub(crate) mod anchors;

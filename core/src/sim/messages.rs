@@ -4,6 +4,9 @@
 //!
 //! All steps are here. The models that they ask for delays and losses are `network`, `bandwidth`,
 //! `faults::injection`, and those in `maelstrom`.
+//!
+//! The fate of a message is decided when it is sent, except for what depends on its receiver or on cuts. Each
+//! message ends as a `Deliver` or a `Drop` event. Digests, traces and figures have no other source.
 
 use std::borrow::Borrow;
 

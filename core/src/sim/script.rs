@@ -2,6 +2,9 @@
 //!
 //! A script is data, which is drawn before its run. One [driver] plays it, for every kind of node. The faults
 //! that result are plain ones, so a scenario that lists them has the same run without any script.
+//!
+//! The nemesis `reactive` and aimed faults choose their moments without scripts. They are released, so their
+//! runs must stay the same.
 
 use std::ops::Range;
 

@@ -1,4 +1,7 @@
 //! Finds out which pairs of a step and a fault a run has tried.
+//!
+//! A restart can repair what an earlier fault has damaged. So a pair counts only if its fault took effect,
+//! and a check could see the damage before the next restart.
 
 use rumormill_core::internal::script::{Absence, Effect, ObservedPair, TaskClass};
 use rumormill_core::internal::{Driver, FaultEffect, FiredFault, count_restarts, fault_effects};

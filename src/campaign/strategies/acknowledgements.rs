@@ -1,5 +1,8 @@
 //! Cuts the power right after a write is acknowledged that no sync has covered. This script accompanies other
 //! strategies, because a system that syncs before it answers hardly ever meets it.
+//!
+//! A replica that has synced stays down for longer, because it would bring the write back. A quick sync can
+//! hide an early acknowledgement, so the runs of steps begin with slow syncs.
 
 use rumormill_core::internal::script::{Cue, Effect, Line, Mark, Rest, Round, Script, Target, scale};
 

@@ -4,6 +4,9 @@
 //! The run without faults shows the steps, and [`pairs`] lists the faults that apply to each. A run tries one
 //! share of these pairs, one after the other in one boot. Consecutive runs take the next shares, and the
 //! first one has an [`opening`].
+//!
+//! A fault can begin only between two instants. So in these runs of a system, a little time passes after each
+//! call that changes a file (`separate_changes`).
 
 use std::collections::BTreeSet;
 

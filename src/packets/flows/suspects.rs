@@ -2,8 +2,7 @@
 //!
 //! The main ones are those that the check cites or names, or the one at whose input a node fails.
 //! If there are none, they are those with the clearest sign of trouble.
-//! Other flows follow by what ties them to a main one. docs/reference/diagrams.md lists the
-//! rules.
+//! Other flows follow by what ties them to a main one.
 
 use std::cmp::Reverse;
 

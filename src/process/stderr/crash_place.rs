@@ -1,7 +1,8 @@
 //! Finds the place of a crash in what a runtime has printed. That place tells the exits of a program apart.
 //!
 //! Messages are not compared, because one crash may name other keys and values in each run.
-//! docs/reference/logs.md states the rules.
+//! A traceback counts even if a line such as "fatal: giving up" follows it. Otherwise all bugs of a program
+//! with a handler for all exceptions would be one failure.
 
 use std::sync::LazyLock;
 

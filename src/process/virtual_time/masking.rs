@@ -3,6 +3,9 @@
 //!
 //! Inside the run, and so for its checks, all texts are real. Events and logs wait for its end, because a
 //! server sends and logs a token before the client knows that it is one.
+//!
+//! Masking any later would come after texts have been cut and escaped, and could not tell a password from our
+//! own words.
 
 use std::sync::{Arc, Mutex};
 

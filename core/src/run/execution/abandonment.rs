@@ -2,6 +2,8 @@
 //!
 //! The condition belongs to a thread, because a run asks in the middle of a step of a process, and may make
 //! further runs itself.
+//!
+//! Nothing that an abandoned run has shown may be cached.
 
 use std::cell::RefCell;
 

@@ -1,6 +1,9 @@
 //! The one rule by which a search that chooses its own faults passes although some runs have no verdict.
 //!
 //! Hunts and property tests share it. Commands that make only the runs that the user asks for tolerate none.
+//!
+//! A property test goes on until the rule holds, so any budget checks it. It gives up only after many storms,
+//! so that chance does not fail a correct node.
 
 use super::protocol::{Judgement, Protocol, no_disk_left};
 use crate::run::judging::Summary;

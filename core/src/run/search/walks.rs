@@ -3,6 +3,10 @@
 //! Bugs that need three faults show far sooner in such runs than in long ones. A walk is only screened. One
 //! that looks wrong is repeated as an ordinary scenario, with its whole settling and recovery, and only that
 //! run can fail. A batch of walks depends on nothing but its scenario, the seed in it, and its number.
+//!
+//! `size` and `style` draw what a walk is like, `walker` and `moves` choose its faults, and `cluster` carries
+//! them out. `shortening` reduces a walk that fails. A screening does not write, so a bug that only the write
+//! of the recovery shows is found in one walk of each batch.
 
 use std::ops::Range;
 

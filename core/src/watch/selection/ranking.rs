@@ -1,5 +1,9 @@
 //! Goes back from a failure to the steps that have led to it, the nearest first.
 //! This module decides where that search starts, and which events of a step are worth a row.
+//!
+//! It starts at the failing steps, and also at the last state of each node, because there may be two leaders,
+//! or a sender may have given up. Replies to dropped calls count less the more a run has, because a quorum
+//! ignores replies all the time.
 
 use std::cmp::Reverse;
 

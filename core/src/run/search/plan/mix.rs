@@ -1,4 +1,8 @@
 //! The strategies for nodes in Rust, and their shares of the seeds.
+//!
+//! Steps and swarms find no bug of `benches/bugs` that walks miss, so a search with walks has neither.
+//! Failovers keep a small share because they help with `KeepsDiscardedVoters`, and the nemesis because it has
+//! kinds that walks lack, such as `crash-in-sync`.
 
 use super::Scenarios;
 use super::deal::{Deal, Turn};

@@ -4,6 +4,8 @@
 //! The handler that first uses a static or a thread-local initialises it. That may take hash keys or random
 //! numbers, as a `Regex` does, and the rest of the handler then gets other ones than in all later runs.
 //! Nothing shows that this has happened, except that the next run differs.
+//!
+//! A search discards only a run that fails. A pass counts, because its random numbers are as good as any.
 
 use std::ops::Range;
 

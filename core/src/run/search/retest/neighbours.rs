@@ -5,6 +5,9 @@
 //! find out how much time the program needs now, and alternates between moving one fault to something that
 //! the program does, and drawing all timing at random. The order of the neighbours depends on no clock and no
 //! number of threads.
+//!
+//! If a fault wipes a disk or never ends, even a correct node depends on the timing. Such a failure therefore
+//! gets only pauses, longer faults and copies.
 
 use std::ops::ControlFlow;
 

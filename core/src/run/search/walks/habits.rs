@@ -1,5 +1,9 @@
 //! What the earlier walks of a batch have shown about its nodes.
 //! Each batch learns it anew, so that it depends on no other batch.
+//!
+//! A walk looks wrong if more nodes ignore its reads than before. So a node that has gone silent is noticed,
+//! while followers that are always silent cost nothing. Likewise, wrong clocks take no turns from other
+//! faults until a node has read its wall clock.
 
 use super::Screening;
 use crate::workload::Verdict;

@@ -1,6 +1,10 @@
 //! The rates and weights that each walk draws for itself.
 //!
 //! No mixture suits all bugs: one needs quick restarts, and another long partitions with many requests.
+//!
+//! Dense faults keep a cluster from making progress, so some walks are calm, with a steady load and few
+//! faults. A node relies on its clock when it hears from no other node, as for a lease, so clocks jump during
+//! outages. Timers drift even if no node reads a clock, so some walks have one wrong clock throughout.
 
 use super::Walks;
 use super::moves::{MIN_VOTERS, Move};

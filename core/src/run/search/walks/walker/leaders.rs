@@ -1,5 +1,9 @@
 //! Partitions that are aimed at the node that seems to lead. This module knows no protocol: that node is the
 //! last one that has sent several messages at once, which may also be a candidate.
+//!
+//! In `benches/bugs`, the last failover was tuned on `StaleAck`. The partitions that depose one leader after
+//! another were tuned on `OldTermCommit`, `AcceptsWithoutPromise`, `ChangesTooEarly` and
+//! `KeepsDiscardedVoters`.
 
 use super::Course;
 use crate::base::id::{NodeId, NodeSet};
