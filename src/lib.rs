@@ -9,7 +9,74 @@
 //!
 //! `rumormill new --crate my-node` creates a crate with a node, a scenario and tests.
 //!
-//! # Test a cluster
+//! # A property test
+//!
+//! This node replicates a set, but sends each element only once. The test, which needs the feature
+//! `proptest`, runs five such nodes with random requests and partitions:
+//!
+//! ```no_run
+//! use rumormill::prelude::*;
+//! use rumormill::strategy::{Budget, storms};
+//! use rumormill::workload::g_set::{GSet, Request, Response};
+//!
+//! #[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
+//! enum Message {
+//!     Share { element: Value },
+//! }
+//!
+//! struct Replica(ValueSet);
+//!
+//! impl Node for Replica {
+//!     type Workload = GSet; // clients add elements, and every node must get all of them
+//!     type Config = ();
+//!     type Message = Message;
+//!     type Timer = ();
+//!     type Durable = ();
+//!
+//!     fn start(_: &(), _: (), _: &mut Context<'_, Self>) -> Self {
+//!         Replica(ValueSet::default())
+//!     }
+//!     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+//!         let Request::Add { element } = request else {
+//!             return ctx.reply(call, Response::ReadOk { value: self.0.list() });
+//!         };
+//!         for peer in ctx.peers() {
+//!             ctx.send(peer, Message::Share { element: element.clone() }); // the bug: no retry
+//!         }
+//!         self.0.insert(element);
+//!         ctx.reply(call, Response::AddOk);
+//!     }
+//!     fn on_message(&mut self, _: NodeId, Message::Share { element }: Message, _: &mut Context<'_, Self>) {
+//!         self.0.insert(element);
+//!     }
+//!     fn on_timer(&mut self, _: (), _: &mut Context<'_, Self>) {}
+//! }
+//!
+//! #[test]
+//! fn replicas_converge() {
+//!     let scenario = r#"{
+//!         "name": "set", "nodes": 5, "protocol": { "replica": {} },
+//!         "workload": { "g-set": {} }, "nemesis": { "kinds": ["partition"] }
+//!     }"#;
+//!     storms::<Replica>(scenario).assert_pass_within(Budget::Cases(100));
+//! }
+//! ```
+//!
+//! It fails, and shrinks the run to one request, one fault and two nodes:
+//!
+//! ```text
+//! FAIL  n1 acknowledged value 140, but no read of n2 ever showed it.
+//!
+//!             n1             n2
+//!    0.000 s  │              │  n2 is cut off
+//!             ●              │  add 140 → ok
+//!             ├──Share 140──╳│  dropped
+//!    0.001 s  │              │  the network heals
+//!             ┆              ┆  10.0 s without a message
+//!   10.002 s  │              ●  read → lacks 140  ✗
+//! ```
+//!
+//! # Control a cluster
 //!
 //! [`Cluster`](cluster::Cluster) runs a cluster in a test, which controls it by hand:
 //!
@@ -28,42 +95,6 @@
 //! assert!(!has(cluster.node(4)));
 //! cluster.heal();
 //! cluster.run_until(secs(10), |cluster| cluster.nodes().all(has)).unwrap();
-//! ```
-//!
-//! # Test a single node
-//!
-//! [`Solo`](solo::Solo) passes one input to a node and returns the effects that the node requests:
-//!
-//! ```
-//! use rumormill::protocol::gossip::{Config, Gossip};
-//! use rumormill::solo::Solo;
-//! use rumormill::workload::broadcast::Request;
-//! use rumormill::{NodeId, Value};
-//!
-//! let mut node = Solo::<Gossip>::new(Config::default(), NodeId(0), 5, 7);
-//! let effects = node.request(Request::Broadcast { message: Value::from(42) });
-//! assert_eq!(effects.len(), 4, "a reply, two messages to peers, an event: {effects:?}");
-//! ```
-//!
-//! # Run a scenario
-//!
-//! A scenario sets the number of nodes, the requests of the clients, and the faults.
-//! [`run::run_with_stories`] runs it:
-//!
-//! ```
-//! use rumormill::protocol::gossip::Gossip;
-//! use rumormill::run::{of, read, run_with_stories};
-//! use rumormill::workload::Verdict;
-//!
-//! let scenario = r#"{
-//!   "name": "two-halves", "seed": 7, "nodes": 9,
-//!   "protocol": { "gossip": { "fanout": 3, "anti_entropy": "500ms" } },
-//!   "workload": { "broadcast": { "rate": 10.0, "time_limit": "5s" } },
-//!   "faults": [{ "at": "1s", "for": "2s", "fault": { "partition": "halves" } }]
-//! }"#;
-//! let scenario = read(of::<Gossip>(), "two-halves", scenario).unwrap();
-//! let summary = run_with_stories(of::<Gossip>(), &scenario, None);
-//! assert_eq!(summary.verdict, Verdict::Pass, "{:#?}", summary.stories);
 //! ```
 //!
 //! # Where to look

@@ -12,82 +12,72 @@
 //! Only the paths that `rumormill` also has are stable. Other items are public whenever `rumormill` needs
 //! them.
 //!
-//! # Example
+//! # A property test
 //!
-//! Each of these nodes sends its whole set to its peers, ten times a second. The test first controls a
-//! cluster by hand, and then lets a scenario draw the requests and the faults:
+//! This node replicates a set, but sends each element only once. The test, which needs the feature
+//! `proptest`, runs five such nodes with random requests and partitions:
 //!
-//! ```
+//! ```no_run
 //! # use rumormill_core as rumormill;
-//! use rumormill::cluster::{Cluster, ms, secs};
 //! use rumormill::prelude::*;
-//! use rumormill::run::assert_seeds_pass;
+//! use rumormill::strategy::{Budget, storms};
 //! use rumormill::workload::g_set::{GSet, Request, Response};
 //!
 //! #[derive(Clone, Debug, Hash, serde::Serialize, serde::Deserialize)]
 //! enum Message {
-//!     Merge { elements: Vec<Value> },
+//!     Share { element: Value },
 //! }
 //!
-//! struct Replica {
-//!     set: ValueSet,
-//! }
+//! struct Replica(ValueSet);
 //!
 //! impl Node for Replica {
-//!     type Workload = GSet;
+//!     type Workload = GSet; // clients add elements, and every node must get all of them
 //!     type Config = ();
 //!     type Message = Message;
 //!     type Timer = ();
-//!     type Durable = ValueSet;
+//!     type Durable = ();
 //!
-//!     fn start(_: &(), set: ValueSet, ctx: &mut Context<'_, Self>) -> Self {
-//!         ctx.set_timer((), ms(100));
-//!         Replica { set }
+//!     fn start(_: &(), _: (), _: &mut Context<'_, Self>) -> Self {
+//!         Replica(ValueSet::default())
 //!     }
-//!
 //!     fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
-//!         match request {
-//!             Request::Add { element } => {
-//!                 self.set.insert(element);
-//!                 ctx.reply(call, Response::AddOk);
-//!             }
-//!             Request::Read => ctx.reply(call, Response::ReadOk { value: self.set.list() }),
-//!         }
-//!     }
-//!
-//!     fn on_message(&mut self, _: NodeId, message: Message, _: &mut Context<'_, Self>) {
-//!         let Message::Merge { elements } = message;
-//!         for element in elements {
-//!             self.set.insert(element);
-//!         }
-//!     }
-//!
-//!     fn on_timer(&mut self, _: (), ctx: &mut Context<'_, Self>) {
+//!         let Request::Add { element } = request else {
+//!             return ctx.reply(call, Response::ReadOk { value: self.0.list() });
+//!         };
 //!         for peer in ctx.peers() {
-//!             ctx.send(peer, Message::Merge { elements: self.set.iter().cloned().collect() });
+//!             ctx.send(peer, Message::Share { element: element.clone() }); // the bug: no retry
 //!         }
-//!         ctx.set_timer((), ms(100));
+//!         self.0.insert(element);
+//!         ctx.reply(call, Response::AddOk);
 //!     }
-//!
-//!     fn durable(&self) -> &ValueSet {
-//!         &self.set
+//!     fn on_message(&mut self, _: NodeId, Message::Share { element }: Message, _: &mut Context<'_, Self>) {
+//!         self.0.insert(element);
 //!     }
+//!     fn on_timer(&mut self, _: (), _: &mut Context<'_, Self>) {}
 //! }
 //!
-//! let mut cluster = Cluster::<Replica>::new(3).seed(7).latency(ms(20)).start();
-//! cluster.partition([&[0][..], &[1, 2]]);
-//! cluster.call(0, Request::Add { element: 42.into() }).unwrap();
-//! cluster.run_for(secs(1));
-//! assert!(cluster.node(2).set.is_empty());
-//! cluster.heal();
-//! cluster.run_until(secs(1), |cluster| cluster.nodes().all(|node| node.set.len() == 1)).unwrap();
+//! #[test]
+//! fn replicas_converge() {
+//!     let scenario = r#"{
+//!         "name": "set", "nodes": 5, "protocol": { "replica": {} },
+//!         "workload": { "g-set": {} }, "nemesis": { "kinds": ["partition"] }
+//!     }"#;
+//!     storms::<Replica>(scenario).assert_pass_within(Budget::Cases(100));
+//! }
+//! ```
 //!
-//! let scenario = r#"{
-//!   "name": "storm", "nodes": 3, "protocol": { "replica": {} },
-//!   "workload": { "g-set": { "rate": 10.0, "time_limit": "2s" } },
-//!   "nemesis": { "kinds": ["partition", "crash"], "interval": "500ms" }
-//! }"#;
-//! assert_seeds_pass::<Replica>(scenario, 0..3);
+//! It fails, and shrinks the run to one request, one fault and two nodes:
+//!
+//! ```text
+//! FAIL  n1 acknowledged value 140, but no read of n2 ever showed it.
+//!
+//!             n1             n2
+//!    0.000 s  │              │  n2 is cut off
+//!             ●              │  add 140 → ok
+//!             ├──Share 140──╳│  dropped
+//!    0.001 s  │              │  the network heals
+//!             ┆              ┆  10.0 s without a message
+//!   10.002 s  │              ●  read → lacks 140  ✗
 //! ```
 //!
 //! # Where to look

@@ -46,6 +46,7 @@ mod followers;
 #[cfg(unix)]
 mod foreign_texts;
 mod forgiven;
+mod front_pages;
 mod generated_files;
 #[cfg(unix)]
 mod growth;

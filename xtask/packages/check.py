@@ -29,8 +29,8 @@ LICENCES = {
 
 
 def first_example() -> tuple[str, str]:
-    """Returns the first `test` command of the README, and the verdict that it shows."""
-    lines = (ROOT / "README.md").read_text("utf-8").splitlines()
+    """Returns the first `test` command of the guide to Maelstrom nodes, and the verdict that it shows."""
+    lines = (ROOT / "docs/guides/any-language.md").read_text("utf-8").splitlines()
     at = next(at for at, line in enumerate(lines) if line.startswith("$ rumormill test "))
     return lines[at].removeprefix("$ "), lines[at + 1].split(" · ")[0]
 

@@ -171,6 +171,17 @@ fn comments_are_no_wider_than_code() {
     assert!(wide.is_empty(), "wrap these comments at {MAX_WIDTH} columns:\n{}", wide.join("\n"));
 }
 
+/// Rustdoc would show the rest of a wrapped row as a row of its own.
+#[test]
+fn rows_of_tables_in_comments_are_not_wrapped() {
+    for file in list_rust_files() {
+        for line in crate::read(&file).unwrap().lines().map(str::trim) {
+            let is_row = line.starts_with("/// |") || line.starts_with("//! |");
+            assert!(!is_row || line.ends_with('|'), "{file}: keep this row on one line: {line}");
+        }
+    }
+}
+
 #[test]
 fn only_prose_in_comments_must_be_wrapped() {
     let words = "word ".repeat(MAX_WIDTH / 4);

@@ -1,0 +1,59 @@
+//! The property test of README.md and of the libraries' front pages, and the failure that they show.
+//!
+//! UPDATE_EXPECT=1 writes today's failure into those pages.
+
+use expect_test::expect_file;
+use support::manual::read;
+use support::{CommandOutput, Workspace, fixed_command, root};
+
+/// The pages with the example, each with what precedes its lines.
+const PAGES: [(&str, &str); 3] = [("README.md", ""), ("src/lib.rs", "//! "), ("core/src/lib.rs", "//! ")];
+
+/// The variable that tells a copy of this program to run the example.
+const RUNS_EXAMPLE: &str = "RUNS_EXAMPLE";
+
+mod example;
+
+/// Returns the first block of a page that begins with `fence`, without its fences.
+fn find_block<'a>(page: &'a str, fence: &str, prefix: &str) -> &'a str {
+    let (_, rest) = page.split_once(fence).unwrap().1.split_once('\n').unwrap();
+    rest.split_once(&format!("{prefix}```")).unwrap().0
+}
+
+fn add_prefix(text: &str, prefix: &str) -> String {
+    text.lines().map(|line| format!("{prefix}{line}").trim_end().to_owned() + "\n").collect()
+}
+
+#[test]
+fn the_pages_show_the_example() {
+    let (_, code) = include_str!("front_pages/example.rs").split_once("\n\n").unwrap();
+    let code = code.replace("pub(super) fn", "#[test]\nfn");
+    for (path, prefix) in PAGES {
+        assert!(read(path).contains(&add_prefix(&code, prefix)), "{path} has another example");
+    }
+
+    let (_, test) = code.rsplit_once("\n\n").unwrap();
+    assert!(read("node/src/lib.rs").contains(&add_prefix(test, "//! ")), "the node's page has another test");
+}
+
+#[test]
+fn the_pages_show_its_failure() {
+    if std::env::var_os(RUNS_EXAMPLE).is_some() {
+        return example::replicas_converge();
+    }
+
+    // The example takes its seed from the environment, and saves its failure in the working directory.
+    let workspace = Workspace::new();
+    let mut command = fixed_command(std::env::current_exe().unwrap());
+    command.args(["--exact", "front_pages::the_pages_show_its_failure", "--nocapture"]);
+    command.current_dir(workspace.path(".")).env(RUNS_EXAMPLE, "1").env("PROPTEST_RNG_SEED", "1");
+    let message = CommandOutput::new(command.output().unwrap()).stderr;
+    let (start, end) = message.find("FAIL  ").zip(message.find("\n  saved ")).expect(&message);
+
+    for (path, prefix) in PAGES {
+        let page = read(path);
+        let failure = add_prefix(message[start..end].trim_end(), prefix);
+        let updated = page.replacen(find_block(&page, "```text", prefix), &failure, 1);
+        expect_file![root().join(path)].assert_eq(&updated);
+    }
+}
