@@ -74,13 +74,21 @@ pub fn glossary(protocols: &Protocols) -> String {
 
     let mut written = Written(Vec::new());
     for (protocol, settings) in of_protocols(protocols) {
-        _ = write!(page, "\n### {}\n\nServes {}: {}.\n", protocol.name, protocol.workload, protocol.about);
+        _ = write!(
+            page,
+            "\n### {}\n\nThis protocol serves the workload `{}`. {}.\n",
+            protocol.name,
+            protocol.workload,
+            capitalized(protocol.about)
+        );
         let own =
             written.refer_to_earlier(&mut page, protocol.name, &settings, |setting| setting.name.clone());
         write_settings(&mut page, &own);
     }
 
-    page.push_str("\n## Workloads\n\nWhat clients do.\n");
+    page.push_str(
+        "\n## Workloads\n\nA workload defines the requests of clients. Its settings are under its name.\n",
+    );
     let workloads = &schema["properties"]["workload"]["properties"];
     let mut written = Written(Vec::new());
     for protocol in protocols.one_for_each_workload() {
@@ -133,7 +141,11 @@ impl<T: Clone + PartialEq> Written<T> {
         }
 
         for (section, names) in shared {
-            _ = write!(page, "\nAs for {section}: {}.\n", names.join(", "));
+            _ = write!(
+                page,
+                "\nThe section \"{section}\" above explains the following, which apply here, too: {}.\n",
+                names.join(", ")
+            );
         }
 
         self.0.extend(own.iter().map(|item| (item.clone(), title.to_owned())));
@@ -147,7 +159,7 @@ fn write_figures(page: &mut String, protocols: &Protocols) {
     page.push_str(
         "\n## Figures\n\n`expect`, `--figures` and `--json` use these names. In JSON and CSV, durations are in \
          nanoseconds, and their keys end with `_ns`. The value `never` means that the duration had not ended when the run ended. \
-         A share is a number from 0 to 1. If a row has several figures, the brackets have one alternative for each.\n",
+         A share is a number from 0 to 1. If a row has several figures, a list such as (50 % / 99 %) gives their meanings in the same order.\n",
     );
 
     let mut written = Written(Vec::new());

@@ -3,7 +3,7 @@
 //! This runs the commands of the README. `tests/long/manual.rs` runs those of all other pages.
 
 use support::manual::{Block, Comparison, Kind, Session, list_pages, parse_blocks, read};
-use support::{TRACING, find_usage_error, skip_without};
+use support::{find_usage_error, skip_without};
 
 /// The commands that may be marked as not run, outside the pages of measurements.
 const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
@@ -21,7 +21,7 @@ fn all_pages() -> Vec<String> {
 
 #[test]
 fn the_commands_of_the_readme_work() {
-    if skip_without(&["bash", "python3", TRACING]) {
+    if skip_without(&["bash"]) {
         return;
     }
     // `cargo test` is what runs this test.
@@ -41,6 +41,14 @@ fn a_command_with_a_wrong_path_is_noticed() {
 #[should_panic(expected = "another verdict")]
 fn output_that_varies_must_keep_its_verdict() {
     Session::new("").run_console("$ rumormill run quickstart\nFAIL\n", Comparison::Verdict);
+}
+
+/// The repository has several programs, so Cargo refuses the command without the name of a package.
+#[test]
+fn an_installation_from_git_names_the_package() {
+    let page = read("docs/guides/installing.md");
+    let command = page.lines().find(|line| line.starts_with("cargo install") && line.contains("--git"));
+    assert_eq!(command.unwrap().split(' ').next_back(), Some(env!("CARGO_PKG_NAME")));
 }
 
 fn unindent(text: &str) -> String {

@@ -22,11 +22,11 @@ macro_rules! pages {
 
 pages! {
     concepts: runs, virtual_time;
-    guides: any_language, checks, choosing, ci, clients, experiments, explore, failures, fanout_exercises,
-        gossipsub, histories, hunting, installing, logs, membership, networks, rare_paths, running_a_node,
-        scenarios, seeing, teaching, troubleshooting, web_applications;
+    guides: any_language, checks, choosing, clients, experiments, explore, failures, fanout_exercises,
+        gossipsub, histories, hunting, installing, known_failures, logs, lost_nodes, membership, networks,
+        rare_paths, running_a_node, scenarios, seeing, teaching, troubleshooting, web_applications;
     measurements: broadcast;
-    reference: commands, fanout, formats, scenarios, sweeps, system_file;
+    reference: commands, fanout, formats, scenarios, system_file;
     tutorials: maelstrom, service;
 }
 

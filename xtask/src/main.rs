@@ -36,7 +36,7 @@ enum Task {
         program: Option<PathBuf>,
     },
     /// Measure the CPU time until a hunt finds each planted bug, and print the table of
-    /// docs/measurements/bugs.md#small-programs (needs cc).
+    /// tests/fixtures/planted/README.md (needs cc).
     Search {
         /// The builds of rumormill to measure in turns. The last also hunts the correct programs.
         #[arg(required = true)]

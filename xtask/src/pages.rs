@@ -12,7 +12,6 @@ pub mod overlays;
 pub(crate) mod section;
 pub mod seeded_runs;
 mod shrinking;
-mod swarm;
 
 /// The page within `docs/` on which four generators have a section each.
 const PUBLISHED_FIGURES: &str = "measurements/published-figures.md";
@@ -22,7 +21,7 @@ const PUBLISHED_FIGURES: &str = "measurements/published-figures.md";
 pub enum Page {
     /// Rumour mongering, compared with the tables of 1987 (half a minute).
     Demers,
-    /// How many faults each protocol and each faulty node tolerates (half a minute).
+    /// How many faults each protocol tolerates (half a minute).
     Explore,
     /// The profile `maelstrom`, compared with measurements of Maelstrom.
     Fidelity,
@@ -38,8 +37,6 @@ pub enum Page {
     Overlays,
     /// How much `shrink` simulates for 30 failures, and how small they become.
     Shrinking,
-    /// How many seeds each nemesis needs to find ten bugs in Raft.
-    Swarm,
 }
 
 /// How much a generator simulates.
@@ -103,7 +100,6 @@ impl Page {
             Page::Membership => membership::generate(scale),
             Page::Overlays => overlays::generate(scale),
             Page::Shrinking => shrinking::generate(scale),
-            Page::Swarm => swarm::generate(scale),
         }
     }
 }

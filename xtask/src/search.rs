@@ -92,7 +92,7 @@ struct Benchmark {
 pub fn run(programs: &[PathBuf], bugs: &[String], limit_seconds: f64) -> Result<()> {
     let is_known = |bug: &str| bug == NO_BUG || list_fixtures().any(|fixture| fixture.bugs.contains(&bug));
     if let Some(bug) = bugs.iter().find(|bug| !is_known(bug)) {
-        return Err(format!("there is no bug `{bug}`; docs/measurements/bugs.md#the-bugs lists them").into());
+        return Err(format!("there is no bug `{bug}`; tests/fixtures/planted/README.md lists them").into());
     }
 
     let is_chosen = |bug: &str| bugs.is_empty() || bugs.iter().any(|chosen| chosen == bug);

@@ -14,8 +14,10 @@ use crate::base::time::{Span, Time};
 /// Help text on how the figures treat downtime and external programs.
 #[cfg(feature = "cli")]
 pub const TERMS: &str = "For a node that was down or paused after the first node had the value, `time_to_all` and `asked_to_all` begin when the \
-     node runs again; `elapsed_to_all` includes this time. If nodes run an external program, a node has a value once a message shows it. Values that \
-     a read shows first have no known time: they count as slower than all others, and a quantile that depends on them has no value.";
+     node runs again; `elapsed_to_all` includes this time.\n\n\
+     rumormill cannot look into an external program, so it takes the time at which a node gets a value \
+     from the messages. If only a read shows the value, that time is unknown. The value then counts as \
+     the slowest, and a quantile that would need its time is not reported.";
 
 /// Declares the figures of a duration: p50, p95, p99, p999, max, and the share of values within a limit.
 /// `$note` ends each description, and says how downtime is counted.

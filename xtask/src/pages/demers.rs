@@ -159,13 +159,13 @@ maintenance\", 1987. As in the paper, there are {SITES} sites, and each has one 
 - *off*: how much ours differ, beyond the rounding in print. The unit is the standard error of a mean of 100 trials, as the
   paper does not say how many trials it made. Up to 3 counts as agreement.
 
-Two details decide the result. A push is unnecessary if the recipient knew the rumour at the *start* of the cycle. And the
-counter counts unnecessary pushes *in a row*: a useful one resets it. (For pull, all requests of a cycle are judged
-together.)
+In the tables with a counter, a site stops spreading the rumour after k unnecessary pushes. We match the \
+paper only if these pushes must come in a row, and if a push is unnecessary when its recipient knew the \
+rumour at the start of the cycle. For pull, all requests of one cycle count together.
 
-The three tables have one more column, t_ave, the mean cycle in which a site hears the rumour. For push it does not follow from
-the paper's text, so it is **not met**; its 13 values are not quoted here. The paper's tables for Xerox's own network, with
-partners chosen by distance, are not simulated.
+The paper also gives the mean cycle in which a site hears the rumour. For push, we could not reproduce \
+that column from the paper's text, so it is **not met**, and is left out below. We have not simulated \
+the paper's tables for Xerox's own network.
 "
     );
 

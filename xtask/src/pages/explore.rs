@@ -1,12 +1,9 @@
-//! Explores the built-in protocols and the faulty nodes of the tests, and compares exploration with random
-//! storms.
+//! Explores the built-in protocols, and compares exploration with random faults.
 
 use rayon::prelude::*;
 use rumormill::explore::{Bounds, Class, ExploreResults, Kind, SearchOrder};
-use rumormill::run::QuietPanics;
 use rumormill::text::grouped;
 
-mod mistakes;
 mod search;
 mod subjects;
 
@@ -19,20 +16,15 @@ use super::{Generated, Scale};
 const PAGE: &str = include_str!("explore/page.md");
 
 pub(super) fn generate(scale: Scale) -> Generated {
-    // One of the liars panics. Exploration treats that as a normal failure.
-    let _quiet = QuietPanics::begin();
-    let page = PAGE.replace("{protocols}", &of_protocols(scale));
-    let (safeguards, unnoticed) = against_random(&subjects::without_safeguards(), scale);
-    let (liars, uncaught) = against_random(&mistakes::all(), scale);
-    let not_found = [unnoticed, uncaught].concat().join("\n");
-    let page = page.replace("{safeguards}", &safeguards).replace("{liars}", &liars);
-    Generated::new("measurements/explore.md", page.replace("{not found}", &not_found))
+    let (safeguards, not_found) = against_random(&subjects::without_safeguards(), scale);
+    let page = PAGE.replace("{protocols}", &of_protocols(scale)).replace("{safeguards}", &safeguards);
+    Generated::new("measurements/explore.md", page.replace("{not found}", &not_found.join("\n")))
 }
 
 /// Returns a table of the number of deviations that each protocol survives.
 fn of_protocols(scale: Scale) -> String {
     let subjects = subjects::whole().into_iter().chain(subjects::without_repair());
-    let kinds = [(&Kind::ALL[..1], "messages are lost"), (&Kind::ALL, "all of the above")];
+    let kinds = [(&Kind::ALL[..1], "messages are lost"), (&Kind::ALL, "any fault")];
     let rows: Vec<_> = subjects.flat_map(|subject| kinds.map(|kinds| (subject.clone(), kinds))).collect();
     let row = |(subject, (kinds, words)): (Subject, (&[Kind], &str))| {
         let bounds = Bounds::new(20, kinds.iter().copied());
@@ -52,14 +44,14 @@ fn cell(found: &ExploreResults) -> String {
     let closed = found.closed();
     let runs: u64 = found.0.range(..=closed.unwrap_or(0)).map(|(_, level)| level.runs).sum();
     let gone = found.fewest(Class::NoDiskLeft).filter(|(fewest, _)| closed >= Some(*fewest));
-    let gone = gone.map_or(String::new(), |(fewest, _)| format!("; {fewest} leave no disk"));
+    let gone = gone.map_or(String::new(), |(fewest, _)| format!("; {fewest} can wipe every copy"));
 
     match (found.fewest(Class::Broken), closed) {
         (Some((0, _)), _) => "**it fails by itself**".to_owned(),
-        (Some((1, _)), _) => "**1 is enough**".to_owned(),
-        (Some((fewest, _)), _) => format!("**{fewest} are enough**{gone}"),
-        (None, _) if found.is_over() => format!("closed at any number ({} runs){gone}", grouped(runs)),
-        (None, Some(closed)) => format!("closed at {closed} ({} runs){gone}", grouped(runs)),
+        (Some((1, _)), _) => "**fails with 1**".to_owned(),
+        (Some((fewest, _)), _) => format!("**fails with {fewest}**{gone}"),
+        (None, _) if found.is_over() => format!("survives all ({} runs){gone}", grouped(runs)),
+        (None, Some(closed)) => format!("survives {closed} ({} runs){gone}", grouped(runs)),
         (None, None) => "not known".to_owned(),
     }
 }
@@ -88,7 +80,7 @@ fn against_random(subjects: &[Subject], scale: Scale) -> (String, Vec<String>) {
     };
 
     let (rows, not_found): (Vec<String>, Vec<Option<String>>) = subjects.par_iter().map(row).unzip();
-    let head = "| node | fewest | lineage first | earliest first | random storms |\n|---|---|---|---|---|"
+    let head = "| node | faults needed | runs of `explore` | with `--first earliest` | random runs |\n|---|---|---|---|---|"
         .to_owned();
     ([vec![head], rows].concat().join("\n"), not_found.into_iter().flatten().collect())
 }
@@ -97,12 +89,10 @@ fn against_random(subjects: &[Subject], scale: Scale) -> (String, Vec<String>) {
 fn why_not(subject: &Subject, found: &ExploreResults) -> String {
     if !subject.why_not.is_empty() {
         subject.why_not.to_owned()
-    } else if found.vacuous_reason().is_some() {
-        "a node that never answers gives no wrong answer, so there is nothing to judge".to_owned()
     } else {
         let next = found.closed().map_or(0, |closed| closed + 1);
         format!(
-            "none of the first 10,000 runs shows it; this limit is reached among the runs in which {next} things go wrong"
+            "none of the first 10,000 runs shows it, and they cover only some of the combinations of {next} faults"
         )
     }
 }

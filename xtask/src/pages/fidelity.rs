@@ -329,8 +329,8 @@ fn write_points_without_goals(scale: Scale, page: &mut String) {
     }
 
     page.push_str(
-        "\nNot compared: the tutorial's first flood, which also sends a value back to its sender (5.01 msgs-per-op with 5 nodes), and its\n\
-         single runs with partitions.\n",
+        "\nWe have not compared the tutorial's runs with partitions, nor its first flood, which also \
+         sends each value back to its sender.\n",
     );
 }
 
@@ -342,8 +342,10 @@ pub(super) fn generate(scale: Scale) -> Generated {
     let mut page = format!(
         "## Compared with Maelstrom\n\n\
          25 nodes, 100 requests a second for 20 s. Each of our figures is the mean of {SEEDS} seeds. Nothing was fitted.\n\
-         Latencies are stable latencies: half of the values (0.5), 95 %, 99 %, and the greatest (1). The last columns say how\n\
-         close our figures must be to theirs, and whether they are.\n\n\
+         A latency is the time until every read shows a value. The tables give its median (0.5), two \
+         high quantiles, and its maximum (1). The column \"goals\" says how far our messages, quantiles \
+         and maximum may be from Maelstrom's. A row such as \"line, 10\" names the topology and the \
+         latency of a message in milliseconds.\n\n\
          ### A blind flood: Maelstrom's tutorial (2021)\n\n\
          A node sends each new value to all its neighbours except the one that it came from. Clients are chosen at random, as\n\
          Maelstrom did then.\n\n"
@@ -367,7 +369,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
         missed += u32::from(more < 25.0);
         _ = writeln!(
             page,
-            "\nDoes the profile matter? {HUB_380}: in the profile \"ideal\" the median is {ideal:.0} ms, {more:.0} % above \
+            "\nThe choice of the profile matters. For the row \"{HUB_380}\", the median in the \
+             profile \"ideal\" is {ideal:.0} ms, {more:.0} % above \
              that of \"maelstrom\" (goal: at least 25 %, {}).",
             if more >= 25.0 { "met" } else { "MISSED" }
         );

@@ -22,60 +22,73 @@ pub(super) fn generate(scale: Scale) -> Generated {
     write_section(
         &mut page,
         "The simulator of its author",
-        "github.com/vyzo/gerbil-simsub, README and code: 100 nodes, each dials 20; `d_low` 4; 10 values, 1 s apart. Each pair has its own latency, \
-         from 10 to 150 ms. The source adds up to 10 % to each message; here up to 8 ms are added. Version 1.0 of the protocol has `gossip_factor` 0; \
-         version 1.1 has 0.25, and `flood_publish`.\n\n\
-         The source prints one run of each version. In both, every node gets every value, as here. Not compared: the 72 connections that version 1.1 \
-         adds to the 2,000, because nodes here open none.",
+        "The source is the README and the code of github.com/vyzo/gerbil-simsub. It has 100 nodes that \
+         each dial 20 others, with `d_low` 4, and sends ten values, one each second. It prints one run \
+         for version 1.0 of the protocol, which has `gossip_factor` 0, and one for version 1.1, which \
+         has 0.25 and `flood_publish`.\n\n\
+         Each pair of nodes has its own latency, from 10 to 150 ms. The source adds up to 10 % to each \
+         message, and we add up to 8 ms. In both simulators, every node gets every value. We do not \
+         compare the 72 connections that version 1.1 opens during its run, because our nodes open none.",
         &simsub(scale.seeds(20)),
     );
 
     write_section(
         &mut page,
         "Large values in Waku",
-        "github.com/waku-org/research, docs/message-propagation.md, recomputed from its raw latencies: 1,000 nodes, each dials 25; `d_low` 4, \
-         `flood_publish`, `gossip_factor` 0.05, `validation` 12 ms, no IDONTWANT; 100 ms, 38 Mbit/s up and 83 Mbit/s down; 10 values. Publishers \
-         there need 150 ms before they send, which is added to the simulated times.\n\n\
-         From 100kB on, the first value is left out, because it meets TCP's slow start. With two values left out, the last deliveries of the source \
-         would be 1,095 and 2,726 ms. Not compared: the quartiles, which the source only draws.",
+        "The source is docs/message-propagation.md in github.com/waku-org/research, whose figures we \
+         have recomputed from its raw latencies. It sends ten values among 1,000 nodes that each dial 25 \
+         others. Links take 100 ms, and a node can send 38 Mbit/s and receive 83 Mbit/s.\n\n\
+         The nodes have `d_low` 4, `flood_publish`, `gossip_factor` 0.05 and 12 ms of `validation`, and \
+         send no IDONTWANT. Waku's publishers need 150 ms before they send, so we add that to our times.\n\n\
+         For 100 kB and 500 kB, we leave out the source's first value, which TCP's slow start has \
+         delayed. Without its second value, too, its last deliveries would be 1,095 and 2,726 ms. We do \
+         not compare the quartiles, which the source only draws.",
         &WAKU_SIZES.into_iter().flat_map(|size| waku(size, scale.seeds(5), scale)).collect::<Vec<_>>(),
     );
 
     write_section(
         &mut page,
         "Unequal nodes, and IDONTWANT",
-        "vac.dev, \"Scaling libp2p GossipSub\" (2025; 3,000 nodes with 40 to 200 Mbit/s, 7 values) and \"IDONTWANT Message Performance Impact\" \
-         (2024; 2,000 nodes with 50 to 150 Mbit/s, 12 values, of which two count in no delay). Each node dials 7; `d` 8, `d_low` 6, `d_high` 12, \
-         `gossip_factor` 0.05, `prune_backoff` 3s, `heartbeat` 1s. Bandwidth has five steps. Latency has five steps from 40 to 130 ms there, and is \
-         uniformly distributed here. The shares of saved bytes are ranges in the text, over three heartbeat intervals; all other figures are read \
-         from charts. A last delivery is the mean over the values.\n\n\
-         Each point is simulated twice: with messages that leave one after another, and with `bandwidth.share`, which is closer to parallel \
-         connections. In both, a queued copy leaves even if an IDONTWANT arrives meanwhile, and TCP's congestion control is not simulated.\n\n\
-         Not compared, because the sources only draw them and they were not read from the charts: of 2024, the bytes and delays for 1kB and 1MB, for \
-         heartbeats of 700 ms and 1.5 s, the other runs without IDONTWANT, and the counts of IWANT and of saved copies; of 2025, bytes, delays and \
-         IWANT, its 13 other settings (up to 12,000 nodes, 1.8MB and 125 publishers), and three proposed protocols.",
+        "The sources are two articles on vac.dev. \"Scaling libp2p GossipSub\" (2025) sends 7 values \
+         among 3,000 nodes with 40 to 200 Mbit/s. \"IDONTWANT Message Performance Impact\" (2024) sends \
+         12 values among 2,000 nodes with 50 to 150 Mbit/s, and measures the delays of ten. The shares \
+         of saved bytes are from their text, and all other figures are read from their charts.\n\n\
+         Each node dials 7 others, and has one of five bandwidths. The settings are `d` 8, `d_low` 6, \
+         `d_high` 12, `gossip_factor` 0.05, `prune_backoff` 3s and `heartbeat` 1s. The sources have five \
+         latencies from 40 to 130 ms, while ours are uniform in that range. The time of the last \
+         delivery is a mean over the values.\n\n\
+         We simulate each figure twice. In the first rows, a node's messages leave one after another. In \
+         the rows with `share`, they share its bandwidth, as parallel connections do. Neither way \
+         simulates TCP's congestion control, or cancels a queued copy when an IDONTWANT arrives.\n\n\
+         The articles have many more charts, which we have not compared. They cover other sizes of \
+         values and networks, other heartbeats, the counts of IWANT, and three proposed protocols. Of \
+         the article of 2025, we compare only the redundant copies (`rmr`).",
         &vac(scale.seeds(3), scale),
     );
 
     write_section(
         &mut page,
         "Hops and long latencies",
-        "github.com/whiteblock/gossipsub-testing, phase 2, series 2b to 2d and 5a to 5c: 95 nodes in a Barabási-Albert graph, and 200 values a \
-         second. Here each node dials as many random nodes as a new node does there, and there are 95 values, one a second. With 100 ms the last hop \
-         there is 4 for nearly all values. The slowest delivery is that of the whole study, which does not name its series.\n\n\
-         The published mean of 620 ms is less than two hops of 400 ms, so the source's latency cannot have applied in full to each hop. Not compared: \
-         the means of 50 to 300 ms without latency, which are time for computing; the up to 0.7 % of the values that overflowing queues lose with 2 \
-         connections; the series with lost packets or limited bandwidth, and the distributions, which the source only draws; and phase 1, whose test \
-         program lost values.",
+        "The source is phase 2 of github.com/whiteblock/gossipsub-testing, series 2b to 2d and 5a to 5c. \
+         It has 95 nodes in a Barabási-Albert graph, and 200 values a second. We use a random graph in \
+         which each node dials as many others, and send 95 values, one each second.\n\n\
+         Our delays do not match the published ones. But the published mean of 620 ms is less than two \
+         hops of 400 ms, so the source's latency cannot have applied in full to each hop. Its slowest \
+         delivery is that of the whole study, and may be from another series.\n\n\
+         We do not compare what the source's computing time and overflowing queues have caused. We also \
+         leave out its series with lost packets or limited bandwidth, which it only draws, and phase 1, \
+         whose test program lost values.",
         &whiteblock(scale.seeds(10)),
     );
 
     write_section(
         &mut page,
         "The mesh in Ethereum",
-        "ethresear.ch/t/19750, a trace of 3.5 hours with `d` 8, `d_low` 6 and `d_high` 12, shows about 8 mesh neighbours. Here 1,000 nodes dial 25 \
-         each, with `heartbeat` 700ms and `windows` 6. Not compared: the rates of GRAFT and PRUNE, and the lengths of connections, of which 80 % end \
-         within seconds there. Here no node leaves, and there are no peer scores.",
+        "A trace of 3.5 hours (ethresear.ch/t/19750) shows that an Ethereum node has about 8 mesh \
+         neighbours. We simulate 1,000 nodes that each dial 25 others, with Ethereum's settings: `d` 8, \
+         `d_low` 6, `d_high` 12, `heartbeat` 700ms and `windows` 6.\n\n\
+         In the trace, 80 % of the connections end within seconds, whereas our nodes never leave and \
+         have no peer scores. So we do not compare how often the mesh changes.",
         &ethereum(scale.seeds(5), scale),
     );
 

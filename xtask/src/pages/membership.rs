@@ -19,7 +19,8 @@ use super::{Generated, PUBLISHED_FIGURES, Scale};
 fn swim_scales(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### SWIM: load and detection\n\n\
-         One helper, periods of 2 s, no loss; one node fails permanently. Mean over 200 seeds.\n\n\
+         One node fails permanently, and no message is lost. A period lasts 2 s, and a node whose probe \
+         fails asks one other node to try. The figures are means over 200 seeds.\n\n\
          | members | messages per member and period | | first suspicion, in periods | |\n|---|---|---|---|---|\n\
          | | paper | here | paper | here |\n",
     );
@@ -42,8 +43,9 @@ fn swim_scales(scale: Scale, page: &mut String) {
     }
 
     page.push_str(
-        "\nThe paper counts whole periods that all nodes begin at the same time. Here each node has its own, and suspects a member at the end of \
-         the period in which it probed the member. So the published mean is **not met**: a suspicion begins about 0.4 periods later.\n",
+        "\nThe published time until the first suspicion is **not met**: ours is about 0.4 periods \
+         longer. In the paper, all nodes begin their periods at the same time. Our nodes do not, and \
+         each suspects a member only at the end of its own period.\n",
     );
 }
 
@@ -51,7 +53,8 @@ fn swim_scales(scale: Scale, page: &mut String) {
 fn wrong_probes(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### SWIM: wrong suspicions\n\n\
-         The probability that a probe of a live member gets no answer, directly or through k helpers. 30 nodes for 20,000 s.\n\n\
+         The table has the probability that a live member answers a probe neither directly nor through k \
+         other nodes. We simulate 30 nodes for 20,000 s.\n\n\
          | loss | k | analysis of the paper | here |\n|---|---|---|---|\n",
     );
     for (loss, helpers) in [(0.05, 3), (0.1, 1)] {
@@ -80,8 +83,9 @@ fn wrong_probes(scale: Scale, page: &mut String) {
 fn joins_under_loss(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### SWIM: what suspicion and gossip are for\n\n\
-         17 nodes join one after another in 175 s; 10 % of the messages are lost. The paper shows one run of each kind, in which removed members \
-         stay out. Here they learn of it and return, so the table has the removals of live members, over 50 seeds.\n\n\
+         17 nodes join one after another in 175 s, while 10 % of the messages are lost. In the paper, a \
+         member that is removed by mistake stays out, so it counts the members that are left after one \
+         run. Our members join again, so we count the mistaken removals instead, over 50 seeds.\n\n\
          | | members in the end: paper | removals of live members per run: here |\n|---|---|---|\n",
     );
 
@@ -111,9 +115,10 @@ fn joins_under_loss(scale: Scale, page: &mut String) {
 fn lifeguard(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### Lifeguard: slow members\n\n\
-         100 nodes, periods of 1 s, timeout 500 ms. Some nodes handle only two inputs a second, for two minutes. The table has the \
-         removals of live members for each run, if neither of the two nodes was slow; mean over 10 seeds. The paper reports 50 to 100 times fewer with all three \
-         parts of Lifeguard.\n\n\
+         Of 100 nodes, some are so slow that they handle only two inputs a second, for two minutes. A \
+         period lasts 1 s, and the timeout is 500 ms. The table says how often one healthy node has \
+         removed another, as a mean over 10 seeds. The paper reports that Lifeguard makes this 50 to 100 \
+         times rarer.\n\n\
          | slow nodes | SWIM | with Lifeguard | |\n|---|---|---|---|\n",
     );
 
@@ -152,8 +157,9 @@ fn lifeguard(scale: Scale, page: &mut String) {
 fn phi(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### The φ accrual detector\n\n\
-         Two nodes, a heartbeat each second, no loss. The intervals between the arrivals are nearly normally distributed, with a deviation of 200 ms. \
-         200 runs of 2,000 s; for the time until a failure is noticed, 200 failures.\n\n\
+         Two nodes send each other a heartbeat every second, and none is lost. The intervals between \
+         arrivals are nearly normally distributed, with a standard deviation of 200 ms. We count \
+         mistaken removals in 200 runs of 2,000 s, and time the detection of 200 failures.\n\n\
          | φ | heartbeats after which a live member is removed | | a failure is noticed after | |\n|---|---|---|---|---|\n\
          | | paper | here | here | Cassandra |\n",
     );
@@ -172,12 +178,14 @@ fn phi(scale: Scale, page: &mut String) {
     }
 
     page.push_str(
-        "\nThe shares of the paper are **not met**: they hold for a node that computes φ at each instant. Here a node computes it once in each period, when it sends its own \
-         heartbeat, so most late heartbeats arrive before it looks. With φ = 1 it notices a failure late if it had just removed the node by mistake: then the fixed \
-         timeout of 10 s counts until five heartbeats have arrived.\n\n\
-         Do not copy a threshold from Cassandra. Its detector assumes that the intervals are exponentially distributed: φ = silence / (mean interval · \
-         ln 10), so φ = 8 needs a silence of 18.4 mean intervals, however regular the heartbeats are. Here, as in the paper, they are normally \
-         distributed: φ = 8 needs the mean interval and 5.6 standard deviations, at least 1.56 intervals.\n",
+        "\nOur nodes make fewer mistakes than the paper predicts, so its shares are **not met**. The \
+         paper assumes that a node computes φ all the time. Ours computes it once a second, and by then \
+         most late heartbeats have arrived.\n\n\
+         With φ = 1, a failure is noticed later than with φ = 2. That is because mistaken removals are \
+         then frequent, and after each one the node uses a fixed timeout of 10 s for five heartbeats.\n\n\
+         Do not copy a threshold from Cassandra. Its detector assumes exponentially distributed \
+         intervals, so φ = 8 means a silence of 18.4 heartbeats. Ours assumes a normal distribution, as \
+         the paper does. With regular heartbeats, φ = 8 then means a silence of only 1.56 heartbeats.\n",
     );
 }
 
@@ -185,8 +193,9 @@ fn phi(scale: Scale, page: &mut String) {
 fn spread(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### How long a join takes to reach all nodes\n\n\
-         Heartbeats every 300 ms to 3 random peers, 1 % loss, exponential latency of 2 ms. Mean over 100 seeds. The figures of ScaleCube are \
-         **not met**: it measures until the gossip about the change has ended, and here the time ends when the last node has the news.\n\n\
+         Each node sends heartbeats to 3 random peers every 300 ms, with 1 % loss and a mean latency of \
+         2 ms. We measure, over 100 seeds, when the last node learns of the join. ScaleCube measures \
+         when the gossip about it has ended, which is later, so its figures are **not met**.\n\n\
          | nodes | ScaleCube | mean | slowest |\n|---|---|---|---|\n",
     );
     for (nodes, published) in [(5, "2.2 s"), (50, "-"), (200, "3.7 s")] {
@@ -221,9 +230,9 @@ pub(super) fn generate(scale: Scale) -> Generated {
          [Membership](../guides/membership.md) explains the protocols.\n\n\
          Sources: Das, Gupta and Motivala, \"SWIM\" (2002); Dadgar, Phillips and Currey, \"Lifeguard\" (2017); Hayashibara et al., \"The φ accrual \
          failure detector\" (2004); the wiki of ScaleCube.\n\n\
-         This section does not have every point of these sources. Not read from their charts and tables, and so not known to be met, are: SWIM's other \
-         sizes of groups, and the time that its news takes; Lifeguard's counts for each number of slow members and for each of its parts, its \
-         detection times and its messages; the φ detector's measurements on an intercontinental link; and any other sizes in ScaleCube's wiki.\n",
+         We have compared only the figures below. The sources also measure other sizes of groups, how \
+         fast SWIM's news spreads, Lifeguard's parts and costs, and the φ detector on an \
+         intercontinental link. We do not know whether our protocols match those.\n",
     );
 
     for part in [swim_scales, wrong_probes, joins_under_loss, lifeguard, phi, spread] {

@@ -28,8 +28,10 @@ const HYPARVIEW: &str = r#""plumtree": { "hyparview": {}, "anti_entropy": null }
 fn redundancy(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### Redundant messages\n\n\
-         10,000 nodes, no loss. Relative message redundancy (RMR) is the number of redundant messages for each first delivery of a value to a node: f - 1 \
-         for flat gossip with fanout f, and 0 for a stable tree. Both are exact. The last hop is the greatest number of messages on the way of a value.\n\n\
+         We simulate 10,000 nodes without loss. The relative message redundancy (RMR) is the number of \
+         needless copies of a value for each useful one. In theory it is f - 1 for gossip with a fanout \
+         of f, and 0 for a stable tree. The column \"last hop\" is the length of the longest path that a \
+         value took.\n\n\
          | | RMR, published | RMR, here | last hop | share of the nodes reached |\n|---|---|---|---|---|\n",
     );
 
@@ -63,8 +65,9 @@ fn redundancy(scale: Scale, page: &mut String) {
 fn mass_failures(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### After many nodes have failed at once\n\n\
-         10,000 nodes with Plumtree over HyParView (5 neighbours, 30 replacements). Random nodes fail permanently at the same time. The table has the share of the \
-         live nodes that a value reaches, by the time between the failure and the first value.\n\n\
+         10,000 nodes run Plumtree over HyParView, each with 5 neighbours and a list of 30 replacements. \
+         Most nodes then fail at once, and values are sent 1, 10 or 40 s later. The table says which \
+         share of the surviving nodes a value reaches.\n\n\
          | failed | paper, about | 1 s | 10 s | 40 s | the paper's share is reached |\n|---|---|---|---|---|---|\n",
     );
 
@@ -98,8 +101,9 @@ fn mass_failures(scale: Scale, page: &mut String) {
 fn push_pull(scale: Scale, page: &mut String) {
     page.push_str(
         "\n### Push and pull\n\n\
-         Published: O(log n) rounds, and O(n log log n) transmissions of a value (Karp et al., 2000). A round is a period of 100 ms; values are sent for one \
-         round after another, without repairs.\n\n\
+         Karp et al. prove that a value reaches n nodes in O(log n) rounds, with O(log log n) \
+         transmissions for each node. So the third and the fifth column should not grow with n. In our \
+         simulation a round takes 100 ms, and there are no repairs.\n\n\
          | nodes | rounds until all have a value | per log2 n | transmissions for each node | per log2 log2 n |\n|---|---|---|---|---|\n",
     );
     for power in [8_u32, 10, 12, 14, 16] {
@@ -167,7 +171,8 @@ fn regions(scale: Scale, page: &mut String) {
     _ = write!(
         page,
         "\n### Nineteen regions\n\n\
-         2,000 nodes in 19 cloud regions, 2 % loss; gossip with a fanout of 4 and a repair each second. There is no published figure for this.\n\n\
+         2,000 nodes in 19 cloud regions gossip with a fanout of 4 and a repair each second, while 2 % \
+         of the messages are lost. There is no published figure to compare with.\n\n\
          {:.2} % of the nodes have each value in the end. Half of the values are on all nodes after {half:.2} s, and the slowest after {most:.1} s.\n",
         100.0 * reach
     );
@@ -180,9 +185,9 @@ pub(super) fn generate(scale: Scale) -> Generated {
          settings.\n\n\
          Sources: Leitão, Pereira and Rodrigues, \"Epidemic broadcast trees\" and \"HyParView\" (2007); Karp, Schindelhauer, Shenker and Vöcking, \"Randomized rumor \
          spreading\" (2000).\n\n\
-         This section does not have every point of the two papers of 2007. They also measure other shares of failed nodes, the last hop, the shape of \
-         the overlay, and other protocols. These points were not read from their charts and tables, so nothing is known about whether they are met. \
-         Karp et al. prove bounds, and give no measurements.\n",
+         We have compared only the figures below. The two papers of 2007 also measure other shares of \
+         failed nodes, the number of hops, the shape of the overlay and other protocols. We do not know \
+         whether we match those. Karp et al. prove bounds, and give no measurements.\n",
     );
 
     redundancy(scale, &mut page);

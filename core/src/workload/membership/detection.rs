@@ -18,10 +18,10 @@ pub const TERMS: &str = "\
     is paused for a while, busy or cut off is live. The *observers* of a node are all other nodes that are \
     live at that moment. For example, if n1 crashes while n2 is paused and n3 is down, n2 is an observer \
     and n3 is not, so `all_know` waits for n2 but not for n3.\n\n\
-    Moments without any observer do not count, and neither does a request to leave that never reached its \
-    node. At each instant, nodes start and fail before anything else happens. A node that is restarted \
-    after it has left is live again if its own final list and that of another node have it; this return is \
-    not timed.";
+    A node that restarts after it has left counts as live again, if both it and another node list it in \
+    the end. No figure measures that return. The figures also ignore a request to leave that never \
+    arrives, and the moments at which a node has no observer. If a node starts or fails at the same \
+    instant as a list changes, the start or failure comes first.";
 
 /// Declares the p50, p95, p99 and max figures of each duration, with their descriptions.
 macro_rules! quantiles {

@@ -1,7 +1,6 @@
 //! Counts the records that have each id, in JSON or in lines of text. It knows nothing about requests.
 //!
-//! One record may repeat its id, as in `{"key": "a", "url": "/orders/a"}`. docs/reference/http.md states the
-//! rules.
+//! One record may repeat its id, as in `{"key": "a", "url": "/orders/a"}`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

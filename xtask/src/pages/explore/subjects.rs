@@ -11,7 +11,7 @@ use rumormill::run::{Protocol, of};
 use rumormill::time::Span;
 
 /// Why exploration cannot show the effect of the `entrust` safeguard.
-const ENTRUST: &str = "it only makes it less likely that all disks with a value are lost, and such runs do not count as failures";
+const ENTRUST: &str = "this safeguard only helps against the loss of every disk that has a value, which does not count as a failure";
 
 const VALUE: &str = r#"{ "type": "broadcast", "message": 1 }"#;
 
