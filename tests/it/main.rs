@@ -46,9 +46,11 @@ mod followers;
 #[cfg(unix)]
 mod foreign_texts;
 mod forgiven;
+mod front_pages;
 mod generated_files;
 #[cfg(unix)]
 mod growth;
+mod hints;
 mod histories;
 mod hosts;
 mod interrupted;
