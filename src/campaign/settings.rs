@@ -59,6 +59,8 @@ pub(crate) enum LatencyShape {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Settings {
     pub(crate) nodes: NodeKind,
+    /// Whether the nodes are in Rust, and have files.
+    pub(crate) has_rust_files: bool,
     /// The scenario file that the other settings change. It takes the place of their defaults.
     pub(crate) scenario_file: Option<Document>,
     pub(crate) workload: String,

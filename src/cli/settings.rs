@@ -82,7 +82,13 @@ impl ScenarioArgs {
             protocol = Some(self.choose_protocol(protocols, workload, nodes)?);
         }
 
+        let name =
+            protocol.as_ref().map(|choice| &choice.name).or(file.map(|file| &file.scenario.protocol.name));
+        let entry = name.and_then(|name| protocols.find(name));
+
         let mut settings = Settings {
+            has_rust_files: matches!(nodes, NodeKind::Rust)
+                && entry.is_some_and(|entry| entry.protocol.has_files()),
             disk: None,
             separates_changes: false,
             nodes,

@@ -37,6 +37,7 @@ mod explore;
 #[cfg(unix)]
 mod fault_effects;
 mod fault_tolerance;
+mod files;
 mod findings;
 mod first_panic;
 #[path = "../fixtures/first_tries.rs"]

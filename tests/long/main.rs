@@ -17,6 +17,7 @@
 )]
 
 mod broken_clusters;
+mod broken_stores;
 mod commands;
 #[path = "../fixtures/sabotage/nodes.rs"]
 mod correct_nodes;

@@ -196,9 +196,23 @@ impl<A: AsyncNode> Async<A> {
         if self.started().is_some() {
             self.starting = None;
         }
-        self.pass_effects(ctx);
 
-        let deadline = delay.map(|delay| now + delay);
+        if const { has_files::<Self>() } {
+            // Deadlines do not wait for the disk, and streams take no bytes after the first call on a file.
+            files::offer_sync_timer(ctx, Timer::Files);
+            files::pin_calls(ctx, Some(0));
+            self.set_deadline(delay, ctx);
+            if let Some(streams) = self.host.used_streams() {
+                streams.flush(ctx);
+            }
+        }
+        self.pass_effects(ctx);
+        self.set_deadline(delay, ctx);
+    }
+
+    /// Sets or cancels [`Timer::Wake`], unless it has this delay already.
+    fn set_deadline(&mut self, delay: Option<Span>, ctx: &mut Context<'_, Self>) {
+        let deadline = delay.map(|delay| ctx.monotonic_now() + delay);
         if deadline != self.deadline {
             self.deadline = deadline;
             match delay {
@@ -219,15 +233,6 @@ impl<A: AsyncNode> Async<A> {
     }
 
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
-        if const { has_files::<Self>() } {
-            files::offer_sync_timer(ctx, Timer::Files);
-            // Streams take no bytes after the first call on files, so theirs precede all calls.
-            files::pin_calls(ctx, Some(0));
-            if let Some(streams) = self.host.used_streams() {
-                streams.flush(ctx);
-            }
-        }
-
         self.host.end_handler(&mut self.effects);
         for effect in self.effects.drain(..) {
             match effect {

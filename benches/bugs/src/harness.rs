@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use rumormill::driver::{Action, Driver};
+use rumormill::fs::Root;
 use rumormill::node::{ClusterState, Node, RequestOf, ResponseOf};
 use rumormill::rng::{Key, Stream};
 use rumormill::run::catch_node_panic;
@@ -43,6 +44,8 @@ struct Cluster<'a, N: Node<Workload: Workload>> {
     setup: &'a Setup<N>,
     nodes: Vec<Driver<N>>,
     disks: Vec<N::Durable>,
+    /// These files lose nothing in a crash, like those in a temporary folder.
+    files: Vec<Root>,
     clocks: Vec<Time>,
     bag: Vec<(NodeId, NodeId, N::Message)>,
     history: Vec<EntryOf<N::Workload>>,
@@ -72,6 +75,7 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
             setup,
             nodes: Vec::new(),
             disks: vec![N::Durable::default(); count],
+            files: (0..count).map(|_| Root::in_memory()).collect(),
             clocks: vec![Time::ZERO; count],
             bag: Vec::new(),
             history: Vec::new(),
@@ -137,7 +141,8 @@ impl<'a, N: Node<Workload: Workload>> Cluster<'a, N> {
         let Setup { config, members, .. } = self.setup;
         let disk = self.disks[node.index()].clone();
         let seed = self.rng.next_word();
-        Driver::start(config.clone(), disk, node, members.clone(), seed, self.clocks[node.index()])
+        let now = self.clocks[node.index()];
+        self.files[node.index()].run(|| Driver::start(config.clone(), disk, node, members.clone(), seed, now))
     }
 
     /// Returns the node that has got an input, if any has.

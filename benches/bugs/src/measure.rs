@@ -25,6 +25,7 @@ const TURN_SEEDS: u64 = 100;
 #[derive(Parser)]
 pub(crate) struct Measurement {
     /// Measure only these bugs, or the bugs of these scenarios. `none` stands for the correct protocols.
+    /// The bugs of files are measured only if they are named.
     bugs: Vec<String>,
     /// The columns: hunt, test, harness, the PATH of a program that hunts, or test:PATH for the property
     /// test of another build. Ratios compare with the first.
@@ -84,7 +85,8 @@ impl Measurement {
 
         let mut rows = Vec::new();
         for subject in list_subjects() {
-            let has_all = self.bugs.is_empty() || self.is_named(subject.name);
+            let has_all =
+                (self.bugs.is_empty() && !subject.protocol.has_files()) || self.is_named(subject.name);
             for &bug in subject.bugs.iter().chain([&NO_BUG]) {
                 if self.is_named(bug) || (has_all && bug != NO_BUG) {
                     let scenario_text = subject.to_scenario_text(bug)?;

@@ -7,6 +7,7 @@ use bugs::held_out::id_blocks::IdBlocks;
 use bugs::held_out::primary::Replica;
 use bugs::held_out::pull_set::PullSet;
 use bugs::ledger;
+use bugs::log_store::LogStore;
 use bugs::members::Members;
 use bugs::paxos::Paxos;
 use bugs::raft::Raft;
@@ -69,6 +70,12 @@ pub(crate) fn list_subjects() -> Vec<Subject> {
         subject::<IdBlocks>("id-blocks", "MiscountsGrants RevivesClaim"),
         subject::<Replica>("primary", "RepeatsRequest MiscountsQuorum MisranksCandidate AssumesRole"),
         subject::<ledger::Member>("ledger", "OldTermCommit LazyVote StaleAck"),
+        subject::<LogStore>(
+            "log-store",
+            "IgnoresChecksum KeepsTornTail RenamesUnsynced LeavesRenameUnsynced LeavesCreationUnsynced
+             CutsLogFirst RepairsInPlace TrustsCache RemovesBeforeRename ForgetsFlush RetriesSync
+             KeepsShortWrite",
+        ),
     ]
 }
 
@@ -86,6 +93,7 @@ pub(crate) fn list_protocols() -> Protocols {
         .and::<IdBlocks>("id-blocks")
         .and::<Replica>("primary")
         .and::<ledger::Member>("ledger")
+        .and::<LogStore>("log-store")
 }
 
 impl Subject {

@@ -135,7 +135,7 @@ pub enum FaultKind {
     /// Steps wall clocks forward or back.
     #[doc(hidden)]
     ClockStep(ClockStep),
-    /// Fills the disks of programs: a write is cut short, and then fails with ENOSPC.
+    /// Fills the disks of nodes with files: a write is cut short, and then fails with ENOSPC.
     #[doc(hidden)]
     FullDisk(FullDisk),
     /// Lets the DNS look-ups of programs fail, or makes them slow.

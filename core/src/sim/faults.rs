@@ -317,9 +317,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
 
         let state_loss = if loss == DataLoss::WholeDisk {
             StateLoss::Everything
-        } else if may_be_older || was_blocked || self.hosts.files(id).is_some() {
+        } else if may_be_older
+            || was_blocked
+            || self.hosts.files(id).is_some_and(|files| files.disk.has_unsynced_changes())
+        {
             // What a blocked handler has written after its sync never reaches the disk.
-            // With files, only the node knows which of its state they hold.
+            // Unsynced files outlive a kill, but a later crash can still lose them.
             StateLoss::Unsynced
         } else {
             StateLoss::Nothing
@@ -463,8 +466,11 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         let is_down = matches!(host.state, NodeState::Down(_));
         if is_down && !host.has_queued_start() {
             self.start_or_defer(id);
-            for input in self.backlogs.close_queue(id) {
-                self.handle_queued(id, input);
+            let has_exited = const { Self::HAS_FILES } && self.hosts[id.index()].down_faults > 0;
+            if !has_exited {
+                for input in self.backlogs.close_queue(id) {
+                    self.handle_queued(id, input);
+                }
             }
         }
 

@@ -6,6 +6,8 @@
 //! This module knows no protocol. It uses the events in which nodes report their values.
 //! Without such events, it assumes that a node holds every value that it received in a message or request.
 
+use rumormill_node::internal::files::PREVENTED;
+
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -189,7 +191,10 @@ impl Observer for DurableCopies<'_> {
             TraceEvent::Invoke(_, _, node, request, _) => self.record_receipt(*node, *request),
             TraceEvent::Wipe(node) => self.wipe(*node),
             TraceEvent::Synced { node, .. } => self.finish_sync(*node),
-            TraceEvent::WritesLost(node) => self.lose_unsynced(*node),
+            TraceEvent::WritesLost(node) | TraceEvent::FilesLost(node, _) => self.lose_unsynced(*node),
+            TraceEvent::File(node, operation) if operation.error.as_deref() == Some(PREVENTED) => {
+                self.lose_unsynced(*node)
+            }
             _ => {}
         }
     }

@@ -48,7 +48,7 @@ impl<N: Node> Context<'_, N> {
 
     /// Writes the durable state to disk and blocks, like `fsync`. Requires [`Node::DURABILITY`]. Until the
     /// state is on disk, the node gets no input, and effects that the handler requests after this call are
-    /// held back.
+    /// held back. The state is written after the handler, and so after all of its calls on files.
     pub fn sync(&mut self, state: &N::Durable) {
         let () = Self::CAN_SYNC;
         self.outbox.push_sync(state.clone(), None);

@@ -366,6 +366,8 @@ impl<N> Invariants<N> {
     /// A correct node cannot keep what its disk has lost. So a crash that loses unsynced writes, or
     /// interrupts a blocking sync, discards the value of that incarnation, and a wipe discards all values of
     /// the node. A missing sync therefore does not break this invariant; see [`agreed`](Invariants::agreed).
+    ///
+    /// For a node with files, pass only what it has written to them, and not what waits in a buffer.
     #[must_use]
     pub fn monotonic_across_restarts<V: fmt::Debug + 'static>(
         self,

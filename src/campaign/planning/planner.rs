@@ -102,9 +102,13 @@ impl<'a> Planner<'a> {
         mut given: Settings,
         measured: Measurements,
     ) -> Result<Self, Failure> {
-        // Only a run shows whether a node in Rust says when it syncs.
+        // Only a run shows whether a node in Rust without files says when it syncs.
         let has_default_kinds = hunt.named_kinds.iter().all(kinds::is_strategy);
-        if matches!(given.nodes, NodeKind::Rust) && measured.calm.has_syncs && has_default_kinds {
+        if matches!(given.nodes, NodeKind::Rust)
+            && !given.has_rust_files
+            && measured.calm.has_syncs
+            && has_default_kinds
+        {
             given.faults.kinds.push(NemesisKind::SlowSync);
             if given.faults.kinds.contains(&NemesisKind::Crash) {
                 given.faults.kinds.push(NemesisKind::CrashInSync);
@@ -201,7 +205,7 @@ impl<'a> Planner<'a> {
         let mut entries: Vec<_> = self.needless_kinds.iter().map(to_entry).collect();
         let mut steps = self.measured.calm.tasks.iter().flat_map(|task| &task.steps);
         let changes_files = steps.any(|(step, _)| matches!(step.event, StepEvent::Change(_)));
-        if changes_files && self.given.nodes.system_file().is_none() {
+        if changes_files && !self.given.has_rust_files && self.given.nodes.system_file().is_none() {
             entries.push(NotTried::new("a fault between any two file calls", "needs a system file"));
         }
         entries

@@ -223,8 +223,10 @@ fn applies(kind: NemesisKind, settings: &Settings) -> bool {
         Crash => is_rust || nodes.has_disks(),
         Skew | Kill => is_rust,
         ClockStep => !is_rust,
-        CrashAll | KillAll | CrashInSync | KillInSync | SlowSync | Stall | KillInStall | CrashInStall
-        | Disk | FullDisk => nodes.has_disks(),
+        Stall | KillInStall | CrashInStall => nodes.has_disks(),
+        CrashAll | KillAll | CrashInSync | KillInSync | SlowSync | Disk | FullDisk => {
+            nodes.has_disks() || settings.has_rust_files
+        }
         // A program of `--bin` may have no TCP at all, so it gets these only on request.
         Reset | Split | SilentDrop | LongOutage => nodes.servers().is_some_and(|servers| {
             servers.has_any_server() && (servers.file.is_none() || servers.has_links_to_cut())

@@ -37,6 +37,8 @@ pub(super) enum Example {
     Consensus,
     /// A replicated register as async code on tokio, with calls and timeouts (workload lin-kv).
     Tokio,
+    /// A store on one node, with a log, checksums and a snapshot in files (workload g-set).
+    Files,
 }
 
 /// What the example on tokio replaces in the shared files, and with what.
@@ -60,6 +62,10 @@ const TOKIO_EDITS: [(&str, &str); 8] = [
     ("ctx.set_timer()", "tokio's tasks and timers"),
 ];
 
+/// What the example with files replaces in the shared files, and with what.
+const FILES_EDITS: [(&str, &str); 1] =
+    [("features = [\"schema\"] }\n", "features = [\"fs\", \"schema\"] }\ncrc32fast = \"1.5\"\n")];
+
 impl Example {
     fn files(self) -> &'static [(&'static str, &'static str)] {
         match self {
@@ -79,17 +85,23 @@ impl Example {
                 "storm.json" from "tokio/storm.json",
                 ".cargo/config.toml" from "tokio/cargo-config.toml",
             ],
+            Example::Files => template![
+                "src/lib.rs" from "files/src/lib.rs",
+                "src/log.rs" from "files/src/log.rs",
+                "tests/node.rs" from "files/tests/node.rs",
+                "storm.json" from "files/storm.json",
+            ],
         }
     }
 
     /// Returns the text of a file with this example's changes to the shared files.
     fn adapt(self, text: &str) -> String {
-        match self {
-            Example::Gossip | Example::Consensus => text.to_owned(),
-            Example::Tokio => {
-                TOKIO_EDITS.iter().fold(text.to_owned(), |text, (old, new)| text.replace(old, new))
-            }
-        }
+        let edits: &[(&str, &str)] = match self {
+            Example::Gossip | Example::Consensus => &[],
+            Example::Tokio => &TOKIO_EDITS,
+            Example::Files => &FILES_EDITS,
+        };
+        edits.iter().fold(text.to_owned(), |text, (old, new)| text.replace(old, new))
     }
 
     /// Returns whether a word occurs in the example outside of comments.
@@ -130,7 +142,10 @@ pub(super) fn write(
     }
 
     let package = name.replace('_', "-");
-    let is_dependency = matches!((example, &*package), (Example::Tokio, "tokio" | "rumormill-tokio"));
+    let is_dependency = matches!(
+        (example, &*package),
+        (Example::Tokio, "tokio" | "rumormill-tokio") | (Example::Files, "crc32fast")
+    );
     if RESERVED_NAMES.contains(&&*package) || is_dependency || protocols.find(name).is_some() {
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
@@ -168,6 +183,7 @@ fn rename_node_type(text: &str, name: &str, example: Example) -> String {
     let builder = match example {
         Example::Gossip => "Cluster::<MyNode>::new(5)",
         Example::Consensus => "Cluster::<MyNode>::new(3)",
+        Example::Files => "Cluster::<MyNode>::new(1)",
         Example::Tokio => "Cluster::<Async<MyNode>>::new(3)",
     };
     text.replace(builder, &format!("{builder}.protocol_name(\"{name}\")"))

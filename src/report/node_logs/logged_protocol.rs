@@ -105,6 +105,14 @@ impl Protocol for LoggedProtocol {
         self.protocol.role_layout(protocol)
     }
 
+    fn has_streams(&self) -> bool {
+        self.protocol.has_streams()
+    }
+
+    fn has_files(&self) -> bool {
+        self.protocol.has_files()
+    }
+
     fn in_full(&self, scenario: &Scenario, document: &Document) -> Result<Scenario, ScenarioError> {
         self.protocol.in_full(scenario, document)
     }

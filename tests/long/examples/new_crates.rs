@@ -116,6 +116,13 @@ fn the_template_for_consensus_works() {
     }
 }
 
+#[test]
+fn the_template_for_files_works() {
+    if !skip_without(&["cargo", "rustfmt"]) {
+        SharedFolder::lock().assert_crate_works("my-store", &["--example", "files"]);
+    }
+}
+
 fn assert_help_names_the_remedy(own_program: &Path) {
     for line in ["--help", "hunt -h", "test --help"] {
         let page = run_checked(fixed_command(own_program).args(line.split(' ')));

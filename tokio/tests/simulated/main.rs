@@ -3,6 +3,7 @@
 
 mod calls;
 mod failures;
+mod files;
 mod guide;
 mod real_sockets;
 mod reports;

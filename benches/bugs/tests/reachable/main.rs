@@ -7,6 +7,7 @@ use std::process::Command;
 use serde_json::Value;
 use support::{CommandOutput, Workspace};
 
+mod files;
 mod held_out;
 mod ledger;
 mod measure;

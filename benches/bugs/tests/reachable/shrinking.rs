@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::Value;
 use support::{CommandOutput, Workspace, few_or_many, fixed_command, is_thorough};
 
-fn run_bugs(workspace: &Workspace, arguments: &str) -> CommandOutput {
+pub(crate) fn run_bugs(workspace: &Workspace, arguments: &str) -> CommandOutput {
     let mut command = fixed_command(env!("CARGO_BIN_EXE_bugs"));
     CommandOutput::new(command.args(arguments.split(' ')).current_dir(workspace.path("")).output().unwrap())
 }

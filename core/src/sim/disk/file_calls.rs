@@ -59,8 +59,8 @@ impl<N: Node> HeldHandler<N> {
         }
     }
 
-    /// Returns the kind of the step that precedes a call. Of many equal calls in a row, only the first, second,
-    /// fourth and so on are steps, so that unbuffered writes do not use up a walk.
+    /// Returns the kind of the step that precedes a call. Of many equal calls in a row, only the first,
+    /// second, fourth and so on are steps, so that unbuffered writes do not use up a walk.
     fn to_step(&self, next_call: Option<FileCall>) -> Option<u64> {
         let is_step = next_call != self.last_call || self.repeat_count.is_power_of_two();
         is_step.then(|| hash_of(&(self.last_call, next_call, self.wait == Some(Wait::Sync))))

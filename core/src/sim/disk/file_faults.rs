@@ -1,7 +1,7 @@
 //! Gives the handlers of nodes with files the errors of failing and full disks, and restarts those nodes.
 //!
-//! Stopping is a correct response to such an error. So a later panic of that incarnation is an exit, and no
-//! failure of the run.
+//! Stopping is a correct response to such an error. So a panic that follows one during the fault is an exit,
+//! and no failure of the run.
 
 use std::any::Any;
 use std::panic::resume_unwind;
@@ -18,6 +18,9 @@ use crate::sim::host::NodeState;
 use crate::sim::network::FaultIndex;
 use crate::workload::EventCollector;
 
+/// Number of handlers in which the tasks of an async node may pass an error on, even if its fault has ended.
+const GRACE_HANDLERS: u32 = 8;
+
 /// The files of a node, and what faults have done to them.
 pub(in crate::sim) struct NodeFiles {
     pub(in crate::sim) disk: FileDisk,
@@ -27,11 +30,13 @@ pub(in crate::sim) struct NodeFiles {
     failed_by: Option<FaultIndex>,
     /// The fault during which the node has exited. It starts again at its end.
     stopped_by: Option<FaultIndex>,
+    /// How many of the [`GRACE_HANDLERS`] after the last error are left.
+    grace_count: u32,
 }
 
 impl NodeFiles {
     pub(in crate::sim) fn new(disk: FileDisk) -> NodeFiles {
-        NodeFiles { disk, space: None, failed_by: None, stopped_by: None }
+        NodeFiles { disk, space: None, failed_by: None, stopped_by: None, grace_count: 0 }
     }
 }
 
@@ -63,6 +68,12 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
                 Some(LackOfSpace { free_bytes, refuses_appends: full.refuses_appends, has_hit: false });
         }
 
+        if files.grace_count > 0 {
+            files.grace_count -= 1;
+        } else if faults.syncs.is_none() && faults.space.is_none() {
+            files.disk.forget_errors();
+        }
+
         files.disk.replace_faults(faults);
         Some(files.disk.enter())
     }
@@ -79,6 +90,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
         if let (Some(space), Some((fault, free_bytes))) = (space, &mut files.space) {
             *free_bytes = space.free_bytes;
+            if const { Self::HAS_STREAMS } && space.has_hit {
+                files.grace_count = GRACE_HANDLERS;
+            }
             self.faults.untouched.touch(|index| space.has_hit && index == *fault);
         }
     }

@@ -157,7 +157,7 @@ pub enum NemesisKind {
     OneClient,
     /// One partition, kill or pause lasts for most of the run. It needs a time limit of at least a minute.
     LongOutage,
-    /// The disks of some programs are full for a while.
+    /// The disks of some nodes with files are full for a while.
     FullDisk,
     /// The DNS look-ups of some programs fail, or are slow.
     Lookups,

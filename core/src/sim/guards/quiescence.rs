@@ -30,17 +30,22 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
     }
 
     /// Processes events until no message that was sent up to now is in flight.
-    /// Returns `false` if the events or the budget run out first. `slots` is the cache of `count_sent_until`.
+    /// Returns `false` if the events or the budget run out first. `slots` is the cache of `list_sent_until`.
     fn deliver_one_hop(&mut self, slots: &mut Vec<u32>, event_budget: &mut u64) -> bool {
         let cutoff = self.now;
+        let mut remaining = Vec::new();
         loop {
-            let remaining = self.count_sent_until(cutoff, slots);
-            if remaining == 0 {
+            // Only these slots are checked, so a few late messages do not cost a pass over all others each.
+            remaining.retain(|slot| self.is_sent_until(cutoff, *slot));
+            if remaining.is_empty() {
+                remaining = self.list_sent_until(cutoff, slots);
+            }
+            if remaining.is_empty() {
                 return true;
             }
 
-            // Each of these messages needs at least one event, so they are not counted again until then.
-            for _ in 0..remaining {
+            // Each of these messages needs at least one event, so they are not checked again until then.
+            for _ in 0..remaining.len() {
                 if *event_budget == 0 || !self.step_without_timers() {
                     return false;
                 }
@@ -49,11 +54,15 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
     }
 
-    /// Counts the messages in flight that were sent at `cutoff` or earlier.
+    fn is_sent_until(&self, cutoff: Time, slot: u32) -> bool {
+        self.in_flight.try_get(slot).is_some_and(|(envelope, _)| envelope.sent <= cutoff)
+    }
+
+    /// Returns the slots of the messages in flight that were sent at `cutoff` or earlier.
     ///
     /// `slots` caches where in `in_flight` they can be. Without the cache, each hop would visit as many slots
     /// as the busiest moment of the run needed, which is quadratic in the number of nodes.
-    fn count_sent_until(&self, cutoff: Time, slots: &mut Vec<u32>) -> usize {
+    fn list_sent_until(&self, cutoff: Time, slots: &mut Vec<u32>) -> Vec<u32> {
         /// Number of free slots that are cached in addition to one for each message.
         const SPARE_SLOTS: usize = 16;
         let count = self.in_flight.len();
@@ -68,8 +77,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             slots.extend(self.in_flight.next_free_slots(count + SPARE_SLOTS));
         }
 
-        let messages = slots.iter().filter_map(|slot| self.in_flight.try_get(*slot));
-        messages.filter(|(envelope, _)| envelope.sent <= cutoff).count()
+        slots.iter().copied().filter(|slot| self.is_sent_until(cutoff, *slot)).collect()
     }
 
     /// Processes the next event, but ignores timers and clients. Returns `false` if there is no event.

@@ -30,8 +30,9 @@ use crate::node::volume::{
 /// a long record with an intact header.
 const TORN_UNITS: [usize; 4] = [1, 8, 64, 512];
 
-/// The first states that `explore` tries. Those of the volume follow.
-const FIRST_STATES: [DataLoss; 2] = [DataLoss::Nothing, DataLoss::AllUnsynced];
+/// The first two states that `explore` tries keep all unsynced changes, and none. Those of the volume follow.
+const ALL_KEPT: u32 = 1;
+const NONE_KEPT: u32 = 2;
 
 const IN_MEMORY: &str = "files in memory cannot fail";
 
@@ -96,6 +97,16 @@ impl FileDisk {
     pub fn excuses_panic(&self) -> bool {
         let view = self.view.lock();
         view.has_met_fault && !view.is_over_limit
+    }
+
+    /// Lets the errors so far excuse no further panic.
+    pub fn forget_errors(&self) {
+        self.view.lock().has_met_fault = false;
+    }
+
+    /// Returns whether a power loss could undo a call that has been performed.
+    pub fn has_unsynced_changes(&self) -> bool {
+        self.volume.has_unsynced_changes()
     }
 
     /// Queues the calls of the handler that has just ended.
@@ -201,7 +212,7 @@ impl FileDisk {
     /// Returns the highest number for [`DataLoss::AllButState`] that is worth a run now, or 0 if none is.
     pub fn last_crash_state(&self) -> u32 {
         if self.volume.has_unsynced_changes() {
-            FIRST_STATES.len() as u32 + EXPLORED_STATES
+            NONE_KEPT + EXPLORED_STATES
         } else {
             u32::from(!self.queued.is_empty())
         }
@@ -214,7 +225,7 @@ impl FileDisk {
 
     /// Ends an incarnation. Returns the unsynced changes that are lost, in words that follow "n1 loses".
     pub fn take_down(&mut self, loss: DataLoss, stream: &mut Stream) -> Option<String> {
-        let loss = self.choose_loss(loss);
+        let loss = self.prepare_loss(loss);
         self.queued.clear();
         self.unfinished_syncs.clear();
         self.volume.abandon_syncs(loss);
@@ -236,18 +247,22 @@ impl FileDisk {
         text
     }
 
-    /// Returns what a loss means for the volume.
-    fn choose_loss(&self, mut loss: DataLoss) -> DataLoss {
-        if let DataLoss::AllButState(number) = loss {
-            loss = match FIRST_STATES.get(number.saturating_sub(1) as usize) {
-                Some(first) => *first,
-                None => DataLoss::AllButState(number - FIRST_STATES.len() as u32),
-            };
+    /// Returns what a loss means for the volume, and makes durable what it is certain to keep.
+    fn prepare_loss(&mut self, loss: DataLoss) -> DataLoss {
+        match loss {
+            // After a failed sync the cache has data that no later sync writes. No store can tell that at its
+            // start, so its machine must be restarted, too.
+            DataLoss::Nothing if self.volume.has_failed_sync() => DataLoss::SomeUnsynced,
+            DataLoss::AllButState(ALL_KEPT) => {
+                self.volume.abandon_syncs(DataLoss::Nothing);
+                self.volume.begin_sync(&SyncTarget::Everything).expect(IN_MEMORY);
+                self.volume.end_sync(SyncOutcome::Durable);
+                DataLoss::AllUnsynced
+            }
+            DataLoss::AllButState(0 | NONE_KEPT) => DataLoss::AllUnsynced,
+            DataLoss::AllButState(number) => DataLoss::AllButState(number - NONE_KEPT),
+            DataLoss::Nothing | DataLoss::SomeUnsynced | DataLoss::AllUnsynced | DataLoss::WholeDisk => loss,
         }
-
-        // After a failed sync the cache has data that no later sync writes. No store can tell that at its
-        // start, so its machine must be restarted, too.
-        if loss == DataLoss::Nothing && self.volume.has_failed_sync() { DataLoss::SomeUnsynced } else { loss }
     }
 
     fn lose_power(

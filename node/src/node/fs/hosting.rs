@@ -1,4 +1,4 @@
-//! Lets the tasks of an async node wait for their simulated disk. With real files, nothing here has an effect.
+//! Lets the tasks of an async node wait for their simulated disk. With real files, this has no effect.
 
 use std::task::{Poll, Waker};
 

@@ -73,6 +73,8 @@ struct Usage {
     locks: BTreeMap<u64, LockKind>,
     /// Whether a sync has failed since its last write. Linux then takes its pages for clean.
     has_dropped_writes: bool,
+    /// The number of its syncs that the disk has failed.
+    failure_count: u64,
 }
 
 impl View {

@@ -1,9 +1,11 @@
+//! Compares the module with `std::fs`, and checks what kills, power losses and faults leave.
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use super::disk::FileDisk;
-use super::faults::{DiskFaults, LackOfSpace};
+use super::faults::{DiskFaults, FailingSyncs, LackOfSpace};
 use crate::ByteSize;
 use crate::base::rng::Key;
 use crate::fs::{self, File, Root};
@@ -130,6 +132,21 @@ fn a_full_disk_cuts_a_write_and_allows_overwriting() {
         });
         assert!(disk.excuses_panic());
     }
+}
+
+#[test]
+fn each_open_file_reports_a_failed_sync_once() {
+    let mut disk = new_disk(Files::STRICT);
+    let syncs =
+        Some(FailingSyncs { rare_paths: None, now: crate::time::Time::ZERO, handler: 0, has_hit: false });
+    disk.replace_faults(DiskFaults { syncs, space: None });
+    handle(&mut disk, || {
+        fs::write("log", "record").unwrap();
+        for file in [File::open("log").unwrap(), File::open("log").unwrap()] {
+            file.sync_all().unwrap_err();
+            file.sync_all().unwrap();
+        }
+    });
 }
 
 #[test]

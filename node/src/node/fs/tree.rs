@@ -26,7 +26,7 @@ impl Tree {
         Tree { folders: BTreeMap::from([(ROOT, BTreeMap::new())]), files: BTreeMap::new() }
     }
 
-    /// Applies an edit. It ignores a missing file, because a volume forgets a removed file that is still open.
+    /// Applies an edit. Its file may be missing, because a volume forgets a removed file even if it is open.
     pub(super) fn apply(&mut self, edit: &Edit) {
         match edit {
             Edit::CreateFile(entry) => {

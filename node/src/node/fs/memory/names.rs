@@ -37,8 +37,7 @@ impl Backend for SharedView {
             inode
         };
 
-        view.usage(inode).reference_count += 1;
-        Ok(File(Arc::new(OpenFile::new(self.clone(), view.take_number(), inode, options))))
+        Ok(File(Arc::new(OpenFile::new(self, view, inode, options))))
     }
 
     fn metadata(&self, path: &Path) -> io::Result<Metadata> {

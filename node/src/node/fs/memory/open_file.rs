@@ -27,12 +27,22 @@ pub(super) struct OpenFile {
     options: OpenOptions,
     /// It changes only while the view is locked.
     position: AtomicU64,
+    /// The file's count of failures at the last sync of this handle. Linux reports one to each open file.
+    seen_failures: AtomicU64,
 }
 
 impl OpenFile {
-    /// Creates a handle for which the caller has counted a reference.
-    pub(super) fn new(view: SharedView, number: u64, inode: Inode, options: &OpenOptions) -> OpenFile {
-        OpenFile { view, number, inode, options: options.clone(), position: AtomicU64::new(0) }
+    /// Opens a file of `shared`, which the caller has locked as `view`.
+    pub(super) fn new(shared: &SharedView, view: &mut View, inode: Inode, options: &OpenOptions) -> OpenFile {
+        view.usage(inode).reference_count += 1;
+        OpenFile {
+            view: shared.clone(),
+            number: view.take_number(),
+            inode,
+            options: options.clone(),
+            position: AtomicU64::new(0),
+            seen_failures: AtomicU64::new(view.usage(inode).failure_count),
+        }
     }
 
     fn read_from(&self, view: &View, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
@@ -78,12 +88,15 @@ impl OpenFile {
 
         // A retry has nothing to write, so it succeeds although the data is not on the disk.
         let is_retry = view.usage(inode).has_dropped_writes;
-        let mut outcome = SyncOutcome::Durable;
         if !is_retry && view.faults.syncs.as_mut().is_some_and(FailingSyncs::strike) {
-            outcome = SyncOutcome::Failed;
+            view.usage(inode).failure_count += 1;
             view.has_met_fault = true;
             view.usage(inode).has_dropped_writes = !is_folder;
         }
+
+        let failure_count = view.usage(inode).failure_count;
+        let has_news = self.seen_failures.swap(failure_count, Relaxed) < failure_count;
+        let outcome = if has_news { SyncOutcome::Failed } else { SyncOutcome::Durable };
 
         view.begun_syncs += 1;
         let name = if is_folder { FileCall::SyncFolder } else { FileCall::Sync };
