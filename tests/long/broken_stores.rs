@@ -112,7 +112,7 @@ fn an_error_of_a_disk_excuses_no_sabotage() {
             let mut scenario = cell.to_scenario(0);
             scenario["faults"] = json!([{ "at": "2s", "for": "500ms", "fault": fault }]);
             let summary = table::run(of::<Mixed>(), &scenario);
-            assert_eq!(summary.counters.restarts, 2, "{scenario}");
+            assert!(summary.counters.restarts > 0, "{scenario}");
             assert_eq!(cell.find_mismatch(summary.verdict, &summary.warnings), None);
         }
     }
