@@ -13,7 +13,7 @@ use std::task::Waker;
 
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::{self, has_files};
-use rumormill_node::internal::streams::{KernelFinder, StreamKernel, to_kernel_finder};
+use rumormill_node::internal::streams::{KernelFinder, Stack, StreamKernel, to_kernel_finder};
 use rumormill_node::internal::{
     DROPPED_CALL_NOTE, HostKind, Starting, number_variant, without_starting_nodes,
 };
@@ -26,6 +26,7 @@ use tokio::sync::oneshot;
 use crate::envelope::{Content, Rpc};
 use crate::host::Effect;
 use crate::runtime::{Runtime, Spawner, Turn};
+use crate::streams::flush_stack;
 use crate::{AsyncNode, AsyncRole, Envelope, Host, RequestOf};
 
 /// Maximum number of unfinished syncs. Further ones are combined, so that a slow disk builds no backlog.
@@ -50,8 +51,9 @@ pub struct Async<A: AsyncNode> {
     question_count: u64,
     /// The peers whose streams have been reported as outdated.
     outdated_peers: BTreeSet<NodeId>,
-    /// Empty between handlers. It is kept so that they do not allocate.
+    /// These two are empty between handlers, and are kept so that those do not allocate.
     effects: Vec<Effect<A>>,
+    woken: Vec<Waker>,
 }
 
 /// The timers of an [`Async`] node.
@@ -222,14 +224,20 @@ impl<A: AsyncNode> Async<A> {
         }
     }
 
-    /// Runs the tasks that streams have woken. Most acknowledgements wake none, and skip the runtime.
-    fn run_streams(&mut self, ctx: &mut Context<'_, Self>) {
-        let woken = std::mem::take(&mut self.host.streams().stack.lock().woken);
-        if woken.is_empty() {
-            self.host.streams().flush(ctx);
-        } else {
-            self.run(ctx, || woken.into_iter().for_each(Waker::wake));
+    /// Gives the streams an input, and runs the tasks that it wakes. Most acknowledgements wake none, and
+    /// skip the runtime.
+    fn run_streams(&mut self, ctx: &mut Context<'_, Self>, input: impl FnOnce(&mut Stack, Time)) {
+        let mut stack = self.host.streams().stack.lock();
+        input(&mut stack, ctx.monotonic_now());
+        if stack.woken.is_empty() {
+            flush_stack(&mut stack, ctx);
+            return;
         }
+
+        let mut woken = std::mem::replace(&mut stack.woken, std::mem::take(&mut self.woken));
+        drop(stack);
+        self.run(ctx, || woken.drain(..).for_each(Waker::wake));
+        self.woken = woken;
     }
 
     fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
@@ -307,6 +315,7 @@ impl<A: AsyncNode> Node for Async<A> {
             question_count: 0,
             outdated_peers: BTreeSet::new(),
             effects: Vec::new(),
+            woken: Vec::new(),
         };
         node.run(ctx, || spawner.spawn("start", instance.start()));
         node
@@ -334,8 +343,7 @@ impl<A: AsyncNode> Node for Async<A> {
                 }
             }
             Content::Stream(segment) => {
-                self.host.streams().stack.lock().receive(from, *segment, ctx.monotonic_now());
-                self.run_streams(ctx);
+                self.run_streams(ctx, |stack, now| stack.receive(from, *segment, now));
             }
             Content::OutdatedStream => {
                 if self.outdated_peers.insert(from) {
@@ -350,8 +358,7 @@ impl<A: AsyncNode> Node for Async<A> {
         match timer {
             Timer::Wake => self.deadline = None,
             Timer::Streams => {
-                self.host.streams().stack.lock().handle_timer(ctx.monotonic_now());
-                self.run_streams(ctx);
+                self.run_streams(ctx, Stack::handle_timer);
                 return;
             }
             Timer::Files => {}

@@ -11,6 +11,7 @@ mod faults;
 mod flow;
 mod packet;
 mod silence;
+mod slots;
 mod split;
 mod timers;
 
@@ -19,6 +20,7 @@ pub use connections::{Arrival, Connections, Transition};
 pub use faults::{ConnectionEffect, ConnectionFault, ConnectionFaults, Peer};
 pub use flow::{Flow, FlowHeader, MAX_SEGMENT_BYTES};
 pub use packet::{Packet, PacketType, TCP_HEADER_BYTES};
+pub(crate) use slots::Slot;
 pub use split::DataCut;
 pub use timers::{Keepalive, Timeouts};
 

@@ -10,7 +10,7 @@ use crate::base::rng::{Key, Stream};
 use crate::base::text::format_count;
 use crate::node::adapters::DetachedContext;
 use crate::node::files::wait_for_calls;
-use crate::node::tcp::{Connection, Endpoints, Failure, Flow, MAX_SEGMENT_BYTES, Phase};
+use crate::node::tcp::{Connection, Failure, Flow, MAX_SEGMENT_BYTES, Phase, Slot};
 use crate::node::{Context, Node};
 
 /// In a simulation, one in this many reads and writes is cut at a random byte.
@@ -43,7 +43,7 @@ impl Disturbance {
 pub(super) struct Socket {
     pub(super) peer: NodeId,
     /// `None` before its connection is opened, and after that has ended.
-    pub(super) endpoints: Option<Endpoints>,
+    pub(super) slot: Option<Slot>,
     /// What its connection has left behind.
     rest: Pipe,
     error: Option<ErrorKind>,
@@ -69,7 +69,7 @@ impl Socket {
     pub(super) fn new(peer: NodeId) -> Socket {
         Socket {
             peer,
-            endpoints: None,
+            slot: None,
             rest: Pipe::default(),
             error: None,
             was_established: false,
@@ -97,7 +97,7 @@ impl Socket {
     }
 
     /// Keeps the unread bytes and the error of a connection that has ended.
-    pub(super) fn end_with(&mut self, connection: Connection<Pipe>, woken: &mut Vec<Waker>) {
+    pub(super) fn end_with(&mut self, connection: &mut Connection<Pipe>, woken: &mut Vec<Waker>) {
         let error = match connection.phase {
             Phase::Failed(Failure::Refused) => ErrorKind::ConnectionRefused,
             Phase::Failed(Failure::Reset) => ErrorKind::ConnectionReset,
@@ -106,12 +106,12 @@ impl Socket {
             Phase::Failed(Failure::BrokenPipe) | Phase::Finished => ErrorKind::BrokenPipe,
             Phase::Opening | Phase::Accepting | Phase::Established => unreachable!("it has ended"),
         };
-        self.rest = connection.simulator_end.unwrap_or_default();
+        self.rest = connection.simulator_end.take().unwrap_or_default();
         self.end(error, woken);
     }
 
     pub(super) fn end(&mut self, error: ErrorKind, woken: &mut Vec<Waker>) {
-        self.endpoints = None;
+        self.slot = None;
         self.error = Some(error);
         woken.extend(self.reader.take());
         woken.extend(self.writer.take());
@@ -234,6 +234,8 @@ impl SocketCall<'_> {
 }
 
 pub(super) fn wait<T>(slot: &mut Option<Waker>, waker: &Waker) -> Poll<T> {
-    *slot = Some(waker.clone());
+    if !slot.as_ref().is_some_and(|old| old.will_wake(waker)) {
+        *slot = Some(waker.clone());
+    }
     Poll::Pending
 }

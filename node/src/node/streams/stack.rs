@@ -49,6 +49,8 @@ pub struct Stack {
     epoch: Time,
     last_initial_seq: u64,
     outbox: VecDeque<Packet>,
+    /// Empty between exchanges. It is kept so that they do not allocate.
+    transitions: Vec<Transition<Pipe>>,
     /// The tasks that can go on.
     pub woken: Vec<Waker>,
     /// When the timer fires, if it is set.
@@ -96,6 +98,7 @@ impl Stack {
             epoch,
             last_initial_seq: 0,
             outbox: VecDeque::new(),
+            transitions: Vec::new(),
             woken: Vec::new(),
             timer_deadline: None,
         }
@@ -140,7 +143,7 @@ impl Stack {
 
     pub fn call(&mut self, id: SocketId) -> SocketCall<'_> {
         let socket = self.sockets.get_mut(&id).expect("a socket exists until it is closed");
-        let connection = socket.endpoints.and_then(|endpoints| self.connections.activate(endpoints));
+        let connection = socket.slot.map(|slot| self.connections.activate_slot(slot));
         SocketCall { socket, connection, disturbance: self.disturbance.as_mut() }
     }
 
@@ -160,7 +163,7 @@ impl Stack {
         for id in self.sockets.keys().copied().collect::<Vec<_>>() {
             let mut call = self.call(id);
             call.pipe().is_dropped = true;
-            call.socket.endpoints = None;
+            call.socket.slot = None;
         }
 
         let mut orphans = Stack::new(self.me, self.silence, self.epoch);
@@ -183,11 +186,12 @@ impl Stack {
             return;
         }
 
-        let is_listening = self.listeners.contains_key(&packet.to.port());
         self.connections.expire_time_waits(now.as_nanos());
         match self.connections.receive(packet, now.as_nanos(), &mut self.faults, &mut self.outbox) {
             Arrival::Handled => {}
-            Arrival::Stray(packet) if packet.kind == PacketType::Open && is_listening => {
+            Arrival::Stray(packet)
+                if packet.kind == PacketType::Open && self.listeners.contains_key(&packet.to.port()) =>
+            {
                 let initial_seq = self.take_initial_seq(now);
                 self.open(endpoints, initial_seq, Some(&packet), now);
             }
@@ -220,7 +224,7 @@ impl Stack {
         self.exchange(now);
         self.drop_needless_ack();
 
-        let mut segments = Vec::new();
+        let mut segments = Vec::with_capacity(self.outbox.len());
         while let Some(packet) = self.outbox.pop_front() {
             if self.faults.loses(&packet, &mut self.connections, &mut self.outbox) {
                 self.exchange(now);
@@ -256,20 +260,19 @@ impl Stack {
     fn exchange(&mut self, now: Time) {
         self.faults.break_at_once(&mut self.connections, &mut self.outbox);
 
-        let mut transitions = Vec::new();
-        self.connections.exchange(now.as_nanos(), &mut self.outbox, &mut transitions);
-        for transition in transitions {
+        self.connections.exchange(now.as_nanos(), &mut self.outbox, &mut self.transitions);
+        for transition in self.transitions.drain(..) {
             match transition {
                 Transition::Established(id) => {
                     if let Some(socket) = self.sockets.get_mut(&id)
-                        && let Some(connection) = socket.endpoints.and_then(|ends| self.connections.get(ends))
+                        && let Some(slot) = socket.slot
                     {
-                        socket.follow(connection, &mut self.woken);
+                        socket.follow(self.connections.get_slot(slot), &mut self.woken);
                     }
                 }
-                Transition::Ended(id, connection) => {
+                Transition::Ended(id, mut connection) => {
                     if let Some(socket) = self.sockets.get_mut(&id) {
-                        socket.end_with(*connection, &mut self.woken);
+                        socket.end_with(&mut connection, &mut self.woken);
                     }
                 }
                 Transition::Cut(_) => {}
@@ -324,7 +327,7 @@ impl Stack {
     }
 
     fn attach(&mut self, id: SocketId, endpoints: Endpoints) {
-        self.call(id).socket.endpoints = Some(endpoints);
+        self.call(id).socket.slot = self.connections.find_slot(endpoints);
         let connection = self.call(id).connection.expect("the connection is new");
         connection.socket = Some(id);
         connection.simulator_end = Some(Pipe::default());

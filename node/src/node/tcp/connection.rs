@@ -13,7 +13,6 @@ use super::silence::Silence;
 use super::split::Split;
 use super::timers::{Awaited, Expiry, Timeouts, Timers};
 use super::{Endpoints, Reuse, SocketEnd, SocketId, Written};
-use crate::base::hash::IndexMap;
 
 const MAX_UNACKED_BYTES: usize = 1 << 20;
 const MAX_UNACKED_SEGMENTS: u64 = 1_024;
@@ -97,7 +96,8 @@ pub struct Connection<E> {
 
     /// Sequence number of the peer's next segment.
     expected_seq: u64,
-    reorder_buffer: IndexMap<u64, Packet>,
+    /// The segments that have arrived but are not acknowledged, by their sequence numbers.
+    reorder_buffer: VecDeque<Packet>,
     /// Acknowledged data that the program's socket has not taken.
     undelivered: Vec<u8>,
     pub(super) split: Split,
@@ -140,7 +140,11 @@ impl<E: SocketEnd> Connection<E> {
             has_progressed: false,
             flow,
             timers: Timers::default(),
-            silence: settings.timeouts.silence.filter(|_| !is_within_node(endpoints)).map(Silence::new),
+            silence: if is_within_node(endpoints) {
+                None
+            } else {
+                settings.timeouts.silence.map(Silence::new)
+            },
             deadline: None,
             initial_seq,
             next_seq: initial_seq,
@@ -150,7 +154,7 @@ impl<E: SocketEnd> Connection<E> {
             has_sent_close: false,
             has_closed_first: false,
             expected_seq,
-            reorder_buffer: IndexMap::default(),
+            reorder_buffer: VecDeque::new(),
             undelivered: Vec::new(),
             split: Split::default(),
             has_received_close: false,
@@ -241,7 +245,10 @@ impl<E: SocketEnd> Connection<E> {
                     self.last_sent_at = None;
                     self.has_received_data = true;
                     self.has_progressed = true;
-                    self.reorder_buffer.entry(packet.seq).or_insert(packet);
+                    if let Err(index) = self.reorder_buffer.binary_search_by_key(&packet.seq, |kept| kept.seq)
+                    {
+                        self.reorder_buffer.insert(index, packet);
+                    }
                 }
             }
         }
@@ -424,8 +431,8 @@ impl<E: SocketEnd> Connection<E> {
     fn deliver(&mut self, now: u64, outbox: &mut VecDeque<Packet>) -> bool {
         self.split.expire(&self.undelivered, now);
         let mut has_changed = self.flush_undelivered();
-        while self.has_room_for_next_segment()
-            && let Some(segment) = self.reorder_buffer.swap_remove(&self.expected_seq)
+        while self.can_take_next_segment()
+            && let Some(segment) = self.reorder_buffer.pop_front()
         {
             if self.is_orphan && !segment.data.is_empty() {
                 self.reset(Failure::Reset, outbox);
@@ -438,20 +445,26 @@ impl<E: SocketEnd> Connection<E> {
             if let Some(flow) = &mut self.flow {
                 flow.received_bytes += segment.data.len() as u64;
             }
-            self.undelivered.extend_from_slice(&segment.data);
             self.split.add(&segment.data, now);
+            if self.undelivered.is_empty() {
+                self.undelivered = segment.data;
+            } else {
+                self.undelivered.extend_from_slice(&segment.data);
+            }
             has_changed |= self.flush_undelivered();
         }
         has_changed
     }
 
-    fn has_room_for_next_segment(&self) -> bool {
+    /// Returns whether the next segment has arrived, and there is room for it.
+    fn can_take_next_segment(&self) -> bool {
+        let Some(segment) = self.reorder_buffer.front().filter(|first| first.seq == self.expected_seq) else {
+            return false;
+        };
+
         // Once its `Close` is acknowledged the peer may forget the connection, and reset it.
         // By then the socket must have all data.
-        let is_close = self
-            .reorder_buffer
-            .get(&self.expected_seq)
-            .is_some_and(|segment| segment.kind == PacketType::Close);
+        let is_close = segment.kind == PacketType::Close;
         let limit = if is_close && self.simulator_end.is_some() { 1 } else { MAX_UNDELIVERED_BYTES };
         self.undelivered.len() < limit
     }

@@ -4,11 +4,12 @@
 //! of connections.
 
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 
 use super::connection::{Connection, Phase};
 use super::packet::{Packet, PacketType};
+use super::slots::{Slot, Slots};
 use super::{ConnectionFaults, DataCut, Endpoints, NANOS_PER_SECOND, Reuse, SocketEnd, SocketId};
 
 /// How long a closed connection is remembered, as in Linux's TIME-WAIT and FIN-WAIT-2.
@@ -19,12 +20,11 @@ type Key = (u16, Endpoints);
 
 #[derive(Debug)]
 pub struct Connections<E> {
-    open: BTreeMap<Key, Connection<E>>,
-    /// The connections that the next exchange visits.
-    active: BTreeSet<Key>,
-    /// The deadlines of all open connections.
-    deadlines: BTreeSet<(u64, Key)>,
-    time_waits: BTreeMap<Key, TimeWait>,
+    open: BTreeMap<Key, Slot>,
+    slots: Slots<E>,
+    /// Empty between exchanges. It is kept so that they do not allocate.
+    due: Vec<Slot>,
+    time_waits: BTreeMap<Key, Box<TimeWait>>,
     /// The keys of `time_waits`, each after the time at which it expires, the earliest first.
     /// They need no timer.
     expiries: VecDeque<(u64, Key)>,
@@ -76,8 +76,8 @@ impl<E> Default for Connections<E> {
     fn default() -> Connections<E> {
         Connections {
             open: BTreeMap::new(),
-            active: BTreeSet::new(),
-            deadlines: BTreeSet::new(),
+            slots: Slots::new(),
+            due: Vec::new(),
             time_waits: BTreeMap::new(),
             expiries: VecDeque::new(),
             progress: BTreeMap::new(),
@@ -89,27 +89,36 @@ impl<E: SocketEnd> Connections<E> {
     /// Adds a connection in place of any other with its endpoints.
     pub fn insert(&mut self, connection: Connection<E>) {
         let key = to_key(connection.endpoints);
-        self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
-        if let Some(deadline) = self.open.insert(key, connection).and_then(|old| old.deadline) {
-            self.deadlines.remove(&(deadline, key));
+        if let Some(old) = self.open.insert(key, self.slots.insert(connection)) {
+            self.slots.remove(old);
         }
         self.time_waits.remove(&key);
-        self.active.insert(key);
     }
 
     pub fn get(&self, endpoints: Endpoints) -> Option<&Connection<E>> {
-        self.open.get(&to_key(endpoints))
+        Some(self.get_slot(self.find_slot(endpoints)?))
     }
 
     /// Returns a connection for a change, and includes it in the next exchange.
     pub fn activate(&mut self, endpoints: Endpoints) -> Option<&mut Connection<E>> {
-        let connection = self.open.get_mut(&to_key(endpoints))?;
-        self.active.insert(to_key(endpoints));
-        Some(connection)
+        Some(self.activate_slot(self.find_slot(endpoints)?))
+    }
+
+    /// Returns the number that leads to a connection without a search, until it has ended or is replaced.
+    pub(crate) fn find_slot(&self, endpoints: Endpoints) -> Option<Slot> {
+        self.open.get(&to_key(endpoints)).copied()
+    }
+
+    pub(crate) fn get_slot(&self, slot: Slot) -> &Connection<E> {
+        self.slots.get(slot)
+    }
+
+    pub(crate) fn activate_slot(&mut self, slot: Slot) -> &mut Connection<E> {
+        self.slots.activate(slot)
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Connection<E>> {
-        self.open.values()
+        self.open.values().map(|slot| self.slots.get(*slot))
     }
 
     pub fn list_time_waits(&self) -> impl Iterator<Item = Endpoints> {
@@ -127,8 +136,10 @@ impl<E: SocketEnd> Connections<E> {
 
     /// Returns the local addresses with this port of all connections, also of those in TIME-WAIT.
     pub fn bindings(&self, port: u16, now: u64) -> impl Iterator<Item = (SocketAddr, Reuse)> {
-        let open =
-            self.open.range(keys_of_port(port)).map(|(key, connection)| (key, connection.settings.reuse));
+        let open = self
+            .open
+            .range(keys_of_port(port))
+            .map(|(key, slot)| (key, self.slots.get(*slot).settings.reuse));
         let time_waits =
             self.time_waits.range(keys_of_port(port)).filter(move |(_, wait)| wait.expires_at > now);
         open.chain(time_waits.map(|(key, wait)| (key, wait.reuse)))
@@ -165,7 +176,8 @@ impl<E: SocketEnd> Connections<E> {
     /// Returns false if there is none, or the packet has ended it.
     fn receive_in_time_wait(&mut self, packet: &Packet, outbox: &mut VecDeque<Packet>) -> bool {
         let key = to_key((packet.to, packet.from));
-        let Some(TimeWait { last_ack, .. }) = self.time_waits.get_mut(&key) else { return false };
+        let Some(wait) = self.time_waits.get_mut(&key) else { return false };
+        let last_ack = &mut wait.last_ack;
         let is_new = packet.seq >= last_ack.ack;
         match packet.kind {
             PacketType::Open | PacketType::Data | PacketType::Reset if is_new => {
@@ -201,15 +213,13 @@ impl<E: SocketEnd> Connections<E> {
         outbox: &mut VecDeque<Packet>,
         transitions: &mut Vec<Transition<E>>,
     ) -> bool {
-        let due = self.deadlines.iter().take_while(|(deadline, _)| *deadline <= now);
-        self.active.extend(due.map(|(_, key)| *key));
-        let mut has_changed = false;
-        for key in std::mem::take(&mut self.active) {
-            let connection = self.open.get_mut(&key).expect("an active connection exists");
-            if let Some(deadline) = connection.deadline {
-                self.deadlines.remove(&(deadline, key));
-            }
+        self.slots.take_due(now, &mut self.due);
+        // The order of packets must not depend on the order in which activity was noticed.
+        self.due.sort_unstable_by_key(|slot| to_key(self.slots.get(*slot).endpoints));
 
+        let mut has_changed = false;
+        for slot in self.due.drain(..) {
+            let connection = self.slots.get_mut(slot);
             let host = connection.endpoints.1.ip();
             if std::mem::take(&mut connection.has_progressed)
                 && connection.settings.timeouts.silence.is_some()
@@ -218,25 +228,30 @@ impl<E: SocketEnd> Connections<E> {
             }
 
             has_changed |= connection.exchange(now, self.progress.get(&host).copied(), outbox);
-            transitions.extend(connection.split.cuts.drain(..).map(Transition::Cut));
-            self.deadlines.extend(connection.deadline.map(|deadline| (deadline, key)));
+            if !connection.split.cuts.is_empty() {
+                transitions.extend(connection.split.cuts.drain(..).map(Transition::Cut));
+            }
             if connection.phase == Phase::Established {
                 transitions.extend(connection.socket.map(Transition::Established));
             }
+            if !connection.has_ended() {
+                self.slots.follow_deadline(slot);
+                continue;
+            }
 
+            let key = to_key(connection.endpoints);
             if connection.phase == Phase::Finished && connection.has_closed_first {
                 let expires_at = now + TIME_WAIT_NANOS;
                 let last_ack = connection.build_packet(PacketType::Ack);
-                self.time_waits
-                    .insert(key, TimeWait { expires_at, last_ack, reuse: connection.settings.reuse });
+                let wait = TimeWait { expires_at, last_ack, reuse: connection.settings.reuse };
+                self.time_waits.insert(key, Box::new(wait));
                 self.expiries.push_back((expires_at, key));
             }
 
-            if connection.has_ended()
-                && let Some(connection) = self.open.remove(&key)
-                && let Some(id) = connection.socket
-            {
-                transitions.push(Transition::Ended(id, Box::new(connection)));
+            self.open.remove(&key);
+            let connection = self.slots.remove(slot);
+            if let Some(id) = connection.socket {
+                transitions.push(Transition::Ended(id, connection));
             }
         }
         has_changed
@@ -244,15 +259,14 @@ impl<E: SocketEnd> Connections<E> {
 
     /// Returns the time of the next retransmission or probe.
     pub fn first_deadline(&self) -> Option<u64> {
-        self.deadlines.first().map(|(deadline, _)| *deadline)
+        self.slots.first_deadline()
     }
 
     /// Restarts all timers at time 0.
     pub fn reset_time(&mut self) {
-        self.deadlines.clear();
-        for (key, connection) in &mut self.open {
-            connection.reset_time();
-            self.deadlines.extend(connection.deadline.map(|deadline| (deadline, *key)));
+        for &slot in self.open.values() {
+            self.slots.get_mut(slot).reset_time();
+            self.slots.follow_deadline(slot);
         }
     }
 
@@ -261,17 +275,18 @@ impl<E: SocketEnd> Connections<E> {
     ///
     /// They do not keep the new process from binding their ports.
     pub fn adopt(&mut self, previous: Connections<E>) {
-        for (key, mut connection) in previous.open {
-            if !self.open.contains_key(&key) {
+        for mut connection in previous.slots.into_connections() {
+            if self.get(connection.endpoints).is_none() {
                 connection.socket = None;
                 connection.settings.reuse = Reuse::Always;
                 self.insert(connection);
             }
         }
 
-        for (key, wait) in previous.time_waits {
+        for (key, mut wait) in previous.time_waits {
+            wait.reuse = Reuse::Always;
             self.expiries.push_back((wait.expires_at, key));
-            self.time_waits.insert(key, TimeWait { reuse: Reuse::Always, ..wait });
+            self.time_waits.insert(key, wait);
         }
 
         self.expiries.make_contiguous().sort_unstable();
@@ -319,10 +334,11 @@ mod tests {
                 Timeouts { connect: u64::MAX, unacknowledged: None, keepalive: None, silence: None };
             let settings = Settings { timeouts, resets_on_close: false, reuse: Reuse::Always };
             connections.insert(Connection::new(endpoints, settings, None, 0, None, &mut outbox));
-            assert_eq!(connections.active.len(), 1);
             connections.exchange(port.into(), &mut outbox, &mut Vec::new());
         }
 
+        connections.slots.take_due(100, &mut connections.due);
+        assert_eq!(connections.due, []);
         assert!(connections.has_local_port(100) && !connections.has_local_port(101));
         outbox.clear();
         let deadline = connections.first_deadline().unwrap();

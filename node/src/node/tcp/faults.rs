@@ -99,6 +99,10 @@ impl ConnectionFaults {
         connections: &mut Connections<E>,
         outbox: &mut VecDeque<Packet>,
     ) -> bool {
+        if self.active.is_empty() {
+            return false;
+        }
+
         let hit_count = self.hits.len();
         for fault in std::mem::take(&mut self.active) {
             let mut candidates = Vec::new();
