@@ -6,7 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 use std::pin::pin;
 use std::sync::{Arc, LazyLock, mpsc};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Waker};
 use std::time::Duration;
 
 use rumormill_node::internal::BlockingWait;
@@ -14,14 +14,15 @@ use rumormill_node::rng::{Key, Stream};
 use rumormill_node::time::{Span, Time};
 use tokio::runtime::event_loop::LocalEventLoop;
 use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, RngSeed, RuntimeMetrics};
-use tokio::task::coop::poll_proceed;
 
 use super::Turn;
 
+mod budget;
 mod panics;
 mod tasks;
 mod threads;
 
+use budget::{MAX_LEFT, lower_budget, spend_budget};
 use panics::{AllowedPanics, PHASE, Phase, catch_panic, end_poll, install_panic_filter, propagate_panics};
 use tasks::{Origin, Tasks};
 use threads::{Failure, Shared, check_blocking_task, control_threads};
@@ -236,23 +237,12 @@ fn begin_poll(id: tokio::task::Id, spawned_at: &'static Location<'static>) {
     LAST_TASK.set(Some(spawned_at));
     tasks::note_activity(id, Origin::Spawn(spawned_at));
 
-    if let Some(left @ 0..3) = DISTURBANCE.with_borrow_mut(|rng| Some(rng.as_mut()?.below(4))) {
-        spend_budget(BUDGET.unwrap_or(0).saturating_sub(left));
+    if let Some(left @ 0..=MAX_LEFT) = DISTURBANCE.with_borrow_mut(|rng| Some(rng.as_mut()?.below(4))) {
+        lower_budget(BUDGET.unwrap_or(0), left);
     }
 }
 
-/// Spends at most so many units of the current task's budget, and returns their number.
-fn spend_budget(max_units: u64) -> u64 {
-    for spent in 0..max_units {
-        match poll_proceed(&mut Context::from_waker(Waker::noop())) {
-            Poll::Ready(unit) => unit.made_progress(),
-            Poll::Pending => return spent,
-        }
-    }
-    max_units
-}
-
-/// Returns the budget of a task, if it has one, and if the clock stands still while a task sleeps.
+/// Returns the budget of a task, if it can be lowered, and if the clock stands still while a task sleeps.
 fn probe_tokio() -> Option<u64> {
     const MAX_BUDGET: u64 = 10_000;
     const SLEEP: Duration = Duration::from_millis(10);
@@ -260,10 +250,22 @@ fn probe_tokio() -> Option<u64> {
     let mut runtime = Simulated::new(Time::ZERO, 0, AllowedPanics(&[]));
     let (sender, budget) = mpsc::channel();
     runtime.tokio.spawn_local(tokio::task::coop::unconstrained(async { tokio::time::sleep(SLEEP).await }));
-    runtime.tokio.spawn_local(async move { sender.send(spend_budget(MAX_BUDGET)) });
+    runtime.tokio.spawn_local(async move {
+        let full = spend_budget(MAX_BUDGET);
+        for left in 0..=MAX_LEFT {
+            let count_left = async move {
+                lower_budget(full, left);
+                spend_budget(MAX_BUDGET)
+            };
+            if tokio::task::spawn_local(count_left).await.ok() != Some(left) {
+                return;
+            }
+        }
+        _ = sender.send(full);
+    });
 
     let is_clock_held = runtime.poll_tasks(POLLS_PER_MILLISECOND, &mut || {}) == Some(SLEEP);
-    budget.try_recv().ok().filter(|budget| is_clock_held && *budget < MAX_BUDGET)
+    budget.try_recv().ok().filter(|_| is_clock_held)
 }
 
 fn describe_busy_task() -> String {
