@@ -130,23 +130,26 @@ impl SwitchState {
     /// Returns the record of a path. On first use, it chooses the path's probability for this run, and
     /// inserts the record in the order of names.
     fn find_or_add(&mut self, name: &'static str) -> &mut RarePathUse {
-        let index = self.uses.partition_point(|path| path.name < name);
-        if self.uses.get(index).is_none_or(|path| path.name != name) {
-            let name_hash = stable_hash(name);
-            let chance = match &self.chances {
-                RarePathChances::Drawn => {
-                    let mut stream = Key::new(self.seed, "paths").with(name_hash).stream();
-                    Chance::new(stream.pick_one(&DRAWN_CHANCES))
-                }
-                RarePathChances::Listed(chances) => chances.get(name).copied(),
-            };
-
-            // If the chances are listed, a path that the list lacks is never taken.
-            let chance = chance.unwrap_or(Chance::NEVER);
-            let path =
-                RarePathUse { name, chance, taken_count: 0, name_hash, last_handler: 0, question_count: 0 };
-            self.uses.insert(index, path);
+        // Each write to a stream asks. Most names differ in length, so this is faster than a binary search.
+        if let Some(index) = self.uses.iter().position(|path| path.name == name) {
+            return &mut self.uses[index];
         }
+
+        let name_hash = stable_hash(name);
+        let chance = match &self.chances {
+            RarePathChances::Drawn => {
+                let mut stream = Key::new(self.seed, "paths").with(name_hash).stream();
+                Chance::new(stream.pick_one(&DRAWN_CHANCES))
+            }
+            RarePathChances::Listed(chances) => chances.get(name).copied(),
+        };
+
+        // If the chances are listed, a path that the list lacks is never taken.
+        let chance = chance.unwrap_or(Chance::NEVER);
+        let path =
+            RarePathUse { name, chance, taken_count: 0, name_hash, last_handler: 0, question_count: 0 };
+        let index = self.uses.partition_point(|path| path.name < name);
+        self.uses.insert(index, path);
         &mut self.uses[index]
     }
 }
