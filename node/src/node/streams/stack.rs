@@ -292,6 +292,7 @@ impl Stack {
         let Some(socket) = self.sockets.get_mut(&id) else { return };
         let remote = to_address(socket.peer, peer_port);
 
+        self.connections.expire_time_waits(now.as_nanos());
         let Range { start, end } = EPHEMERAL_PORTS;
         let first = start + Key::new(initial_seq, "port").stream().below(u64::from(end - start)) as u16;
         let ports = (first..end).chain(start..first).filter(|port| !self.listeners.contains_key(port));
@@ -349,5 +350,40 @@ impl Stack {
 
     fn break_at_open(&mut self, endpoints: Endpoints) {
         self.faults.break_at(ResetMoment::Open, endpoints, &mut self.connections, &mut self.outbox);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Delivers the segments that a node sends to itself, and returns whether there are any.
+    fn deliver_all(stack: &mut Stack, now: Time) -> bool {
+        let segments = stack.flush(now).segments;
+        if segments.is_empty() {
+            return false;
+        }
+
+        for (node, segment) in segments {
+            stack.receive(node, segment, now);
+        }
+        deliver_all(stack, now);
+        true
+    }
+
+    #[test]
+    fn the_last_port_is_free_again_after_a_minute_without_packets() {
+        let mut stack = Stack::new(NodeId(0), None, Time::ZERO);
+        for port in EPHEMERAL_PORTS.skip(1).chain([80]) {
+            stack.listen(port).unwrap();
+        }
+
+        for (seconds, is_free) in [(0, true), (59, false), (60, true)] {
+            let now = Time::ZERO + Span::from_secs(seconds);
+            let socket = stack.connect(NodeId(0), 80);
+            assert_eq!(deliver_all(&mut stack, now), is_free, "after {seconds} s");
+            stack.close(socket);
+            deliver_all(&mut stack, now);
+        }
     }
 }
