@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use expect_test::expect;
 use rumormill::NodeId;
 use rumormill::node::{Call, Context, Invariants, Node};
+use rumormill::protocol::counter::GCounter;
 use rumormill::protocol::swim::Swim;
 use rumormill::run::{Protocol, of, read};
 use rumormill::time::Span;
@@ -322,4 +323,15 @@ fn a_missing_member_shows_its_removal_and_the_last_contacts() {
                    not shown: 33 messages
     "#]]
     .assert_eq(&draw(of::<Swim>(), &scenario));
+}
+
+#[test]
+fn a_wrong_sum_of_many_is_shown_with_the_last_messages_that_the_node_has_missed() {
+    let scenario = json!({
+        "name": "sum", "nodes": 2, "protocol": { "g-counter": { "anti_entropy": null } }, "settle": "2s",
+        "network": { "latency": "5ms", "loss": 0.3 },
+        "workload": { "g-counter": { "rate": 20.0, "time_limit": "5s" } },
+    });
+    let diagram = draw(of::<GCounter>(), &scenario);
+    assert!(diagram.contains("up 37, down 0  (lost)"), "{diagram}");
 }

@@ -28,6 +28,9 @@ struct Offers {
 /// Returns the events that show an absence, the most telling first.
 pub(super) fn list_chances(events: &Events<'_>, graph: &CauseGraph) -> Vec<Position> {
     match (events.focus.absence, &events.focus.nodes[..]) {
+        (Some(Absence::Data), &[node, ..]) if events.followed.writes.is_empty() => {
+            list_last_drops(events, node)
+        }
         (Some(Absence::Data), _) => list_transfers(events, graph),
         (Some(Absence::Member), &[node, member, ..]) => {
             [list_contacts(events, node, member), list_contacts(events, member, node)].concat()
@@ -70,6 +73,15 @@ fn list_transfers(events: &Events<'_>, graph: &CauseGraph) -> Vec<Position> {
 
     let requests = writes.iter().map(|write| write.since).collect();
     [requests, drops, arrivals, exchanges].concat()
+}
+
+/// Returns the last few messages that a node has missed. They stand in if it is unknown which write it lacks.
+fn list_last_drops(events: &Events<'_>, node: NodeId) -> Vec<Position> {
+    let drops = Position::enumerate(events.entries).rev().filter(|(position, entry)| {
+        matches!(entry.event, Event::Message(envelope, fate) if envelope.dst == node && fate != Fate::Delivered)
+            && !events.is_not_yet_due(*position)
+    });
+    drops.map(|(position, _)| position).take(FEW).collect()
 }
 
 /// Follows the write with this index among the followed ones from node to node.
