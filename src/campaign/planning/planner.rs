@@ -96,6 +96,13 @@ pub(in crate::campaign) fn separate_steps(settings: &mut Settings) {
     }
 }
 
+impl Measurements {
+    /// Returns whether the nodes are async ones that use byte streams, which only a run shows.
+    fn has_streams(&self, nodes: NodeKind) -> bool {
+        matches!(nodes, NodeKind::Rust) && self.has_tcp
+    }
+}
+
 impl<'a> Planner<'a> {
     pub(in crate::campaign) fn new(
         hunt: &'a Hunt<'a>,
@@ -113,6 +120,11 @@ impl<'a> Planner<'a> {
             if given.faults.kinds.contains(&NemesisKind::Crash) {
                 given.faults.kinds.push(NemesisKind::CrashInSync);
             }
+        }
+
+        if measured.has_streams(given.nodes) && given.faults.has_all {
+            given.faults.kinds.retain(|kind| !TCP_KINDS.contains(kind));
+            given.faults.kinds.extend(TCP_KINDS);
         }
 
         let needless_kinds = list_needless_kinds(hunt, &given, &measured);
@@ -203,6 +215,10 @@ impl<'a> Planner<'a> {
     pub(in crate::campaign) fn list_untried(&self) -> Vec<NotTried> {
         let to_entry = |kind: &NemesisKind| NotTried::new(kinds::name_of(*kind), "the system used only UDP");
         let mut entries: Vec<_> = self.needless_kinds.iter().map(to_entry).collect();
+        if self.measured.has_streams(self.given.nodes) {
+            entries.extend(kinds::list_untried_among(&TCP_KINDS, &self.given));
+        }
+
         let mut steps = self.measured.calm.tasks.iter().flat_map(|task| &task.steps);
         let changes_files = steps.any(|(step, _)| matches!(step.event, StepEvent::Change(_)));
         if changes_files && !self.given.has_rust_files && self.given.nodes.system_file().is_none() {

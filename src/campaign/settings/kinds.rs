@@ -124,21 +124,26 @@ pub(crate) fn draws_disk(settings: &Settings) -> bool {
 
 /// Returns the kinds of faults and the disk that a hunt leaves out, as far as its settings say.
 pub(crate) fn list_untried(settings: &Settings) -> Vec<NotTried> {
+    let mut entries = list_untried_among(&list_all(settings), settings);
+    if settings.nodes.has_disks() && settings.disk != Some(DiskModel::Strict) && !draws_disk(settings) {
+        entries.push(NotTried::new("the strict disk", "--disk=strict"));
+    }
+    entries
+}
+
+/// Returns an entry for each of these kinds that a hunt does not draw.
+pub(crate) fn list_untried_among(kinds: &[NemesisKind], settings: &Settings) -> Vec<NotTried> {
     let drawn = to_drawn(settings);
     let is_drawn =
         |kind| drawn.contains(&kind) || (kind == NemesisKind::Pause && drawn.contains(&NemesisKind::Suspend));
 
     let mut entries = Vec::new();
-    for kind in list_all(settings).into_iter().filter(|kind| !is_drawn(*kind)) {
+    for kind in kinds.iter().copied().filter(|kind| !is_drawn(*kind)) {
         if is_excluded(kind, &settings.faults.excluded) || has_all(settings) {
             entries.push(NotTried::new(name_of(kind), "excluded"));
         } else {
             entries.push(NotTried::new(name_of(kind), "--nemesis all"));
         }
-    }
-
-    if settings.nodes.has_disks() && settings.disk != Some(DiskModel::Strict) && !draws_disk(settings) {
-        entries.push(NotTried::new("the strict disk", "--disk=strict"));
     }
     entries
 }

@@ -85,3 +85,20 @@ fn a_seed_has_one_digest_in_tests_and_in_commands_with_any_number_of_jobs() {
     assert_one_digest::<gossip::Member>(GOSSIP);
     assert_one_digest::<http::Counter>(HTTP);
 }
+
+#[test]
+fn a_hunt_of_byte_streams_has_the_faults_of_tcp_with_all_kinds_and_otherwise_names_them() {
+    for (kinds, expected) in [("kill", &["reset", "split", "silent-drop"][..]), ("all,-split", &["split"])] {
+        let folder = tempfile::tempdir().unwrap();
+        let line =
+            format!("hunt -p axum --node-count 2 --time-limit 2 --seeds 0..1 --json --nemesis {kinds}");
+        let mut command = Command::new(env!("CARGO_BIN_EXE_async-examples"));
+        let output = command.current_dir(&folder).args(line.split(' ')).output().unwrap();
+
+        let result: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+        let untried = result["not_tried"].to_string();
+        for kind in ["reset", "split", "silent-drop"] {
+            assert_eq!(untried.contains(kind), expected.contains(&kind), "{kinds}: {untried}");
+        }
+    }
+}
