@@ -26,6 +26,7 @@ impl AsyncNode for Checker {
     type Durable = ();
     // h2 reads std's clock.
     const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
+    const STREAM_TIMEOUT: Duration = rumormill_tokio::LINUX_TIMEOUTS;
 
     async fn start(host: Host<Self>) -> Self {
         let mut listener = host.listen(PORT).unwrap();
