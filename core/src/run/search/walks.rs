@@ -197,6 +197,7 @@ impl Walks {
         let mut runs = protocol.trials(&self.scenario);
         // The copy learns the habits of the nodes.
         let mut walks = self.clone();
+        walks.habits.has_files = protocol.has_files();
         let mut rarity = Rarity::default();
         let mut best = Walk::default();
         let mut best_rank = Rank::Unknown;

@@ -12,6 +12,7 @@ use crate::workload::Verdict;
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Habits {
     pub(super) reads_wall_clock: bool,
+    pub(super) has_files: bool,
     /// The fewest silent nodes at the end of a walk that has passed its screening.
     fewest_silent: Option<usize>,
     /// The most silent nodes at the end of a walk whose whole run has not failed.

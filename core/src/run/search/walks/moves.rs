@@ -145,6 +145,10 @@ impl Move {
         }
     }
 
+    pub(super) fn is_restart(self) -> bool {
+        matches!(self, Move::Restart(_) | Move::RestartAll(_))
+    }
+
     fn needs_peer(self) -> bool {
         matches!(self, Move::Split | Move::Cut | Move::Hold | Move::Garble | Move::Delay | Move::AwaitTimer)
     }

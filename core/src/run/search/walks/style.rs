@@ -33,6 +33,9 @@ const DEPOSAL_SHARE: f64 = 0.3;
 /// The share of the usual walks in which clocks jump, if the scenario allows that and nodes read them.
 const CLOCK_JUMP_SHARE: f64 = 0.15;
 
+/// The share of the usual walks that only load their nodes and restart them, if these have files.
+const STEADY_SHARE: f64 = 0.4;
+
 /// The most requests of a small walk.
 const MAX_SMALL_REQUESTS: usize = 12;
 
@@ -70,6 +73,8 @@ pub(super) struct Style {
     pub(super) has_clock_jumps: bool,
     /// Whether the leader is cut off in the end.
     pub(super) has_failover: bool,
+    /// Whether a node restarts in the end, so that no later write hides what its files have lost.
+    pub(super) has_last_restart: bool,
     pub(super) max_requests: usize,
     /// The nodes that are down throughout, so that the others are a smaller cluster.
     pub(super) spare_nodes: NodeSet,
@@ -111,12 +116,15 @@ impl Style {
             has_background: true,
             has_clock_jumps: false,
             has_failover: false,
+            has_last_restart: walks.habits.has_files && stream.below(2) == 0,
         };
 
         let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
         let allows_clock_jumps = walks.size == WalkSize::Usual && allowed_moves.contains(&Move::SKEW);
         let allows_deposals = may_aim_at_leaders(walks) && walks.nodes.len() >= MIN_VOTERS;
-        if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
+        if walks.habits.has_files && walks.size == WalkSize::Usual && draw_share(stream) < STEADY_SHARE {
+            style.into_steady(walks, stream)
+        } else if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
             style.into_calm(walks, stream)
         } else if allows_clock_jumps && draw_share(stream) < CLOCK_JUMP_SHARE {
             Style { step_count: (size_factor * max_steps) as u32, ..style }.into_clock_jumps(walks, stream)
@@ -161,6 +169,28 @@ impl Style {
             late_messages: None,
             has_background: false,
             has_clock_jumps: true,
+            ..self
+        }
+    }
+
+    /// Returns the style with a steady load, and only a few restarts.
+    ///
+    /// A store rotates and compacts its files only after many writes, and these overlap only under load.
+    /// Dense faults keep it from getting there.
+    fn into_steady(self, walks: &Walks, stream: &mut Stream) -> Style {
+        let mut moves = walks.moves.clone();
+        moves.retain(|allowed| allowed.is_restart());
+        moves.push(Move::Burst);
+
+        let step_count = self.step_count * CALM_STEP_FACTOR;
+        Style {
+            moves,
+            deferred_moves: Vec::new(),
+            step_count,
+            turn_chance: draw_between(1.0, 10.0, stream) / f64::from(step_count),
+            request_gap: scale(walks.unit, draw_between(0.01, 0.1, stream)),
+            patience: scale(walks.unit, draw_between(1.5, 5.0, stream)),
+            has_last_restart: true,
             ..self
         }
     }

@@ -68,12 +68,14 @@ pub(super) struct Turn {
     pub(super) length: TurnLength,
 }
 
-/// Whether a [stretch](stretches) follows the move of a turn, or a [failover](Course::fail_over) replaces it.
+/// Whether a [stretch](stretches) follows the move of a turn, or a [failover](Course::fail_over) or a
+/// restart replaces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TurnLength {
     Short,
     Stretched,
     Failover,
+    Restart,
 }
 
 /// What a turn has followed.
@@ -208,6 +210,12 @@ fn to_storm_end(walks: &Walks, stretched: Span) -> Time {
     walks.storm_end + Span::from_secs((stretched.as_secs_f64() * (1.0 + RECOVERY_SHARE)).ceil() as u64)
 }
 
+/// Draws one of the restarts among these moves, if there are any.
+fn draw_restart(moves: &[Move], stream: &mut Stream) -> Option<Move> {
+    let restarts: Vec<Move> = moves.iter().copied().filter(|allowed| allowed.is_restart()).collect();
+    if restarts.is_empty() { None } else { Some(stream.pick_one(&restarts)) }
+}
+
 impl Course<'_> {
     /// Sends only requests until faults may begin, then begins the faults that last for the whole walk.
     fn begin(&mut self, cluster: &mut dyn WalkedCluster) {
@@ -301,6 +309,9 @@ impl Course<'_> {
         if self.style.has_failover && !self.is_over(cluster) {
             self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Failover, cluster);
         }
+        if self.style.has_last_restart && !cluster.is_broken() {
+            self.take_turn(Cue::Silence, stream.next_word(), TurnLength::Restart, cluster);
+        }
     }
 
     /// Repeats the turns of an earlier walk, each after the same step or the same wait as before.
@@ -325,8 +336,9 @@ impl Course<'_> {
                 }
             }
 
-            // A stretch adds its own time, so it may begin at the end of the period.
-            if !self.is_over(cluster) || (turn.length == TurnLength::Stretched && !cluster.is_broken()) {
+            // A stretch adds its own time and a restart needs none, so these may come after the period.
+            let needs_time = !matches!(turn.length, TurnLength::Stretched | TurnLength::Restart);
+            if !self.is_over(cluster) || (!needs_time && !cluster.is_broken()) {
                 self.take_turn(cue, turn.key, turn.length, cluster);
             }
         }
@@ -410,14 +422,23 @@ impl Course<'_> {
             return;
         }
 
+        if length == TurnLength::Restart {
+            if let Some(restart) = draw_restart(&self.walks.moves, stream) {
+                self.make_move(at, restart, self.draw_targets(cue, stream), key, cluster, stream);
+            }
+            return;
+        }
+
         if cluster.has_read_wall_clock() {
             self.style.moves.append(&mut self.style.deferred_moves);
         }
         let mut chosen = self.draw_move(stream);
         let mut targets = self.draw_targets(cue, stream);
+        // Only a restart gains from the exact moment between two calls on files.
         if let Cue::Step { step, .. } = cue
             && step.uses_files
-            && let Some(restart) = self.draw_restart(stream)
+            && stream.below(2) == 0
+            && let Some(restart) = draw_restart(&self.style.moves, stream)
         {
             chosen = restart;
             targets = Targets {
@@ -475,14 +496,6 @@ impl Course<'_> {
             moves.retain(|allowed| (allowed.ending() == Ending::AtOnce) == has_outage);
         }
         stream.pick_one(&moves)
-    }
-
-    /// Draws a restart for half of the turns between two calls on files, if this walk has any.
-    /// No other fault gains from that exact moment.
-    fn draw_restart(&self, stream: &mut Stream) -> Option<Move> {
-        let mut restarts = self.style.moves.clone();
-        restarts.retain(|allowed| matches!(allowed, Move::Restart(_) | Move::RestartAll(_)));
-        if restarts.is_empty() || stream.below(2) == 0 { None } else { Some(stream.pick_one(&restarts)) }
     }
 
     /// Begins the fault of a move, and ends it unless it lasts beyond its turn, which has this key.
