@@ -30,6 +30,8 @@ pub(super) struct HeldHandler<N: Node> {
     /// The last call that observers have seen, and how many such calls have been made in a row.
     last_call: Option<FileCall>,
     repeat_count: u32,
+    /// One bit for each kind of call so far. After a rare call, all later steps of the handler are rare, too.
+    earlier_calls: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,12 +50,14 @@ impl<N: Node> HeldHandler<N> {
             needs_gap: false,
             last_call: None,
             repeat_count: 0,
+            earlier_calls: 0,
         })
     }
 
     fn count_call(&mut self, name: Option<FileCall>) {
         self.performed_count += 1;
-        if name.is_some() {
+        if let Some(call) = name {
+            self.earlier_calls |= 1 << call as u32;
             self.repeat_count = if name == self.last_call { self.repeat_count + 1 } else { 1 };
             self.last_call = name;
         }
@@ -63,7 +67,8 @@ impl<N: Node> HeldHandler<N> {
     /// second, fourth and so on are steps, so that unbuffered writes do not use up a walk.
     fn to_step(&self, next_call: Option<FileCall>) -> Option<u64> {
         let is_step = next_call != self.last_call || self.repeat_count.is_power_of_two();
-        is_step.then(|| hash_of(&(self.last_call, next_call, self.wait == Some(Wait::Sync))))
+        is_step
+            .then(|| hash_of(&(self.earlier_calls, self.last_call, next_call, self.wait == Some(Wait::Sync))))
     }
 }
 

@@ -65,10 +65,10 @@ pub(super) struct View {
 /// What the view knows of a file or a folder besides its content.
 #[derive(Debug, Default)]
 struct Usage {
-    /// Its present or last path, as reports write it.
+    /// Its present path, as reports write it.
     path: Arc<str>,
-    /// The number of its names and handles.
-    reference_count: u32,
+    name_count: u32,
+    handle_count: u32,
     /// The locks on it, by the numbers of their handles.
     locks: BTreeMap<u64, LockKind>,
     /// Whether a sync has failed since its last write. Linux then takes its pages for clean.
@@ -82,7 +82,7 @@ impl View {
     pub(super) fn new(settings: Settings, listing_key: Key, mut tree: Tree, last_number: u64) -> View {
         let mut usages: BTreeMap<Inode, Usage> = BTreeMap::new();
         for (inode, path) in tree.list_paths(ROOT, ROOT_PATH.into()) {
-            usages.entry(inode).or_insert(Usage { path, ..Usage::default() }).reference_count += 1;
+            usages.entry(inode).or_insert(Usage { path, ..Usage::default() }).name_count += 1;
         }
         tree.folders.retain(|folder, _| usages.contains_key(folder));
         tree.files.retain(|file, _| usages.contains_key(file));
@@ -190,11 +190,17 @@ impl View {
         Err(Errno::NoSpace.to_error())
     }
 
-    /// Drops a name or a handle, and frees what has neither.
-    fn release(&mut self, inode: Inode) {
+    fn release_name(&mut self, inode: Inode) {
         let usage = self.usage(inode);
-        usage.reference_count -= 1;
-        if usage.reference_count == 0 {
+        usage.name_count -= 1;
+        if usage.name_count == 0 {
+            usage.path = format!("{} (removed)", usage.path).into();
+        }
+        self.free_if_unused(inode);
+    }
+
+    fn free_if_unused(&mut self, inode: Inode) {
+        if matches!(self.usage(inode), Usage { name_count: 0, handle_count: 0, .. }) {
             self.usages.remove(&inode);
             self.used_pages -= 1 + self.tree.files.get(&inode).map_or(0, Image::count_pages);
             self.tree.forget(inode);

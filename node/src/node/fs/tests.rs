@@ -135,6 +135,23 @@ fn a_full_disk_cuts_a_write_and_allows_overwriting() {
 }
 
 #[test]
+fn observers_see_the_present_name_of_an_open_file() {
+    let mut disk = new_disk(Files::STRICT);
+    let _scope = disk.enter();
+    fs::create_dir("old").unwrap();
+    let file = File::create("old/log").unwrap();
+    fs::rename("old", "new").unwrap();
+    file.sync_all().unwrap();
+    fs::remove_file("new/log").unwrap();
+    file.sync_all().unwrap();
+
+    disk.queue_calls();
+    let rows: Vec<_> =
+        disk.queued_calls().iter().map(|call| call.to_operation().unwrap().to_string()).collect();
+    assert_eq!(rows[3..], ["syncs new/log", "removes new/log", "syncs new/log (removed)"]);
+}
+
+#[test]
 fn each_open_file_reports_a_failed_sync_once() {
     let mut disk = new_disk(Files::STRICT);
     let syncs =

@@ -2,7 +2,6 @@
 //! docs/measurements/files.md has the command and the results.
 
 use std::error::Error;
-use std::io;
 use std::os::unix::fs::FileExt;
 
 use redb::{Database, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition};
@@ -18,8 +17,8 @@ const PAYLOAD: &[u8] = &[7; 10_000];
 #[derive(Debug)]
 struct Backend(File);
 
-// redb 4 returns the errors of `io`, and redb 5 converts them.
-type BackendError = io::Error;
+/// For redb 5, this must be `redb::BackendError`.
+type BackendError = std::io::Error;
 
 impl StorageBackend for Backend {
     fn len(&self) -> Result<u64, BackendError> {

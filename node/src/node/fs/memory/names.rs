@@ -79,7 +79,7 @@ impl Backend for SharedView {
         let path = from.describe(view);
         view.record(Call { name: Some(FileCall::Rename), path, new_path: Some(new_path), work });
         if let Some(replaced) = to.target {
-            view.release(replaced);
+            view.release_name(replaced);
         }
         Ok(())
     }
@@ -146,7 +146,7 @@ fn create(view: &mut View, place: &Place<'_>, to_edit: fn(Entry) -> Edit) -> io:
     view.take_pages(&path, 1)?;
 
     let inode = view.take_number();
-    view.usages.insert(inode, Usage { path: Arc::clone(&path), reference_count: 1, ..Usage::default() });
+    view.usages.insert(inode, Usage { path: Arc::clone(&path), name_count: 1, ..Usage::default() });
     view.record_on(path, FileCall::Create, Work::Edit(to_edit(place.to_entry(Some(inode)))));
     Ok(inode)
 }
@@ -154,7 +154,7 @@ fn create(view: &mut View, place: &Place<'_>, to_edit: fn(Entry) -> Edit) -> io:
 fn remove(view: &mut View, place: &Place<'_>, inode: Inode) {
     let edit = Edit::Names(NameChange::Remove, vec![place.to_entry(None)]);
     view.record_on(place.describe(view), FileCall::Remove, Work::Edit(edit));
-    view.release(inode);
+    view.release_name(inode);
 }
 
 /// Shows the first attempt to read a path that has lost a change.

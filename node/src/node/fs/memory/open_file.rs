@@ -34,7 +34,7 @@ pub(super) struct OpenFile {
 impl OpenFile {
     /// Opens a file of `shared`, which the caller has locked as `view`.
     pub(super) fn new(shared: &SharedView, view: &mut View, inode: Inode, options: &OpenOptions) -> OpenFile {
-        view.usage(inode).reference_count += 1;
+        view.usage(inode).handle_count += 1;
         OpenFile {
             view: shared.clone(),
             number: view.take_number(),
@@ -219,6 +219,7 @@ impl Drop for OpenFile {
             view.record(Call { name: None, path, new_path: None, work: Work::Close(self.inode) });
         }
         view.usage(self.inode).locks.remove(&self.number);
-        view.release(self.inode);
+        view.usage(self.inode).handle_count -= 1;
+        view.free_if_unused(self.inode);
     }
 }
