@@ -1,4 +1,4 @@
-//! Eight small async nodes, each with one typical bug that a setting turns on. `README.md` lists the bugs.
+//! Small async nodes with typical bugs that a setting turns on. `README.md` lists the bugs.
 
 use std::process::ExitCode;
 use std::time::Duration;
