@@ -13,6 +13,7 @@ mod socket;
 mod stack;
 
 pub use segment::{STREAM_PREFIX, Segment, SegmentBody};
+pub use socket::readiness::Readiness;
 pub use socket::{Disturbance, SocketCall};
 pub use stack::{Output, Stack};
 

@@ -18,8 +18,8 @@ use crate::node::tcp::{FlowHeader, Packet, PacketType, TCP_HEADER_BYTES};
 /// The beginning of each type of message. The colon keeps it apart from the names of the node's variants.
 pub const STREAM_PREFIX: &str = "stream:";
 
-/// The type of each message.
-const TYPE_NAMES: [(PacketType, &str); 7] = [
+/// The type of each message. Only `rumormill-hosts` sends those of UDP.
+const TYPE_NAMES: [(PacketType, &str); 10] = [
     (PacketType::Data, "stream:data"),
     (PacketType::Ack, "stream:ack"),
     (PacketType::Keepalive, "stream:probe"),
@@ -27,6 +27,9 @@ const TYPE_NAMES: [(PacketType, &str); 7] = [
     (PacketType::Accept, "stream:accept"),
     (PacketType::Close, "stream:end"),
     (PacketType::Reset, "stream:reset"),
+    (PacketType::Udp, "udp"),
+    (PacketType::ConnectedUdp, "udp:connected"),
+    (PacketType::Unreachable, "udp_refused"),
 ];
 
 /// A packet of a byte stream. Of its addresses only the ports count, because its envelope names the nodes.
@@ -84,13 +87,18 @@ impl SegmentBody {
 }
 
 impl Segment {
-    pub(super) fn new(packet: Packet) -> Segment {
+    pub fn new(packet: Packet) -> Segment {
         Segment { packet, is_handled: false }
+    }
+
+    /// Returns the packet if it belongs to UDP. A stack must not get such a one.
+    pub fn as_datagram(&self) -> Option<&Packet> {
+        Some(&self.packet).filter(|packet| packet.is_datagram() || packet.kind == PacketType::Unreachable)
     }
 
     pub fn type_name(&self) -> &'static str {
         let entry = TYPE_NAMES.iter().find(|(kind, _)| *kind == self.packet.kind);
-        entry.expect("a stream has no datagrams").1
+        entry.expect("no node sends a multicast").1
     }
 
     fn list_header_numbers(&self) -> [u64; 7] {

@@ -13,6 +13,8 @@ use crate::node::files::wait_for_calls;
 use crate::node::tcp::{Connection, Endpoints, Failure, Flow, MAX_SEGMENT_BYTES, Phase};
 use crate::node::{Context, Node};
 
+pub(super) mod readiness;
+
 /// In a simulation, one in this many reads and writes is cut at a random byte.
 const SHORT_SHARE: u64 = 4;
 

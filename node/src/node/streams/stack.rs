@@ -132,6 +132,21 @@ impl Stack {
         }
     }
 
+    /// Begins a handshake from a given port. Returns `None` if a connection with these ports is remembered.
+    pub fn connect_from(&mut self, port: u16, peer: NodeId, peer_port: u16, now: Time) -> Option<SocketId> {
+        let endpoints = (to_address(self.me, port), to_address(peer, peer_port));
+        self.connections.expire_time_waits(now.as_nanos());
+        if endpoints.0 == endpoints.1 || self.connections.remembers(endpoints) {
+            return None;
+        }
+
+        let id = self.add_socket(peer);
+        let initial_seq = self.take_initial_seq(now);
+        self.open(endpoints, initial_seq, None, now);
+        self.attach(id, endpoints);
+        Some(id)
+    }
+
     pub fn connect(&mut self, peer: NodeId, port: u16) -> SocketId {
         let id = self.add_socket(peer);
         self.unopened.push((id, port));
