@@ -159,6 +159,15 @@ pub mod plan {
     pub use crate::run::search::walks::LateOmission;
 }
 
+/// What `rumormill-hosts` needs.
+pub mod hosts {
+    #[cfg(any(test, feature = "proptest"))]
+    pub use crate::run::testing::strategy::hosts::{
+        FailingRun, Retest, SearchEnd, retest, run_quietly, search,
+    };
+    pub use crate::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
+}
+
 /// The test of whether a saved failure is fixed.
 pub mod retest {
     pub use crate::run::search::retest::files::{UnreadableFolder, list_saved_failures};

@@ -34,6 +34,7 @@ pub(crate) mod file;
 pub(crate) mod gone_nodes;
 mod graph;
 pub mod groups;
+pub(crate) mod hosts;
 #[doc(hidden)]
 pub mod links;
 mod load_ranges;

@@ -21,7 +21,8 @@ pub use crate::node::machine_settings::{DiskModel, LookupError, ResetMoment};
 pub use crate::node::missing_durable::{describe_missing_durable, detect_missing_durable};
 pub use crate::node::rare_paths::{RarePathChances, RarePathSwitch, RarePathUse, with_rare_paths};
 pub use crate::node::roles::layout::{
-    RoleLayout, find_role_disk, list_diskless_nodes, list_nodes_of_role, show_to_handlers,
+    HostFaults, RoleLayout, find_host_faults, find_role_disk, list_diskless_nodes, list_nodes_of_role,
+    show_to_handlers, to_host_layout,
 };
 pub use crate::node::stdio::sleeper::offer_sleep;
 pub use crate::node::wall_clock::{note_wall_clock_read, peek_wall_clock, take_wall_clock_read};

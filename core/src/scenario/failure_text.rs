@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use super::hosts::to_host_folder;
 use crate::base::hash::hash_of;
 use crate::base::text::{escape_invisible, shell_word};
 
@@ -80,6 +81,12 @@ impl ScenarioText {
         }
     }
 
+    /// Writes the scenario to the folder of a test of hosts, and returns rows that say so.
+    pub(crate) fn save_for_hosts(&self, test_name: &str) -> String {
+        let rows = self.save_in(&to_host_folder(test_name), &[]);
+        rows + "  rerun   run this test again: it begins with its saved failures\n"
+    }
+
     /// Writes the scenario to `FOLDER/NAME.json`, and returns the path of the file.
     fn write(&self, folder: &str) -> std::io::Result<PathBuf> {
         static DRAFT_COUNT: AtomicU64 = AtomicU64::new(0);
@@ -103,6 +110,10 @@ impl ScenarioText {
 pub(crate) fn format_commands(label: &str, path: &Path, commands: &[Command]) -> String {
     let path = shell_word(&std::path::absolute(path).as_deref().unwrap_or(path).to_string_lossy());
     let mut rows = format!("  {label:<6}  {path}\n");
+    if commands.is_empty() {
+        return rows;
+    }
+
     for Command { label, name } in commands {
         rows += &format!("  {label:<6}  cargo run -- {name} {path}\n");
     }

@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use rumormill_node::internal::StateLoss;
+use rumormill_node::internal::{RoleLayout, StateLoss, find_host_faults};
 
 use super::aimed_faults::{AimedHit, WaitingFault};
 use super::disk::{DataLoss, Disks};
@@ -100,6 +100,17 @@ impl FaultSchedule {
             None => DataLoss::SomeUnsynced,
         }
     }
+}
+
+/// Returns whether the role of a node allows a fault that stops it. Searches need not know that rule, and
+/// the shrinker removes the faults that hit nothing.
+fn may_hit(fault: &FaultKind, roles: &RoleLayout, node: NodeId) -> bool {
+    find_host_faults(roles, node).is_none_or(|allowed| match fault {
+        FaultKind::Pause(_) => allowed.pause,
+        FaultKind::Kill(_) => allowed.kill,
+        FaultKind::Crash(_) => allowed.crash,
+        _ => false,
+    })
 }
 
 /// What faults change besides the hosts. It has no node type, so its code is compiled once.
@@ -279,8 +290,9 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
             return;
         }
         let fault = self.faults.all[fault_index].clone();
+        let roles = RoleLayout::of::<N>(&self.config);
         for id in fault.hosts_among(&self.env.members) {
-            if !self.is_stopped() {
+            if !self.is_stopped() && roles.as_ref().is_none_or(|roles| may_hit(&fault.fault, roles, id)) {
                 action(self, id, &fault.fault);
             }
         }

@@ -105,6 +105,12 @@ pub(crate) enum Limit {
 
 impl Limit {
     fn describe(self, scenario: &Scenario) -> String {
+        if scenario.is_of_hosts()
+            && let Limit::Quiet(more) | Limit::Changing(more) | Limit::Events(more) = self
+        {
+            return format!("The hosts had {} without faults", format_span(scenario.settle + more));
+        }
+
         let settle = format!("`settle` ({})", format_span(scenario.settle));
         let (opening, more, remark) = match self {
             Limit::Settle => return format!("Nodes had {settle}"),

@@ -45,7 +45,7 @@ pub fn assert_fixed<N: Node<Workload: Workload>>(scenario: &str) {
     // This run is not quiet, so that RUST_BACKTRACE=1 shows the stack of a node that panics.
     // Only the quiet ones know the location of the panic.
     let first = of::<N>().run(scenario, None, None);
-    match saved.retest() {
+    match saved.retest(&|_| true) {
         Outcome::Fails(text) => panic!("{text}"),
         Outcome::FailsNearby(text, file) => panic!("{text}{}", save_file(&file)),
         _ if is_failure(scenario, &first) => panic!("{}", explain(of::<N>(), scenario, &first)),
@@ -131,21 +131,21 @@ fn retest_file(protocol: &dyn Protocol, path: &Path) -> Result<Outcome, String> 
     let scenario = &mut saved.file.scenario;
     scenario.expect = expect_pass(&scenario.expect);
     assert_durable(protocol, scenario);
-    Ok(saved.retest())
+    Ok(saved.retest(&|_| true))
 }
 
 fn note_untested(name: &str, reason: &str) {
     print_note(&format!("the saved failure `{}` proves nothing: {reason}", printable(name)));
 }
 
-struct SavedFailure<'a> {
+pub(super) struct SavedFailure<'a> {
     protocol: &'a dyn Protocol,
     document: Document,
     file: ScenarioFile,
 }
 
 /// The result of a retest.
-enum Outcome {
+pub(super) enum Outcome {
     Fixed,
     /// No run has tested the bug, for this reason.
     Untested(String),
@@ -156,17 +156,23 @@ enum Outcome {
 }
 
 impl<'a> SavedFailure<'a> {
-    fn read(protocol: &'a dyn Protocol, name: &str, text: &str) -> Result<SavedFailure<'a>, ScenarioError> {
+    pub(super) fn read(
+        protocol: &'a dyn Protocol,
+        name: &str,
+        text: &str,
+    ) -> Result<SavedFailure<'a>, ScenarioError> {
         let document = Document::parse(name, text)?;
         Ok(SavedFailure { protocol, file: read_file(protocol, &document)?, document })
     }
 
-    fn retest(&self) -> Outcome {
+    /// `keep_going` gets the number of neighbours so far, and ends the retest by returning `false`.
+    pub(super) fn retest(&self, keep_going: &dyn Fn(u64) -> bool) -> Outcome {
         let SavedFailure { protocol, ref document, ref file } = *self;
         let _quiet = QuietThread::begin();
         let own = AnsweredRun::run(protocol, protocol, &file.scenario, None);
         let effort = Effort { runs: None, jobs: 1 };
-        let Some(neighbours) = retest(protocol, file, &own, effort, &mut |_, _| true) else {
+        let Some(neighbours) = retest(protocol, file, &own, effort, &mut |_, count| keep_going(count.made))
+        else {
             if is_failure(&file.scenario, &own.summary) {
                 return Outcome::Fails(explain(protocol, &file.scenario, &own.summary));
             }

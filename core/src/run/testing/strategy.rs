@@ -72,6 +72,7 @@ use crate::scenario::variation::with_random_rare_paths;
 use crate::workload::{FaultClass, Verdict, Workload};
 
 mod assertions;
+pub(crate) mod hosts;
 mod verdicts;
 mod without_walks;
 

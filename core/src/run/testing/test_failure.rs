@@ -81,7 +81,7 @@ pub(super) fn save_file(file: &ScenarioFile) -> String {
     to_text(file).save(&[REGRESS, VIEW])
 }
 
-fn to_text(file: &ScenarioFile) -> ScenarioText {
+pub(super) fn to_text(file: &ScenarioFile) -> ScenarioText {
     ScenarioText::new(file.to_concise_document().root().pretty())
 }
 

@@ -24,6 +24,42 @@ pub(super) struct RoleIds {
     /// The range of the last role has no end.
     ids: Range<u32>,
     disk: DiskPath,
+    /// `Some` for a host of `rumormill-hosts`. It is the only node of its role, and has the role's name.
+    host: Option<HostFaults>,
+}
+
+/// The faults that may hit a host of `rumormill-hosts`. Any other fault that stops nodes leaves it out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HostFaults {
+    /// Whether it may be paused.
+    pub pause: bool,
+    /// Whether its process may be killed.
+    pub kill: bool,
+    /// Whether it may lose power.
+    pub crash: bool,
+}
+
+/// Returns a layout with one role for each host, so that the shrinker removes none of them.
+pub fn to_host_layout(hosts: impl Iterator<Item = (&'static str, HostFaults)>, files: Files) -> RoleLayout {
+    let mut roles = Vec::new();
+    for (id, (name, faults)) in (0..).zip(hosts) {
+        let disk = DiskPath { role: TypeId::of::<()>(), steps: Vec::new() };
+        roles.push(RoleIds {
+            name,
+            has_clients: true,
+            has_disk: true,
+            files,
+            ids: id..id + 1,
+            disk,
+            host: Some(faults),
+        });
+    }
+    RoleLayout(roles)
+}
+
+/// Returns the faults that may hit a node, or `None` if all may.
+pub fn find_host_faults(layout: &RoleLayout, node: NodeId) -> Option<HostFaults> {
+    layout.0.get(node.index())?.host
 }
 
 /// A function from the durable state of a list of roles to that of its first role, or of the others.
@@ -50,7 +86,15 @@ impl RoleIds {
     pub(super) fn of<R: Role>(ids: Range<u32>) -> RoleIds {
         let has_disk = size_of::<R::Durable>() > 0 || R::FILES != Files::NONE;
         let disk = DiskPath { role: TypeId::of::<R>(), steps: Vec::new() };
-        RoleIds { name: R::NAME, has_clients: R::HAS_CLIENTS, has_disk, files: R::FILES, ids, disk }
+        RoleIds {
+            name: R::NAME,
+            has_clients: R::HAS_CLIENTS,
+            has_disk,
+            files: R::FILES,
+            ids,
+            disk,
+            host: None,
+        }
     }
 
     /// Records that the durable state of this role is within a part of a larger one.
@@ -60,6 +104,10 @@ impl RoleIds {
 
     fn nodes(&self, id_count: u32) -> impl Iterator<Item = NodeId> {
         (self.ids.start..self.ids.end.min(id_count)).map(NodeId)
+    }
+
+    fn to_node_name(&self, index: usize) -> String {
+        if self.host.is_some() { self.name.to_owned() } else { format!("{}{index}", self.name) }
     }
 
     /// Returns whether the name of this role is a word in that of a node, as in "eu-worker-2".
@@ -124,7 +172,7 @@ impl RoleLayout {
     pub fn to_names(&self, id_count: u32) -> Vec<String> {
         let mut names = Vec::new();
         for role in &self.0 {
-            names.extend((0..role.nodes(id_count).count()).map(|index| format!("{}{index}", role.name)));
+            names.extend((0..role.nodes(id_count).count()).map(|index| role.to_node_name(index)));
         }
         names
     }
@@ -187,7 +235,7 @@ impl RoleLayout {
             // The roles "n" and "c" would give names such as "n0" and "c0", the ids of nodes and clients.
             let is_word = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
                 && name.ends_with(|c: char| c.is_ascii_alphabetic());
-            if !is_word || ["n", "c"].contains(&name) {
+            if role.host.is_none() && (!is_word || ["n", "c"].contains(&name)) {
                 return Some(format!(
                     "{name:?} cannot be the `NAME` of a role; use a word such as \"replica\""
                 ));

@@ -185,7 +185,8 @@ fn report_in_test(stuck: &StuckHandler) -> u8 {
         text += &format!("  test    cargo test -- --exact {}\n", shell_word(test));
     }
     if let Some(scenario) = &stuck.scenario {
-        text += &ScenarioText::new(scenario.to_concise_json()).save(&[RUN]);
+        let file = ScenarioText::new(scenario.to_concise_json());
+        text += &if scenario.is_of_hosts() { file.save_for_hosts(&scenario.name) } else { file.save(&[RUN]) };
     }
 
     write_to_stderr(&text);

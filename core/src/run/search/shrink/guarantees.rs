@@ -15,6 +15,8 @@ pub(super) fn keeps_guarantees(scenario: &Scenario, candidate: &Scenario) -> boo
     candidate.network.order == scenario.network.order
         && is_no_slower(candidate.disk.sync, scenario.disk.sync)
         && keeps_better_links(scenario, candidate)
+        // Code for real sockets may send in a loop, which only the latency slows down.
+        && (!scenario.is_of_hosts() || find_maximum(candidate.network.latency) >= Span::from_millis(1))
         && keeps_shape(scenario, candidate)
         && (!has_serial_requests(scenario) || has_serial_requests(candidate))
 }

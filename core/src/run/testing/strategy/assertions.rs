@@ -62,12 +62,8 @@ impl Storms {
         let (Budget::Cases(size) | Budget::Seconds(size)) = budget;
         assert!(size > 0, "a test without a budget proves nothing; write one such as Budget::Seconds(10)");
 
-        let config = contextualize_config(Config { cases: 0, ..Config::default() });
-        let budget = if config.cases > 0 { Budget::Cases(config.cases) } else { budget };
-        let cycle: u32 = TestRunner::new(config).rng().random();
-
         let failure = run_on_worker(|| {
-            let case = self.search(u64::from(cycle) * SEEDS_PER_CYCLE, budget, core_count())?;
+            let case = self.search_cycle(None, budget)?;
             let mut tree = self.to_tree(case);
             tree.simplify();
             Some(FailureMessage { test: None, ..tree.current().describe() })
@@ -99,6 +95,14 @@ impl Storms {
             Err(TestError::Fail(_, storm)) => panic!("{}", storm.describe()),
             Err(error @ TestError::Abort(_)) => panic!("{error}"),
         }
+    }
+
+    /// Searches on all cores, from the first seed of a cycle on. By default proptest draws that cycle.
+    pub(super) fn search_cycle(&self, cycle: Option<u32>, budget: Budget) -> Option<JudgedCase> {
+        let config = contextualize_config(Config { cases: 0, ..Config::default() });
+        let budget = if config.cases > 0 { Budget::Cases(config.cases) } else { budget };
+        let cycle = cycle.unwrap_or_else(|| TestRunner::new(config).rng().random());
+        self.search(u64::from(cycle) * SEEDS_PER_CYCLE, budget, core_count())
     }
 
     /// Runs consecutive seeds on `jobs` threads, and returns the first case that ends the test, if any.

@@ -1,0 +1,112 @@
+//! The search, the shrinking and the retest of a property test as separate steps, for `rumormill-hosts`.
+//! That package words its own messages, so nothing here names a command or panics with a failure.
+
+use super::verdicts::StormVerdict;
+use super::{Budget, Storms};
+use crate::base::thread_pool::run_on_worker;
+use crate::run::execution::panics::QuietThread;
+use crate::run::search::explicit::{ExplicitRecorder, explicit};
+use crate::run::search::finding::Finding;
+use crate::run::search::plan::{Plan, Scenarios};
+use crate::run::search::protocol::Protocol;
+use crate::run::search::shrink::search::Search;
+use crate::run::search::walks::FailingWalk;
+use crate::run::testing::saved_failures::{Outcome, SavedFailure};
+use crate::run::testing::test_failure::{explain, to_text};
+use crate::scenario::Scenario;
+use crate::scenario::file::FoundRun;
+use crate::workload::Verdict;
+
+/// How a search has ended.
+#[derive(Debug)]
+pub enum SearchEnd {
+    /// No run has failed, and enough have a verdict.
+    Pass,
+    /// This run has failed.
+    Fail(Box<FailingRun>),
+    /// Too many runs have no verdict, such as this one.
+    TooFewVerdicts(Box<Scenario>),
+}
+
+/// A run that has failed, and has not been shrunk.
+#[derive(Debug)]
+pub struct FailingRun {
+    /// Its scenario.
+    pub scenario: Scenario,
+    /// The walk that the scenario repeats, if any.
+    pub walk: Option<FailingWalk>,
+}
+
+/// What a saved failure shows today.
+#[derive(Debug)]
+pub enum Retest {
+    /// It passes, and so do runs with other timing.
+    Fixed,
+    /// No run has tested the bug, for this reason.
+    Untested(String),
+    /// It fails, with this verdict and diagram.
+    Fails(String),
+}
+
+/// Does some work on a thread that has the stack of a worker, and does not print the panics of nodes.
+pub fn run_quietly<T: Send>(work: impl Fn() -> T + Sync) -> T {
+    run_on_worker(|| {
+        let _quiet = QuietThread::begin();
+        work()
+    })
+}
+
+/// Searches on all cores, with a plan for these scenarios. Without a `cycle` it tries new seeds.
+pub fn search(storms: Storms, scenarios: Scenarios, budget: Budget, cycle: Option<u32>) -> SearchEnd {
+    let plan = Plan::from_scenarios(storms.template.protocol, scenarios).into();
+    let Some(case) = Storms { plan, ..storms.once() }.search_cycle(cycle, budget) else {
+        return SearchEnd::Pass;
+    };
+
+    if case.verdict == StormVerdict::Fails {
+        SearchEnd::Fail(Box::new(FailingRun { scenario: case.scenario, walk: case.failing_walk }))
+    } else {
+        SearchEnd::TooFewVerdicts(Box::new(case.scenario))
+    }
+}
+
+impl FailingRun {
+    /// Shrinks the run while `keep_going`, saves it, and returns its verdict, its diagram and its path.
+    /// Returns `None` if it does not fail again.
+    pub fn report(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<String> {
+        let original = explicit(protocol, &self.scenario);
+        let shorter = self.walk.as_ref().and_then(|walk| walk.shorten(protocol, keep_going));
+        let failing = shorter.map_or_else(|| original.clone(), |shorter| explicit(protocol, &shorter));
+        let summary = protocol.run_without_digest(&failing);
+        if summary.verdict != Verdict::Fail {
+            return None;
+        }
+
+        let listed = ExplicitRecorder::new(protocol, &failing).finish(&failing, None);
+        let (smallest, summary) = match Search::new(protocol).run(&listed, &summary, &mut |_| keep_going()) {
+            Ok(shrunk) => (shrunk.scenario, shrunk.summary),
+            Err(_) => (failing, summary),
+        };
+
+        let file = Finding::new(protocol, &original, &smallest, &summary, &FoundRun::default()).file;
+        Some(explain(protocol, &smallest, &summary) + &to_text(&file).save_for_hosts(&smallest.name))
+    }
+}
+
+/// Retests the text of a saved failure. `keep_going` gets the number of runs with other timing so far.
+///
+/// # Errors
+/// If it is not a valid scenario.
+pub fn retest(
+    protocol: &dyn Protocol,
+    name: &str,
+    text: &str,
+    keep_going: &dyn Fn(u64) -> bool,
+) -> Result<Retest, String> {
+    let saved = SavedFailure::read(protocol, name, text).map_err(|error| error.to_string())?;
+    Ok(match saved.retest(keep_going) {
+        Outcome::Fixed => Retest::Fixed,
+        Outcome::Untested(reason) => Retest::Untested(reason),
+        Outcome::Fails(text) | Outcome::FailsNearby(text, _) => Retest::Fails(text),
+    })
+}

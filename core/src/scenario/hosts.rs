@@ -1,0 +1,19 @@
+//! The scenarios that `rumormill-hosts` writes. Their users see neither keys nor commands, so reports must
+//! name none.
+
+use super::Scenario;
+
+/// The name of their workload.
+pub const HOST_WORKLOAD: &str = "host-steps";
+
+impl Scenario {
+    pub(crate) fn is_of_hosts(&self) -> bool {
+        self.workload.name == HOST_WORKLOAD
+    }
+}
+
+/// Returns the folder for the failures of a test. It is not within `failures/`, because no command and no
+/// other test can run them.
+pub fn to_host_folder(test_name: &str) -> String {
+    format!("host-failures/{test_name}")
+}
