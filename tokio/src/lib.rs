@@ -71,6 +71,9 @@ mod adapter;
 mod calls;
 mod envelope;
 mod host;
+#[cfg(tokio_unstable)]
+#[doc(hidden)]
+pub mod internal;
 mod runtime;
 mod streams;
 mod workloads;

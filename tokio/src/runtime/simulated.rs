@@ -32,6 +32,8 @@ const DISTURBED_SHARE: u64 = 4;
 const POLLS_PER_MILLISECOND: usize = 200;
 /// Maximum time for which tasks may be ready without a break, in milliseconds.
 const MAX_BUSY_MILLISECONDS: u32 = 1_000;
+/// The same with simulated sockets, whose tests mostly run without the optimiser.
+const MAX_BUSY_MILLISECONDS_OF_HOST: u32 = 100;
 /// Minimum delay of a timer. On a clock that drifts, a shorter one may be rounded to nothing.
 const MIN_DELAY: Span = Span::from_nanos(1_000);
 
@@ -51,6 +53,18 @@ thread_local! {
     static LAST_TASK: Cell<Option<&'static Location<'static>>> = const { Cell::new(None) };
 }
 
+/// The simulated sockets of a runtime.
+pub struct SocketHooks {
+    /// Turns on tokio's driver for I/O, for which this package lacks the feature.
+    pub enable_io: fn(&mut Builder),
+    /// Returns whether that driver would get an event now.
+    pub has_events: Box<dyn Fn() -> bool + Send + Sync>,
+    /// Is called just before the runtime spawns its blocking thread.
+    pub announce_thread: fn(),
+    /// Is called on that thread when it starts.
+    pub adopt_thread: Box<dyn Fn() + Send + Sync>,
+}
+
 /// A runtime whose time and choices follow from its handlers.
 pub(crate) struct Simulated {
     /// This is dropped first, which releases the blocking thread, because the runtime waits for that.
@@ -64,19 +78,24 @@ pub(crate) struct Simulated {
 }
 
 impl Simulated {
-    pub(super) fn start(now: Time, seed: u64, allowed_panics: &'static [&'static str]) -> Simulated {
+    pub(crate) fn start(
+        now: Time,
+        seed: u64,
+        allowed_panics: &'static [&'static str],
+        sockets: Option<SocketHooks>,
+    ) -> Simulated {
         assert!(
             Handle::try_current().is_err(),
             "a simulation cannot run inside a runtime of tokio. Use `#[test]` instead of `#[tokio::test]`, \
              and no `#[tokio::main]`"
         );
         assert!(BUDGET.is_some(), "{MISFIT}");
-        Simulated::new(now, seed, AllowedPanics(allowed_panics))
+        Simulated::new(now, seed, AllowedPanics(allowed_panics), sockets)
     }
 
-    fn new(now: Time, seed: u64, allowed_panics: AllowedPanics) -> Simulated {
+    fn new(now: Time, seed: u64, allowed_panics: AllowedPanics, sockets: Option<SocketHooks>) -> Simulated {
         let (permits, receiver) = mpsc::channel();
-        let shared = Arc::new(Shared::new(receiver, allowed_panics));
+        let shared = Arc::new(Shared::new(receiver, allowed_panics, sockets));
 
         let mut builder = Builder::new_current_thread();
         builder
@@ -91,7 +110,10 @@ impl Simulated {
                 check_blocking_task(task.spawned_at());
             });
         control_threads(&mut builder, &shared);
-        let tokio = builder.build_local_event_loop(LocalOptions::default()).expect("it needs no I/O");
+        if let Some(sockets) = &shared.sockets {
+            (sockets.enable_io)(&mut builder);
+        }
+        let tokio = builder.build_local_event_loop(LocalOptions::default()).expect("it needs no real I/O");
 
         let metrics = tokio.handle().metrics();
         let runtime =
@@ -118,11 +140,11 @@ impl Simulated {
         self.tokio.enter()
     }
 
-    pub(super) fn describe_tasks(&self) -> Vec<String> {
+    pub(crate) fn describe_tasks(&self) -> Vec<String> {
         self.tasks.describe()
     }
 
-    pub(super) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
+    pub(crate) fn run(&mut self, turn: Turn<'_>, deliver: &mut dyn FnMut()) -> Option<Span> {
         self.tasks.now = turn.host_time;
         let elapsed = turn.now.since(self.now);
         self.now = self.now.max(turn.now);
@@ -153,7 +175,9 @@ impl Simulated {
         }
 
         self.busy_milliseconds += 1;
-        assert!(self.busy_milliseconds < MAX_BUSY_MILLISECONDS, "{}", describe_busy_task());
+        let limit =
+            if self.shared.sockets.is_some() { MAX_BUSY_MILLISECONDS_OF_HOST } else { MAX_BUSY_MILLISECONDS };
+        assert!(self.busy_milliseconds < limit, "{}", describe_busy_task(&self.shared, limit));
         Some(Span::from_millis(1))
     }
 
@@ -168,7 +192,8 @@ impl Simulated {
                 failure.raise();
             }
 
-            let sleep = self.tokio.next_sleep();
+            let has_events = self.shared.sockets.as_ref().is_some_and(|sockets| (sockets.has_events)());
+            let sleep = if has_events { Some(Duration::ZERO) } else { self.tokio.next_sleep() };
             if sleep != Some(Duration::ZERO) || poll_count >= max_polls {
                 return sleep;
             }
@@ -206,7 +231,7 @@ impl Simulated {
     }
 
     /// Drops the node and all tasks. A real crash runs no destructor, so their panics are ignored.
-    pub(super) fn crash(self, node: impl Sized) {
+    pub(crate) fn crash(self, node: impl Sized) {
         let phase = PHASE.replace(Phase::Crashing);
         let context = self.enter();
         _ = catch_unwind(AssertUnwindSafe(|| drop(node)));
@@ -217,7 +242,7 @@ impl Simulated {
 }
 
 /// Spawns the task of one of the node's methods.
-pub(super) fn spawn(method: &'static str, task: impl Future<Output = ()> + 'static) {
+pub(crate) fn spawn(method: &'static str, task: impl Future<Output = ()> + 'static) {
     let id = tokio::task::spawn_local(catch_panic(task)).id();
     tasks::note_activity(id, Origin::Method(method));
 }
@@ -257,7 +282,7 @@ fn probe_tokio() -> Option<u64> {
     const MAX_BUDGET: u64 = 10_000;
     const SLEEP: Duration = Duration::from_millis(10);
 
-    let mut runtime = Simulated::new(Time::ZERO, 0, AllowedPanics(&[]));
+    let mut runtime = Simulated::new(Time::ZERO, 0, AllowedPanics(&[]), None);
     let (sender, budget) = mpsc::channel();
     runtime.tokio.spawn_local(tokio::task::coop::unconstrained(async { tokio::time::sleep(SLEEP).await }));
     runtime.tokio.spawn_local(async move { sender.send(spend_budget(MAX_BUDGET)) });
@@ -266,14 +291,15 @@ fn probe_tokio() -> Option<u64> {
     budget.try_recv().ok().filter(|budget| is_clock_held && *budget < MAX_BUDGET)
 }
 
-fn describe_busy_task() -> String {
+fn describe_busy_task(shared: &Shared, busy_milliseconds: u32) -> String {
     let task = match LAST_TASK.get().filter(|location| location.file() != file!()) {
         Some(location) => format!("the task that was spawned at {location}"),
+        None if shared.sockets.is_some() => "`main`, a step or a check".to_owned(),
         None => "`start`, `on_request` or `on_message`".to_owned(),
     };
     format!(
         "{task} keeps running, and the node has not been idle for {} polls. Look for a loop whose `await` \
          is always ready, such as `recv` on a closed channel",
-        MAX_BUSY_MILLISECONDS as usize * POLLS_PER_MILLISECOND
+        busy_milliseconds as usize * POLLS_PER_MILLISECOND
     )
 }

@@ -10,6 +10,7 @@ use std::thread;
 use rumormill_node::internal::{BlockingThread, forward_panic};
 use tokio::runtime::Builder;
 
+use super::SocketHooks;
 use super::panics::AllowedPanics;
 use crate::lock;
 use crate::runtime::share_files;
@@ -51,16 +52,22 @@ pub(super) struct Shared {
     /// The blocking thread waits for a permit before it works through its queue.
     permits: Mutex<mpsc::Receiver<()>>,
     pub(super) allowed_panics: AllowedPanics,
+    pub(super) sockets: Option<SocketHooks>,
     pub(super) thread: BlockingThread,
     pub(super) failure: OnceLock<Failure>,
 }
 
 impl Shared {
-    pub(super) fn new(permits: mpsc::Receiver<()>, allowed_panics: AllowedPanics) -> Shared {
+    pub(super) fn new(
+        permits: mpsc::Receiver<()>,
+        allowed_panics: AllowedPanics,
+        sockets: Option<SocketHooks>,
+    ) -> Shared {
         Shared {
             is_clock_held: AtomicBool::new(cfg!(not(panic = "unwind"))),
             permits: Mutex::new(permits),
             allowed_panics,
+            sockets,
             thread: BlockingThread::default(),
             failure: OnceLock::new(),
         }
@@ -81,6 +88,9 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
             // `hold_clock` catches this.
             resume_unwind(Box::new(()));
         }
+        if let Some(sockets) = &owner.sockets {
+            (sockets.announce_thread)();
+        }
         "blocking".to_owned()
     });
 
@@ -91,6 +101,9 @@ pub(super) fn control_threads(builder: &mut Builder, shared: &Arc<Shared>) {
         OWNER.with(|cell| _ = cell.set(Arc::clone(&owner)));
         if let Ok(folder) = Path::new("/proc/thread-self").canonicalize() {
             _ = owner.thread.0.set(folder);
+        }
+        if let Some(sockets) = &owner.sockets {
+            (sockets.adopt_thread)();
         }
         owner.wait_for_permit();
     });
@@ -110,8 +123,9 @@ pub(super) fn find_owner() -> Option<Arc<Shared>> {
 }
 
 /// Fails the run if tokio itself has spawned a blocking task, for a file or a name.
+/// With simulated sockets, the functions of the C library deal with those.
 pub(super) fn check_blocking_task(spawned_at: &Location<'_>) {
-    let Some(owner) = find_owner() else { return };
+    let Some(owner) = find_owner().filter(|owner| owner.sockets.is_none()) else { return };
     let mut folders = Path::new(spawned_at.file()).iter().rev().skip(1).filter_map(|part| part.to_str());
     let failure = match folders.next() {
         Some("fs") => Failure::File,

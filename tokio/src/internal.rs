@@ -1,0 +1,52 @@
+//! What `rumormill-hosts` needs from this crate. Nothing here is promised to users.
+
+use rumormill_node::node::{Context, Node};
+use rumormill_node::time::Span;
+
+use crate::runtime::Turn;
+pub use crate::runtime::simulated::SocketHooks;
+use crate::runtime::simulated::{self, Simulated};
+
+/// A simulated runtime whose tasks may use `tokio::net`.
+pub struct HostRuntime(Simulated);
+
+impl HostRuntime {
+    pub fn start<N: Node>(
+        sockets: SocketHooks,
+        allowed_panics: &'static [&'static str],
+        ctx: &mut Context<'_, N>,
+    ) -> HostRuntime {
+        HostRuntime(Simulated::start(
+            ctx.monotonic_now(),
+            ctx.rng().next_word(),
+            allowed_panics,
+            Some(sockets),
+        ))
+    }
+
+    /// Calls `deliver`, and runs the tasks. Returns the delay after which they must run again, if any.
+    pub fn run<N: Node>(&mut self, deliver: &mut dyn FnMut(), ctx: &mut Context<'_, N>) -> Option<Span> {
+        let turn = Turn {
+            now: ctx.monotonic_now(),
+            host_time: ctx.host_time(),
+            seed: ctx.rng().next_word(),
+            is_slow: &mut || ctx.rare_path("slow tasks"),
+        };
+        self.0.run(turn, deliver)
+    }
+
+    /// Spawns a task that reports call by this name. It must be called inside the runtime.
+    pub fn spawn(name: &'static str, task: impl Future<Output = ()> + 'static) {
+        simulated::spawn(name, task);
+    }
+
+    /// Returns a clause for each group of waiting tasks.
+    pub fn describe_tasks(&self) -> Vec<String> {
+        self.0.describe_tasks()
+    }
+
+    /// Drops `state` and all tasks, and ignores the panics of their destructors.
+    pub fn crash(self, state: impl Sized) {
+        self.0.crash(state);
+    }
+}
