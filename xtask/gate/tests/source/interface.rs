@@ -1,4 +1,4 @@
-//! Lists what users of `rumormill` and `rumormill-tokio` can reach, and compares it with
+//! Lists what users of `rumormill`, `rumormill-hosts` and `rumormill-tokio` can reach, and compares it with
 //! `tests/public-interface.txt`.
 //!
 //! The list has names, not signatures: `tests/released/` checks that those stay.
@@ -53,7 +53,7 @@ fn is_hidden_in(library: &Library, module: &Item, owner: &str, binding: &Binding
 fn find_interface(library: &Library) -> Interface {
     let mut interface = Interface::default();
     let mut queue = BTreeSet::new();
-    for package in ["rumormill", "rumormill_tokio"] {
+    for package in ["rumormill", "rumormill_hosts", "rumormill_tokio"] {
         let start = Route {
             is_unnamed: false,
             is_in_prelude: false,
@@ -77,6 +77,10 @@ fn find_interface(library: &Library) -> Interface {
         let names = (item.keyword == "mod").then(|| library.names(&item.path));
         for (module, binding) in names.into_iter().flatten().filter(|(_, binding)| binding.is_public) {
             let path = format!("{}::{}", route.path, binding.name);
+            if ["rumormill_hosts::internal", "rumormill_tokio::internal"].contains(&&*path) {
+                continue;
+            }
+
             let is_hidden = route.is_hidden || is_hidden_in(library, item, module, binding);
             let mut next = Route {
                 is_unnamed: false,
@@ -310,6 +314,7 @@ fn the_list_has_all_that_users_can_reach_and_nothing_else() {
 (no path) shapes::kinds::Kind::Round  variant  (hidden)
 (no path) shapes::kinds::Kind::Round::radius  field  (hidden)
 rumormill  mod
+rumormill_hosts  mod
 rumormill_tokio  mod
 shapes  mod
 shapes::Draw  trait

@@ -88,6 +88,7 @@ impl Library {
             "crate" => module.split("::").next().unwrap(),
             "rumormill"
             | "rumormill_core"
+            | "rumormill_hosts"
             | "rumormill_linux"
             | "rumormill_node"
             | "rumormill_protocols"

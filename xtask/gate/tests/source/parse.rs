@@ -24,6 +24,7 @@ pub(crate) fn parse_library(read: Read<'_>) -> Library {
         ("rumormill_linux", "linux/src/lib.rs"),
         ("rumormill_protocols", "protocols/src/lib.rs"),
         ("rumormill_tokio", "tokio/src/lib.rs"),
+        ("rumormill_hosts", "tokio/hosts/src/lib.rs"),
         ("rumormill", "src/lib.rs"),
         ("main", "src/main.rs"),
     ] {

@@ -1,0 +1,56 @@
+//! The errors of hosts and steps, and the line of the test at which each has arisen.
+
+use std::fmt::{self, Debug, Display};
+use std::panic::Location;
+
+/// The result of a `main`, a step or a check.
+pub type Result<T = (), E = Error> = std::result::Result<T, E>;
+
+/// An error that fails the test, unless it comes from [`or_unknown`](OrUnknown::or_unknown).
+///
+/// `?` and `into` make one from any error or text, and record their line for the report. For that reason this
+/// type implements neither `Display` nor `std::error::Error`.
+pub struct Error {
+    pub(crate) text: String,
+    pub(crate) place: &'static Location<'static>,
+    pub(crate) is_unknown: bool,
+}
+
+impl<E: Display + Debug> From<E> for Error {
+    #[track_caller]
+    fn from(error: E) -> Error {
+        Error { text: format!("{error:#}"), place: Location::caller(), is_unknown: false }
+    }
+}
+
+impl Debug for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} (at {})", self.text, self.place)
+    }
+}
+
+/// The method that marks the errors which a fault may cause.
+pub trait OrUnknown<T>: sealed::Sealed {
+    /// Turns an error into an *unknown outcome*: the step may or may not have had its effect.
+    ///
+    /// # Errors
+    /// If `self` is one. It still fails a run without faults, and after the faults the step must succeed
+    /// again.
+    #[track_caller]
+    fn or_unknown(self) -> Result<T>;
+}
+
+impl<T, E: Into<Error>> OrUnknown<T> for Result<T, E> {
+    fn or_unknown(self) -> Result<T> {
+        // A closure would hide the line of the caller.
+        match self {
+            Ok(value) => Ok(value),
+            Err(error) => Err(Error { is_unknown: true, ..error.into() }),
+        }
+    }
+}
+
+mod sealed {
+    pub trait Sealed {}
+    impl<T, E> Sealed for Result<T, E> {}
+}

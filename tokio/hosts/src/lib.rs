@@ -1,0 +1,63 @@
+//! Tests unchanged code on `tokio::net` with simulated hosts, faults and time.
+//!
+//! A [`Test`] names some hosts, and the steps that they can take. A search decides when the steps and the
+//! faults happen. If a run fails, the test shrinks it, draws it, and saves it for its next start.
+//!
+//! Tests need x86-64 Linux with glibc, and `--cfg tokio_unstable`. Elsewhere they compile, and fail with that
+//! advice. Use this crate only as a dev-dependency, because it replaces functions of the C library.
+//!
+//! # Example
+//!
+//! ```no_run
+//! use rumormill_hosts::{Budget, Fault, OrUnknown, Result, Test};
+//! use tokio::io::{AsyncReadExt, AsyncWriteExt};
+//! use tokio::net::{TcpListener, TcpStream};
+//!
+//! async fn echo() -> Result {
+//!     let listener = TcpListener::bind("0.0.0.0:7").await?;
+//!     loop {
+//!         let (mut reader, mut writer) = listener.accept().await?.0.into_split();
+//!         tokio::spawn(async move { tokio::io::copy(&mut reader, &mut writer).await });
+//!     }
+//! }
+//!
+//! Test::new("echo", |sim| {
+//!     sim.host("server", echo).with_faults([Fault::Kill]);
+//!     sim.clients("app", 2, async |_| TcpStream::connect("server:7").await.or_unknown())
+//!         .reconnect()
+//!         .step("ask", async |stream, step| {
+//!             stream.write_u64(step.id()).await.or_unknown()?;
+//!             assert_eq!(stream.read_u64().await.or_unknown()?, step.id());
+//!             Ok(())
+//!         });
+//! })
+//! .assert_pass_within(Budget::Seconds(5));
+//! ```
+
+#![cfg_attr(not(can_simulate), allow(unused, reason = "only a simulation reads what a test describes"))]
+
+mod error;
+mod fault;
+mod names;
+mod role;
+mod sim;
+#[cfg(can_simulate)]
+mod simulation;
+mod step;
+mod test;
+
+pub use error::{Error, OrUnknown, Result};
+pub use fault::{Fault, NetworkFault};
+pub use names::address;
+pub use role::Role;
+pub use rumormill_core::strategy::Budget;
+pub use sim::Sim;
+pub use step::{Register, Step};
+pub use test::Test;
+
+/// What the tests and the measurements of this package need. Nothing here is promised to users.
+#[cfg(can_simulate)]
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::simulation::probes::{digest_runs, find_problem, run_calmly};
+}

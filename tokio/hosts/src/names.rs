@@ -1,0 +1,61 @@
+//! The names of tests, hosts and steps, and the address that follows from the name of a host.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::Mutex;
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_node::hash::stable_hash;
+
+/// Returns the address for a text such as `"db:5432"`, for code that takes no names.
+///
+/// The address of a host depends only on its name, so this also works before the host is added.
+/// It lies in 10.0.0.0/8, and means nothing outside a simulation.
+///
+/// # Panics
+/// If the text has no port.
+#[track_caller]
+pub fn address(host_and_port: &str) -> SocketAddr {
+    if let Ok(address) = host_and_port.parse() {
+        return address;
+    }
+
+    let parts = host_and_port.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
+    let Some((host, port)) = parts else {
+        panic!("{host_and_port:?} is not a host with a port; write it like \"db:5432\"")
+    };
+    SocketAddr::new(to_ip(host), port)
+}
+
+/// Returns the address that a host of this name has, if there is one. As in DNS, case does not matter.
+pub(crate) fn to_ip(name: &str) -> IpAddr {
+    let name = name.trim_end_matches('.').to_ascii_lowercase();
+    if name == "localhost" {
+        return Ipv4Addr::LOCALHOST.into();
+    }
+
+    let [first, second, third, ..] = stable_hash(&name).to_be_bytes();
+    Ipv4Addr::new(10, first, second, 1 + third % 254).into()
+}
+
+/// Asserts that a name can be that of a folder, and can stand in a URL.
+#[track_caller]
+pub(crate) fn assert_plain(name: &str, owner: &str) {
+    let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
+    assert!(
+        is_plain,
+        "{name:?} cannot be the name of {owner}; begin with a letter, and use only letters, digits, `-`, `_` \
+         and `.`"
+    );
+}
+
+/// Returns a copy that lives forever, as serde needs for the name of a variant. Each name has one copy.
+pub(crate) fn intern(name: &str) -> &'static str {
+    static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+
+    let mut names = lock(&NAMES);
+    let interned = names.get(name).copied().unwrap_or_else(|| name.to_owned().leak());
+    names.insert(interned);
+    interned
+}

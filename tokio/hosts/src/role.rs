@@ -1,0 +1,201 @@
+//! What some hosts of one kind do, and what may happen to them.
+//! The type of their state is erased here, so that the simulation is compiled once.
+
+use std::any::Any;
+use std::collections::BTreeSet;
+use std::marker::PhantomData;
+use std::panic::Location;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use rumormill_node::internal::RESERVED_TYPES;
+
+use crate::names::{assert_plain, intern};
+use crate::{Fault, Result, Step};
+
+/// The name of the checks.
+pub(crate) const EVENTUALLY: &str = "eventually";
+/// The name of the final request.
+pub(crate) const END_OF_RUN: &str = "end-of-run";
+
+const SAME_TYPE: &str = "all closures of a role have the same type of state";
+
+/// What `main` or `connect` has returned.
+pub(crate) type State = Box<dyn Any>;
+type Task<'a, T = ()> = Pin<Box<dyn Future<Output = Result<T>> + 'a>>;
+type Body = Box<dyn for<'a> Fn(&'a mut dyn Any, &'a Step) -> Task<'a>>;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum RoleKind {
+    Hosts,
+    Clients,
+}
+
+pub(crate) struct RolePlan {
+    pub(crate) name: &'static str,
+    pub(crate) kind: RoleKind,
+    pub(crate) place: &'static Location<'static>,
+    /// `main` or `connect`.
+    pub(crate) start: Box<dyn Fn(usize) -> Task<'static, State>>,
+    pub(crate) steps: Vec<Action>,
+    pub(crate) checks: Vec<Action>,
+    pub(crate) faults: BTreeSet<Fault>,
+    pub(crate) timeout: Option<Duration>,
+    pub(crate) restarts: bool,
+    pub(crate) reconnects: bool,
+    /// `Some` if steps may overlap.
+    pub(crate) clone_state: Option<fn(&dyn Any) -> State>,
+    pub(crate) allowed_panics: &'static [&'static str],
+}
+
+impl RolePlan {
+    #[track_caller]
+    pub(crate) fn new<S: 'static>(
+        name: &str,
+        kind: RoleKind,
+        start: impl AsyncFn(usize) -> Result<S> + 'static,
+    ) -> RolePlan {
+        let start = Rc::new(start);
+        RolePlan {
+            name: intern(name),
+            kind,
+            place: Location::caller(),
+            start: Box::new(move |index| {
+                let start = Rc::clone(&start);
+                Box::pin(async move { Ok(Box::new(start(index).await?) as State) })
+            }),
+            steps: Vec::new(),
+            checks: Vec::new(),
+            faults: BTreeSet::from([Fault::Pause]),
+            timeout: None,
+            restarts: false,
+            reconnects: false,
+            clone_state: None,
+            allowed_panics: &[],
+        }
+    }
+}
+
+/// A step or a check.
+pub(crate) struct Action {
+    pub(crate) name: &'static str,
+    pub(crate) place: &'static Location<'static>,
+    pub(crate) body: Body,
+}
+
+impl Action {
+    #[track_caller]
+    fn new<S: 'static>(name: &str, body: impl AsyncFn(&mut S, &Step) -> Result + 'static) -> Action {
+        let body = Rc::new(body);
+        let body: Body = Box::new(move |state, step| {
+            let body = Rc::clone(&body);
+            Box::pin(async move { body(state.downcast_mut().expect(SAME_TYPE), step).await })
+        });
+        Action { name: intern(name), place: Location::caller(), body }
+    }
+}
+
+/// Some hosts of one kind. `S` is what their `main` or `connect` returns.
+pub struct Role<'a, S> {
+    plan: &'a mut RolePlan,
+    state: PhantomData<fn(S) -> S>,
+}
+
+impl<S> Role<'_, S> {
+    pub(crate) fn new(plan: &mut RolePlan) -> Role<'_, S> {
+        Role { plan, state: PhantomData }
+    }
+}
+
+impl<S: 'static> Role<'_, S> {
+    /// Adds something that these hosts do again and again, at times that the search chooses.
+    ///
+    /// A panic or an error fails the test, except an [unknown outcome](crate::OrUnknown) in a run with
+    /// faults. After the faults, every step that has begun must return, and each must succeed once more.
+    ///
+    /// # Panics
+    /// If the name is taken, or is not one word.
+    #[track_caller]
+    pub fn step(self, name: &str, step: impl AsyncFn(&mut S, &Step) -> Result + 'static) -> Self {
+        assert_plain(name, "a step");
+        let is_taken = [EVENTUALLY, END_OF_RUN].contains(&name)
+            || RESERVED_TYPES.contains(&name)
+            || self.plan.steps.iter().any(|other| other.name == name);
+        assert!(!is_taken, "the name `{name}` is taken; choose another for this step");
+
+        self.plan.steps.push(Action::new(name, step));
+        self
+    }
+
+    /// Adds a check that each of these hosts makes when all faults and steps have ended.
+    ///
+    /// Any error means "not yet": the check is repeated, and fails the test if it has not succeeded after
+    /// about two minutes of virtual time. A panic fails the test at once.
+    #[track_caller]
+    pub fn eventually(self, check: impl AsyncFn(&mut S) -> Result + 'static) -> Self {
+        self.plan.checks.push(Action::new(EVENTUALLY, async move |state, _| check(state).await));
+        self
+    }
+
+    /// Allows further faults of these hosts. By default they are only paused.
+    pub fn with_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        self.plan.faults.extend(faults);
+        self
+    }
+
+    /// Rules out faults of these hosts.
+    pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        for fault in faults {
+            self.plan.faults.remove(&fault);
+        }
+        self
+    }
+
+    /// Cancels a step, a check or a `connect` after this time, which gives it an unknown outcome.
+    ///
+    /// By default nothing is cancelled, so the test finds code that lacks a timeout of its own.
+    pub fn timeout(self, time: Duration) -> Self {
+        self.plan.timeout = Some(time);
+        self
+    }
+
+    /// Starts a host again a second after its `main` has returned an error, as a supervisor would.
+    ///
+    /// # Panics
+    /// If these are [clients](crate::Sim::clients).
+    #[track_caller]
+    pub fn restart(self) -> Self {
+        assert!(self.plan.kind == RoleKind::Hosts, "clients have no `main` to restart; use `reconnect`");
+        self.plan.restarts = true;
+        self
+    }
+
+    /// Drops a client after an unknown outcome, so that its next step calls `connect` again.
+    /// This suits a plain connection, which does not claim to recover.
+    ///
+    /// # Panics
+    /// Unless these are [clients](crate::Sim::clients).
+    #[track_caller]
+    pub fn reconnect(self) -> Self {
+        assert!(self.plan.kind == RoleKind::Clients, "only the hosts of `Sim::clients` can `reconnect`");
+        self.plan.reconnects = true;
+        self
+    }
+
+    /// Lets the steps of a host overlap, each with a clone of its state. By default they take turns.
+    pub fn concurrent(self) -> Self
+    where
+        S: Clone,
+    {
+        self.plan.clone_state = Some(|state| Box::new(state.downcast_ref::<S>().expect(SAME_TYPE).clone()));
+        self
+    }
+
+    /// Lets spawned tasks panic with a message that has one of these beginnings.
+    /// By default the panic of any task fails the test.
+    pub fn allow_panics(self, beginnings: &'static [&'static str]) -> Self {
+        self.plan.allowed_panics = beginnings;
+        self
+    }
+}

@@ -1,0 +1,137 @@
+//! The hosts and the network of one run, as a test describes them. This module runs nothing.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use rumormill_core::internal::is_usable_name;
+
+use crate::names::{assert_plain, intern, to_ip};
+use crate::role::{RoleKind, RolePlan};
+use crate::{NetworkFault, Result, Role};
+
+const DEFAULT_WARMUP: Duration = Duration::from_millis(100);
+
+/// The hosts and the network of one run. The closure of [`Test::new`](crate::Test::new) fills it.
+pub struct Sim {
+    pub(crate) roles: Vec<RolePlan>,
+    /// The position of a host is the id of its node.
+    pub(crate) hosts: Vec<HostPlan>,
+    pub(crate) faults: BTreeSet<NetworkFault>,
+    pub(crate) warmup: Duration,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct HostPlan {
+    pub(crate) name: &'static str,
+    pub(crate) ip: IpAddr,
+    /// The position of its role, and its own within that role.
+    pub(crate) role: usize,
+    pub(crate) index: usize,
+}
+
+impl Sim {
+    pub(crate) fn new() -> Sim {
+        let faults =
+            NetworkFault::ALL.into_iter().filter(|fault| *fault != NetworkFault::SilentDrop).collect();
+        Sim { roles: Vec::new(), hosts: Vec::new(), faults, warmup: DEFAULT_WARMUP }
+    }
+
+    /// Adds a host that runs `main` at each start. Other hosts reach it by its name.
+    ///
+    /// `main` may run forever. If it returns a value, the tasks that it has spawned go on, and the host's
+    /// steps get that value. If it returns an error, the test fails, unless the host may
+    /// [`restart`](Role::restart).
+    ///
+    /// # Panics
+    /// If the name is taken, or is not a valid name for a host.
+    #[track_caller]
+    pub fn host<S: 'static>(
+        &mut self,
+        name: &str,
+        main: impl AsyncFn() -> Result<S> + 'static,
+    ) -> Role<'_, S> {
+        self.add_host(name, 0);
+        self.add_role(RolePlan::new(name, RoleKind::Hosts, async move |_| main().await))
+    }
+
+    /// Adds hosts like that of [`host`](Sim::host), whose names end in 0, 1 and so on. `main` gets that
+    /// number.
+    ///
+    /// # Panics
+    /// As `host` does, and if `count` is 0.
+    #[track_caller]
+    pub fn hosts<S: 'static>(
+        &mut self,
+        name: &str,
+        count: usize,
+        main: impl AsyncFn(usize) -> Result<S> + 'static,
+    ) -> Role<'_, S> {
+        self.add_numbered_hosts(name, count);
+        self.add_role(RolePlan::new(name, RoleKind::Hosts, main))
+    }
+
+    /// Adds numbered hosts that call `connect` after the [`warmup`](Sim::warmup). Their steps get its result.
+    ///
+    /// If `connect` has an [unknown outcome](crate::OrUnknown), the next step calls it again. Once it has
+    /// succeeded, the client is kept even after errors, so that the test covers how it recovers.
+    /// [`reconnect`](Role::reconnect) changes that.
+    ///
+    /// # Panics
+    /// As [`hosts`](Sim::hosts) does.
+    #[track_caller]
+    pub fn clients<S: 'static>(
+        &mut self,
+        name: &str,
+        count: usize,
+        connect: impl AsyncFn(usize) -> Result<S> + 'static,
+    ) -> Role<'_, S> {
+        self.add_numbered_hosts(name, count);
+        self.add_role(RolePlan::new(name, RoleKind::Clients, connect))
+    }
+
+    /// Allows further faults of the network.
+    pub fn with_faults(&mut self, faults: impl IntoIterator<Item = NetworkFault>) -> &mut Sim {
+        self.faults.extend(faults);
+        self
+    }
+
+    /// Rules out faults of the network that the code does not claim to survive.
+    pub fn without_faults(&mut self, faults: impl IntoIterator<Item = NetworkFault>) -> &mut Sim {
+        for fault in faults {
+            self.faults.remove(&fault);
+        }
+        self
+    }
+
+    /// Sets the time that hosts get to start, before any client, step or fault. The default is 100 ms.
+    pub fn warmup(&mut self, time: Duration) -> &mut Sim {
+        self.warmup = time;
+        self
+    }
+
+    #[track_caller]
+    fn add_numbered_hosts(&mut self, name: &str, count: usize) {
+        assert!(count > 0, "`{name}` has no host; write a count of at least 1");
+        for index in 0..count {
+            self.add_host(&format!("{name}{index}"), index);
+        }
+    }
+
+    #[track_caller]
+    fn add_host(&mut self, name: &str, index: usize) {
+        assert_plain(name, "a host");
+        let ip = to_ip(name);
+        assert!(is_usable_name(name) && !ip.is_loopback(), "the name `{name}` is reserved; choose another");
+        if let Some(other) = self.hosts.iter().find(|other| other.ip == ip) {
+            panic!("the hosts `{}` and `{name}` would have the same address; rename one", other.name);
+        }
+
+        self.hosts.push(HostPlan { name: intern(name), ip, role: self.roles.len(), index });
+    }
+
+    fn add_role<S>(&mut self, plan: RolePlan) -> Role<'_, S> {
+        self.roles.push(plan);
+        Role::new(self.roles.last_mut().expect("a role has been added"))
+    }
+}

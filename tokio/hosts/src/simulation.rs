@@ -1,0 +1,29 @@
+//! Runs a test. Each host is one node of the simulator, with a runtime of tokio and a small kernel.
+//!
+//! | modules | |
+//! |---|---|
+//! | `search`, `saved`, `scenarios`, `probes` | the order of a test's runs, and its messages |
+//! | `machine`, `process`, `ending`, `run` | the node, and the tasks that call the closures of the test |
+//! | `workload`, `judge`, `packet`, `variant` | requests, verdicts, and the form of messages |
+//! | `libc_functions`, `current`, `kernel` | the way from a call of the C library to the sockets of its host |
+//! | `session`, `tally`, `refusal` | what all runs of a test share |
+
+mod current;
+mod ending;
+mod judge;
+mod kernel;
+#[expect(unsafe_code, reason = "it defines functions of the C library")]
+mod libc_functions;
+mod machine;
+mod packet;
+pub(crate) mod probes;
+mod process;
+mod refusal;
+mod run;
+mod saved;
+mod scenarios;
+pub(crate) mod search;
+mod session;
+mod tally;
+mod variant;
+mod workload;

@@ -1,0 +1,77 @@
+//! The end of a run, after its faults: all open steps return, then all checks succeed, and then each step
+//! succeeds once more.
+//!
+//! All hosts finish a stage before any begins the next, because a further step could repair what a check
+//! should find. This module never gives up: the simulator decides how long it waits.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use super::process::{Effect, Process};
+use super::run::Duty;
+use super::workload::{Failure, FailureKind};
+use crate::Step;
+use crate::role::{Action, EVENTUALLY, RoleKind};
+
+/// The bounds of the pause between two attempts, which doubles.
+const MIN_PAUSE: Duration = Duration::from_millis(10);
+const MAX_PAUSE: Duration = Duration::from_secs(3);
+
+struct Backoff(Duration);
+
+impl Backoff {
+    async fn pause(&mut self) {
+        tokio::time::sleep(self.0).await;
+        self.0 = MAX_PAUSE.min(2 * self.0);
+    }
+}
+
+/// Does what remains of a host's duty.
+pub(super) async fn end_run(process: Rc<Process>) {
+    let run = &process.run;
+    let duty = &run.duties[process.me.index()];
+    wait_until(|| run.open_step_count.get() == 0).await;
+
+    if duty.get() == Duty::Checks {
+        for check in &process.role().checks {
+            repeat_until_ok(&process, check).await;
+        }
+        duty.set(Duty::Steps);
+    }
+
+    for step in &process.role().steps {
+        wait_until(|| run.duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
+        repeat_until_ok(&process, step).await;
+    }
+    duty.set(Duty::Nothing);
+}
+
+/// Polls a condition, because no host can wake another.
+async fn wait_until(holds: impl Fn() -> bool) {
+    let mut backoff = Backoff(MIN_PAUSE);
+    while !holds() {
+        backoff.pause().await;
+    }
+}
+
+/// Repeats a step or a check until it succeeds or fails the run. Its calls on registers are not judged.
+async fn repeat_until_ok(process: &Process, action: &Action) {
+    process.push(Effect::Retry(action.name));
+    process.obstacle.replace(Some(Failure::without_error(FailureKind::Hang, action.name, action.place)));
+    let mut backoff = Backoff(MIN_PAUSE);
+    loop {
+        let step = Step::new(process.run.take_new_id(), process.host_index(), Box::new(|_| {}));
+        let Err(error) = process.perform(action, &step).await else { break };
+        if !error.is_unknown && action.name != EVENTUALLY {
+            process.judge_error(action.name, None, &error);
+            break;
+        }
+
+        let role = process.role();
+        let keeps_client = error.is_unknown && role.kind == RoleKind::Clients && !role.reconnects;
+        let kind = if keeps_client { FailureKind::BrokenClient } else { FailureKind::NoRecovery };
+        process.obstacle.replace(Some(Failure::new(kind, action.name, &error)));
+        backoff.pause().await;
+    }
+    process.obstacle.take();
+}

@@ -1,0 +1,244 @@
+//! Names, routes and ports, after ip(7) and ipv6(7).
+//!
+//! A host has one address of IPv4, and the loopback addresses of both versions.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::ops::Range;
+use std::os::fd::RawFd;
+
+use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCONN};
+use rumormill_node::NodeId;
+
+use super::{Errno, Kernel, Socket, SocketKey, State};
+use crate::names::to_ip;
+use crate::simulation::refusal::{Hint, Refusal};
+
+/// The ports that a socket gets if it asks for none, as on Linux.
+const EPHEMERAL_PORTS: Range<u16> = 32_768..61_000;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Family {
+    V4,
+    V6,
+}
+
+impl Family {
+    fn to_wildcard(self) -> IpAddr {
+        match self {
+            Family::V4 => Ipv4Addr::UNSPECIFIED.into(),
+            Family::V6 => Ipv6Addr::UNSPECIFIED.into(),
+        }
+    }
+
+    /// Returns an address as a socket of this family shows it.
+    pub(super) fn show(self, address: SocketAddr) -> SocketAddr {
+        match (self, address.ip()) {
+            (Family::V6, IpAddr::V4(ip)) => (ip.to_ipv6_mapped(), address.port()).into(),
+            (Family::V4, _) | (_, IpAddr::V6(_)) => address,
+        }
+    }
+}
+
+/// The way of a socket's packets to an address.
+pub(super) struct Route {
+    pub(super) node: NodeId,
+    pub(super) source: IpAddr,
+    pub(super) target: SocketAddr,
+}
+
+/// Returns the address from which a host reaches one of its own.
+pub(super) fn to_local_source(target: IpAddr) -> IpAddr {
+    if target.is_ipv4() && target.is_loopback() { Ipv4Addr::LOCALHOST.into() } else { target }
+}
+
+impl Socket {
+    pub(super) fn is_udp(&self) -> bool {
+        matches!(self.state, State::Udp(_))
+    }
+
+    pub(super) fn is_listening(&self) -> bool {
+        matches!(self.state, State::Listening(_))
+    }
+
+    pub(super) fn port(&self) -> u16 {
+        self.local.map_or(0, |local| local.port())
+    }
+
+    fn is_only_v6(&self) -> bool {
+        self.options.is_on(libc::SOL_IPV6, libc::IPV6_V6ONLY)
+    }
+
+    /// Returns whether its own address includes another one.
+    fn covers(&self, address: SocketAddr) -> bool {
+        let Some(local) = self.local.filter(|local| local.port() == address.port()) else { return false };
+        let has_version = if address.is_ipv4() { !self.is_only_v6() } else { local.is_ipv6() };
+        local == address || (local.ip().is_unspecified() && has_version)
+    }
+
+    fn conflicts_with(&self, other: &Socket) -> bool {
+        let overlaps = other.local.is_some_and(|local| self.covers(local))
+            || self.local.is_some_and(|local| other.covers(local));
+        let [shares_address, shares_port] = [libc::SO_REUSEADDR, libc::SO_REUSEPORT].map(|name| {
+            self.options.is_on(libc::SOL_SOCKET, name) && other.options.is_on(libc::SOL_SOCKET, name)
+        });
+
+        let may_share = shares_port || (shares_address && !other.is_listening());
+        self.is_udp() == other.is_udp() && overlaps && !may_share
+    }
+}
+
+impl Kernel {
+    /// Returns the address for a name, or for the text of an address.
+    pub(in crate::simulation) fn resolve(&self, name: &str, family: i32) -> Option<IpAddr> {
+        if let Ok(ip) = name.parse() {
+            return Some(ip);
+        }
+
+        let ip = to_ip(name);
+        if ip.is_loopback() && family == libc::AF_INET6 {
+            Some(Ipv6Addr::LOCALHOST.into())
+        } else if self.find_node(ip).is_some() {
+            Some(ip)
+        } else {
+            self.session.add_hint(Hint::UnknownName(name.to_owned()));
+            None
+        }
+    }
+
+    fn find_node(&self, ip: IpAddr) -> Option<NodeId> {
+        if ip.is_loopback() || ip.is_unspecified() {
+            return Some(self.me);
+        }
+        let position = self.session.outline.hosts.iter().position(|host| host.ip == ip)?;
+        Some(NodeId(position as u32))
+    }
+
+    pub(super) fn to_address(&self, node: NodeId, port: u16) -> SocketAddr {
+        SocketAddr::new(self.session.outline.hosts[node.index()].ip, port)
+    }
+
+    /// Checks an address that a program has given to a socket, and returns its canonical form and its host.
+    fn locate(&mut self, key: SocketKey, address: SocketAddr) -> Errno<(SocketAddr, Option<NodeId>)> {
+        if address.is_ipv6() && self.sockets[&key].family == Family::V4 {
+            return Err(EAFNOSUPPORT);
+        }
+
+        let ip = address.ip().to_canonical();
+        if ip.is_multicast() || matches!(ip, IpAddr::V4(ip) if ip.octets()[3] == u8::MAX) {
+            return Err(self.refuse(Refusal::Missing("multicast or broadcast")));
+        }
+
+        let node = self.find_node(ip);
+        if node.is_none() {
+            self.session.add_hint(Hint::UnknownAddress(address));
+        }
+        Ok((SocketAddr::new(ip, address.port()), node))
+    }
+
+    pub(super) fn find_route(&mut self, key: SocketKey, address: SocketAddr) -> Errno<Route> {
+        let (mut target, node) = self.locate(key, address)?;
+        let socket = &self.sockets[&key];
+        let node = node.filter(|_| target.is_ipv6() || !socket.is_only_v6()).ok_or(ENETUNREACH)?;
+        match target.ip() {
+            IpAddr::V4(Ipv4Addr::UNSPECIFIED) => target.set_ip(Ipv4Addr::LOCALHOST.into()),
+            IpAddr::V6(Ipv6Addr::UNSPECIFIED) => target.set_ip(Ipv6Addr::LOCALHOST.into()),
+            IpAddr::V4(_) | IpAddr::V6(_) => {}
+        }
+
+        let source = match socket.local.filter(|local| !local.ip().is_unspecified()) {
+            Some(local) if local.ip().is_loopback() && node != self.me => {
+                self.session.add_hint(Hint::LocalListener(self.host().name, local));
+                return Err(EINVAL);
+            }
+            Some(local) => local.ip(),
+            None if node == self.me => to_local_source(target.ip()),
+            None => self.host().ip,
+        };
+        Ok(Route { node, source, target })
+    }
+
+    pub(in crate::simulation) fn bind(&mut self, fd: RawFd, address: SocketAddr) -> Errno<()> {
+        let key = self.find_socket(fd)?;
+        let socket = &self.sockets[&key];
+        if socket.local.is_some() || (address.is_ipv4() && socket.family == Family::V6) {
+            return Err(EINVAL);
+        }
+
+        let (mut local, node) = self.locate(key, address)?;
+        if node != Some(self.me) {
+            return Err(EADDRNOTAVAIL);
+        }
+        if local.port() == 0 {
+            local.set_port(self.take_free_port()?);
+        }
+
+        self.socket_mut(key).local = Some(local);
+        self.check_conflicts(key).inspect_err(|_| self.socket_mut(key).local = None)
+    }
+
+    pub(super) fn check_conflicts(&self, key: SocketKey) -> Errno<()> {
+        let socket = &self.sockets[&key];
+        let mut others = self.sockets.iter().filter(|(other, _)| **other != key);
+        if others.any(|(_, other)| socket.conflicts_with(other)) { Err(EADDRINUSE) } else { Ok(()) }
+    }
+
+    /// Gives a socket a free port unless it has one, and returns its port.
+    pub(super) fn ensure_bound(&mut self, key: SocketKey) -> Errno<u16> {
+        if self.sockets[&key].local.is_none() {
+            let local = SocketAddr::new(self.sockets[&key].family.to_wildcard(), self.take_free_port()?);
+            self.socket_mut(key).local = Some(local);
+        }
+        Ok(self.sockets[&key].port())
+    }
+
+    /// Returns the free port that follows the last one. So a port returns only long after its TIME-WAIT.
+    pub(super) fn take_free_port(&mut self) -> Errno<u16> {
+        let Range { start, end } = EPHEMERAL_PORTS;
+        let first = self.next_port.unwrap_or_else(|| start + self.rng.below(u64::from(end - start)) as u16);
+        let mut ports = (first..end).chain(start..first);
+        let port = ports
+            .find(|port| self.sockets.values().all(|socket| socket.port() != *port))
+            .ok_or(EADDRINUSE)?;
+        self.next_port = Some(port + 1);
+        Ok(port)
+    }
+
+    /// Returns the candidate that gets the packets for an address: a connected one, or else one without a
+    /// wildcard. Among equal ones the sender's port decides.
+    pub(super) fn find_receiver(
+        &self,
+        from: SocketAddr,
+        to: SocketAddr,
+        is_candidate: fn(&Socket) -> bool,
+    ) -> Option<SocketKey> {
+        let mut ranked = Vec::new();
+        for (key, socket) in &self.sockets {
+            if is_candidate(socket) && socket.covers(to) && socket.peer.is_none_or(|peer| peer == from) {
+                ranked.push(((socket.peer.is_some(), socket.local == Some(to)), *key));
+            }
+        }
+
+        let Some(&(best, _)) = ranked.iter().max() else {
+            let mut bound =
+                self.sockets.values().filter(|socket| is_candidate(socket)).filter_map(|it| it.local);
+            let hidden = bound.find(|local| local.port() == to.port() && local.ip().is_loopback())?;
+            self.session.add_hint(Hint::LocalListener(self.host().name, hidden));
+            return None;
+        };
+        ranked.retain(|(rank, _)| *rank == best);
+        Some(ranked[usize::from(from.port()) % ranked.len()].1)
+    }
+
+    pub(in crate::simulation) fn find_local_address(&mut self, fd: RawFd) -> Errno<SocketAddr> {
+        let key = self.find_socket(fd)?;
+        let Socket { family, local, .. } = self.sockets[&key];
+        Ok(family.show(local.unwrap_or(SocketAddr::new(family.to_wildcard(), 0))))
+    }
+
+    pub(in crate::simulation) fn find_peer_address(&mut self, fd: RawFd) -> Errno<SocketAddr> {
+        let key = self.find_socket(fd)?;
+        let socket = &self.sockets[&key];
+        let peer = socket.peer.filter(|_| socket.is_udp() || self.is_established(key));
+        Ok(socket.family.show(peer.ok_or(ENOTCONN)?))
+    }
+}

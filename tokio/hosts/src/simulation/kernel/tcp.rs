@@ -1,0 +1,281 @@
+//! The calls of tcp(7), on top of the stack of byte streams. That stack knows only hosts and ports, so the
+//! addresses of a connection are kept here.
+
+use std::collections::VecDeque;
+use std::io::ErrorKind;
+use std::net::SocketAddr;
+use std::os::fd::RawFd;
+use std::task::Poll;
+
+use libc::{EAGAIN, EINVAL, ENOTCONN, EOPNOTSUPP, EPIPE};
+use rumormill_node::NodeId;
+use rumormill_node::internal::files::wait_for_calls;
+use rumormill_node::internal::streams::Readiness;
+use rumormill_node::internal::tcp::{MAX_SEGMENT_BYTES, SocketId};
+
+use super::addresses::{Route, to_local_source};
+use super::{Errno, Kernel, Received, Socket, SocketKey, State};
+use crate::simulation::refusal::Refusal;
+
+/// A port on which nothing listens.
+const CLOSED_PORT: u16 = 0;
+
+/// Maximum number of free ports that `connect` tries. An earlier process may have left some in TIME-WAIT.
+const MAX_PORT_ATTEMPTS: usize = 1_000;
+
+#[derive(Clone, Copy)]
+pub(super) struct Connection {
+    pub(super) id: SocketId,
+    /// Linux reports an error once. Afterwards a read gets the end, and a write gets EPIPE.
+    has_reported_error: bool,
+    is_reading_shut_down: bool,
+}
+
+impl Connection {
+    fn new(id: SocketId) -> Connection {
+        Connection { id, has_reported_error: false, is_reading_shut_down: false }
+    }
+
+    fn find_pending_error(self, readiness: Readiness) -> Option<i32> {
+        match readiness.error.filter(|_| !self.has_reported_error)? {
+            ErrorKind::BrokenPipe => None,
+            ErrorKind::ConnectionRefused => Some(libc::ECONNREFUSED),
+            ErrorKind::TimedOut => Some(libc::ETIMEDOUT),
+            _ => Some(libc::ECONNRESET),
+        }
+    }
+
+    /// Returns the events of epoll that hold for it.
+    pub(super) fn to_events(self, readiness: Readiness) -> i32 {
+        let has_ended = readiness.error.is_some();
+        let is_reading_over = has_ended || readiness.has_peer_ended || self.is_reading_shut_down;
+        let is_writing_over = has_ended || readiness.is_shut_down;
+        let events = [
+            (libc::EPOLLIN, is_reading_over || readiness.readable_bytes > 0),
+            (libc::EPOLLOUT, is_writing_over || readiness.has_room),
+            (libc::EPOLLRDHUP, is_reading_over),
+            (libc::EPOLLHUP, is_reading_over && is_writing_over),
+            (libc::EPOLLERR, self.find_pending_error(readiness).is_some()),
+        ];
+        events.iter().filter(|(_, holds)| *holds).map(|(event, _)| event).sum()
+    }
+}
+
+impl Kernel {
+    fn connection_of(&self, key: SocketKey) -> Connection {
+        let State::Connected(connection) = self.sockets[&key].state else { unreachable!("it is connected") };
+        connection
+    }
+
+    pub(super) fn watch_tcp(&self, key: SocketKey) -> Readiness {
+        let waker = &self.sockets[&key].watch.waker;
+        let readiness = self.stack.lock().call(self.connection_of(key).id).watch(waker);
+        Readiness { has_room: readiness.has_room && wait_for_calls(waker).is_ready(), ..readiness }
+    }
+
+    pub(super) fn is_established(&self, key: SocketKey) -> bool {
+        let readiness = self.watch_tcp(key);
+        readiness.was_established && readiness.error.is_none()
+    }
+
+    pub(super) fn take_tcp_error(&mut self, key: SocketKey) -> Option<i32> {
+        let connection = self.connection_of(key);
+        let error = connection.find_pending_error(self.watch_tcp(key))?;
+        self.socket_mut(key).state = State::Connected(Connection { has_reported_error: true, ..connection });
+        Some(error)
+    }
+
+    pub(in crate::simulation) fn listen(&mut self, fd: RawFd) -> Errno<()> {
+        let key = self.find_socket(fd)?;
+        match self.sockets[&key].state {
+            State::Unconnected => {}
+            State::Listening(_) => return Ok(()),
+            State::Connected(_) => return Err(EINVAL),
+            State::Udp(_) => return Err(EOPNOTSUPP),
+        }
+
+        let port = self.ensure_bound(key)?;
+        self.check_conflicts(key)?;
+        self.socket_mut(key).state = State::Listening(VecDeque::new());
+        // The listeners of all addresses share the port of the stack.
+        _ = self.stack.lock().listen(port);
+        self.sockets[&key].watch.waker.wake_by_ref();
+        Ok(())
+    }
+
+    /// Moves the new connections of a listener's port from the stack to the listeners of their addresses.
+    pub(super) fn fill_backlogs(&mut self, key: SocketKey) {
+        let port = self.sockets[&key].port();
+        loop {
+            let next = self.stack.lock().poll_accept(port, &self.sockets[&key].watch.waker);
+            let Poll::Ready((id, node)) = next else { return };
+            if self.add_to_backlog(id, node, port).is_none() {
+                self.reset(id);
+            }
+        }
+    }
+
+    /// Returns `None` if the connection has ended, or if no listener has its address.
+    fn add_to_backlog(&mut self, id: SocketId, node: NodeId, port: u16) -> Option<()> {
+        let peer_port = self.stack.lock().call(id).peer_port()?;
+        let mut local = self.to_address(self.me, port);
+        let mut peer = self.to_address(node, peer_port);
+        if node == self.me {
+            local.set_ip(self.local_targets.get(&peer_port)?.ip());
+            peer.set_ip(to_local_source(local.ip()));
+        }
+
+        let listener = self.find_receiver(peer, local, Socket::is_listening)?;
+        let key = self.add_socket(self.sockets[&listener].family, State::Unconnected);
+        self.socket_mut(key).options = self.sockets[&listener].options.clone();
+        self.attach(key, id, local, peer);
+
+        let listener = self.socket_mut(listener);
+        if let State::Listening(backlog) = &mut listener.state {
+            backlog.push_back(key);
+        }
+        listener.watch.rearm(libc::EPOLLIN);
+        Some(())
+    }
+
+    fn attach(&mut self, key: SocketKey, id: SocketId, local: SocketAddr, peer: SocketAddr) {
+        let socket = self.socket_mut(key);
+        socket.state = State::Connected(Connection::new(id));
+        socket.local = Some(local);
+        socket.peer = Some(peer);
+        socket.watch.rearm(libc::EPOLLOUT);
+        self.apply_options(key);
+    }
+
+    fn reset(&self, id: SocketId) {
+        let mut stack = self.stack.lock();
+        if let Some(settings) = stack.call(id).settings_mut() {
+            settings.resets_on_close = true;
+        }
+        stack.close(id);
+    }
+
+    pub(super) fn close_listener(&mut self, port: u16, backlog: VecDeque<SocketKey>) {
+        for key in backlog {
+            self.reset(self.connection_of(key).id);
+            self.sockets.remove(&key);
+        }
+
+        match self.sockets.values().find(|other| other.is_listening() && other.port() == port) {
+            Some(other) => other.watch.waker.wake_by_ref(),
+            None => self.stack.lock().stop_listening(port),
+        }
+    }
+
+    pub(in crate::simulation) fn accept(
+        &mut self,
+        fd: RawFd,
+        flags: i32,
+    ) -> Errno<(RawFd, Option<SocketAddr>)> {
+        let listener = self.find_socket(fd)?;
+        let next = match &mut self.socket_mut(listener).state {
+            State::Listening(backlog) => backlog.pop_front(),
+            State::Unconnected | State::Connected(_) => return Err(EINVAL),
+            State::Udp(_) => return Err(EOPNOTSUPP),
+        };
+
+        let key = next.ok_or_else(|| self.check_wait(listener, EAGAIN, "accept", 0))?;
+        let Socket { family, peer, .. } = self.sockets[&key];
+        Ok((self.open_with_flags(key, flags), peer.map(|peer| family.show(peer))))
+    }
+
+    pub(super) fn connect_tcp(&mut self, key: SocketKey, address: SocketAddr) -> Errno<()> {
+        if self.sockets[&key].is_blocking {
+            return Err(self.refuse(Refusal::Blocking("connect")));
+        }
+
+        let Route { node, source, target } = self.find_route(key, address)?;
+        // The stack would accept the connection for a listener on any other address.
+        let is_closed = node == self.me && self.find_receiver(target, target, Socket::is_listening).is_none();
+        let peer_port = if is_closed { CLOSED_PORT } else { target.port() };
+
+        for _ in 0..MAX_PORT_ATTEMPTS {
+            let port = match self.sockets[&key].local {
+                Some(local) => local.port(),
+                None => self.take_free_port()?,
+            };
+            let Some(id) = self.stack.lock().connect_from(port, node, peer_port, self.now) else { continue };
+
+            if node == self.me {
+                self.local_targets.insert(port, target);
+            }
+            self.attach(key, id, SocketAddr::new(source, port), target);
+            return Err(libc::EINPROGRESS);
+        }
+        Err(libc::EADDRNOTAVAIL)
+    }
+
+    pub(super) fn explain_second_connect(&mut self, key: SocketKey) -> i32 {
+        let error = if self.watch_tcp(key).was_established { libc::EISCONN } else { libc::EALREADY };
+        self.take_error(key).unwrap_or(error)
+    }
+
+    pub(super) fn send_tcp(&mut self, key: SocketKey, data: &[u8]) -> Errno<usize> {
+        let readiness = self.watch_tcp(key);
+        if readiness.error.is_some() || readiness.is_shut_down {
+            return Err(self.take_error(key).unwrap_or(EPIPE));
+        }
+        if !readiness.has_room && !data.is_empty() {
+            return Err(EAGAIN);
+        }
+
+        let id = self.connection_of(key).id;
+        let mut sent_bytes = 0;
+        for chunk in data.chunks(MAX_SEGMENT_BYTES) {
+            let result = self.stack.lock().call(id).poll_write(&self.sockets[&key].watch.waker, chunk);
+            let Poll::Ready(Ok(length)) = result else { break };
+            sent_bytes += length;
+            if length < chunk.len() {
+                break;
+            }
+        }
+        Ok(sent_bytes)
+    }
+
+    pub(super) fn receive_tcp(&mut self, key: SocketKey, max_bytes: usize, flags: i32) -> Errno<Received> {
+        let connection = self.connection_of(key);
+        let mut stack = self.stack.lock();
+        let mut call = stack.call(connection.id);
+        let length = call.readable_bytes().min(max_bytes);
+        if max_bytes == 0 || (length > 0 && flags & libc::MSG_PEEK != 0) {
+            return Ok(Received { data: call.peek(length), ..Received::default() });
+        }
+
+        let mut data = vec![0; length.max(1)];
+        let result = call.poll_read(&self.sockets[&key].watch.waker, &mut data);
+        drop(stack);
+
+        data.truncate(match result {
+            Poll::Ready(Ok(length)) => length,
+            Poll::Ready(Err(_)) => self.take_error(key).map_or(Ok(0), Err)?,
+            Poll::Pending if connection.is_reading_shut_down => 0,
+            Poll::Pending => return Err(EAGAIN),
+        });
+        Ok(Received { data, ..Received::default() })
+    }
+
+    pub(in crate::simulation) fn shut_down(&mut self, fd: RawFd, how: i32) -> Errno<()> {
+        let key = self.find_socket(fd)?;
+        let mut connection = match self.sockets[&key].state {
+            _ if !(libc::SHUT_RD..=libc::SHUT_RDWR).contains(&how) => return Err(EINVAL),
+            State::Connected(connection) if self.is_established(key) => connection,
+            State::Connected(_) | State::Unconnected => return Err(ENOTCONN),
+            State::Listening(_) | State::Udp(_) => {
+                return Err(self.refuse(Refusal::Missing("`shutdown` on a listener or on UDP")));
+            }
+        };
+
+        if how != libc::SHUT_RD {
+            self.stack.lock().call(connection.id).shut_down().or(Err(ENOTCONN))?;
+        }
+        connection.is_reading_shut_down |= how != libc::SHUT_WR;
+        self.socket_mut(key).state = State::Connected(connection);
+        self.sockets[&key].watch.waker.wake_by_ref();
+        Ok(())
+    }
+}

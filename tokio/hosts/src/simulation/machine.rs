@@ -1,0 +1,388 @@
+//! The one node of all tests. It connects the handlers of the simulator to a kernel and a runtime.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::rc::Rc;
+use std::sync::{Arc, Mutex};
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_node::NodeId;
+use rumormill_node::internal::files::{has_waiting_writers, offer_sync_timer, pin_calls, wake_tasks};
+use rumormill_node::internal::streams::{
+    Disturbance, KernelFinder, Output, SharedStack, Stack, StreamKernel, to_kernel_finder,
+};
+use rumormill_node::internal::{HostFaults, RoleLayout, forward_panic, to_host_layout};
+use rumormill_node::node::{Ambient, Call, Context, Files, Node};
+use rumormill_node::time::{Span, Time};
+use rumormill_tokio::internal::{HostRuntime, SocketHooks};
+
+use super::current::{HostScope, SharedKernel, adopt_thread, announce_thread, with_kernel};
+use super::ending::end_run;
+use super::kernel::Kernel;
+use super::packet::Packet;
+use super::process::{Effect, Process};
+use super::refusal::Refusal;
+use super::run::{Config, Duty, Run};
+use super::session::Session;
+use super::workload::{Request, Response, Steps};
+use crate::role::END_OF_RUN;
+use crate::{Fault, NetworkFault};
+
+const RESTART_DELAY: Span = Span::from_secs(1);
+/// Time after which a host answers the final request although it has not ended its run.
+const REPORT_DELAY: Span = Span::from_secs(2);
+/// Maximum number of events that tokio takes at a time. Its default would make each start slow.
+const MAX_EVENTS: usize = 64;
+/// Maximum number of packets that a host sends to itself at one instant.
+const MAX_INSTANT_PACKETS: u32 = 10_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Timer {
+    /// A timer of tokio may be due, or tasks are still ready.
+    Wake,
+    /// Connections retransmit data, and check their timeouts.
+    Streams,
+    /// Calls on files have finished, for which tasks wait.
+    Files,
+    Restart,
+    Report,
+}
+
+pub(super) struct Machine {
+    run: Rc<Run>,
+    stack: SharedStack,
+    /// `None` after `main` has failed.
+    program: Option<Program>,
+    /// The final requests that have no answer yet.
+    final_calls: Vec<Call>,
+    /// When the host has last got a packet from itself, and how many at that instant.
+    own_packets: (Time, u32),
+}
+
+/// All that ends with the process of a host.
+struct Program {
+    kernel: SharedKernel,
+    runtime: HostRuntime,
+    process: Rc<Process>,
+    /// When [`Timer::Wake`] fires, on the monotonic clock.
+    deadline: Option<Time>,
+    is_ending: bool,
+}
+
+impl Program {
+    fn boot(machine: &Machine, ctx: &mut Context<'_, Machine>) -> Program {
+        let session = Arc::clone(&machine.run.session);
+        let kernel = Kernel::new(ctx.me(), session, machine.stack.clone(), ctx.rng().next_word());
+        let kernel = Arc::new(Mutex::new(kernel));
+        let process = Rc::new(Process::new(Rc::clone(&machine.run), ctx.me()));
+
+        let of_thread = Arc::clone(&kernel);
+        let hooks = SocketHooks {
+            enable_io: |builder| _ = builder.enable_io().max_io_events_per_tick(MAX_EVENTS),
+            has_events: Box::new(|| with_kernel(Kernel::has_events) == Some(true)),
+            announce_thread,
+            adopt_thread: Box::new(move || adopt_thread(&of_thread)),
+        };
+        let scope = HostScope::enter(&kernel);
+        let runtime = HostRuntime::start(hooks, process.role().allowed_panics, ctx);
+        drop(scope);
+
+        lock(&kernel).finish_boot();
+        Program { kernel, runtime, process, deadline: None, is_ending: false }
+    }
+
+    /// Calls `spawn` inside the runtime, runs the tasks, and sets the timer for their next turn.
+    fn run(&mut self, ctx: &mut Context<'_, Machine>, spawn: impl FnOnce(Rc<Process>)) {
+        let now = ctx.monotonic_now();
+        lock(&self.kernel).begin_handler(now);
+
+        let mut spawn = Some(spawn);
+        let deliver = &mut || {
+            wake_tasks();
+            if let Some(spawn) = spawn.take() {
+                spawn(Rc::clone(&self.process));
+            }
+        };
+        let scope = HostScope::enter(&self.kernel);
+        let result = catch_unwind(AssertUnwindSafe(|| self.runtime.run(deliver, ctx)));
+        drop(scope);
+
+        let run = &self.process.run;
+        assert!(run.session.refusal.get().is_none(), "the test was refused");
+        let delay = result.unwrap_or_else(|panic| {
+            let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
+            // This panic of tokio has only its text.
+            if text.contains("can call blocking only when running on the multi-threaded runtime") {
+                lock(&self.kernel).refuse(Refusal::BlockInPlace);
+            }
+            run.note_failure(format!("{} panicked: {text}", ctx.me()));
+            resume_unwind(panic)
+        });
+
+        if let Some(caller) = lock(&self.kernel).looping_caller.take() {
+            let text = "a loop keeps using a socket that gives or takes no data. Look for a read of 0 bytes, \
+                or an error, that does not end it";
+            forward_panic(&caller, text);
+        }
+
+        let deadline = delay.map(|delay| now + delay);
+        if std::mem::replace(&mut self.deadline, deadline) != deadline {
+            match delay {
+                Some(delay) => ctx.set_timer(Timer::Wake, delay),
+                None => ctx.cancel_timer(Timer::Wake),
+            }
+        }
+    }
+
+    fn kill(self) {
+        self.process.abandon_steps();
+        lock(&self.kernel).end();
+
+        let scope = HostScope::enter(&self.kernel);
+        self.runtime.crash(self.process);
+        drop(scope);
+        lock(&self.kernel).note_leaks();
+    }
+}
+
+impl Machine {
+    fn start_program(&mut self, ctx: &mut Context<'_, Self>) {
+        assert!(self.run.session.refusal.get().is_none(), "the test was refused");
+        self.program = Some(Program::boot(self, ctx));
+        let uptime = ctx.host_time().since(Time::ZERO);
+        self.run_tasks(ctx, |process| process.start(uptime.into()));
+    }
+
+    fn run_tasks(&mut self, ctx: &mut Context<'_, Self>, spawn: impl FnOnce(Rc<Process>)) {
+        let Some(program) = &mut self.program else { return };
+        if self.run.sim.faults.contains(&NetworkFault::Split) {
+            self.stack.lock().disturbance = Some(Disturbance::new(ctx));
+        }
+
+        // Connections take no bytes after the first call on files, so theirs precede all calls.
+        offer_sync_timer(ctx, Timer::Files);
+        pin_calls(ctx, Some(0));
+        program.run(ctx, spawn);
+        self.stack.lock().disturbance = None;
+        self.flush(ctx);
+
+        if self.has_ended(ctx.me()) {
+            self.answer_final_calls(ctx);
+        }
+        if has_waiting_writers() {
+            ctx.set_timer(Timer::Files, Span::ZERO);
+        }
+    }
+
+    /// Passes on the datagrams and the effects of the tasks, each after the calls on files that precede it.
+    fn pass_effects(&mut self, ctx: &mut Context<'_, Self>) {
+        let Some(program) = &self.program else { return };
+        let mut effects = Vec::new();
+        for (call_count, (to, segment)) in lock(&program.kernel).outbox.drain(..) {
+            effects.push((call_count, Effect::Send(to, Packet::new(segment))));
+        }
+        effects.extend(program.process.effects.take());
+        effects.sort_by_key(|(call_count, _)| *call_count);
+
+        for (call_count, effect) in effects {
+            pin_calls(ctx, Some(call_count));
+            match effect {
+                Effect::Send(to, packet) => ctx.send(to, packet),
+                Effect::Reply(call, response) => ctx.reply(call, response),
+                Effect::Emit(event) => ctx.emit(event),
+                Effect::Retry(name) => ctx.note(format_args!("tries `{name}` after the faults")),
+                Effect::Exit(text) => self.exit(&text, ctx),
+            }
+        }
+        pin_calls(ctx, None);
+    }
+
+    /// Ends the process after its `main` has failed. Its connections close as after a kill.
+    fn exit(&mut self, text: &str, ctx: &mut Context<'_, Self>) {
+        ctx.note(format_args!("exits: {text}"));
+        let Some(program) = self.program.take() else { return };
+        if program.process.role().restarts {
+            self.run.tally.borrow_mut().restart_count += 1;
+            ctx.set_timer(Timer::Restart, RESTART_DELAY);
+        }
+
+        let orphans = self.stack.lock().take_orphans();
+        self.stack = SharedStack::new(orphans);
+        program.kill();
+        self.flush(ctx);
+    }
+
+    fn has_events(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| lock(&program.kernel).has_events())
+    }
+
+    /// Runs the tasks if a socket has changed for them. Most acknowledgements change none.
+    fn follow_sockets(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.has_events() { self.run_tasks(ctx, drop) } else { self.flush(ctx) }
+    }
+
+    /// Sends what is due, and sets the timer of the connections.
+    fn flush(&mut self, ctx: &mut Context<'_, Self>) {
+        let Output { segments, delay } = self.stack.lock().flush(ctx.monotonic_now());
+        for (to, segment) in segments {
+            ctx.send(to, Packet::new(segment));
+        }
+
+        // A connection may have failed just now. Tasks that are still ready have a timer of their own.
+        if self.has_events() && !self.is_about_to_wake(ctx.monotonic_now()) {
+            ctx.set_timer(Timer::Streams, Span::ZERO);
+        } else if let Some(delay) = delay {
+            ctx.set_timer(Timer::Streams, delay);
+        }
+        self.pass_effects(ctx);
+    }
+
+    fn is_about_to_wake(&self, now: Time) -> bool {
+        let deadline = self.program.as_ref().and_then(|program| program.deadline);
+        deadline.is_some_and(|deadline| deadline.since(now) <= Span::from_millis(2))
+    }
+
+    fn has_ended(&self, me: NodeId) -> bool {
+        self.run.duties[me.index()].get() == Duty::Nothing
+    }
+
+    /// Lets the process do its part in the end of the run, if that is due.
+    fn begin_ending(&mut self, ctx: &mut Context<'_, Self>) {
+        if self.run.is_ending.get()
+            && !self.has_ended(ctx.me())
+            && let Some(program) = &mut self.program
+            && !std::mem::replace(&mut program.is_ending, true)
+        {
+            self.run_tasks(ctx, |process| HostRuntime::spawn(END_OF_RUN, end_run(process)));
+        }
+    }
+
+    fn answer_final_calls(&mut self, ctx: &mut Context<'_, Self>) {
+        for call in std::mem::take(&mut self.final_calls) {
+            let obstacle = self.program.as_ref().and_then(|program| program.process.find_obstacle());
+            let unfinished = obstacle.map_or(Response::Waiting, Response::NotYet);
+            ctx.reply(call, if self.has_ended(ctx.me()) { Response::Ok } else { unfinished });
+            ctx.cancel_timer(Timer::Report);
+        }
+    }
+
+    fn count_own_packet(&mut self, now: Time) {
+        let (last, count) = self.own_packets;
+        self.own_packets = (now, if last == now { count + 1 } else { 1 });
+        assert!(
+            count < MAX_INSTANT_PACKETS,
+            "the host has sent itself {count} packets while no time has passed. Look for a loop without a \
+             pause that connects or writes to the host's own address"
+        );
+    }
+}
+
+fn list_roles(config: &Config) -> RoleLayout {
+    let outline = &Session::find(&config.test).outline;
+    let hosts = outline.hosts.iter().map(|host| {
+        let [pause, kill, crash] = Fault::ALL.map(|fault| outline.roles[host.role].faults.contains(&fault));
+        (host.name, HostFaults { pause, kill, crash })
+    });
+    to_host_layout(hosts, Machine::FILES)
+}
+
+impl Node for Machine {
+    const AMBIENT: Ambient = rumormill_ambient::VIRTUAL;
+    const FILES: Files = Files::STRICT;
+    const LIST_ROLES: Option<fn(&Config) -> RoleLayout> = Some(list_roles);
+    const FIND_STREAM_KERNEL: Option<KernelFinder<Self>> = Some(to_kernel_finder::<Self>(|machine| {
+        Some(StreamKernel {
+            stack: machine.stack.clone(),
+            timer: Timer::Streams,
+            as_segment: Packet::as_tcp,
+            to_message: Packet::new,
+        })
+    }));
+
+    type Workload = Steps;
+    type Config = Config;
+    type Message = Packet;
+    type Timer = Timer;
+    type Durable = ();
+
+    fn start(config: &Config, (): (), ctx: &mut Context<'_, Self>) -> Machine {
+        let mut machine = Machine {
+            run: config.find_run(),
+            stack: SharedStack::new(Stack::new(ctx.me(), None, Time::ZERO)),
+            program: None,
+            final_calls: Vec::new(),
+            own_packets: (Time::ZERO, 0),
+        };
+        machine.start_program(ctx);
+        machine
+    }
+
+    fn on_request(&mut self, request: Request, call: Call, ctx: &mut Context<'_, Self>) {
+        if request.step == END_OF_RUN {
+            self.run.is_ending.set(true);
+            self.final_calls.push(call);
+            ctx.set_timer(Timer::Report, REPORT_DELAY);
+            self.begin_ending(ctx);
+            if self.has_ended(ctx.me()) {
+                self.answer_final_calls(ctx);
+            }
+        } else if self.program.as_ref().is_some_and(|program| program.process.admit(request)) {
+            self.run_tasks(ctx, |process| HostRuntime::spawn(request.step, process.serve(request, call)));
+        } else {
+            ctx.reply(call, Response::Skipped);
+        }
+    }
+
+    fn on_message(&mut self, from: NodeId, Packet(segment): Packet, ctx: &mut Context<'_, Self>) {
+        if from == ctx.me() {
+            self.count_own_packet(ctx.host_time());
+        }
+
+        match (segment.as_datagram(), &self.program) {
+            (Some(datagram), Some(program)) => lock(&program.kernel).deliver_datagram(from, datagram.clone()),
+            (Some(_), None) => {}
+            (None, _) => self.stack.lock().receive(from, *segment, ctx.monotonic_now()),
+        }
+        self.follow_sockets(ctx);
+    }
+
+    fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
+        match timer {
+            Timer::Wake => {
+                if let Some(program) = &mut self.program {
+                    program.deadline = None;
+                }
+                self.run_tasks(ctx, drop);
+            }
+            Timer::Streams => {
+                self.stack.lock().handle_timer(ctx.monotonic_now());
+                self.follow_sockets(ctx);
+            }
+            Timer::Files => self.run_tasks(ctx, drop),
+            Timer::Restart => {
+                self.start_program(ctx);
+                self.begin_ending(ctx);
+            }
+            Timer::Report => self.answer_final_calls(ctx),
+        }
+    }
+
+    fn explain_silence(&self) -> Vec<String> {
+        self.program.as_ref().map(|program| program.runtime.describe_tasks()).unwrap_or_default()
+    }
+
+    fn is_tick(timer: &Timer) -> bool {
+        matches!(timer, Timer::Files | Timer::Report)
+    }
+
+    fn classify_message(_: &Packet) -> u64 {
+        0
+    }
+}
+
+impl Drop for Machine {
+    fn drop(&mut self) {
+        if let Some(program) = self.program.take() {
+            program.kill();
+        }
+    }
+}

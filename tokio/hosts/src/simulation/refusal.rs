@@ -1,0 +1,149 @@
+//! The words for what cannot be simulated, and for mistakes in a test that look like failures of its code.
+
+use std::backtrace::Backtrace;
+use std::net::SocketAddr;
+use std::panic::Location;
+
+use rumormill_core::text::printable;
+
+/// Maximum number of functions that a refusal names.
+const MAX_CALLERS: usize = 5;
+
+const TRACER: &str = "test the whole program under rumormill's tracer: see docs/guides/servers.md";
+const RUSTIX: &str = "If a dependency uses rustix, which bypasses the C library, add `--cfg rustix_use_libc` \
+    to the rustflags";
+
+/// Something that ends a test without a verdict.
+pub(super) enum Refusal {
+    Thread,
+    Runtime,
+    BlockInPlace,
+    Process,
+    Sleep,
+    /// The function, and the path if it has one.
+    File(&'static str, Option<String>),
+    /// A function would have to wait.
+    Blocking(&'static str),
+    RealDescriptor,
+    ForeignSocket,
+    ForeignTask,
+    Missing(&'static str),
+}
+
+impl Refusal {
+    fn describe_deed(&self) -> String {
+        match self {
+            Refusal::Thread => "starts a thread".to_owned(),
+            Refusal::Runtime => "builds a second runtime or event loop".to_owned(),
+            Refusal::BlockInPlace => "calls `block_in_place`".to_owned(),
+            Refusal::Process => "starts a process".to_owned(),
+            Refusal::Sleep => "puts its thread to sleep".to_owned(),
+            Refusal::File(call, Some(path)) => format!("changes the real file {path:?} (`{call}`)"),
+            Refusal::File(call, None) => format!("changes a real file (`{call}`)"),
+            Refusal::Blocking(call) => format!("waits in `{call}` on a blocking socket"),
+            Refusal::RealDescriptor => "uses a real socket, pipe or device".to_owned(),
+            Refusal::ForeignSocket => {
+                "uses a socket of another host, or of an earlier start or run".to_owned()
+            }
+            Refusal::ForeignTask => "wakes a task of another host".to_owned(),
+            Refusal::Missing(what) => format!("uses {what}"),
+        }
+    }
+
+    fn describe_remedy(&self) -> String {
+        let remedy = match self {
+            Refusal::Thread | Refusal::BlockInPlace => {
+                "use `tokio::spawn`, or `spawn_blocking` for work that ends by itself"
+            }
+            Refusal::Runtime => {
+                "call the async function that this runtime would run, because a host has its own"
+            }
+            Refusal::Process => "make that program a host",
+            Refusal::Sleep => "use `tokio::time::sleep`",
+            Refusal::File(..) => {
+                "keep the data in memory, or use `rumormill_node::fs`, whose files are simulated"
+            }
+            Refusal::Blocking(_) => "use `tokio::net`, or call `set_nonblocking(true)` first",
+            Refusal::RealDescriptor => {
+                return format!("open sockets inside the host that uses them. {RUSTIX}");
+            }
+            Refusal::ForeignSocket => "create clients and pools inside their host, and keep none in a static",
+            Refusal::ForeignTask => {
+                "let hosts share only plain data, such as an `Rc<Cell<_>>`, and no channel, async lock or \
+                 client, not even in a static"
+            }
+            Refusal::Missing(_) => {
+                "configure the code to use only plain TCP and UDP between single addresses"
+            }
+        };
+        remedy.to_owned()
+    }
+
+    /// Returns the message of the test, with the functions that have led to the present call.
+    pub(super) fn to_message(&self, host: &str) -> String {
+        let mut text = format!("REFUSED  {host} {}, which cannot be simulated.\n\n", self.describe_deed());
+        for caller in list_callers() {
+            text += &format!("  in      {caller}\n");
+        }
+        text + &format!("  cure    {}\n  or      {TRACER}\n", self.describe_remedy())
+    }
+}
+
+/// Returns the innermost functions on the stack that belong to the user or to a library, with their lines if
+/// the build has any. The standard library offers the frames only as text.
+pub(super) fn list_callers() -> Vec<String> {
+    const PLUMBING: [&str; 8] =
+        ["std::", "core::", "alloc::", "tokio::", "mio::", "socket2::", "rumormill_", "__rust"];
+
+    let stack = Backtrace::force_capture().to_string();
+    let mut lines = stack.lines().map(str::trim).peekable();
+    let mut callers = Vec::new();
+    while let Some(line) = lines.next() {
+        let place = lines.next_if(|next| next.starts_with("at "));
+        let function = line.split_once(": ").map_or(line, |(_, function)| function);
+        let mut paths = function.split(['<', '&', ' ']).filter(|part| part.contains("::"));
+        if paths.next().is_some_and(|path| !PLUMBING.iter().any(|prefix| path.starts_with(prefix))) {
+            let function = function.trim_end_matches("::{{closure}}");
+            callers.push(place.map_or(function.to_owned(), |place| format!("{function} {place}")));
+        }
+    }
+
+    callers.dedup();
+    callers.truncate(MAX_CALLERS);
+    callers
+}
+
+/// Something that correct code may do, but that often explains a failure.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Hint {
+    UnknownName(String),
+    UnknownAddress(SocketAddr),
+    /// A host, and its address that others cannot reach.
+    LocalListener(&'static str, SocketAddr),
+    LeakedSocket(&'static str),
+    BadDescriptor,
+    /// A step that reads registers in a run which is not linearizable.
+    Reader(&'static str, &'static Location<'static>),
+}
+
+impl Hint {
+    pub(super) fn describe(&self) -> String {
+        match self {
+            Hint::UnknownName(name) => {
+                format!("a host has looked up `{}`, but no host has that name", printable(name))
+            }
+            Hint::UnknownAddress(address) => {
+                format!("a host has used {address}, but no host has that address")
+            }
+            Hint::LocalListener(host, address) => {
+                format!("{host} listens on {address}, which other hosts cannot reach; bind to 0.0.0.0")
+            }
+            Hint::LeakedSocket(host) => format!(
+                "a socket has outlived {host}. A client or a pool in a static cannot be simulated, because \
+                 all hosts and runs would share it"
+            ),
+            Hint::Reader(step, place) => format!("the step `{step}` is at {place}"),
+            Hint::BadDescriptor => format!("a call on a socket was not simulated. {RUSTIX}. Or {TRACER}"),
+        }
+    }
+}

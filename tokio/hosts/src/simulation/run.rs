@@ -1,0 +1,130 @@
+//! What the hosts of one run share: the closures of the test, and how far the run has got.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_node::internal::files::count_calls;
+use serde::{Deserialize, Serialize};
+
+use super::session::{Outline, Session};
+use super::tally::Tally;
+use crate::Sim;
+
+const CHANGING_TEST: &str =
+    "The closure of `Test::new` must add the same hosts, steps and faults in each run.";
+
+/// The settings of the protocol in a scenario.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Config {
+    pub(super) test: String,
+    /// Whether the run has no faults, so that an unknown outcome fails it.
+    pub(super) is_calm: bool,
+    /// The faults that the test allowed. Only a retest reads them.
+    pub(super) network_faults: Vec<String>,
+    #[serde(skip)]
+    pub(super) run: RunSlot,
+}
+
+impl Config {
+    /// Returns the run that owns these settings. Its first host creates it.
+    pub(super) fn find_run(&self) -> Rc<Run> {
+        Rc::clone(self.run.0.get_or_init(|| Rc::new(Run::new(self))))
+    }
+}
+
+/// The place of a run in its settings. Each run has a clone of those, and a clone of this is empty.
+#[derive(Default)]
+pub(super) struct RunSlot(OnceCell<Rc<Run>>);
+
+impl Clone for RunSlot {
+    fn clone(&self) -> RunSlot {
+        RunSlot::default()
+    }
+}
+
+impl Hash for RunSlot {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl fmt::Debug for RunSlot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RunSlot")
+    }
+}
+
+/// What a host still has to do at the [end](super::ending) of its run.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Duty {
+    Checks,
+    Steps,
+    Nothing,
+}
+
+pub(super) struct Run {
+    pub(super) session: Arc<Session>,
+    pub(super) sim: Sim,
+    pub(super) is_calm: bool,
+    pub(super) tally: RefCell<Tally>,
+    pub(super) used_ids: RefCell<BTreeSet<u64>>,
+    /// The steps of all hosts that have not returned.
+    pub(super) open_step_count: Cell<usize>,
+    pub(super) is_ending: Cell<bool>,
+    pub(super) duties: Vec<Cell<Duty>>,
+}
+
+impl Run {
+    fn new(config: &Config) -> Run {
+        let session = Session::find(&config.test);
+        let sim = session.test.to_sim();
+        if Outline::of(&sim) != session.outline {
+            panic!("{}", session.refusal.get_or_init(|| format!("REFUSED  {CHANGING_TEST}\n")));
+        }
+
+        let mut duties = Vec::new();
+        for role in sim.hosts.iter().map(|host| &sim.roles[host.role]) {
+            duties.push(Cell::new(match (&role.checks[..], &role.steps[..]) {
+                ([], []) => Duty::Nothing,
+                ([], _) => Duty::Steps,
+                (_, _) => Duty::Checks,
+            }));
+        }
+
+        Run {
+            session,
+            sim,
+            is_calm: config.is_calm,
+            tally: RefCell::default(),
+            used_ids: RefCell::default(),
+            open_step_count: Cell::new(0),
+            is_ending: Cell::new(false),
+            duties,
+        }
+    }
+
+    /// Tells the session of a failure, unless the run is ending: a walk ends sooner than a whole run. A call
+    /// on files that a crash may still undo also makes the failure uncertain.
+    pub(super) fn note_failure(&self, text: String) {
+        if !self.is_ending.get() && count_calls() == 0 {
+            _ = self.session.first_failure.set(text);
+        }
+    }
+
+    /// Returns an id for a step that the scenario does not list.
+    pub(super) fn take_new_id(&self) -> u64 {
+        let mut used = self.used_ids.borrow_mut();
+        let id = used.last().map_or(1, |last| last + 1);
+        used.insert(id);
+        id
+    }
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        lock(&self.session.tally).add_run(self.tally.get_mut());
+    }
+}

@@ -1,0 +1,98 @@
+//! Retests the saved failures of a test, as far as they still describe its hosts and faults.
+
+use std::path::Path;
+use std::time::Instant;
+
+use rumormill_core::internal::hosts::{HOST_WORKLOAD, Retest, retest, to_host_folder};
+use rumormill_core::internal::retest::{UnreadableFolder, list_saved_failures};
+use rumormill_core::run::of;
+use rumormill_node::time::Span;
+use serde_json::{Value, json};
+
+use super::machine::Machine;
+use super::scenarios::PROTOCOL;
+use super::search::print_note;
+use super::session::{Outline, Session};
+use crate::Budget;
+use crate::role::END_OF_RUN;
+
+/// The runs with other timing that each file gets at least, and for each case of the test's budget.
+/// With a budget of seconds, all files together get that time.
+const MIN_RUNS: u64 = 20;
+const RUNS_PER_CASE: u64 = 10;
+
+/// Returns the number of failures that are fixed. The error is the message for the first one that is not.
+pub(super) fn retest_all(session: &Session, budget: Budget) -> Result<u64, String> {
+    let started_at = Instant::now();
+    let keep_going = |run_count| {
+        run_count < MIN_RUNS
+            || match budget {
+                Budget::Cases(count) => run_count < RUNS_PER_CASE * u64::from(count),
+                Budget::Seconds(seconds) => started_at.elapsed().as_secs() < seconds.into(),
+                _ => false,
+            }
+    };
+
+    let folder = std::env::current_dir().unwrap_or_default().join(to_host_folder(&session.test.name));
+    let entries = if folder.exists() { list_saved_failures(&folder) } else { Vec::new() };
+
+    let mut fixed_count = 0;
+    for entry in entries {
+        let path =
+            entry.map_err(|UnreadableFolder { path, error }| format!("{}: {error}\n", path.display()))?;
+        let name = path.display();
+        match retest_file(session, &path, &keep_going) {
+            Ok(Retest::Fixed) => fixed_count += 1,
+            Ok(Retest::Untested(reason)) => print_note(&format!("{name} proves nothing: {reason}")),
+            Ok(Retest::Fails(text)) => return Err(format!("{text}  file    {name}\n")),
+            Err(error) => {
+                return Err(format!("{name} is no saved failure of this test; remove it.\n{error}\n"));
+            }
+        }
+    }
+    Ok(fixed_count)
+}
+
+fn retest_file(session: &Session, path: &Path, keep_going: &dyn Fn(u64) -> bool) -> Result<Retest, String> {
+    let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
+    let mut file: Value = serde_json::from_str(&text).map_err(|error| error.to_string())?;
+
+    // The test may have been renamed, and its certificates may be newer than the file.
+    for pointer in [format!("/protocol/{PROTOCOL}/test"), format!("/workload/{HOST_WORKLOAD}/test")] {
+        *file.pointer_mut(&pointer).ok_or("it names no test")? = json!(session.test.name);
+    }
+    file["start_date"] = json!(session.start_date);
+
+    match find_change(&session.outline, &file) {
+        Some(change) => Ok(Retest::Untested(format!("{change}, so remove the file"))),
+        None => retest(of::<Machine>(), "the file", &file.to_string(), keep_going),
+    }
+}
+
+/// Returns why a file is no longer a run of its test, if so.
+fn find_change(outline: &Outline, file: &Value) -> Option<String> {
+    let names: Vec<_> = outline.hosts.iter().map(|host| host.name).collect();
+    if file["names"] != json!(names) || file["nodes"] != names.len() {
+        return Some("the test has other hosts now".to_owned());
+    }
+
+    let warmup = serde_json::from_value(file["warmup"].clone()).unwrap_or(Span::ZERO);
+    if warmup < outline.warmup.into() {
+        return Some("the test has a longer warmup now".to_owned());
+    }
+
+    for kind in file["protocol"][PROTOCOL]["network_faults"].as_array()? {
+        if !outline.faults.iter().any(|fault| kind == fault.as_kind()) {
+            return Some(format!("the test no longer allows the fault {kind}"));
+        }
+    }
+
+    for step in file["operations"].as_array()?.iter().map(|operation| &operation["request"]["type"]) {
+        if step != END_OF_RUN
+            && !outline.roles.iter().flat_map(|role| role.steps.keys()).any(|name| step == name)
+        {
+            return Some(format!("the test no longer has the step {step}"));
+        }
+    }
+    None
+}

@@ -1,0 +1,209 @@
+//! The stages of a test: saved failures, runs without faults, the core's search, and the rules for a pass.
+
+use std::hash::{BuildHasher as _, RandomState};
+use std::io::Write as _;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::{Duration, Instant};
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_core::internal::hosts::{FailingRun, SearchEnd, run_quietly, search};
+use rumormill_core::internal::{IS_OPTIMISED, find_differing_event, show_role_names};
+use rumormill_core::run::of;
+use rumormill_core::scenario::Scenario;
+use rumormill_core::sim::MultiObserver;
+use rumormill_core::strategy::storms;
+use rumormill_core::text::{format_count, printable};
+use rumormill_core::workload::Verdict;
+use rumormill_node::rng::Key;
+
+use super::machine::Machine;
+use super::refusal::Hint;
+use super::session::Session;
+use super::{saved, scenarios};
+use crate::{Budget, Fault, NetworkFault, Test};
+
+const CALM_RUN_COUNT: u64 = 4;
+
+/// If a budget of seconds has allowed fewer runs than this, so many further cases follow. They include each
+/// strategy of the search.
+const MIN_RUNS: u64 = 100;
+const FURTHER_CASES: u32 = 6;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
+
+/// Maximum real time for which a failure is shrunk.
+const SHRINK_TIME: Duration = Duration::from_secs(15);
+
+const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local that changes, a generator \
+    with a seed of its own (fastrand, ahash, hashbrown, aws-lc-rs), a clock or random numbers within \
+    `spawn_blocking`, or a memory address\n";
+
+/// Runs a test. The error is the message with which it fails.
+pub(crate) fn check(test: Test, budget: Budget) -> Result<(), String> {
+    let session = Session::open(test);
+    let result = std::thread::scope(|scope| {
+        let (_running, ended) = mpsc::channel();
+        scope.spawn(|| report_progress(&session, ended));
+        run_quietly(|| check_stages(&session, budget))
+    });
+    if let Some(refusal) = session.refusal.get() {
+        return Err(refusal.clone());
+    }
+
+    print_note(&result.map_err(|message| add_hints(&session, message))?);
+    Ok(())
+}
+
+/// Prints a line now and then, because a single run of busy hosts can take far longer than the budget.
+fn report_progress(session: &Session, ended: mpsc::Receiver<()>) {
+    while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+        let runs = format_count(lock(&session.tally).run_count, "run");
+        let advice = if IS_OPTIMISED { "" } else { "; `cargo test --release` is much faster" };
+        print_note(&format!("`{}` is still running, after {runs}{advice}", session.test.name));
+    }
+}
+
+/// Returns the note of a pass, or the message of a failure.
+fn check_stages(session: &Session, budget: Budget) -> Result<String, String> {
+    if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
+        return Err(describe_lack("it has no budget. Write one such as `Budget::Seconds(10)`"));
+    }
+    if !session.outline.roles.iter().any(|role| role.has_checks || !role.steps.is_empty()) {
+        return Err(describe_lack("it checks nothing. Give some hosts a `step` or an `eventually`"));
+    }
+
+    let fixed_count = saved::retest_all(session, budget)?;
+    let seed = session.test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
+    match search_runs(session, budget, seed) {
+        SearchEnd::Pass => {}
+        SearchEnd::Fail(run) => return Err(describe_failure(session, &run)),
+        SearchEnd::TooFewVerdicts(scenario) => return Err(describe_unknown(session, &scenario)),
+    }
+
+    if let Some(lack) = lock(&session.tally).find_lack() {
+        return Err(describe_lack(&lack));
+    }
+    if lock(&session.tally).has_unchecked_registers() {
+        return Err(describe_lack(
+            "no read of a register has found a value. Let one step call `begin_write`, and another \
+             `record_read` with the same key",
+        ));
+    }
+
+    let note = describe_pass(session, fixed_count);
+    check_repetition(session, &scenarios::to_stormy(session, seed))?;
+    if session.first_failure.get().is_some() {
+        return Err(describe_lost_failure(session));
+    }
+    Ok(note)
+}
+
+pub(super) fn search_runs(session: &Session, budget: Budget, seed: u64) -> SearchEnd {
+    let cycle = Key::new(seed, "hosts").stream().next_word() as u32;
+    for number in 0..CALM_RUN_COUNT {
+        let scenario = scenarios::to_calm(session, u64::from(cycle) * CALM_RUN_COUNT + number);
+        if of::<Machine>().run_for(&scenario, &[]).verdict == Verdict::Fail {
+            return SearchEnd::Fail(Box::new(FailingRun { scenario, walk: None }));
+        }
+    }
+
+    lock(&session.tally).forget_steps();
+    let end = search_cycle(session, budget, cycle);
+    let is_too_short = matches!(budget, Budget::Seconds(_)) && lock(&session.tally).run_count < MIN_RUNS;
+    if matches!(end, SearchEnd::Pass) && is_too_short {
+        return search_cycle(session, Budget::Cases(FURTHER_CASES), cycle.wrapping_add(1));
+    }
+    end
+}
+
+fn search_cycle(session: &Session, budget: Budget, cycle: u32) -> SearchEnd {
+    let plan = scenarios::to_plan(session);
+    search(storms::<Machine>(&plan.usual.to_concise_json()), plan, budget, Some(cycle))
+}
+
+/// Fails unless a run passes or has no verdict, and is the same when it is repeated.
+fn check_repetition(session: &Session, scenario: &Scenario) -> Result<(), String> {
+    let protocol = of::<Machine>();
+    // Without an observer, a run is repeated until two are equal.
+    let first = protocol.run(scenario, None, Some(&mut MultiObserver(Vec::new())));
+    if first.verdict == Verdict::Fail {
+        return Err(describe_failure(session, &FailingRun { scenario: scenario.clone(), walk: None }));
+    }
+    if session.test.allows_unrepeatable_runs || first.digest == protocol.run(scenario, None, None).digest {
+        return Ok(());
+    }
+
+    let _names = show_role_names(protocol, scenario);
+    let difference = find_differing_event(&|observer| _ = protocol.run(scenario, None, Some(observer)));
+    Err(format!(
+        "REFUSED  No run has failed, but two runs with one seed differ. {}\n\n{UNREPEATABLE_CAUSES}  \
+         or      accept that with `Test::allow_unrepeatable_runs`\n",
+        difference.unwrap_or_default()
+    ))
+}
+
+fn describe_failure(session: &Session, run: &FailingRun) -> String {
+    if let Some(refusal) = session.refusal.get() {
+        return refusal.clone();
+    }
+
+    let deadline = Instant::now() + SHRINK_TIME;
+    let report = run.report(of::<Machine>(), &|| Instant::now() < deadline);
+    report.unwrap_or_else(|| describe_lost_failure(session))
+}
+
+fn describe_lost_failure(session: &Session) -> String {
+    let text = session.first_failure.get().map_or("A run has not ended", String::as_str);
+    format!(
+        "FAIL  {}.\n\nThis did not happen again when the run was repeated, so it has no diagram.\n\n\
+         {UNREPEATABLE_CAUSES}",
+        printable(text)
+    )
+}
+
+fn describe_unknown(session: &Session, scenario: &Scenario) -> String {
+    let problems = of::<Machine>().run_for(scenario, &[]).problems;
+    let reason = if problems.is_empty() {
+        "in too many runs no step has succeeded. Make the steps shorter, or allow fewer faults"
+    } else {
+        "in too many runs the judge of registers has given up. Use fewer clients, or more keys"
+    };
+    describe_lack(reason) + &format!("  tried   {}\n", lock(&session.tally).describe())
+}
+
+fn describe_lack(reason: &str) -> String {
+    format!("UNKNOWN  This test proves nothing: {reason}.\n")
+}
+
+fn describe_pass(session: &Session, fixed_count: u64) -> String {
+    let Session { test, outline, tally, .. } = session;
+    let mut text = format!("`{}` passed {}", test.name, lock(tally).describe());
+    if fixed_count > 0 {
+        text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
+    }
+
+    let of_hosts = Fault::ALL.iter().filter(|fault| !outline.allows(**fault));
+    let of_network = NetworkFault::ALL.iter().filter(|fault| !outline.faults.contains(fault));
+    let mut untried: Vec<_> = of_hosts.map(|fault| format!("Fault::{fault:?}")).collect();
+    untried.extend(of_network.map(|fault| format!("NetworkFault::{fault:?}")));
+    if !untried.is_empty() {
+        text += &format!("; it does not try {} (use `with_faults`)", untried.join(", "));
+    }
+    text
+}
+
+pub(super) fn add_hints(session: &Session, mut message: String) -> String {
+    // No function of ours sees such a call, and its error reaches us only as text.
+    if message.contains("Bad file descriptor") {
+        lock(&session.hints).insert(Hint::BadDescriptor);
+    }
+    for hint in lock(&session.hints).iter() {
+        message += &format!("  note    {}\n", hint.describe());
+    }
+    message
+}
+
+/// Prints a line on stderr. The test harness would hide the output of `eprintln!` if the test passes.
+pub(super) fn print_note(text: &str) {
+    _ = std::io::stderr().write_all(format!("note: {text}\n").as_bytes());
+}

@@ -1,0 +1,129 @@
+//! What all runs of a test share. A scenario can hold no closure, so its runs find the session by name.
+//!
+//! Runs write what they observe here. Only a refusal flows back, and ends all further runs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
+use std::panic::Location;
+use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
+use std::time::{Duration, UNIX_EPOCH};
+
+use rumormill_core::base::thread_pool::lock;
+use rumormill_core::scenario::Date;
+
+use super::refusal::Hint;
+use super::tally::Tally;
+use crate::sim::HostPlan;
+use crate::{Fault, NetworkFault, Sim, Test};
+
+/// Maximum number of hints in a report.
+const MAX_HINTS: usize = 4;
+
+static SESSIONS: Mutex<BTreeMap<String, Arc<Session>>> = Mutex::new(BTreeMap::new());
+static HAS_CLOSED: Condvar = Condvar::new();
+
+pub(super) struct Session {
+    pub(super) test: Test,
+    pub(super) outline: Outline,
+    pub(super) start_date: Date,
+    pub(super) tally: Mutex<Tally>,
+    /// The message for the first thing that could not be simulated.
+    pub(super) refusal: OnceLock<String>,
+    /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
+    pub(super) first_failure: OnceLock<String>,
+    pub(super) hints: Mutex<BTreeSet<Hint>>,
+}
+
+/// A [`Sim`] without its closures.
+#[derive(PartialEq)]
+pub(super) struct Outline {
+    pub(super) hosts: Vec<HostPlan>,
+    pub(super) roles: Vec<RoleOutline>,
+    pub(super) faults: BTreeSet<NetworkFault>,
+    pub(super) warmup: Duration,
+}
+
+#[derive(PartialEq)]
+pub(super) struct RoleOutline {
+    pub(super) steps: BTreeMap<&'static str, &'static Location<'static>>,
+    pub(super) has_checks: bool,
+    pub(super) faults: BTreeSet<Fault>,
+}
+
+impl Outline {
+    pub(super) fn of(sim: &Sim) -> Outline {
+        let mut roles = Vec::new();
+        for role in &sim.roles {
+            let steps = role.steps.iter().map(|step| (step.name, step.place)).collect();
+            roles.push(RoleOutline {
+                steps,
+                has_checks: !role.checks.is_empty(),
+                faults: role.faults.clone(),
+            });
+        }
+
+        let mut faults = sim.faults.clone();
+        if !faults.contains(&NetworkFault::Partition) {
+            faults.remove(&NetworkFault::LongOutage);
+        }
+        Outline { hosts: sim.hosts.clone(), roles, faults, warmup: sim.warmup }
+    }
+
+    pub(super) fn has_steps(&self) -> bool {
+        self.roles.iter().any(|role| !role.steps.is_empty())
+    }
+
+    pub(super) fn allows(&self, fault: Fault) -> bool {
+        self.roles.iter().any(|role| role.faults.contains(&fault))
+    }
+}
+
+impl Session {
+    /// Begins a session. If a test with the same name is running, this waits for its end.
+    pub(super) fn open(test: Test) -> OpenSession {
+        let today = Date::midnight_after(UNIX_EPOCH.elapsed().unwrap_or_default().as_secs());
+        let session = Arc::new(Session {
+            outline: Outline::of(&test.to_sim()),
+            start_date: test.start_date.unwrap_or(today),
+            test,
+            tally: Mutex::default(),
+            refusal: OnceLock::new(),
+            first_failure: OnceLock::new(),
+            hints: Mutex::default(),
+        });
+
+        let name = &session.test.name;
+        let sessions = HAS_CLOSED.wait_while(lock(&SESSIONS), |sessions| sessions.contains_key(name));
+        sessions.unwrap_or_else(PoisonError::into_inner).insert(name.clone(), Arc::clone(&session));
+        OpenSession(session)
+    }
+
+    pub(super) fn find(name: &str) -> Arc<Session> {
+        lock(&SESSIONS).get(name).cloned().expect("only its own test runs a scenario")
+    }
+
+    pub(super) fn add_hint(&self, hint: Hint) {
+        let mut hints = lock(&self.hints);
+        if hints.len() < MAX_HINTS {
+            hints.insert(hint);
+        }
+    }
+}
+
+/// A guard during which runs can find a session.
+pub(super) struct OpenSession(Arc<Session>);
+
+impl Deref for OpenSession {
+    type Target = Session;
+
+    fn deref(&self) -> &Session {
+        &self.0
+    }
+}
+
+impl Drop for OpenSession {
+    fn drop(&mut self) {
+        lock(&SESSIONS).remove(&self.test.name);
+        HAS_CLOSED.notify_all();
+    }
+}

@@ -1,0 +1,222 @@
+//! The one workload of all tests. A request is the name of a step with a number, so it can be saved and
+//! shrunk.
+
+use std::collections::BTreeMap;
+use std::panic::Location;
+
+use rumormill_core::internal::hosts::HOST_WORKLOAD;
+use rumormill_core::prelude::*;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::judge;
+use super::session::Session;
+use super::variant::read_variant;
+use crate::Error;
+use crate::names::intern;
+use crate::role::END_OF_RUN;
+
+/// Number of ids that are shuffled together. Values that grow with time would hide the bugs of code that
+/// breaks ties by value.
+const SHUFFLED_IDS: usize = 32;
+
+const FINAL_REQUEST: Request = Request { step: END_OF_RUN, id: 0 };
+
+pub(super) struct Steps;
+
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) struct Request {
+    pub(super) step: &'static str,
+    pub(super) id: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+struct RequestFields {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    id: Option<u64>,
+}
+
+impl Serialize for Request {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let fields = RequestFields { id: Some(self.id).filter(|id| *id > 0) };
+        serializer.serialize_newtype_variant("Request", 0, self.step, &fields)
+    }
+}
+
+impl<'de> Deserialize<'de> for Request {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Request, D::Error> {
+        let (step, RequestFields { id }) = read_variant(deserializer)?;
+        Ok(Request { step: intern(&step), id: id.unwrap_or(0) })
+    }
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Response {
+    Ok,
+    /// The step has succeeded, and has read these registers.
+    Read {
+        values: BTreeMap<String, Option<u64>>,
+    },
+    /// The step may have had its effect. If that fails the run, an event says so.
+    Failed {
+        error: String,
+    },
+    /// The step has not begun, because its host was busy or had no process.
+    Skipped,
+    /// The host has not ended its run, for this reason.
+    NotYet(Failure),
+    /// The host waits for another one, or for its restart.
+    Waiting,
+}
+
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Event {
+    Writes { key: String, value: u64 },
+    Fails(Failure),
+}
+
+/// What has gone wrong in a closure of the test.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+pub(super) struct Failure {
+    /// The name of the closure, such as "main".
+    pub(super) action: String,
+    pub(super) kind: FailureKind,
+    pub(super) error: String,
+    pub(super) place: String,
+    /// The id of its request, if it has one.
+    pub(super) id: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum FailureKind {
+    Error,
+    /// An error or an unknown outcome in a run without faults.
+    CalmError,
+    Exit,
+    /// The steps or checks of a host wait for its `main`.
+    NoState,
+    Hang,
+    NoRecovery,
+    /// The same for a client that is kept after unknown outcomes.
+    BrokenClient,
+}
+
+impl Failure {
+    pub(super) fn new(kind: FailureKind, action: &str, error: &Error) -> Failure {
+        Failure { error: error.text.clone(), ..Failure::without_error(kind, action, error.place) }
+    }
+
+    pub(super) fn without_error(kind: FailureKind, action: &str, place: &Location<'_>) -> Failure {
+        Failure { action: action.to_owned(), kind, error: String::new(), place: place.to_string(), id: None }
+    }
+}
+
+/// The settings of the workload in a scenario.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, schemars::JsonSchema)]
+pub(super) struct Settings {
+    #[serde(flatten)]
+    load: Load,
+    test: String,
+}
+
+impl AsRef<Load> for Settings {
+    fn as_ref(&self) -> &Load {
+        &self.load
+    }
+}
+
+impl Interface for Steps {
+    type Request = Request;
+    type Response = Response;
+    type Event = Event;
+}
+
+impl Workload for Steps {
+    const NAME: &'static str = HOST_WORKLOAD;
+    const ABOUT: &'static str = "hosts take the steps of a test";
+
+    type Config = Settings;
+    type Witness = Vec<(Time, NodeId, Event)>;
+    type Figures = ();
+
+    fn draw(settings: &Settings, members: &Members, clients: u32, key: Key) -> Vec<Operation<Request>> {
+        let outline = &Session::find(&settings.test).outline;
+        let mut choices = Vec::new();
+        for (node, host) in (0..).map(NodeId).zip(&outline.hosts) {
+            choices.extend(outline.roles[host.role].steps.keys().map(|step| (node, *step)));
+        }
+        if choices.is_empty() {
+            return Vec::new();
+        }
+
+        let mut operations =
+            settings.load.draw(members, clients, key, |_| (FINAL_REQUEST, ReadOrWrite::Changes));
+        let mut rng = Key::new(key.stream().next_word(), "steps").stream();
+        let mut ids: Vec<u64> = (1..=operations.len() as u64).collect();
+        for chunk in ids.chunks_mut(SHUFFLED_IDS) {
+            rng.shuffle(chunk);
+        }
+
+        for (operation, id) in operations.iter_mut().zip(ids) {
+            let (node, step) = rng.pick_one(&choices);
+            operation.node = node;
+            operation.client.0 = node.0;
+            operation.request = Request { step, id };
+        }
+        operations
+    }
+
+    fn final_request() -> Option<Request> {
+        Some(FINAL_REQUEST)
+    }
+
+    fn is_read(request: &Request) -> bool {
+        request.step == END_OF_RUN
+    }
+
+    fn answers(_: &Request, _: &Response) -> bool {
+        true
+    }
+
+    fn describe_request(request: &Request) -> Option<String> {
+        let Request { step, id } = request;
+        Some(if *step == END_OF_RUN { END_OF_RUN.to_owned() } else { format!("{step} {id}") })
+    }
+
+    fn describe_response(response: &Response) -> Option<String> {
+        Some(match response {
+            Response::Ok => "ok".to_owned(),
+            Response::Read { values } => {
+                let texts =
+                    values.values().map(|value| value.map_or("nothing".to_owned(), |it| it.to_string()));
+                texts.collect::<Vec<_>>().join(", ")
+            }
+            Response::Failed { error } => error.clone(),
+            Response::Skipped => "skipped".to_owned(),
+            Response::NotYet(failure) if failure.error.is_empty() => {
+                format!("`{}` still waits", failure.action)
+            }
+            Response::NotYet(failure) => failure.error.clone(),
+            Response::Waiting => "waits".to_owned(),
+        })
+    }
+
+    fn witness(_: &Members) -> Self::Witness {
+        Vec::new()
+    }
+
+    fn judge(_: &[EntryOf<Self>], _: &Self::Witness, _: &RunContext<'_>) -> Judged<()> {
+        unreachable!("`judge_by` replaces it")
+    }
+
+    fn judge_by(
+        settings: &Settings,
+        history: &[EntryOf<Self>],
+        events: &Self::Witness,
+        context: &RunContext<'_>,
+    ) -> Judged<()> {
+        judge::judge(&Session::find(&settings.test), history, events, context)
+    }
+}

@@ -1,0 +1,91 @@
+//! A test, with the settings that all its runs share.
+
+use std::sync::Arc;
+
+use rumormill_core::scenario::Date;
+
+use crate::names::assert_plain;
+use crate::{Budget, Sim};
+
+/// A search for a run in which some hosts fail.
+#[derive(Clone)]
+#[must_use = "call `assert_pass_within`"]
+pub struct Test {
+    pub(crate) name: String,
+    describe: Arc<dyn Fn(&mut Sim) + Send + Sync>,
+    pub(crate) seed: Option<u64>,
+    pub(crate) start_date: Option<Date>,
+    pub(crate) allows_unrepeatable_runs: bool,
+}
+
+impl Test {
+    /// Creates a test, which keeps its failures in the folder `host-failures/NAME`.
+    ///
+    /// `describe` adds the hosts. It is called for each run, so state that it creates for them to share,
+    /// such as an `Rc<Cell<u64>>`, is new in each run.
+    ///
+    /// # Panics
+    /// If the name is not one word.
+    #[track_caller]
+    pub fn new(name: &str, describe: impl Fn(&mut Sim) + Send + Sync + 'static) -> Test {
+        assert_plain(name, "a test");
+        Test {
+            name: name.to_owned(),
+            describe: Arc::new(describe),
+            seed: None,
+            start_date: None,
+            allows_unrepeatable_runs: false,
+        }
+    }
+
+    /// Makes the search try the same runs each time. By default it tries new ones.
+    pub fn seed(self, seed: u64) -> Test {
+        Test { seed: Some(seed), ..self }
+    }
+
+    /// Sets the date at which the clocks of the hosts begin, such as `"2030-05-17"` or
+    /// `"2030-05-17T08:30:00Z"`. The default is the coming midnight in UTC, so that new certificates are
+    /// valid.
+    ///
+    /// # Panics
+    /// If the text is no such date.
+    #[track_caller]
+    pub fn start_date(self, date: &str) -> Test {
+        match date.parse() {
+            Ok(date) => Test { start_date: Some(date), ..self },
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    /// Lets the test pass although two runs with one seed differ. Its failures may then lack a diagram, and a
+    /// saved one may pass by chance.
+    pub fn allow_unrepeatable_runs(self) -> Test {
+        Test { allows_unrepeatable_runs: true, ..self }
+    }
+
+    /// Retests the saved failures, makes a few runs without faults, and then searches on all cores until the
+    /// budget is used up, or somewhat longer if that was enough for only a few runs. A pass prints what was
+    /// tried and left out.
+    ///
+    /// # Panics
+    /// - If a run fails. It is shrunk and saved, and the message has its diagram.
+    /// - If the test proves nothing, because too few steps have succeeded or the budget is 0.
+    /// - If a host does what cannot be simulated, or if two runs with one seed differ.
+    /// - If the build is not for x86-64 Linux with glibc, or lacks `--cfg tokio_unstable`.
+    #[track_caller]
+    pub fn assert_pass_within(self, budget: Budget) {
+        #[cfg(not(can_simulate))]
+        panic!("rumormill-hosts needs {}", env!("MISSING"));
+
+        #[cfg(can_simulate)]
+        if let Err(message) = crate::simulation::search::check(self, budget) {
+            panic!("{message}");
+        }
+    }
+
+    pub(crate) fn to_sim(&self) -> Sim {
+        let mut sim = Sim::new();
+        (self.describe)(&mut sim);
+        sim
+    }
+}

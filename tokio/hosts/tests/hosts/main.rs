@@ -1,0 +1,65 @@
+//! The tests of the package, in one program. They use only simulated hosts and loopback.
+
+#![cfg(can_simulate)]
+
+mod files;
+mod refusals;
+mod reports;
+mod sabotage;
+mod sockets;
+mod store;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
+
+use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::{Budget, Result, Sim, Test};
+use tokio::net::{TcpListener, UdpSocket};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Returns what it gets on port 7, by TCP and by UDP.
+async fn echo() -> Result {
+    let socket = UdpSocket::bind("0.0.0.0:7").await?;
+    tokio::spawn(async move {
+        let mut buffer = [0; 100];
+        while let Ok((length, from)) = socket.recv_from(&mut buffer).await {
+            _ = socket.send_to(&buffer[..length], from).await;
+        }
+    });
+
+    let listener = TcpListener::bind("[::]:7").await?;
+    loop {
+        let (mut reader, mut writer) = listener.accept().await?.0.into_split();
+        tokio::spawn(async move { tokio::io::copy(&mut reader, &mut writer).await });
+    }
+}
+
+/// Runs some code once on the host `app`, next to the host `echo`. Returns its failure or refusal, if any.
+fn run_on_host(code: impl AsyncFn() -> Result + Copy + Send + Sync + 'static) -> Option<String> {
+    run_calmly(Test::new("once", move |sim| {
+        sim.host("echo", echo);
+        sim.host("app", code).eventually(async |()| Ok(()));
+    }))
+}
+
+/// Runs a whole test, and returns its message if it fails.
+fn check(test: Test, case_count: u32) -> Option<String> {
+    let result =
+        catch_unwind(AssertUnwindSafe(|| test.seed(1).assert_pass_within(Budget::Cases(case_count))));
+    result.err()?.downcast().ok().map(|message| *message)
+}
+
+/// Returns a test that has no saved failures.
+fn new_test(name: &str, describe: impl Fn(&mut Sim) + Send + Sync + 'static) -> Test {
+    _ = std::fs::remove_dir_all(format!("host-failures/{name}"));
+    Test::new(name, describe)
+}
+
+#[track_caller]
+fn assert_says(message: Option<&str>, parts: &[&str]) {
+    let message = message.unwrap_or("(a pass)");
+    for part in parts {
+        assert!(message.contains(part), "{part:?} is not in:\n{message}");
+    }
+}

@@ -1,0 +1,132 @@
+//! What cannot be simulated ends a test by its name, even if the code ignores the error.
+
+use std::io::Write as _;
+use std::rc::Rc;
+use std::sync::{LazyLock, OnceLock};
+
+use rumormill_hosts::internal::run_calmly;
+use rumormill_hosts::{Test, address};
+use socket2::{Domain, Socket, Type};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpStream, UdpSocket};
+use tokio::sync::Notify;
+
+use crate::{SECOND, assert_says, check, echo, new_test, run_on_host};
+
+#[track_caller]
+fn assert_refuses(deed: &str, code: fn()) {
+    let message = run_on_host(async move || {
+        code();
+        Ok(())
+    });
+    assert_says(message.as_deref(), &["REFUSED  app", deed, "hosts::refusals::", "cure", "tracer"]);
+}
+
+#[test]
+fn threads_runtimes_and_processes_are_refused() {
+    assert_refuses("starts a thread", || _ = std::thread::spawn(|| {}));
+    assert_refuses("starts a thread", || {
+        drop(tokio::task::spawn_blocking(|| std::thread::Builder::new().spawn(|| {})))
+    });
+    assert_refuses("second runtime", || {
+        _ = tokio::runtime::Builder::new_current_thread().enable_io().build()
+    });
+    assert_refuses("starts a process", || _ = std::process::Command::new("true").status());
+    assert_refuses("sleep", || std::thread::sleep(SECOND));
+
+    let message = run_on_host(async || tokio::task::block_in_place(|| Ok(())));
+    assert_says(message.as_deref(), &["REFUSED  app calls `block_in_place`"]);
+}
+
+#[test]
+fn a_thread_that_only_the_first_run_starts_ends_the_test() {
+    static WORKER: LazyLock<bool> = LazyLock::new(|| std::thread::Builder::new().spawn(|| {}).is_ok());
+    let test =
+        new_test("lazy", |sim| _ = sim.host("app", async || Ok(*WORKER)).step("idle", async |_, _| Ok(())));
+    assert_says(check(test, 1_000).as_deref(), &["REFUSED  app starts a thread"]);
+}
+
+#[test]
+fn real_files_can_be_read_but_not_changed() {
+    const PATH: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/refused-file");
+    static FILE: LazyLock<std::fs::File> = LazyLock::new(|| std::fs::File::create(PATH).unwrap());
+    (&*FILE).write_all(b"old").unwrap();
+
+    assert_refuses("refused-file\" (`open`)", || _ = std::fs::write(PATH, "new"));
+    assert_refuses("`unlink`", || _ = std::fs::remove_file(PATH));
+    assert_refuses("`mkdir`", || _ = std::fs::create_dir(PATH));
+    assert_refuses("`write`", || _ = (&*FILE).write_all(b"new"));
+    assert_says(run_on_host(async || Ok(tokio::fs::write(PATH, "new").await?)).as_deref(), &["real file"]);
+
+    let read = async || Err(tokio::fs::read_to_string(PATH).await?.into());
+    assert_says(run_on_host(read).as_deref(), &[": old."]);
+}
+
+#[test]
+fn missing_calls_and_blocking_sockets_are_refused() {
+    assert_refuses("a Unix socket", || _ = Socket::new(Domain::UNIX, Type::STREAM, None));
+    assert_refuses("another protocol", || _ = Socket::new(Domain::IPV4, Type::SEQPACKET, None));
+    assert_refuses("a real socket", || _ = tokio::net::UnixStream::pair());
+    assert_refuses("`connect` on a blocking", || _ = std::net::TcpStream::connect("echo:7"));
+    assert_refuses("`poll`", || _ = std::net::TcpStream::connect_timeout(&address("echo:7"), SECOND));
+    assert_refuses("`accept`", || _ = std::net::TcpListener::bind("127.0.0.1:0").unwrap().accept());
+    assert_refuses("`recv`", || _ = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().recv(&mut [0]));
+    assert_refuses("multicast", || {
+        let loopback = std::net::Ipv4Addr::LOCALHOST;
+        _ = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().join_multicast_v4(&loopback, &loopback);
+    });
+}
+
+#[test]
+fn a_socket_in_a_static_is_refused() {
+    static SOCKET: OnceLock<UdpSocket> = OnceLock::new();
+    let code = async || {
+        let socket = UdpSocket::bind("127.0.0.1:0").await?;
+        Ok(SOCKET.get_or_init(|| socket).local_addr().map(drop)?)
+    };
+    assert_eq!(run_on_host(code), None);
+    assert_says(run_on_host(code).as_deref(), &["REFUSED", "an earlier start or run", "static"]);
+}
+
+#[test]
+fn a_channel_between_hosts_is_refused() {
+    let message = run_calmly(Test::new("channel", |sim| {
+        let sender = Rc::new(Notify::new());
+        let receiver = Rc::clone(&sender);
+        sim.host("db", async move || {
+            receiver.notified().await;
+            Ok(())
+        });
+        sim.clients("app", 1, async move |_| {
+            sender.notify_one();
+            Ok(())
+        });
+    }));
+    assert_says(message.as_deref(), &["REFUSED  app0 wakes a task of another host"]);
+}
+
+#[test]
+fn a_loop_that_lets_no_time_pass_fails() {
+    let message = run_on_host(async || {
+        tokio::spawn(echo());
+        tokio::time::sleep(SECOND).await;
+        let mut stream = TcpStream::connect("127.0.0.1:7").await?;
+        loop {
+            stream.write_u8(1).await?;
+            stream.read_u8().await?;
+        }
+    });
+    assert_says(message.as_deref(), &["a loop without a pause"]);
+}
+
+#[test]
+fn a_loop_that_ignores_the_end_of_a_connection_fails() {
+    let message = run_on_host(async || {
+        let mut stream = TcpStream::connect("echo:7").await?;
+        stream.shutdown().await?;
+        loop {
+            _ = stream.read_u8().await;
+        }
+    });
+    assert_says(message.as_deref(), &["hosts::refusals::", "a read of 0 bytes"]);
+}
