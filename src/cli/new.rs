@@ -75,7 +75,7 @@ pub(super) fn new(protocols: &Protocols, args: &Args, out: &mut dyn Write) -> Cl
         if let Some(advice) = own_crate::write(protocols, Path::new(given_name), example)? {
             print(out, &advice)?;
         }
-        print(out, &format_next_steps(given_name))?;
+        print(out, &format_next_steps(given_name, example))?;
         return Ok(0);
     }
 
@@ -161,8 +161,16 @@ fn with_own_node(template: &str, own: &ProtocolEntry) -> String {
     text
 }
 
-fn format_next_steps(folder: &str) -> String {
+fn format_next_steps(folder: &str, example: Example) -> String {
     let name = shell_word(folder.trim_end_matches(std::path::is_separator));
+    if !example.has_node() {
+        return format!(
+            "{name}/ is written: a service (src/lib.rs) and its test (tests/faults.rs). Next steps:\n\n  \
+             cd {name}\n  \
+             cargo test\n"
+        );
+    }
+
     format!(
         "{name}/ is written: a node (src/lib.rs), a scenario (storm.json) and tests (tests/node.rs). Next steps:\n\n  \
          cd {name}\n  \

@@ -957,6 +957,24 @@ fn new_crate_writes_the_tokio_example() {
     assert_eq!(workspace.run(["new", "--crate", "tokio", "--example", "tokio"]).code, 64);
 }
 
+/// The gate's stage `tokio` builds and tests the service itself.
+#[test]
+fn new_crate_writes_the_hosts_example() {
+    let workspace = Workspace::new();
+    let output = workspace.run(["new", "--crate", "my-store", "--example", "hosts"]);
+    assert!(output.code == 0 && output.contains("tests/faults.rs"), "{output:?}");
+    for (file, expected) in [
+        (".cargo/config.toml", "tokio_unstable"),
+        ("Cargo.toml", "name = \"my-store\""),
+        ("Cargo.toml", "rumormill-hosts = "),
+        ("tests/faults.rs", "use my_store::"),
+    ] {
+        let text = workspace.read(&format!("my-store/{file}"));
+        assert!(text.contains(expected), "{file}: {text}");
+        assert!(!text.contains("service") && !text.contains("\"../rumormill"), "{file}: {text}");
+    }
+}
+
 #[test]
 fn new_crate_writes_the_consensus_example() {
     let workspace = Workspace::new();

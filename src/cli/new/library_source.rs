@@ -9,7 +9,7 @@ use crate::cli::shell_word;
 const EXPECTED_CHECKOUT: &str = "../rumormill";
 
 /// The packages that a new crate depends on, as what follows the path of a checkout.
-const PACKAGE_FOLDERS: [&str; 4] = ["", "/core", "/node", "/tokio"];
+const PACKAGE_FOLDERS: [&str; 5] = ["", "/core", "/node", "/tokio", "/tokio/hosts"];
 
 /// Where Cargo gets the library.
 #[derive(Debug, PartialEq, Eq)]

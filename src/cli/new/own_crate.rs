@@ -16,7 +16,8 @@ macro_rules! template {
     };
 }
 
-/// The path and the text of each file that all examples share. In the template the crate is called my-node.
+/// The path and the text of each file that all examples with a node share.
+/// In the template the crate is called my-node.
 const SHARED_FILES: &[(&str, &str)] = template![
     // Cargo leaves out folders with a Cargo.toml when it packages a crate, so these files have other names in
     // the template.
@@ -39,6 +40,8 @@ pub(super) enum Example {
     Tokio,
     /// A store on one node, with a log, checksums and a snapshot in files (workload g-set).
     Files,
+    /// A server and its client on plain `tokio::net`, with a test on simulated hosts (x86-64 Linux).
+    Hosts,
 }
 
 /// What the example on tokio replaces in the shared files, and with what.
@@ -91,7 +94,20 @@ impl Example {
                 "tests/node.rs" from "files/tests/node.rs",
                 "storm.json" from "files/storm.json",
             ],
+            Example::Hosts => template![
+                "Cargo.toml" from "hosts/manifest.toml",
+                "src/lib.rs" from "hosts/src/lib.rs",
+                "tests/faults.rs" from "hosts/tests/faults.rs",
+                ".cargo/config.toml" from "hosts/cargo-config.toml",
+                ".gitignore" from "hosts/gitignore",
+                "rustfmt.toml" from "../rustfmt.toml",
+            ],
         }
+    }
+
+    /// Returns whether the crate has a node, with a scenario and the commands for it.
+    pub(super) fn has_node(self) -> bool {
+        !matches!(self, Example::Hosts)
     }
 
     /// Returns the text of a file with this example's changes to the shared files.
@@ -100,6 +116,7 @@ impl Example {
             Example::Gossip | Example::Consensus => &[],
             Example::Tokio => &TOKIO_EDITS,
             Example::Files => &FILES_EDITS,
+            Example::Hosts => &[("my-service", "my-node"), ("my_service", "my_node")],
         };
         edits.iter().fold(text.to_owned(), |text, (old, new)| text.replace(old, new))
     }
@@ -144,28 +161,31 @@ pub(super) fn write(
     let package = name.replace('_', "-");
     let is_dependency = matches!(
         (example, &*package),
-        (Example::Tokio, "tokio" | "rumormill-tokio") | (Example::Files, "crc32fast")
+        (Example::Tokio, "tokio" | "rumormill-tokio")
+            | (Example::Files, "crc32fast")
+            | (Example::Hosts, "tokio" | "rumormill-hosts")
     );
     if RESERVED_NAMES.contains(&&*package) || is_dependency || protocols.find(name).is_some() {
         return Err(Failure::usage(format!("{name}: this name is taken; choose another, such as my-{name}")));
     }
 
     let source = LibrarySource::of_this_program();
-    let files = SHARED_FILES.iter().chain(example.files()).map(|(path, text)| {
+    let shared_files = if example.has_node() { SHARED_FILES } else { &[] };
+    let files = shared_files.iter().chain(example.files()).map(|(path, text)| {
         let text = rename_node_type(&example.adapt(text), name, example);
         let text = text.replace("my-node", name).replace("my_node", &name.replace('-', "_"));
         (folder.join(path), source.fill_in(&text))
     });
     write_new_folder(folder, files)?;
-    format_sources(folder);
+    format_sources(folder, shared_files.iter().chain(example.files()).map(|(path, _)| *path));
     Ok(source.advice(folder))
 }
 
 /// Runs rustfmt if it is installed, as `cargo new` does: the crate's name changes the lengths of lines and
 /// the order of imports.
-fn format_sources(folder: &Path) {
+fn format_sources(folder: &Path, paths: impl Iterator<Item = &'static str>) {
     let mut rustfmt = Command::new("rustfmt");
-    rustfmt.current_dir(folder).args(["src/lib.rs", "src/main.rs", "tests/node.rs"]);
+    rustfmt.current_dir(folder).args(paths.filter(|path| path.ends_with(".rs")));
     _ = rustfmt.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
 }
 
@@ -185,6 +205,7 @@ fn rename_node_type(text: &str, name: &str, example: Example) -> String {
         Example::Consensus => "Cluster::<MyNode>::new(3)",
         Example::Files => "Cluster::<MyNode>::new(1)",
         Example::Tokio => "Cluster::<Async<MyNode>>::new(3)",
+        Example::Hosts => return text.to_owned(),
     };
     text.replace(builder, &format!("{builder}.protocol_name(\"{name}\")"))
 }
