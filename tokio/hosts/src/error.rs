@@ -10,6 +10,7 @@ pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 ///
 /// `?` and `into` make one from any error or text, and record their line for the report. For that reason this
 /// type implements neither `Display` nor `std::error::Error`.
+#[non_exhaustive]
 pub struct Error {
     pub(crate) text: String,
     pub(crate) place: &'static Location<'static>,
@@ -30,7 +31,8 @@ impl Debug for Error {
 }
 
 /// The method that marks the errors which a fault may cause.
-pub trait OrUnknown<T>: sealed::Sealed {
+#[expect(private_bounds, reason = "no other crate may implement it, so that it can grow")]
+pub trait OrUnknown<T>: Sealed {
     /// Turns an error into an *unknown outcome*: the step may or may not have had its effect.
     ///
     /// # Errors
@@ -50,7 +52,5 @@ impl<T, E: Into<Error>> OrUnknown<T> for Result<T, E> {
     }
 }
 
-mod sealed {
-    pub trait Sealed {}
-    impl<T, E> Sealed for Result<T, E> {}
-}
+trait Sealed {}
+impl<T, E> Sealed for Result<T, E> {}

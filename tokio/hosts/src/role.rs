@@ -97,6 +97,7 @@ impl Action {
 }
 
 /// Some hosts of one kind. `S` is what their `main` or `connect` returns.
+#[non_exhaustive]
 pub struct Role<'a, S> {
     plan: &'a mut RolePlan,
     state: PhantomData<fn(S) -> S>,

@@ -13,6 +13,7 @@ use crate::{NetworkFault, Result, Role};
 const DEFAULT_WARMUP: Duration = Duration::from_millis(100);
 
 /// The hosts and the network of one run. The closure of [`Test::new`](crate::Test::new) fills it.
+#[non_exhaustive]
 pub struct Sim {
     pub(crate) roles: Vec<RolePlan>,
     /// The position of a host is the id of its node.

@@ -7,6 +7,7 @@ use std::fmt::Display;
 use rumormill_node::rng::{Key, Stream};
 
 /// One execution of a step.
+#[non_exhaustive]
 pub struct Step {
     id: u64,
     host_index: usize,
@@ -71,6 +72,7 @@ impl Step {
 ///
 /// A register is empty at first. A step may make one call on each key.
 #[must_use = "call `begin_write` or `record_read`"]
+#[non_exhaustive]
 pub struct Register<'a> {
     step: &'a Step,
     key: String,

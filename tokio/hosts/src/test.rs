@@ -10,6 +10,7 @@ use crate::{Budget, Sim};
 /// A search for a run in which some hosts fail.
 #[derive(Clone)]
 #[must_use = "call `assert_pass_within`"]
+#[non_exhaustive]
 pub struct Test {
     pub(crate) name: String,
     describe: Arc<dyn Fn(&mut Sim) + Send + Sync>,

@@ -111,7 +111,7 @@ impl Program {
         let delay = result.unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().map_or("without a message", String::as_str);
             // This panic of tokio has only its text.
-            if text.contains("can call blocking only when running on the multi-threaded runtime") {
+            if text.starts_with("cannot call `block_in_place`") {
                 lock(&self.kernel).refuse(Refusal::BlockInPlace);
             }
             run.note_failure(format!("{} panicked: {text}", ctx.me()));

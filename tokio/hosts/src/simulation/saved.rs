@@ -63,6 +63,9 @@ fn retest_file(session: &Session, path: &Path, keep_going: &dyn Fn(u64) -> bool)
     }
     file["start_date"] = json!(session.start_date);
 
+    // Other timing adds long pauses, after which even a right server may have closed an idle connection.
+    let is_calm = file["protocol"][PROTOCOL]["is_calm"] == true;
+    let keep_going = &|run_count| !is_calm && keep_going(run_count);
     match find_change(&session.outline, &file) {
         Some(change) => Ok(Retest::Untested(format!("{change}, so remove the file"))),
         None => retest(of::<Machine>(), "the file", &file.to_string(), keep_going),

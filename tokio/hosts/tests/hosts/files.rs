@@ -1,4 +1,4 @@
-//! Hosts with simulated files. What they send waits for the disk, and a crash loses what they have not synced.
+//! Hosts with simulated files. What they send waits for the disk, and a crash loses unsynced data.
 
 use std::io::{self, Read as _, Write as _};
 use std::time::Duration;

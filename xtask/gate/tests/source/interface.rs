@@ -59,7 +59,8 @@ fn find_interface(library: &Library) -> Interface {
             is_in_prelude: false,
             is_hidden: false,
             is_renamed: false,
-            depth: 0,
+            // What `rumormill` has, too, is listed under that path.
+            depth: (package == "rumormill_hosts").into(),
             path: package.to_owned(),
         };
         queue.insert((start, library.items_at("main", &[package.to_owned()])[0]));

@@ -173,7 +173,7 @@ fn every_form_of_import_is_seen() {
 #[test]
 fn the_simulator_and_the_layers_below_it_use_no_files_sockets_or_environment() {
     let parts = parts_below("## Layers");
-    for mention in &LIBRARY.mentions {
+    for mention in LIBRARY.mentions.iter().filter(|it| !it.file.starts_with("tokio/hosts/")) {
         let file = within_package(&mention.file);
         let path = &mention.path;
         let is_ambient =

@@ -312,7 +312,9 @@ impl Parser<'_> {
 
     fn add_macro(&mut self, place: &Place, item: &syn::ItemMacro) {
         if let Some(name) = &item.ident {
-            let is_known = name == "former_name" || name == "config_with_load" || name == "identifiers";
+            // The items of `functions!` are visible only within their own module.
+            let is_known =
+                ["former_name", "config_with_load", "identifiers", "functions"].iter().any(|it| name == it);
             let words = place.mentions(&item.mac.tokens);
             assert!(
                 is_known || words.iter().all(|word| word.path != ["pub"]),
