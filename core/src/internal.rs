@@ -166,6 +166,7 @@ pub mod hosts {
         FailingRun, Retest, SearchEnd, retest, run_quietly, search,
     };
     pub use crate::scenario::hosts::{HOST_WORKLOAD, to_host_folder};
+    pub use crate::workload::citation::cite_sources;
 }
 
 /// The test of whether a saved failure is fixed.

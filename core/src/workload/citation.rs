@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::evidence::Proof;
-use super::{FaultLog, FaultPeriod, HistoryIndex, Problem};
+use super::{FaultLog, FaultPeriod, HistoryIndex, Problem, RunContext};
 use crate::base::hash::{IndexMap, IndexSet};
 use crate::base::id::NodeId;
 use crate::base::time::Time;
@@ -176,6 +176,30 @@ impl CitationLog {
 
     pub(crate) fn into_citations(self) -> Citations {
         self.0.into_inner().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Makes the citation of a problem refer to the history of the run, after a judge has seen a derived one.
+///
+/// `find_source` gets the invocation of a derived operation. It returns that of its request, or a time and a
+/// node if it has none.
+pub fn cite_sources(
+    context: &RunContext<'_>,
+    problem: &Problem,
+    find_source: &dyn Fn(HistoryIndex) -> Result<HistoryIndex, (Time, NodeId)>,
+) {
+    let Some(mut citations) = context.fault_log.citations().map(CitationLog::lock) else { return };
+    let Some(citation) = citations.by_problem.get_mut(problem) else { return };
+
+    citation.proof = None;
+    for reference in std::mem::take(&mut citation.references) {
+        match find_source(reference.invoked) {
+            Ok(invoked) => citation.references.push(Reference { invoked, ..reference }),
+            Err((time, node)) => {
+                citation.earliest = citation.earliest.max(time);
+                citation.nodes.push(node);
+            }
+        }
     }
 }
 

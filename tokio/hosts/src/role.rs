@@ -162,6 +162,7 @@ impl<S: 'static> Role<'_, S> {
     }
 
     /// Starts a host again a second after its `main` has returned an error, as a supervisor would.
+    /// After the faults it must run for at least a second.
     ///
     /// # Panics
     /// If these are [clients](crate::Sim::clients).
@@ -194,7 +195,7 @@ impl<S: 'static> Role<'_, S> {
     }
 
     /// Lets spawned tasks panic with a message that has one of these beginnings.
-    /// By default the panic of any task fails the test.
+    /// By default the panic of any task fails the test. A second call replaces the list.
     pub fn allow_panics(self, beginnings: &'static [&'static str]) -> Self {
         self.plan.allowed_panics = beginnings;
         self

@@ -19,6 +19,7 @@ mod packet;
 pub(crate) mod probes;
 mod process;
 mod refusal;
+mod registers;
 mod run;
 mod saved;
 mod scenarios;

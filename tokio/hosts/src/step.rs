@@ -55,6 +55,10 @@ impl Step {
         Register { step: self, key: key.to_string() }
     }
 
+    pub(crate) fn has_used_registers(&self) -> bool {
+        !self.calls.borrow().is_empty()
+    }
+
     /// Returns the value that it has read from each register.
     pub(crate) fn into_reads(self) -> BTreeMap<String, Option<u64>> {
         let mut reads = BTreeMap::new();

@@ -1,4 +1,5 @@
 //! The files of async nodes: syncs in the background and on a thread, and their order with streams.
+#![allow(clippy::unwrap_used, reason = "a test may stop at what it did not expect")]
 
 use std::io::Write as _;
 

@@ -10,7 +10,6 @@ use std::time::Duration;
 use super::process::{Effect, Process};
 use super::run::Duty;
 use super::workload::{Failure, FailureKind};
-use crate::Step;
 use crate::role::{Action, EVENTUALLY, RoleKind};
 
 /// The bounds of the pause between two attempts, which doubles.
@@ -54,14 +53,14 @@ async fn wait_until(holds: impl Fn() -> bool) {
     }
 }
 
-/// Repeats a step or a check until it succeeds or fails the run. Its calls on registers are not judged.
-async fn repeat_until_ok(process: &Process, action: &Action) {
+/// Repeats a step or a check until it succeeds or fails the run.
+async fn repeat_until_ok(process: &Rc<Process>, action: &Action) {
     process.push(Effect::Retry(action.name));
     process.obstacle.replace(Some(Failure::without_error(FailureKind::Hang, action.name, action.place)));
     let mut backoff = Backoff(MIN_PAUSE);
     loop {
-        let step = Step::new(process.run.take_new_id(), process.host_index(), Box::new(|_| {}));
-        let Err(error) = process.perform(action, &step).await else { break };
+        let result = process.perform(action, process.run.take_new_id()).await;
+        let Err(error) = result.map(|success| process.announce_success(&success)) else { break };
         if !error.is_unknown && action.name != EVENTUALLY {
             process.judge_error(action.name, None, &error);
             break;

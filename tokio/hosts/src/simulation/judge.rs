@@ -1,23 +1,18 @@
 //! The verdict on one run: no closure has failed, the registers are linearizable, every host has ended its
 //! run, and some step has succeeded.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use rumormill_core::node::Rejection;
+use rumormill_core::base::thread_pool::lock;
 use rumormill_core::prelude::*;
 use rumormill_core::text::truncate_chars;
-use rumormill_core::workload::lin_kv::{self, LinKv};
-use rumormill_core::workload::{Entry, Reason, Verdict};
+use rumormill_core::workload::Verdict;
 
 use super::refusal::Hint;
+use super::registers::judge_registers;
 use super::session::Session;
-use super::workload::{Event, Failure, FailureKind, Response, Steps};
+use super::workload::{Event, Events, Failure, FailureKind, History, Response, find_success};
 
 /// Maximum length of an error in a verdict, in characters, so that the advice after it is not cut off.
 const MAX_ERROR_CHARS: usize = 300;
-
-type History = [EntryOf<Steps>];
-type Events = [(Time, NodeId, Event)];
 
 pub(super) fn judge(
     session: &Session,
@@ -25,12 +20,12 @@ pub(super) fn judge(
     events: &Events,
     context: &RunContext<'_>,
 ) -> Judged<()> {
-    let registers = LinKv::judge(&list_register_calls(history, events), &(), context);
+    let registers = judge_registers(history, events, context);
     let mut problems = Vec::new();
     problems.extend(find_failure(history, events, context));
     if registers.strict == Verdict::Fail {
         problems.extend_from_slice(&registers.problems);
-        _ = session.first_failure.set(registers.problems[0].text.clone());
+        lock(&session.first_failure).get_or_insert(registers.problems[0].text.clone());
         note_readers(session, history);
     }
     if problems.is_empty() {
@@ -41,7 +36,8 @@ pub(super) fn judge(
     }
 
     // The problems that remain are keys on which the judge has given up.
-    let has_success = history.iter().any(|entry| entry.phase == Phase::Storm && has_succeeded(entry));
+    let has_success =
+        history.iter().any(|entry| entry.phase == Phase::Storm && find_success(entry).is_some());
     let is_proven = registers.problems.is_empty() && (has_success || !session.outline.has_steps());
     Judged {
         strict: if is_proven { Verdict::Pass } else { Verdict::Unknown },
@@ -51,14 +47,10 @@ pub(super) fn judge(
 
 /// Gives the report the lines of the steps that read, which the judge of registers does not know.
 fn note_readers(session: &Session, history: &History) {
-    for entry in history.iter().filter(|entry| list_reads(entry).next().is_some()) {
+    for entry in history.iter().filter(|entry| find_success(entry).is_some_and(|it| !it.read.is_empty())) {
         let role = &session.outline.roles[session.outline.hosts[entry.node.index()].role];
         session.add_hint(Hint::Reader(entry.request.step, role.steps[entry.request.step]));
     }
-}
-
-fn has_succeeded(entry: &EntryOf<Steps>) -> bool {
-    matches!(entry.outcome, Outcome::Ok(Response::Ok | Response::Read { .. }))
 }
 
 /// Returns the first error of a closure that fails the run. Later ones may only be its consequences.
@@ -121,57 +113,4 @@ pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
         ),
     };
     Problem::new(format!("{kind:?} at {place}"), text)
-}
-
-/// Returns the keys to which each value was written.
-fn list_written_keys(events: &Events) -> BTreeMap<u64, BTreeSet<&str>> {
-    let mut written: BTreeMap<u64, BTreeSet<&str>> = BTreeMap::new();
-    for (.., event) in events {
-        if let Event::Writes { key, value } = event {
-            written.entry(*value).or_default().insert(key);
-        }
-    }
-    written
-}
-
-fn list_reads(entry: &EntryOf<Steps>) -> impl Iterator<Item = (&String, &Option<u64>)> {
-    let values =
-        if let Outcome::Ok(Response::Read { values }) = &entry.outcome { Some(values) } else { None };
-    values.into_iter().flatten()
-}
-
-/// Returns what the steps have recorded, as a history for the judge of registers.
-fn list_register_calls(history: &History, events: &Events) -> Vec<EntryOf<LinKv>> {
-    let written = list_written_keys(events);
-    let mut calls = Vec::new();
-    for entry in history {
-        let Entry { client, node, phase, invoked, completed, .. } = *entry;
-        for key in written.get(&entry.request.id).into_iter().flatten() {
-            let outcome = match entry.outcome {
-                _ if has_succeeded(entry) => Outcome::Ok(lin_kv::Response::WriteOk),
-                Outcome::Ok(Response::Skipped) => continue,
-                Outcome::Open => Outcome::Open,
-                Outcome::Ok(_) | Outcome::Fail(_) | Outcome::Info(_) => Outcome::Info(Reason::TimedOut),
-            };
-            let request = lin_kv::Request::Write { key: to_value(key), value: to_value(&entry.request.id) };
-            calls.push(Entry { client, node, request, phase, invoked, completed, outcome });
-        }
-
-        for (key, value) in list_reads(entry) {
-            let outcome = match value {
-                Some(value) => Outcome::Ok(lin_kv::Response::ReadOk { value: to_value(value) }),
-                None => {
-                    let missing = Rejection { code: ErrorCode::KeyDoesNotExist, text: String::new() };
-                    Outcome::Fail(Reason::Rejected(missing))
-                }
-            };
-            let request = lin_kv::Request::Read { key: to_value(key) };
-            calls.push(Entry { client, node, request, phase, invoked, completed, outcome });
-        }
-    }
-    calls
-}
-
-fn to_value(data: &impl serde::Serialize) -> Value {
-    Value::from_serialize(data).expect("a string or a number is a value")
 }

@@ -23,11 +23,13 @@ use super::process::{Effect, Process};
 use super::refusal::Refusal;
 use super::run::{Config, Duty, Run};
 use super::session::Session;
-use super::workload::{Request, Response, Steps};
+use super::workload::{Failure, FailureKind, Request, Response, Steps, Success};
 use crate::role::END_OF_RUN;
-use crate::{Fault, NetworkFault};
+use crate::{Error, Fault, NetworkFault};
 
 const RESTART_DELAY: Span = Span::from_secs(1);
+/// Time for which a `main` must run after a restart before its host counts as recovered.
+const MIN_UPTIME: Span = Span::from_secs(1);
 /// Time after which a host answers the final request although it has not ended its run.
 const REPORT_DELAY: Span = Span::from_secs(2);
 /// Maximum number of events that tokio takes at a time. Its default would make each start slow.
@@ -52,6 +54,8 @@ pub(super) struct Machine {
     stack: SharedStack,
     /// `None` after `main` has failed.
     program: Option<Program>,
+    /// When and why `main` has last failed.
+    last_exit: Option<(Time, Failure)>,
     /// The final requests that have no answer yet.
     final_calls: Vec<Call>,
     /// When the host has last got a packet from itself, and how many at that instant.
@@ -161,6 +165,7 @@ impl Machine {
         // Connections take no bytes after the first call on files, so theirs precede all calls.
         offer_sync_timer(ctx, Timer::Files);
         pin_calls(ctx, Some(0));
+        self.run.now.set(ctx.host_time());
         program.run(ctx, spawn);
         self.stack.lock().disturbance = None;
         self.flush(ctx);
@@ -190,15 +195,16 @@ impl Machine {
                 Effect::Reply(call, response) => ctx.reply(call, response),
                 Effect::Emit(event) => ctx.emit(event),
                 Effect::Retry(name) => ctx.note(format_args!("tries `{name}` after the faults")),
-                Effect::Exit(text) => self.exit(&text, ctx),
+                Effect::Exit(error) => self.exit(&error, ctx),
             }
         }
         pin_calls(ctx, None);
     }
 
     /// Ends the process after its `main` has failed. Its connections close as after a kill.
-    fn exit(&mut self, text: &str, ctx: &mut Context<'_, Self>) {
-        ctx.note(format_args!("exits: {text}"));
+    fn exit(&mut self, error: &Error, ctx: &mut Context<'_, Self>) {
+        ctx.note(format_args!("exits: {}", error.text));
+        self.last_exit = Some((ctx.host_time(), Failure::new(FailureKind::NoRecovery, "main", error)));
         let Some(program) = self.program.take() else { return };
         if program.process.role().restarts {
             self.run.tally.borrow_mut().restart_count += 1;
@@ -258,11 +264,23 @@ impl Machine {
 
     fn answer_final_calls(&mut self, ctx: &mut Context<'_, Self>) {
         for call in std::mem::take(&mut self.final_calls) {
-            let obstacle = self.program.as_ref().and_then(|program| program.process.find_obstacle());
-            let unfinished = obstacle.map_or(Response::Waiting, Response::NotYet);
-            ctx.reply(call, if self.has_ended(ctx.me()) { Response::Ok } else { unfinished });
+            ctx.reply(call, self.to_final_response(ctx.me(), ctx.host_time()));
             ctx.cancel_timer(Timer::Report);
         }
+    }
+
+    fn to_final_response(&self, me: NodeId, now: Time) -> Response {
+        if let Some((exited_at, failure)) = &self.last_exit
+            && now.since(*exited_at) < RESTART_DELAY + MIN_UPTIME
+        {
+            return Response::NotYet(failure.clone());
+        }
+        if self.has_ended(me) {
+            return Response::Ok(Success::default());
+        }
+
+        let obstacle = self.program.as_ref().and_then(|program| program.process.find_obstacle());
+        obstacle.map_or(Response::Waiting, Response::NotYet)
     }
 
     fn count_own_packet(&mut self, now: Time) {
@@ -309,6 +327,7 @@ impl Node for Machine {
             run: config.find_run(),
             stack: SharedStack::new(Stack::new(ctx.me(), None, Time::ZERO)),
             program: None,
+            last_exit: None,
             final_calls: Vec::new(),
             own_packets: (Time::ZERO, 0),
         };

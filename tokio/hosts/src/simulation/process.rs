@@ -1,6 +1,7 @@
 //! The tasks that call the closures of one host, from its start until it is killed or its `main` fails.
 //! This module decides what an error means, and knows no socket.
 
+use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::panic::Location;
 use std::rc::Rc;
@@ -16,7 +17,7 @@ use tokio::sync::{Mutex, MutexGuard, SetOnce};
 use super::judge::to_problem;
 use super::packet::Packet;
 use super::run::Run;
-use super::workload::{Event, Failure, FailureKind, Request, Response};
+use super::workload::{Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Request, Response, Success};
 use crate::role::{Action, RoleKind, RolePlan, State};
 use crate::{Error, Result, Step};
 
@@ -32,8 +33,8 @@ pub(super) enum Effect {
     Emit(Event),
     /// The end of the run has come to this step or check.
     Retry(&'static str),
-    /// `main` has failed with this text.
-    Exit(String),
+    /// `main` has failed.
+    Exit(Error),
 }
 
 pub(super) struct Process {
@@ -71,7 +72,7 @@ impl Process {
         &self.run.sim.roles[self.run.sim.hosts[self.me.index()].role]
     }
 
-    pub(super) fn host_index(&self) -> usize {
+    fn host_index(&self) -> usize {
         self.run.sim.hosts[self.me.index()].index
     }
 
@@ -107,7 +108,7 @@ impl Process {
                 if !self.role().restarts {
                     self.fail(Failure::new(FailureKind::Exit, "main", &error));
                 }
-                self.push(Effect::Exit(error.text));
+                self.push(Effect::Exit(error));
             }
         }
     }
@@ -146,20 +147,20 @@ impl Process {
     }
 
     /// Runs a step or a check once.
-    pub(super) async fn perform(&self, action: &Action, step: &Step) -> Result {
+    pub(super) async fn perform(self: &Rc<Self>, action: &Action, id: u64) -> Result<Success> {
         let mut slot = self.lock_state().await?;
         let connect_count = self.connect_count.get();
         let state = slot.as_deref_mut().expect("a locked state exists");
 
         let Some(clone_state) = self.role().clone_state else {
-            let result = self.limit_time(action.place, (action.body)(state, step)).await;
+            let result = self.execute(action, id, state).await;
             slot.take_if(|_| self.drops_client(&result));
             return result;
         };
 
         let mut state = clone_state(state);
         drop(slot);
-        let result = self.limit_time(action.place, (action.body)(&mut *state, step)).await;
+        let result = self.execute(action, id, &mut *state).await;
         if self.drops_client(&result) {
             // Another step may have replaced the client meanwhile.
             self.state.lock().await.take_if(|_| self.connect_count.get() == connect_count);
@@ -167,7 +168,30 @@ impl Process {
         result
     }
 
-    fn drops_client(&self, result: &Result) -> bool {
+    /// Calls the closure of a step or a check whose turn has come.
+    async fn execute(self: &Rc<Self>, action: &Action, id: u64, state: &mut dyn Any) -> Result<Success> {
+        let began = self.run.take_position();
+        let process = Rc::clone(self);
+        let announce_write = move |key: &str| {
+            process.run.tally.borrow_mut().write_count += 1;
+            process.push(Effect::Emit(Event::Writes { key: key.to_owned(), value: id, began: Some(began) }));
+        };
+
+        let step = Step::new(id, self.host_index(), Box::new(announce_write));
+        self.limit_time(action.place, (action.body)(state, &step)).await?;
+
+        let execution = Execution { id, began, ended: self.run.take_position() };
+        Ok(Success { execution: step.has_used_registers().then_some(execution), read: step.into_reads() })
+    }
+
+    /// Tells the judge of a success for which no request waits.
+    pub(super) fn announce_success(&self, success: &Success) {
+        if success.execution.is_some() {
+            self.push(Effect::Emit(Event::Succeeds(success.clone())));
+        }
+    }
+
+    fn drops_client(&self, result: &Result<Success>) -> bool {
         self.role().reconnects && result.as_ref().is_err_and(|error| error.is_unknown)
     }
 
@@ -204,34 +228,30 @@ impl Process {
     /// Runs a step that was admitted, and answers its request.
     pub(super) async fn serve(self: Rc<Self>, request: Request, call: Call) {
         let Request { step: name, id } = request;
-        let process = Rc::clone(&self);
-        let step = Step::new(id, self.host_index(), Box::new(move |key| process.announce_write(key, id)));
-        let result = self.perform(self.find_step(name).expect("the step was admitted"), &step).await;
+        let deadline = self.run.now.get() + REQUEST_TIMEOUT;
+        let result = self.perform(self.find_step(name).expect("the step was admitted"), id).await;
 
         self.open_steps.borrow_mut().retain(|open| open.id != id);
         self.run.open_step_count.update(|count| count - 1);
 
         let mut tally = self.run.tally.borrow_mut();
-        if let Err(error) = result {
-            tally.counts_of(self.role().name, name).unknowns += 1;
-            self.judge_error(name, Some(id), &error);
-            self.push(Effect::Reply(call, Response::Failed { error: error.text }));
-            return;
-        }
-
-        let values = step.into_reads();
-        tally.counts_of(self.role().name, name).successes += 1;
-        tally.read_count += values.len() as u64;
-        tally.hit_count += values.values().flatten().count() as u64;
-        self.push(Effect::Reply(
-            call,
-            if values.is_empty() { Response::Ok } else { Response::Read { values } },
-        ));
-    }
-
-    fn announce_write(&self, key: &str, value: u64) {
-        self.run.tally.borrow_mut().write_count += 1;
-        self.push(Effect::Emit(Event::Writes { key: key.to_owned(), value }));
+        let response = match result {
+            Ok(success) => {
+                tally.counts_of(self.role().name, name).successes += 1;
+                tally.read_count += success.read.len() as u64;
+                tally.hit_count += success.read.values().flatten().count() as u64;
+                if self.run.now.get() >= deadline {
+                    self.announce_success(&success);
+                }
+                Response::Ok(success)
+            }
+            Err(error) => {
+                tally.counts_of(self.role().name, name).unknowns += 1;
+                self.judge_error(name, Some(id), &error);
+                Response::Failed { error: error.text }
+            }
+        };
+        self.push(Effect::Reply(call, response));
     }
 
     /// Forgets the open steps of a process that ends.

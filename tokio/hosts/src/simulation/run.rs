@@ -8,7 +8,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use rumormill_core::base::thread_pool::lock;
+use rumormill_core::workload::HistoryIndex;
 use rumormill_node::internal::files::count_calls;
+use rumormill_node::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::session::{Outline, Session};
@@ -75,6 +77,9 @@ pub(super) struct Run {
     pub(super) open_step_count: Cell<usize>,
     pub(super) is_ending: Cell<bool>,
     pub(super) duties: Vec<Cell<Duty>>,
+    /// The time of the current handler.
+    pub(super) now: Cell<Time>,
+    position_count: Cell<u64>,
 }
 
 impl Run {
@@ -103,15 +108,23 @@ impl Run {
             open_step_count: Cell::new(0),
             is_ending: Cell::new(false),
             duties,
+            now: Cell::new(Time::ZERO),
+            position_count: Cell::new(0),
         }
     }
 
-    /// Tells the session of a failure, unless the run is ending: a walk ends sooner than a whole run. A call
-    /// on files that a crash may still undo also makes the failure uncertain.
+    /// Tells the session of a failure, unless a crash may still undo a call on files before it.
+    /// The end of a walk is not that of a whole run, so it counts only where no repetition can confirm it.
     pub(super) fn note_failure(&self, text: String) {
-        if !self.is_ending.get() && count_calls() == 0 {
-            _ = self.session.first_failure.set(text);
+        if count_calls() == 0 && (!self.is_ending.get() || self.session.test.allows_unrepeatable_runs) {
+            lock(&self.session.first_failure).get_or_insert(text);
         }
+    }
+
+    /// Returns the next position among the beginnings and ends of the steps of all hosts.
+    pub(super) fn take_position(&self) -> HistoryIndex {
+        self.position_count.update(|count| count + 1);
+        HistoryIndex { index: self.position_count.get(), at: self.now.get() }
     }
 
     /// Returns an id for a step that the scenario does not list.

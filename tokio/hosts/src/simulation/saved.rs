@@ -61,6 +61,7 @@ fn retest_file(session: &Session, path: &Path, keep_going: &dyn Fn(u64) -> bool)
     for pointer in [format!("/protocol/{PROTOCOL}/test"), format!("/workload/{HOST_WORKLOAD}/test")] {
         *file.pointer_mut(&pointer).ok_or("it names no test")? = json!(session.test.name);
     }
+    file["name"] = json!(session.test.name);
     file["start_date"] = json!(session.start_date);
 
     // Other timing adds long pauses, after which even a right server may have closed an idle connection.

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::machine::Machine;
 use super::run::{Config, RunSlot};
 use super::session::Session;
+use super::workload::REQUEST_TIMEOUT;
 use crate::{Fault, NetworkFault};
 
 pub(super) const PROTOCOL: &str = "hosts";
@@ -47,7 +48,7 @@ fn to_json(session: &Session, rate: f64, time_limit: Span) -> Value {
         "network": { "latency": { "exponential": { "mean": "3ms" } } },
         "workload": { HOST_WORKLOAD: { "test": test.name, "rate": rate, "time_limit": time_limit } },
         "warmup": Span::from(outline.warmup),
-        "timeout": "30s",
+        "timeout": REQUEST_TIMEOUT,
         "max_events": MAX_EVENTS,
         "start_date": start_date,
     })

@@ -40,17 +40,21 @@ const UNREPEATABLE_CAUSES: &str = "  cause   look for a static or a thread-local
 
 /// Runs a test. The error is the message with which it fails.
 pub(crate) fn check(test: Test, budget: Budget) -> Result<(), String> {
+    let seed = test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
     let session = Session::open(test);
     let result = std::thread::scope(|scope| {
         let (_running, ended) = mpsc::channel();
         scope.spawn(|| report_progress(&session, ended));
-        run_quietly(|| check_stages(&session, budget))
+        run_quietly(|| check_stages(&session, budget, seed))
     });
-    if let Some(refusal) = session.refusal.get() {
-        return Err(refusal.clone());
-    }
+    let result = match session.refusal.get() {
+        Some(refusal) => Err(refusal.clone()),
+        None => result.map_err(|message| add_hints(&session, message)),
+    };
 
-    print_note(&result.map_err(|message| add_hints(&session, message))?);
+    print_note(
+        &result.map_err(|message| format!("{message}  search  `.seed({seed})` makes the same runs\n"))?,
+    );
     Ok(())
 }
 
@@ -64,7 +68,7 @@ fn report_progress(session: &Session, ended: mpsc::Receiver<()>) {
 }
 
 /// Returns the note of a pass, or the message of a failure.
-fn check_stages(session: &Session, budget: Budget) -> Result<String, String> {
+fn check_stages(session: &Session, budget: Budget, seed: u64) -> Result<String, String> {
     if matches!(budget, Budget::Cases(0) | Budget::Seconds(0)) {
         return Err(describe_lack("it has no budget. Write one such as `Budget::Seconds(10)`"));
     }
@@ -73,7 +77,9 @@ fn check_stages(session: &Session, budget: Budget) -> Result<String, String> {
     }
 
     let fixed_count = saved::retest_all(session, budget)?;
-    let seed = session.test.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
+    // A retest also makes runs whose failures it does not count.
+    lock(&session.first_failure).take();
+
     match search_runs(session, budget, seed) {
         SearchEnd::Pass => {}
         SearchEnd::Fail(run) => return Err(describe_failure(session, &run)),
@@ -92,7 +98,7 @@ fn check_stages(session: &Session, budget: Budget) -> Result<String, String> {
 
     let note = describe_pass(session, fixed_count);
     check_repetition(session, &scenarios::to_stormy(session, seed))?;
-    if session.first_failure.get().is_some() {
+    if lock(&session.first_failure).is_some() {
         return Err(describe_lost_failure(session));
     }
     Ok(note)
@@ -147,17 +153,25 @@ fn describe_failure(session: &Session, run: &FailingRun) -> String {
         return refusal.clone();
     }
 
+    // A right system may be that busy, too.
+    if of::<Machine>().run_for(&run.scenario, &[]).problems.iter().any(|it| it.kind == "max_events") {
+        return describe_lack(
+            "a run was stopped after millions of packets and timers. Look for a loop without a pause, choose \
+             longer timers, or rule out `NetworkFault::LongOutage`",
+        );
+    }
+
     let deadline = Instant::now() + SHRINK_TIME;
     let report = run.report(of::<Machine>(), &|| Instant::now() < deadline);
     report.unwrap_or_else(|| describe_lost_failure(session))
 }
 
 fn describe_lost_failure(session: &Session) -> String {
-    let text = session.first_failure.get().map_or("A run has not ended", String::as_str);
+    let text = lock(&session.first_failure).clone();
     format!(
         "FAIL  {}.\n\nThis did not happen again when the run was repeated, so it has no diagram.\n\n\
          {UNREPEATABLE_CAUSES}",
-        printable(text)
+        printable(text.as_deref().unwrap_or("A run has not ended"))
     )
 }
 

@@ -30,7 +30,7 @@ pub(super) struct Session {
     /// The message for the first thing that could not be simulated.
     pub(super) refusal: OnceLock<String>,
     /// The first failure of any run that more time cannot cure. The search drops one that does not repeat.
-    pub(super) first_failure: OnceLock<String>,
+    pub(super) first_failure: Mutex<Option<String>>,
     pub(super) hints: Mutex<BTreeSet<Hint>>,
 }
 
@@ -63,6 +63,9 @@ impl Outline {
         }
 
         let mut faults = sim.faults.clone();
+        if sim.hosts.len() == 1 {
+            faults.retain(|fault| *fault == NetworkFault::Split);
+        }
         if !faults.contains(&NetworkFault::Partition) {
             faults.remove(&NetworkFault::LongOutage);
         }
@@ -88,7 +91,7 @@ impl Session {
             test,
             tally: Mutex::default(),
             refusal: OnceLock::new(),
-            first_failure: OnceLock::new(),
+            first_failure: Mutex::default(),
             hints: Mutex::default(),
         });
 

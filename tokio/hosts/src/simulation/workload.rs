@@ -2,10 +2,12 @@
 //! shrunk.
 
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 use std::panic::Location;
 
 use rumormill_core::internal::hosts::HOST_WORKLOAD;
 use rumormill_core::prelude::*;
+use rumormill_core::workload::HistoryIndex;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::judge;
@@ -19,9 +21,18 @@ use crate::role::END_OF_RUN;
 /// breaks ties by value.
 const SHUFFLED_IDS: usize = 32;
 
+/// The ids of a run begin below this number. They seed the choices of steps, so runs must differ in them.
+const FIRST_ID_BOUND: u64 = 100_000;
+
+/// Time after which the simulator no longer waits for the response to a step.
+pub(super) const REQUEST_TIMEOUT: Span = Span::from_secs(30);
+
 const FINAL_REQUEST: Request = Request { step: END_OF_RUN, id: 0 };
 
 pub(super) struct Steps;
+
+pub(super) type History = [EntryOf<Steps>];
+pub(super) type Events = [(Time, NodeId, Event)];
 
 #[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct Request {
@@ -52,11 +63,7 @@ impl<'de> Deserialize<'de> for Request {
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Response {
-    Ok,
-    /// The step has succeeded, and has read these registers.
-    Read {
-        values: BTreeMap<String, Option<u64>>,
-    },
+    Ok(Success),
     /// The step may have had its effect. If that fails the run, an event says so.
     Failed {
         error: String,
@@ -65,15 +72,51 @@ pub(super) enum Response {
     Skipped,
     /// The host has not ended its run, for this reason.
     NotYet(Failure),
-    /// The host waits for another one, or for its restart.
+    /// The host waits for another one.
     Waiting,
 }
 
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Event {
-    Writes { key: String, value: u64 },
+    Writes {
+        key: String,
+        value: u64,
+        #[serde(skip)]
+        began: Option<HistoryIndex>,
+    },
+    /// A step that has used registers has succeeded, and no client waits for its response.
+    Succeeds(Success),
     Fails(Failure),
+}
+
+/// What the judge of registers must know of a step that has succeeded. Diagrams show only its reads.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Success {
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) read: BTreeMap<String, Option<u64>>,
+    /// `None` if it has used no register.
+    #[serde(skip)]
+    pub(super) execution: Option<Execution>,
+}
+
+/// The simulator requires that a response has the same hash after it was written as JSON and read again.
+impl Hash for Success {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.read.hash(hasher);
+    }
+}
+
+pub(super) fn find_success(entry: &EntryOf<Steps>) -> Option<&Success> {
+    if let Outcome::Ok(Response::Ok(success)) = &entry.outcome { Some(success) } else { None }
+}
+
+/// When the closure of a step has run. Its request may have waited for earlier steps before that.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Execution {
+    pub(super) id: u64,
+    pub(super) began: HistoryIndex,
+    pub(super) ended: HistoryIndex,
 }
 
 /// What has gone wrong in a closure of the test.
@@ -154,7 +197,7 @@ impl Workload for Steps {
         let mut operations =
             settings.load.draw(members, clients, key, |_| (FINAL_REQUEST, ReadOrWrite::Changes));
         let mut rng = Key::new(key.stream().next_word(), "steps").stream();
-        let mut ids: Vec<u64> = (1..=operations.len() as u64).collect();
+        let mut ids: Vec<u64> = (1 + rng.below(FIRST_ID_BOUND)..).take(operations.len()).collect();
         for chunk in ids.chunks_mut(SHUFFLED_IDS) {
             rng.shuffle(chunk);
         }
@@ -187,10 +230,10 @@ impl Workload for Steps {
 
     fn describe_response(response: &Response) -> Option<String> {
         Some(match response {
-            Response::Ok => "ok".to_owned(),
-            Response::Read { values } => {
+            Response::Ok(Success { read, .. }) if read.is_empty() => "ok".to_owned(),
+            Response::Ok(Success { read, .. }) => {
                 let texts =
-                    values.values().map(|value| value.map_or("nothing".to_owned(), |it| it.to_string()));
+                    read.values().map(|value| value.map_or("nothing".to_owned(), |it| it.to_string()));
                 texts.collect::<Vec<_>>().join(", ")
             }
             Response::Failed { error } => error.clone(),

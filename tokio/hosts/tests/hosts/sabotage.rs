@@ -10,7 +10,7 @@ use rumormill_hosts::{Budget, Fault, NetworkFault, OrUnknown as _, Result, Sim, 
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use crate::store::{Bug, add_clients, add_idle_clients, add_store, serve};
 use crate::{SECOND, assert_says, check, echo, new_test};
@@ -102,8 +102,9 @@ fn a_main_must_not_fail_unless_it_is_restarted() {
         sim.host("server", serve_while_connected).restart();
         add_caller(sim);
     });
-    assert_finds("crash-loop", &["`main` keeps failing"], |sim| {
-        sim.host::<()>("server", async || Err("no".into())).restart().eventually(async |()| Ok(()));
+    assert_finds("crash-loop", &["`main` on server keeps failing", "no"], |sim| {
+        sim.host::<()>("server", async || Err("no".into())).restart();
+        sim.host("app", idle).eventually(async |()| Ok(()));
     });
 }
 
@@ -240,6 +241,55 @@ fn a_read_after_a_write_in_one_step_is_rejected() {
         sim.host("app", idle).step("both", async |(), step| {
             _ = step.register("k").begin_write();
             step.register("k").record_read(None);
+            Ok(())
+        });
+    });
+}
+
+#[test]
+fn a_read_that_has_waited_for_a_write_must_see_it() {
+    assert_finds("queued", &["\"k\"", "had been"], |sim| {
+        // A write becomes visible only after the instant at which it returns.
+        sim.host("app", async || Ok((None, None, Instant::now())))
+            .without_faults([Fault::Pause])
+            .step("set", async |state, step| {
+                let value = step.register("k").begin_write();
+                sleep(SECOND / 10).await;
+                *state = (state.1, Some(value), Instant::now());
+                Ok(())
+            })
+            .step("get", async |(old, new, written_at), step| {
+                step.register("k").record_read(if written_at.elapsed().is_zero() { *old } else { *new });
+                Ok(())
+            });
+    });
+}
+
+#[test]
+fn reads_after_the_faults_are_judged() {
+    let test = new_test("last-read", |sim| {
+        sim.host("app", async || Ok(None))
+            .step("get", async |value, step| {
+                step.register("k").record_read(*value);
+                Ok(())
+            })
+            .step("set", async |value, step| {
+                *value = Some(step.register("k").begin_write());
+                Ok(())
+            })
+            .eventually(async |value| {
+                *value = None;
+                Ok(())
+            });
+    });
+    assert_says(check(test, 1).as_deref(), &["FAIL", "found no key", "succeeds"]);
+}
+
+#[test]
+fn runs_differ_in_the_choices_of_their_steps() {
+    assert_finds("choices", &["a rare size"], |sim| {
+        sim.host("app", idle).step("choose", async |(), step| {
+            assert!(step.random_below(5_000) != 4_096, "a rare size");
             Ok(())
         });
     });

@@ -107,6 +107,9 @@ pub fn retest(
     Ok(match saved.retest(keep_going) {
         Outcome::Fixed => Retest::Fixed,
         Outcome::Untested(reason) => Retest::Untested(reason),
-        Outcome::Fails(text) | Outcome::FailsNearby(text, _) => Retest::Fails(text),
+        Outcome::Fails(text) => Retest::Fails(text),
+        Outcome::FailsNearby(text, file) => {
+            Retest::Fails(text + &to_text(&file).save_for_hosts(&file.scenario.name))
+        }
     })
 }

@@ -1,0 +1,94 @@
+//! Gives the reads and writes that steps have recorded to the judge of `lin-kv`.
+//!
+//! A call lasts as long as the closure of its step. With the times of the requests instead, steps that wait
+//! for their turn would count as concurrent, and those after the faults would be missing.
+
+use std::collections::BTreeMap;
+
+use rumormill_core::base::id::ClientId;
+use rumormill_core::internal::hosts::cite_sources;
+use rumormill_core::node::Rejection;
+use rumormill_core::prelude::*;
+use rumormill_core::workload::lin_kv::{LinKv, Request, Response};
+use rumormill_core::workload::{Entry, HistoryIndex, Reason};
+
+use super::workload::{Event, Events, Execution, History, Success, find_success};
+
+pub(super) fn judge_registers(history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
+    let mut calls = list_calls(history, events);
+    calls.sort_by_key(|(_, call)| call.invoked);
+    let (ids, calls): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
+
+    let find_source = |began| {
+        let position = calls.partition_point(|call| call.invoked < began);
+        let Entry { node, completed, .. } = calls[position];
+        let request = history.iter().find(|entry| entry.request.id == ids[position] && entry.node == node);
+        let request = request.filter(|entry| entry.completed.at >= completed.at);
+        request.map(|entry| entry.invoked).ok_or((completed.at, node))
+    };
+
+    let Judged { strict, problems, .. } = LinKv::judge(&calls, &(), context);
+    for problem in &problems {
+        cite_sources(context, problem, &find_source);
+    }
+    Judged { strict, ..Judged::new(problems) }
+}
+
+/// Returns the steps that have used registers and succeeded, by their ids.
+fn list_successes<'a>(
+    history: &'a History,
+    events: &'a Events,
+) -> BTreeMap<u64, (NodeId, Execution, &'a Success)> {
+    let answered = history.iter().filter_map(|entry| Some((entry.node, find_success(entry)?)));
+    let emitted = events.iter().filter_map(|(_, node, event)| match event {
+        Event::Succeeds(success) => Some((*node, success)),
+        Event::Writes { .. } | Event::Fails(_) => None,
+    });
+
+    let mut successes = BTreeMap::new();
+    for (node, success) in answered.chain(emitted) {
+        successes.extend(success.execution.map(|execution| (execution.id, (node, execution, success))));
+    }
+    successes
+}
+
+/// Returns each call with the id of its step.
+fn list_calls(history: &History, events: &Events) -> Vec<(u64, EntryOf<LinKv>)> {
+    let successes = list_successes(history, events);
+    let mut calls = Vec::new();
+
+    for (_, node, event) in events {
+        let Event::Writes { key, value: id, began: Some(began) } = event else { continue };
+        let (ended, outcome) = match successes.get(id) {
+            Some((_, execution, _)) => (execution.ended, Outcome::Ok(Response::WriteOk)),
+            None => (*began, Outcome::Info(Reason::TimedOut)),
+        };
+        let request = Request::Write { key: to_value(key), value: to_value(id) };
+        calls.push((*id, to_entry(*node, (*began, ended), request, outcome)));
+    }
+
+    for (node, Execution { id, began, ended }, success) in successes.into_values() {
+        for (key, value) in &success.read {
+            let missing = Rejection { code: ErrorCode::KeyDoesNotExist, text: String::new() };
+            let outcome = match value {
+                Some(value) => Outcome::Ok(Response::ReadOk { value: to_value(value) }),
+                None => Outcome::Fail(Reason::Rejected(missing)),
+            };
+            calls.push((id, to_entry(node, (began, ended), Request::Read { key: to_value(key) }, outcome)));
+        }
+    }
+    calls
+}
+
+fn to_entry(
+    node: NodeId,
+    (invoked, completed): (HistoryIndex, HistoryIndex),
+    request: Request,
+    outcome: Outcome<Response>,
+) -> EntryOf<LinKv> {
+    Entry { client: ClientId(node.0), node, request, phase: Phase::Storm, invoked, completed, outcome }
+}
+
+fn to_value(data: &impl serde::Serialize) -> Value {
+    Value::from_serialize(data).expect("a string or a number is a value")
+}
