@@ -52,11 +52,13 @@ pub(super) fn with_kernel<T>(call: impl FnOnce(&mut Kernel) -> T) -> Option<T> {
         return None;
     }
 
-    let kernel = KERNEL.try_with(Cell::take).ok()??;
-    let result = call(&mut lock(&kernel));
-    KERNEL.set(Some(kernel));
+    let result = KERNEL.try_with(Cell::take).ok().flatten().map(|kernel| {
+        let result = call(&mut lock(&kernel));
+        KERNEL.set(Some(kernel));
+        result
+    });
     IS_IN_HOST.set(true);
-    Some(result)
+    result
 }
 
 /// Allows the next thread that this one starts, which is that of `spawn_blocking`.

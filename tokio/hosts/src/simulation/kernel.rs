@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI32, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use libc::{EAGAIN, EBADF, ENOTCONN, ENOTSOCK, EPERM};
 use rumormill_core::internal::write_without_lock;
@@ -32,7 +32,10 @@ use events::{Events, Watch};
 use options::Options;
 
 /// The lowest simulated descriptor. Linux has none so high, so a call that bypasses us fails with EBADF.
-pub(super) const FIRST_FD: RawFd = 1 << 30;
+const FIRST_FD: RawFd = 1 << 30;
+
+/// How many numbers from [`FIRST_FD`] on have been used. Sockets get even ones, and runtimes get odd ones.
+static USED_FD_COUNT: AtomicU64 = AtomicU64::new(0);
 
 /// Maximum number of bytes that one call sends. It exceeds any datagram, and the window of a connection.
 pub(super) const MAX_SEND_BYTES: usize = (64 << 10) + 1;
@@ -122,9 +125,14 @@ pub(super) struct Kernel {
     pub(super) looping_caller: Option<String>,
 }
 
-/// Returns whether a descriptor is the eventfd of some host.
-pub(super) fn is_wakeup(fd: RawFd) -> bool {
-    fd >= FIRST_FD && fd % 2 == 1
+/// Returns whether a descriptor is in the range that hosts have used so far.
+pub(super) fn is_ours(fd: RawFd) -> bool {
+    fd >= FIRST_FD && ((fd - FIRST_FD) as u64) < USED_FD_COUNT.load(Ordering::Relaxed)
+}
+
+/// Returns whether a descriptor is the eventfd or the epoll of some host.
+pub(super) fn is_of_runtime(fd: RawFd) -> bool {
+    is_ours(fd) && fd % 2 == 1
 }
 
 impl Kernel {
@@ -200,10 +208,8 @@ impl Kernel {
 
     /// Opens a descriptor whose number no other host of any run has, so that a shared socket is noticed.
     fn add_descriptor(&mut self, descriptor: Descriptor) -> RawFd {
-        static NEXT: AtomicI32 = AtomicI32::new(0);
-
-        let even = FIRST_FD + NEXT.fetch_add(2, Ordering::Relaxed).rem_euclid(FIRST_FD);
-        let fd = even + RawFd::from(descriptor == Descriptor::Wakeup);
+        let offset = USED_FD_COUNT.fetch_add(2, Ordering::Relaxed) % FIRST_FD as u64;
+        let fd = FIRST_FD + offset as RawFd + RawFd::from(!matches!(descriptor, Descriptor::Socket(_)));
         self.descriptors.insert(fd, descriptor);
         if let Descriptor::Socket(key) = descriptor {
             self.socket_mut(key).descriptor_count += 1;
@@ -280,8 +286,12 @@ impl Kernel {
         Ok(self.add_descriptor(descriptor))
     }
 
-    /// Closes a descriptor, unless it belongs to another process.
+    /// Closes a descriptor. Those of a runtime close with its last waker, which any host may drop.
     pub(super) fn close(&mut self, fd: RawFd) {
+        if !self.descriptors.contains_key(&fd) && !is_of_runtime(fd) {
+            self.refuse(Refusal::ForeignSocket);
+        }
+
         let Some(Descriptor::Socket(key)) = self.descriptors.remove(&fd) else { return };
         let socket = self.socket_mut(key);
         socket.watch.remove(fd);
@@ -343,6 +353,7 @@ impl Kernel {
 
         let result = match self.sockets[&key].state {
             State::Unconnected | State::Listening(_) => Err(libc::EPIPE),
+            State::Connected(_) if self.is_blocking(key, flags) => self.send_all_tcp(key, data),
             State::Connected(_) => self.send_tcp(key, data),
             State::Udp(_) if flags & libc::MSG_MORE != 0 => {
                 Err(self.refuse(Refusal::Missing("MSG_MORE on UDP")))
@@ -390,9 +401,13 @@ impl Kernel {
         }
     }
 
+    fn is_blocking(&self, key: SocketKey, flags: i32) -> bool {
+        self.sockets[&key].is_blocking && flags & libc::MSG_DONTWAIT == 0
+    }
+
     /// Returns the error of a call, and refuses the call if Linux would wait instead.
     fn check_wait(&mut self, key: SocketKey, error: i32, call: &'static str, flags: i32) -> i32 {
-        let would_wait = error == EAGAIN && self.sockets[&key].is_blocking && flags & libc::MSG_DONTWAIT == 0;
+        let would_wait = error == EAGAIN && self.is_blocking(key, flags);
         if would_wait { self.refuse(Refusal::Blocking(call)) } else { error }
     }
 

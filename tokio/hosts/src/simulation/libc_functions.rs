@@ -7,8 +7,18 @@ use std::ffi::{CStr, c_void};
 use std::sync::atomic::{AtomicPtr, Ordering};
 
 use super::current::with_kernel;
-use super::kernel::{Errno, FIRST_FD, Kernel};
+use super::kernel::{Errno, Kernel, is_ours};
 use super::refusal::Refusal;
+
+/// Converts the value of a simulated call to the result type of its function.
+macro_rules! convert_result {
+    ($body:expr, !) => {
+        $body
+    };
+    ($body:expr, $result:ty) => {
+        super::to_c_result($body.map(|value| value as isize)) as $result
+    };
+}
 
 /// Defines functions, each with the condition under which it is simulated, and its result in that case.
 /// The module `real` then has those of the C library.
@@ -17,7 +27,7 @@ use super::refusal::Refusal;
 /// caller has left out is only a register with an arbitrary value.
 macro_rules! functions {
     ($(
-        fn $name:ident($($argument:ident: $type:ty),* $(; $last:ident: $last_type:ty)?) -> $result:ty,
+        fn $name:ident($($argument:ident: $type:ty),* $(; $last:ident: $last_type:ty)?) -> $result:tt,
             if $is_simulated:expr => $body:expr;
     )*) => {
         $(
@@ -28,7 +38,7 @@ macro_rules! functions {
                 // and a body uses each pointer only as that page allows.
                 unsafe {
                     if $is_simulated {
-                        super::to_c_result($body.map(|value| value as isize)) as $result
+                        convert_result!($body, $result)
                     } else {
                         real::$name($($argument),* $(, $last)?)
                     }
@@ -83,12 +93,24 @@ impl RealFunction {
     fn find(&self) -> *mut c_void {
         let mut address = self.address.load(Ordering::Relaxed);
         if address.is_null() {
-            // SAFETY: the name is a string of C.
-            address = unsafe { libc::dlsym(libc::RTLD_NEXT, self.name.as_ptr()) };
-            assert!(!address.is_null(), "glibc has {:?}", self.name);
+            address = self.look_up();
+            assert!(!address.is_null(), "rumormill-hosts needs {:?} of glibc 2.28 or later", self.name);
             self.address.store(address, Ordering::Relaxed);
         }
         address
+    }
+
+    /// An older `dlsym` may return the first version of a function. That matters only for `posix_spawn` and
+    /// `posix_spawnp`, whose first versions pass a file of unknown format to the shell.
+    fn look_up(&self) -> *mut c_void {
+        let name = self.name.as_ptr();
+        // SAFETY: the name and the versions are strings of C.
+        unsafe {
+            let address = libc::dlsym(libc::RTLD_NEXT, name);
+            let is_outdated = self.name.to_bytes().starts_with(b"posix_spawn")
+                && address == libc::dlvsym(libc::RTLD_NEXT, name, c"GLIBC_2.2.5".as_ptr());
+            if is_outdated { libc::dlvsym(libc::RTLD_NEXT, name, c"GLIBC_2.15".as_ptr()) } else { address }
+        }
     }
 }
 
@@ -99,10 +121,6 @@ fn to_c_result(result: Errno<isize>) -> isize {
         unsafe { *libc::__errno_location() = error };
         -1
     })
-}
-
-fn is_ours(fd: i32) -> bool {
-    fd >= FIRST_FD
 }
 
 /// Calls the kernel of the present host. Outside any host, a simulated descriptor is a bad one.

@@ -19,6 +19,8 @@ pub(super) enum Refusal {
     Runtime,
     BlockInPlace,
     Process,
+    /// The status that the host has given.
+    Exit(i32),
     Sleep,
     /// The function, and the path if it has one.
     File(&'static str, Option<String>),
@@ -37,6 +39,7 @@ impl Refusal {
             Refusal::Runtime => "builds a second runtime or event loop".to_owned(),
             Refusal::BlockInPlace => "calls `block_in_place`".to_owned(),
             Refusal::Process => "starts a process".to_owned(),
+            Refusal::Exit(status) => format!("ends the whole test program with `exit({status})`"),
             Refusal::Sleep => "puts its thread to sleep".to_owned(),
             Refusal::File(call, Some(path)) => format!("changes the real file {path:?} (`{call}`)"),
             Refusal::File(call, None) => format!("changes a real file (`{call}`)"),
@@ -59,6 +62,7 @@ impl Refusal {
                 "call the async function that this runtime would run, because a host has its own"
             }
             Refusal::Process => "make that program a host",
+            Refusal::Exit(_) => "return from the `main` of the host, with an error if it has failed",
             Refusal::Sleep => "use `tokio::time::sleep`",
             Refusal::File(..) => {
                 "keep the data in memory, or use `rumormill_node::fs`, whose files are simulated"

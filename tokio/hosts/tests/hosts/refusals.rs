@@ -1,8 +1,10 @@
 //! What cannot be simulated ends a test by its name, even if the code ignores the error.
 
 use std::io::Write as _;
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
 use std::rc::Rc;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{LazyLock, Mutex, OnceLock};
 
 use rumormill_hosts::internal::run_calmly;
 use rumormill_hosts::{Test, address};
@@ -31,11 +33,28 @@ fn threads_runtimes_and_processes_are_refused() {
     assert_refuses("second runtime", || {
         _ = tokio::runtime::Builder::new_current_thread().enable_io().build()
     });
-    assert_refuses("starts a process", || _ = std::process::Command::new("true").status());
+    assert_refuses("starts a process", || _ = Command::new("true").status());
     assert_refuses("sleep", || std::thread::sleep(SECOND));
 
     let message = run_on_host(async || tokio::task::block_in_place(|| Ok(())));
     assert_says(message.as_deref(), &["REFUSED  app calls `block_in_place`"]);
+}
+
+#[test]
+fn a_host_cannot_end_the_test_program_with_success() {
+    const NAME: &str = "refusals::a_host_cannot_end_the_test_program_with_success";
+    if std::env::var_os("IS_CHILD").is_some() {
+        run_on_host(async || {
+            _ = Command::new("true").exec();
+            std::process::exit(0)
+        });
+        return;
+    }
+
+    let output =
+        Command::new(std::env::current_exe().unwrap()).arg(NAME).env("IS_CHILD", "1").output().unwrap();
+    assert_eq!(output.status.code(), Some(101));
+    assert_says(str::from_utf8(&output.stderr).ok(), &["REFUSED  app", "`exit(0)`", NAME]);
 }
 
 #[test]
@@ -54,12 +73,68 @@ fn real_files_can_be_read_but_not_changed() {
 
     assert_refuses("refused-file\" (`open`)", || _ = std::fs::write(PATH, "new"));
     assert_refuses("`unlink`", || _ = std::fs::remove_file(PATH));
-    assert_refuses("`mkdir`", || _ = std::fs::create_dir(PATH));
+    assert_refuses("`mkdir`", || _ = std::fs::create_dir(format!("{PATH}/folder")));
+    assert_refuses("`chmod`", || _ = std::fs::set_permissions(PATH, FILE.metadata().unwrap().permissions()));
+    assert_refuses("real file", || {
+        _ = std::io::copy(&mut std::fs::File::open("Cargo.toml").unwrap(), &mut &*FILE)
+    });
     assert_refuses("`write`", || _ = (&*FILE).write_all(b"new"));
     assert_says(run_on_host(async || Ok(tokio::fs::write(PATH, "new").await?)).as_deref(), &["real file"]);
 
     let read = async || Err(tokio::fs::read_to_string(PATH).await?.into());
     assert_says(run_on_host(read).as_deref(), &[": old."]);
+}
+
+#[test]
+fn calls_that_change_no_file_are_allowed() {
+    let code = async || {
+        std::fs::create_dir_all(env!("CARGO_TARGET_TMPDIR"))?;
+        // Linux itself may refuse this, for example if stderr is a socket.
+        _ = std::fs::File::options().append(true).open("/dev/stderr").and_then(|mut log| log.write(b""));
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
+#[test]
+fn sockets_from_outside_the_hosts_are_refused() {
+    static TCP: LazyLock<std::net::TcpListener> =
+        LazyLock::new(|| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+    static UDP: LazyLock<std::net::UdpSocket> =
+        LazyLock::new(|| std::net::UdpSocket::bind("127.0.0.1:0").unwrap());
+    TCP.set_nonblocking(true).unwrap();
+    UDP.set_nonblocking(true).unwrap();
+    UDP.connect(UDP.local_addr().unwrap()).unwrap();
+
+    assert_refuses("a real socket", || _ = TCP.accept());
+    assert_refuses("a real socket", || _ = UDP.send(b"a"));
+    assert_refuses("a real socket", || _ = UDP.recv_from(&mut [0]));
+}
+
+#[test]
+fn closing_a_foreign_socket_is_refused() {
+    static SOCKET: Mutex<Option<UdpSocket>> = Mutex::new(None);
+    let code = async || {
+        let socket = UdpSocket::bind("127.0.0.1:0").await?;
+        *SOCKET.lock().unwrap() = Some(socket);
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+    assert_says(run_on_host(code).as_deref(), &["REFUSED  app uses a socket of another host"]);
+}
+
+#[test]
+fn a_blocking_write_is_whole_or_refused() {
+    async fn write(length: usize) -> rumormill_hosts::Result {
+        let mut stream = TcpStream::connect("echo:7").await?.into_std()?;
+        stream.set_nonblocking(false)?;
+        for _ in 0..50 {
+            assert_eq!(stream.write(&vec![0; length])?, length);
+        }
+        Ok(())
+    }
+    assert_eq!(run_on_host(async || write(100).await), None);
+    assert_says(run_on_host(async || write(100_000).await).as_deref(), &["REFUSED  app waits in `send`"]);
 }
 
 #[test]

@@ -5,7 +5,8 @@ use std::net::SocketAddr;
 use std::os::fd::AsRawFd as _;
 
 use rumormill_hosts::{Result, address};
-use socket2::{SockRef, Type};
+use socket2::{MsgHdr, SockRef, Type};
+use tokio::io::unix::AsyncFd;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket, lookup_host};
 
@@ -202,6 +203,40 @@ fn batches_of_datagrams_have_lengths_flags_and_ancillary_data() {
         );
         assert_eq!(control[..7], [28, 0, 0, libc::IP_PKTINFO as u32, 1, loopback, loopback]);
         assert_eq!((second.msg_len, second.msg_hdr.msg_flags), (3, libc::MSG_TRUNC | libc::MSG_CTRUNC));
+        Ok(())
+    });
+}
+
+#[test]
+fn ancillary_data_may_be_unaligned() {
+    assert_like_linux(async || {
+        let socket = UdpSocket::bind(ANY_PORT).await?;
+        socket.connect(socket.local_addr()?).await?;
+        let mut buffer = vec![0];
+        buffer.extend([20, 0, libc::SOL_IP, libc::IP_TTL, 1, 0].map(i32::to_ne_bytes).concat());
+        SockRef::from(&socket).sendmsg(&MsgHdr::new().with_control(&buffer[1..]), 0)?;
+        Ok(())
+    });
+}
+
+#[test]
+#[expect(unsafe_code, reason = "no safe library of the gate makes these calls")]
+fn wrong_arguments_get_the_errors_of_linux() {
+    assert_like_linux(async || {
+        let socket = UdpSocket::bind(ANY_PORT).await?;
+        // SAFETY: the socket outlives the result.
+        let error = unsafe { AsyncFd::register(socket.as_raw_fd()) }.unwrap_err();
+        assert_eq!(std::io::Error::from(error).kind(), ErrorKind::AlreadyExists);
+
+        // SAFETY: nothing owns this descriptor, zeros are valid hints, and the service may be null.
+        unsafe {
+            assert_eq!(libc::close(i32::MAX), -1);
+
+            let hints = libc::addrinfo { ai_flags: libc::AI_NUMERICHOST, ..std::mem::zeroed() };
+            let result =
+                libc::getaddrinfo(c"localhost".as_ptr(), std::ptr::null(), &hints, &mut std::ptr::null_mut());
+            assert_eq!(result, libc::EAI_NONAME);
+        }
         Ok(())
     });
 }

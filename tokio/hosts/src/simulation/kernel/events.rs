@@ -88,6 +88,7 @@ impl Kernel {
     pub(in crate::simulation) fn set_interest(
         &mut self,
         poll: RawFd,
+        operation: i32,
         fd: RawFd,
         event: epoll_event,
     ) -> Errno<()> {
@@ -104,7 +105,17 @@ impl Kernel {
 
         let key = self.find_socket(fd)?;
         let watch = &mut self.socket_mut(key).watch;
-        watch.remove(fd);
+        if lock(&REMOVED_ELSEWHERE).remove(&fd) {
+            watch.remove(fd);
+        }
+
+        let is_registered = watch.interests.iter().any(|(other, _)| *other == fd);
+        match operation {
+            libc::EPOLL_CTL_ADD if is_registered => return Err(libc::EEXIST),
+            libc::EPOLL_CTL_MOD if !is_registered => return Err(libc::ENOENT),
+            libc::EPOLL_CTL_ADD | libc::EPOLL_CTL_MOD => watch.remove(fd),
+            _ => return Err(libc::EINVAL),
+        }
         watch.interests.push((fd, event));
         watch.rearm(!0);
         Ok(())

@@ -237,6 +237,18 @@ impl Kernel {
         Ok(sent_bytes)
     }
 
+    /// Sends all bytes, as a blocking call does. Fails with EAGAIN where that call would wait.
+    pub(super) fn send_all_tcp(&mut self, key: SocketKey, data: &[u8]) -> Errno<usize> {
+        let mut sent_bytes = self.send_tcp(key, data)?;
+        while sent_bytes < data.len() {
+            match self.send_tcp(key, &data[sent_bytes..])? {
+                0 => return Err(EAGAIN),
+                length => sent_bytes += length,
+            }
+        }
+        Ok(sent_bytes)
+    }
+
     pub(super) fn receive_tcp(&mut self, key: SocketKey, max_bytes: usize, flags: i32) -> Errno<Received> {
         let connection = self.connection_of(key);
         let mut stack = self.stack.lock();

@@ -5,9 +5,12 @@
 //! unaligned. A buffer for a result may be uninitialised, so it never becomes a slice.
 
 use std::ffi::{CStr, c_char, c_void};
+use std::mem::MaybeUninit;
 use std::net::SocketAddr;
 
-use libc::{AF_INET, AF_INET6, EFAULT, EINVAL, iovec, sockaddr, sockaddr_in, sockaddr_in6, socklen_t};
+use libc::{
+    AF_INET, AF_INET6, EFAULT, EINVAL, cmsghdr, iovec, msghdr, sockaddr, sockaddr_in, sockaddr_in6, socklen_t,
+};
 
 use crate::simulation::kernel::{Errno, MAX_SEND_BYTES};
 
@@ -38,6 +41,38 @@ pub(super) unsafe fn read_value<T: Copy>(place: *const T) -> Errno<T> {
 pub(super) unsafe fn read_text(text: *const c_char) -> Option<String> {
     // SAFETY: a pointer that is not null leads to a string of C.
     (!text.is_null()).then(|| unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned())
+}
+
+/// Reads the header of a message without its flags, which the caller need not initialise.
+pub(super) unsafe fn read_header(message: *const msghdr) -> Errno<msghdr> {
+    if message.is_null() {
+        return Err(EFAULT);
+    }
+
+    // SAFETY: the pointer is valid, and the caller has initialised all other fields.
+    unsafe {
+        let mut header = read_value(message.cast::<MaybeUninit<msghdr>>())?;
+        (*header.as_mut_ptr()).msg_flags = 0;
+        Ok(header.assume_init())
+    }
+}
+
+/// Returns whether a message has ancillary data of some level. The macros of cmsg(3) would need an aligned
+/// buffer, which Linux does not.
+pub(super) unsafe fn has_control(header: &msghdr, level: i32) -> Errno<bool> {
+    let mut offset = 0;
+    while header.msg_controllen.saturating_sub(offset) >= size_of::<cmsghdr>() {
+        // SAFETY: the buffer has room for a header at this offset.
+        let control = unsafe { read_value(header.msg_control.wrapping_byte_add(offset).cast::<cmsghdr>()) }?;
+        if !(size_of::<cmsghdr>()..=header.msg_controllen - offset).contains(&control.cmsg_len) {
+            return Err(EINVAL);
+        }
+        if control.cmsg_level == level {
+            return Ok(true);
+        }
+        offset += control.cmsg_len.next_multiple_of(align_of::<cmsghdr>());
+    }
+    Ok(false)
 }
 
 /// Returns the first bytes of some buffers, as many as one call can send.
@@ -72,7 +107,8 @@ pub(super) unsafe fn scatter(data: &[u8], parts: &[iovec]) -> Errno<usize> {
 pub(super) unsafe fn write_sized(value: &[u8], buffer: *mut c_void, size: *mut socklen_t) -> Errno<()> {
     // SAFETY: the buffer has `*size` bytes, and `size` is not null once it has been read.
     unsafe {
-        let length = scatter(value, &to_parts(buffer, read_value(size)? as usize))?;
+        let room = i32::try_from(read_value(size)?).or(Err(EINVAL))?;
+        let length = scatter(value, &to_parts(buffer, room as usize))?;
         size.write_unaligned(length as socklen_t);
     }
     Ok(())

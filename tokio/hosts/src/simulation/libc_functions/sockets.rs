@@ -9,13 +9,13 @@ use std::ptr::{null, null_mut};
 use libc::{EFAULT, EINVAL, addrinfo, epoll_event, iovec, mmsghdr, msghdr, sockaddr, socklen_t, timespec};
 
 use super::memory::{
-    as_parts, as_slice, gather, read_address, read_text, read_value, scatter, to_parts, write_address,
-    write_sized,
+    as_parts, as_slice, gather, has_control, read_address, read_header, read_text, read_value, scatter,
+    to_parts, write_address, write_sized,
 };
-use super::refused::{is_real_file, refuse_file};
+use super::refused::{is_network, is_real_file, refuse_file};
 use super::{is_ours, on_host, refuse};
 use crate::simulation::current::{is_in_host, with_kernel};
-use crate::simulation::kernel::{Descriptor, Errno, is_wakeup, note_foreign_removal};
+use crate::simulation::kernel::{Descriptor, Errno, is_of_runtime, note_foreign_removal};
 use crate::simulation::refusal::Refusal;
 
 const DONE: Errno<c_int> = Ok(0);
@@ -28,7 +28,7 @@ functions! {
     fn epoll_ctl(poll: c_int, operation: c_int, fd: c_int, event: *mut epoll_event) -> c_int,
         if is_ours(poll) || is_ours(fd) => match operation {
             libc::EPOLL_CTL_DEL => remove_interest(fd),
-            _ => on_host(|kernel| kernel.set_interest(poll, fd, read_value(event)?)).and(DONE),
+            _ => on_host(|kernel| kernel.set_interest(poll, operation, fd, read_value(event)?)).and(DONE),
         };
     fn epoll_wait(poll: c_int, events: *mut epoll_event, max_count: c_int, timeout: c_int) -> c_int,
         if is_ours(poll) => write_events(poll, events, max_count);
@@ -43,29 +43,26 @@ functions! {
             DONE
         };
     fn fcntl(fd: c_int, command: c_int; argument: c_long) -> c_int,
-        if is_ours(fd) => match command {
-            // std aborts unless this succeeds for each descriptor that it closes, wherever that happens.
-            libc::F_GETFD => Ok(libc::FD_CLOEXEC),
-            libc::F_SETFD => DONE,
-            _ => on_host(|kernel| kernel.control(fd, command, argument as c_int)),
-        };
+        if is_ours(fd) => control(fd, command, argument);
+    fn fcntl64(fd: c_int, command: c_int; argument: c_long) -> c_int,
+        if is_ours(fd) => control(fd, command, argument);
     fn ioctl(fd: c_int, command: c_ulong; argument: *mut c_void) -> c_int,
         if is_ours(fd) => control_device(fd, command, argument);
 
     fn bind(fd: c_int, address: *const sockaddr, size: socklen_t) -> c_int,
-        if is_ours(fd) =>
+        if is_ours(fd) || is_in_host() =>
             on_host(|kernel| kernel.bind(fd, read_address(address, size)?.ok_or(EINVAL)?)).and(DONE);
     fn listen(fd: c_int, backlog: c_int) -> c_int,
-        if is_ours(fd) => on_host(|kernel| kernel.listen(fd)).and(DONE);
+        if is_ours(fd) || is_in_host() => on_host(|kernel| kernel.listen(fd)).and(DONE);
     fn accept(fd: c_int, address: *mut sockaddr, size: *mut socklen_t) -> c_int,
-        if is_ours(fd) => accept_with(fd, address, size, 0);
+        if is_ours(fd) || is_in_host() => accept_with(fd, address, size, 0);
     fn accept4(fd: c_int, address: *mut sockaddr, size: *mut socklen_t, flags: c_int) -> c_int,
-        if is_ours(fd) => accept_with(fd, address, size, flags);
+        if is_ours(fd) || is_in_host() => accept_with(fd, address, size, flags);
     fn connect(fd: c_int, address: *const sockaddr, size: socklen_t) -> c_int,
         if is_ours(fd) || is_in_host() =>
             on_host(|kernel| kernel.connect(fd, read_address(address, size)?)).and(DONE);
     fn shutdown(fd: c_int, how: c_int) -> c_int,
-        if is_ours(fd) => on_host(|kernel| kernel.shut_down(fd, how)).and(DONE);
+        if is_network(fd) => on_host(|kernel| kernel.shut_down(fd, how)).and(DONE);
 
     fn getsockname(fd: c_int, address: *mut sockaddr, size: *mut socklen_t) -> c_int,
         if is_ours(fd) =>
@@ -82,12 +79,12 @@ functions! {
             .and(DONE);
 
     fn write(fd: c_int, buffer: *const c_void, length: usize) -> isize,
-        if is_ours(fd) || is_real_file(fd) => write_parts(fd, &to_parts(buffer, length));
+        if is_network(fd) || is_real_file(fd) => write_parts(fd, &to_parts(buffer, length));
     fn writev(fd: c_int, parts: *const iovec, count: c_int) -> isize,
-        if is_ours(fd) || is_real_file(fd) =>
+        if is_network(fd) || is_real_file(fd) =>
             as_parts(parts, count as usize).and_then(|parts| write_parts(fd, parts));
     fn send(fd: c_int, buffer: *const c_void, length: usize, flags: c_int) -> isize,
-        if is_ours(fd) => send_parts(fd, &to_parts(buffer, length), flags, null(), 0);
+        if is_network(fd) => send_parts(fd, &to_parts(buffer, length), flags, null(), 0);
     fn sendto(
         fd: c_int, buffer: *const c_void, length: usize, flags: c_int, to: *const sockaddr, size: socklen_t
     ) -> isize,
@@ -99,24 +96,24 @@ functions! {
             transfer_each(fd, messages, count, |_, one| send_message(fd, one, flags));
 
     fn read(fd: c_int, buffer: *mut c_void, length: usize) -> isize,
-        if is_ours(fd) => receive_parts(fd, &to_parts(buffer, length), 0, null_mut(), null_mut())
+        if is_network(fd) => receive_parts(fd, &to_parts(buffer, length), 0, null_mut(), null_mut())
             .map(|receipt| receipt.length);
     fn readv(fd: c_int, parts: *const iovec, count: c_int) -> isize,
-        if is_ours(fd) => as_parts(parts, count as usize)
+        if is_network(fd) => as_parts(parts, count as usize)
             .and_then(|parts| receive_parts(fd, parts, 0, null_mut(), null_mut()))
             .map(|receipt| receipt.length);
     fn recv(fd: c_int, buffer: *mut c_void, length: usize, flags: c_int) -> isize,
-        if is_ours(fd) => receive_parts(fd, &to_parts(buffer, length), flags, null_mut(), null_mut())
+        if is_network(fd) => receive_parts(fd, &to_parts(buffer, length), flags, null_mut(), null_mut())
             .map(|receipt| receipt.length);
     fn recvfrom(
         fd: c_int, buffer: *mut c_void, length: usize, flags: c_int, from: *mut sockaddr, size: *mut socklen_t
     ) -> isize,
-        if is_ours(fd) =>
+        if is_network(fd) =>
             receive_parts(fd, &to_parts(buffer, length), flags, from, size).map(|receipt| receipt.length);
     fn recvmsg(fd: c_int, message: *mut msghdr, flags: c_int) -> isize,
-        if is_ours(fd) => receive_message(fd, message, flags);
+        if is_network(fd) => receive_message(fd, message, flags);
     fn recvmmsg(fd: c_int, messages: *mut mmsghdr, count: c_uint, flags: c_int, time: *mut timespec) -> c_int,
-        if is_ours(fd) => transfer_each(fd, messages, count, |index, one| {
+        if is_network(fd) => transfer_each(fd, messages, count, |index, one| {
             let has_enough = index > 0 && flags & libc::MSG_WAITFORONE != 0;
             receive_message(fd, one, if has_enough { flags | libc::MSG_DONTWAIT } else { flags })
         });
@@ -152,6 +149,15 @@ unsafe fn write_events(poll: c_int, buffer: *mut epoll_event, max_count: c_int) 
     Ok(events.len())
 }
 
+fn control(fd: c_int, command: c_int, argument: c_long) -> Errno<c_int> {
+    match command {
+        // std aborts unless this succeeds for each descriptor that it closes, wherever that happens.
+        libc::F_GETFD => Ok(libc::FD_CLOEXEC),
+        libc::F_SETFD => DONE,
+        _ => on_host(|kernel| kernel.control(fd, command, argument as c_int)),
+    }
+}
+
 unsafe fn control_device(fd: c_int, command: c_ulong, argument: *mut c_void) -> Errno<c_int> {
     match command {
         libc::FIOCLEX | libc::FIONCLEX => DONE,
@@ -176,14 +182,14 @@ unsafe fn accept_with(fd: c_int, address: *mut sockaddr, size: *mut socklen_t, f
 }
 
 unsafe fn write_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
-    if is_wakeup(fd) {
+    if is_of_runtime(fd) {
         with_kernel(|kernel| kernel.wake(fd));
         return Ok(size_of::<u64>());
     }
 
     // SAFETY: the parts are valid, and the other pointers are null.
     unsafe {
-        if is_ours(fd) {
+        if is_network(fd) {
             send_parts(fd, parts, 0, null(), 0)
         } else {
             refuse_file("write", null()).and(Ok(0))
@@ -204,15 +210,11 @@ unsafe fn send_parts(
 
 /// Ancillary data is ignored: it chooses among routes and classes of traffic, of which a host has only one.
 unsafe fn send_message(fd: c_int, message: *const msghdr, flags: c_int) -> Errno<usize> {
-    // SAFETY: the header and all its buffers are valid, and the macros of cmsg(3) stay within them.
+    // SAFETY: the header and all its buffers are valid.
     unsafe {
-        let header = read_value(message)?;
-        let mut control = libc::CMSG_FIRSTHDR(&header);
-        while !control.is_null() {
-            if read_value(control)?.cmsg_level == libc::SOL_UDP {
-                refuse(Refusal::Missing("UDP_SEGMENT"))?;
-            }
-            control = libc::CMSG_NXTHDR(&header, control);
+        let header = read_header(message)?;
+        if has_control(&header, libc::SOL_UDP)? {
+            refuse(Refusal::Missing("UDP_SEGMENT"))?;
         }
 
         let parts = as_parts(header.msg_iov, header.msg_iovlen)?;
@@ -250,7 +252,7 @@ unsafe fn receive_parts(
 unsafe fn receive_message(fd: c_int, message: *mut msghdr, flags: c_int) -> Errno<usize> {
     // SAFETY: the header and all its buffers are valid, and it is not null once it has been read.
     unsafe {
-        let mut header = read_value(message)?;
+        let mut header = read_header(message)?;
         let parts = as_parts(header.msg_iov, header.msg_iovlen)?;
         let mut receipt =
             receive_parts(fd, parts, flags, header.msg_name.cast(), &raw mut header.msg_namelen)?;
@@ -306,18 +308,19 @@ unsafe fn look_up(
 ) -> c_int {
     // SAFETY: the hints are null or valid, and zeros are hints that allow everything.
     let mut hints = unsafe { read_value(hints).unwrap_or(std::mem::zeroed()) };
+    let allows_names = hints.ai_flags & libc::AI_NUMERICHOST == 0;
     hints.ai_flags = (hints.ai_flags | libc::AI_NUMERICHOST) & !libc::AI_ADDRCONFIG;
 
     let mut numeric = None;
     // SAFETY: the name is null or a string.
-    if let Some(name) = unsafe { read_text(name) } {
+    if let Some(name) = unsafe { read_text(name) }.filter(|_| allows_names) {
         let Some(ip) = with_kernel(|kernel| kernel.resolve(&name, hints.ai_family)).flatten() else {
             return libc::EAI_NONAME;
         };
         numeric = Some(format!("{ip}\0"));
     }
 
-    let name = numeric.as_ref().map_or(null(), |text| text.as_ptr().cast());
+    let name = numeric.as_ref().map_or(name, |text| text.as_ptr().cast());
     // SAFETY: the new name and the new hints outlive the call, and the other arguments are the caller's.
     unsafe { real::getaddrinfo(name, service, &hints, list) }
 }
