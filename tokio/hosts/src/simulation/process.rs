@@ -11,6 +11,7 @@ use rumormill_core::base::rounded::format_span;
 use rumormill_node::NodeId;
 use rumormill_node::internal::files::count_calls;
 use rumormill_node::node::Call;
+use rumormill_node::time::Time;
 use rumormill_tokio::internal::HostRuntime;
 use tokio::sync::{Mutex, MutexGuard, SetOnce};
 
@@ -49,6 +50,8 @@ pub(super) struct Process {
     connect_count: Cell<u64>,
     /// The requests whose steps have not returned, the oldest first.
     open_steps: RefCell<Vec<Request>>,
+    /// The last two instants at which requests have arrived.
+    request_times: Cell<(Time, Time)>,
     /// What keeps this host from ending its run, apart from an open step.
     pub(super) obstacle: RefCell<Option<Failure>>,
 }
@@ -64,6 +67,7 @@ impl Process {
             is_connecting: Cell::new(false),
             connect_count: Cell::new(0),
             open_steps: RefCell::default(),
+            request_times: Cell::new((Time::ZERO, Time::ZERO)),
             obstacle: RefCell::default(),
         }
     }
@@ -225,10 +229,17 @@ impl Process {
         is_admitted
     }
 
+    /// Returns the earliest time at which the current request was sent. A pause may have held it back.
+    fn note_request(&self) -> Time {
+        let now = self.run.now.get();
+        self.request_times.update(|times| if times.1 < now { (times.1, now) } else { times });
+        self.request_times.get().0
+    }
+
     /// Runs a step that was admitted, and answers its request.
     pub(super) async fn serve(self: Rc<Self>, request: Request, call: Call) {
         let Request { step: name, id } = request;
-        let deadline = self.run.now.get() + REQUEST_TIMEOUT;
+        let deadline = self.note_request() + REQUEST_TIMEOUT;
         let result = self.perform(self.find_step(name).expect("the step was admitted"), id).await;
 
         self.open_steps.borrow_mut().retain(|open| open.id != id);

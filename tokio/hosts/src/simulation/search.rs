@@ -78,7 +78,9 @@ fn check_stages(session: &Session, budget: Budget, seed: u64) -> Result<String, 
 
     let fixed_count = saved::retest_all(session, budget)?;
     // A retest also makes runs whose failures it does not count.
-    lock(&session.first_failure).take();
+    if !session.test.allows_unrepeatable_runs {
+        lock(&session.first_failure).take();
+    }
 
     match search_runs(session, budget, seed) {
         SearchEnd::Pass => {}

@@ -22,7 +22,8 @@ use crate::role::END_OF_RUN;
 const SHUFFLED_IDS: usize = 32;
 
 /// The ids of a run begin below this number. They seed the choices of steps, so runs must differ in them.
-const FIRST_ID_BOUND: u64 = 100_000;
+/// They are also the values of registers, which some protocols keep in 16 bits.
+const FIRST_ID_BOUND: u64 = 20_000;
 
 /// Time after which the simulator no longer waits for the response to a step.
 pub(super) const REQUEST_TIMEOUT: Span = Span::from_secs(30);
