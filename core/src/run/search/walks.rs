@@ -100,6 +100,7 @@ pub(crate) struct Walk {
     requests: Vec<(Time, usize)>,
     /// The reads of its screening so far.
     early_reads: Vec<ExplicitOperation>,
+    last_file_user: Option<NodeId>,
 }
 
 /// What a short settling has shown about a walk.
@@ -197,7 +198,6 @@ impl Walks {
         let mut runs = protocol.trials(&self.scenario);
         // The copy learns the habits of the nodes.
         let mut walks = self.clone();
-        walks.habits.has_files = protocol.has_files();
         let mut rarity = Rarity::default();
         let mut best = Walk::default();
         let mut best_rank = Rank::Unknown;
@@ -233,6 +233,7 @@ impl Walks {
                 }
             };
             walks.habits.learn(&screening);
+            walks.habits.uses_files |= walk.last_file_user.is_some();
 
             let rank = walk.rank(verdict);
             if rank >= best_rank {

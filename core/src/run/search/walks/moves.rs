@@ -80,6 +80,12 @@ pub(super) struct Targets {
     pub(super) peer: NodeId,
 }
 
+impl Targets {
+    pub(super) fn aim_at(self, node: NodeId) -> Targets {
+        Targets { node, peer: if self.node == node { self.peer } else { self.node } }
+    }
+}
+
 impl Move {
     pub(super) const SKEW: Move = Move::Drawn(NemesisKind::Skew);
 

@@ -116,13 +116,14 @@ impl Style {
             has_background: true,
             has_clock_jumps: false,
             has_failover: false,
-            has_last_restart: walks.habits.has_files && stream.below(2) == 0,
+            has_last_restart: walks.habits.uses_files && stream.below(2) == 0,
         };
 
         let needs_progress = style.late_messages.is_some() || !style.stretch_steps.is_empty();
         let allows_clock_jumps = walks.size == WalkSize::Usual && allowed_moves.contains(&Move::SKEW);
         let allows_deposals = may_aim_at_leaders(walks) && walks.nodes.len() >= MIN_VOTERS;
-        if walks.habits.has_files && walks.size == WalkSize::Usual && draw_share(stream) < STEADY_SHARE {
+        let tests_files = walks.habits.uses_files && walks.moves.iter().any(|allowed| allowed.is_restart());
+        if tests_files && walks.size == WalkSize::Usual && draw_share(stream) < STEADY_SHARE {
             style.into_steady(walks, stream)
         } else if needs_progress && !is_small && draw_share(stream) < CALM_SHARE {
             style.into_calm(walks, stream)

@@ -369,6 +369,9 @@ impl Course<'_> {
             if step.is_multicast {
                 self.leader = Some(step.node);
             }
+            if step.uses_files {
+                lock(&self.walk).last_file_user = Some(step.node);
+            }
         } else if !cluster.is_broken() {
             self.clock = self.clock.max(deadline);
         }
@@ -424,7 +427,9 @@ impl Course<'_> {
 
         if length == TurnLength::Restart {
             if let Some(restart) = draw_restart(&self.walks.moves, stream) {
-                self.make_move(at, restart, self.draw_targets(cue, stream), key, cluster, stream);
+                let targets = self.draw_targets(cue, stream);
+                let node = lock(&self.walk).last_file_user.unwrap_or(targets.node);
+                self.make_move(at, restart, targets.aim_at(node), key, cluster, stream);
             }
             return;
         }
@@ -441,10 +446,7 @@ impl Course<'_> {
             && let Some(restart) = draw_restart(&self.style.moves, stream)
         {
             chosen = restart;
-            targets = Targets {
-                node: step.node,
-                peer: if targets.node == step.node { targets.peer } else { targets.node },
-            };
+            targets = targets.aim_at(step.node);
         }
         if chosen == Move::Wipe {
             targets.node = self.style.wiped;
