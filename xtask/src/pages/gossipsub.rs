@@ -73,8 +73,8 @@ pub(super) fn generate(scale: Scale) -> Generated {
          It has 95 nodes in a Barabási-Albert graph, and 200 values a second. We use a random graph in \
          which each node dials as many others, and send 95 values, one each second.\n\n\
          Our delays do not match the published ones. But the published mean of 620 ms is less than two \
-         hops of 400 ms, so the source's latency cannot have applied in full to each hop. Its slowest \
-         delivery is that of the whole study, and may be from another series.\n\n\
+         hops at the source's latency of 400 ms, which thus cannot have applied in full. The slowest \
+         delivery is published only for the whole study, so it may be from another series.\n\n\
          We do not compare what the source's computing time and overflowing queues have caused. We also \
          leave out its series with lost packets or limited bandwidth, which it only draws, and phase 1, \
          whose test program lost values.",

@@ -148,8 +148,8 @@ fn lifeguard(scale: Scale, page: &mut String) {
     }
 
     page.push_str(
-        "\nIf a third of the members are slow, Lifeguard helps little here: three of them suffice to confirm a wrong suspicion, and many probes have \
-         only slow helpers.\n",
+        "\nIf a third of the members are slow, Lifeguard helps little here: three slow members suffice to confirm a wrong suspicion, and many indirect probes go \
+         only through slow members.\n",
     );
 }
 
