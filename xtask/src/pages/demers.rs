@@ -156,7 +156,8 @@ maintenance\", 1987. As in the paper, there are {SITES} sites, and each has one 
 - *m*: the rumours sent for each site.
 - *t_last*: the cycle in which the last site hears it.
 - *ours*: means of {TRIALS} trials ({RARE} for the last row) ± their standard error.
-- *off*: how much ours differ, beyond the rounding in print. The unit is the standard error of a mean of 100 trials, as the
+- *off*: how far our mean is from the paper's number, after allowing for its \
+         rounding. The unit is the standard error of a mean of 100 trials, as the
   paper does not say how many trials it made. Up to 3 counts as agreement.
 
 In the tables with a counter, a site stops spreading the rumour after k unnecessary pushes. We match the \
