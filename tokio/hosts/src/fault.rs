@@ -39,7 +39,7 @@ pub enum NetworkFault {
     Slow,
     /// Both ends of a TCP connection get a reset.
     Reset,
-    /// A read or a write on a TCP connection takes only a part of the bytes.
+    /// On a TCP connection, a read, or a write of more than 2 KiB, takes only a part of the bytes.
     Split,
     /// One TCP connection loses all further packets, as when a NAT forgets it. Only this fault is off by
     /// default.

@@ -180,7 +180,7 @@ pub trait Protocol: Sync {
         false
     }
 
-    /// Returns whether the nodes are in Rust, and any of them has [files](Node::FILES).
+    /// Returns whether the nodes are in Rust, and any of them has files.
     fn has_files(&self) -> bool {
         false
     }

@@ -23,12 +23,14 @@ const SHORT_SHARE: u64 = 4;
 pub struct Disturbance {
     context: DetachedContext,
     rng: Stream,
+    /// A write is not cut within so many bytes.
+    pub whole_write_bytes: usize,
 }
 
 impl Disturbance {
     pub fn new<N: Node>(ctx: &mut Context<'_, N>) -> Disturbance {
         let rng = Key::new(ctx.rng().next_word(), "streams").stream();
-        Disturbance { context: DetachedContext::new(ctx), rng }
+        Disturbance { context: DetachedContext::new(ctx), rng, whole_write_bytes: 1 }
     }
 
     /// Returns `length`, or sometimes a smaller number that is not 0.
@@ -187,11 +189,12 @@ impl SocketCall<'_> {
 
         let mut cut = None;
         if let Some(disturbance) = disturbance {
+            let min_length = length.min(disturbance.whole_write_bytes);
             if disturbance.context.rare_path("small buffers") {
                 socket.full_since = Some(connection.count_timeouts());
-                length = disturbance.draw_length(length);
+                length = disturbance.draw_length(length).max(min_length);
             } else {
-                length = disturbance.shorten(length);
+                length = disturbance.shorten(length).max(min_length);
             }
 
             // The parts have latencies of their own, so the reader may wait in the middle of any write.

@@ -32,6 +32,9 @@ const RESTART_DELAY: Span = Span::from_secs(1);
 const MIN_UPTIME: Span = Span::from_secs(1);
 /// Time after which a host answers the final request although it has not ended its run.
 const REPORT_DELAY: Span = Span::from_secs(2);
+/// Even the smallest send buffer of Linux takes so many bytes at once, and libraries rely on that for their
+/// handshakes.
+const WHOLE_WRITE_BYTES: usize = 2_048;
 /// Maximum number of events that tokio takes at a time. Its default would make each start slow.
 const MAX_EVENTS: usize = 64;
 /// Maximum number of packets that a host sends to itself at one instant.
@@ -159,7 +162,9 @@ impl Machine {
     fn run_tasks(&mut self, ctx: &mut Context<'_, Self>, spawn: impl FnOnce(Rc<Process>)) {
         let Some(program) = &mut self.program else { return };
         if self.run.sim.faults.contains(&NetworkFault::Split) {
-            self.stack.lock().disturbance = Some(Disturbance::new(ctx));
+            let mut disturbance = Disturbance::new(ctx);
+            disturbance.whole_write_bytes = WHOLE_WRITE_BYTES;
+            self.stack.lock().disturbance = Some(disturbance);
         }
 
         // Connections take no bytes after the first call on files, so theirs precede all calls.

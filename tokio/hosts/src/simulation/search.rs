@@ -29,6 +29,9 @@ const CALM_RUN_COUNT: u64 = 4;
 const MIN_RUNS: u64 = 100;
 const FURTHER_CASES: u32 = 6;
 
+/// A pass with fewer runs warns of low coverage.
+const ENOUGH_RUNS: u64 = 2_000;
+
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 /// Maximum real time for which a failure is shrunk.
@@ -98,7 +101,7 @@ fn check_stages(session: &Session, budget: Budget, seed: u64) -> Result<String, 
         ));
     }
 
-    let note = describe_pass(session, fixed_count);
+    let note = describe_pass(session, seed, fixed_count);
     check_repetition(session, &scenarios::to_stormy(session, seed))?;
     if lock(&session.first_failure).is_some() {
         return Err(describe_lost_failure(session));
@@ -191,19 +194,32 @@ fn describe_lack(reason: &str) -> String {
     format!("UNKNOWN  This test proves nothing: {reason}.\n")
 }
 
-fn describe_pass(session: &Session, fixed_count: u64) -> String {
+fn describe_pass(session: &Session, seed: u64, fixed_count: u64) -> String {
     let Session { test, outline, tally, .. } = session;
-    let mut text = format!("`{}` passed {}", test.name, lock(tally).describe());
+    let mut text = format!("`{}` with the seed {seed} passed {}", test.name, lock(tally).describe());
     if fixed_count > 0 {
         text += &format!("; it retested {}", format_count(fixed_count, "saved failure"));
     }
 
-    let of_hosts = Fault::ALL.iter().filter(|fault| !outline.allows(**fault));
+    let mut untried = Vec::new();
+    for fault in Fault::ALL {
+        let spared = outline.roles.iter().filter(|role| !role.faults.contains(&fault));
+        let names: Vec<_> = spared.map(|role| format!("`{}`", role.name)).collect();
+        if !names.is_empty() {
+            untried.push(format!("Fault::{fault:?} of {}", names.join(" or ")));
+        }
+    }
     let of_network = NetworkFault::ALL.iter().filter(|fault| !outline.faults.contains(fault));
-    let mut untried: Vec<_> = of_hosts.map(|fault| format!("Fault::{fault:?}")).collect();
     untried.extend(of_network.map(|fault| format!("NetworkFault::{fault:?}")));
     if !untried.is_empty() {
         text += &format!("; it does not try {} (use `with_faults`)", untried.join(", "));
+    }
+
+    if lock(tally).run_count < ENOUGH_RUNS {
+        let advice = if IS_OPTIMISED { "" } else { ", or use `cargo test --release`" };
+        text += &format!(
+            "\nwarning: low coverage: fewer than {ENOUGH_RUNS} runs often miss a bug. Raise the budget{advice}"
+        );
     }
     text
 }

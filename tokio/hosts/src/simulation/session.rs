@@ -45,6 +45,7 @@ pub(super) struct Outline {
 
 #[derive(PartialEq)]
 pub(super) struct RoleOutline {
+    pub(super) name: &'static str,
     pub(super) steps: BTreeMap<&'static str, &'static Location<'static>>,
     pub(super) has_checks: bool,
     pub(super) faults: BTreeSet<Fault>,
@@ -56,6 +57,7 @@ impl Outline {
         for role in &sim.roles {
             let steps = role.steps.iter().map(|step| (step.name, step.place)).collect();
             roles.push(RoleOutline {
+                name: role.name,
                 steps,
                 has_checks: !role.checks.is_empty(),
                 faults: role.faults.clone(),

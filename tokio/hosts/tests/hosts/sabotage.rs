@@ -294,3 +294,17 @@ fn runs_differ_in_the_choices_of_their_steps() {
         });
     });
 }
+
+#[test]
+fn only_a_long_write_is_cut_on_a_new_connection() {
+    fn add_writer(sim: &mut Sim, length: usize) {
+        sim.host("peer", echo);
+        sim.host("app", idle).timeout(SECOND).step("write", async move |(), _| {
+            let mut stream = TcpStream::connect(address("peer:7")).await.or_unknown()?;
+            assert_eq!(stream.write(&vec![0; length]).await.or_unknown()?, length, "it was cut");
+            Ok(())
+        });
+    }
+    assert_finds("long-write", &["it was cut"], |sim| add_writer(sim, 10_000));
+    assert_passes("short-write", |sim| add_writer(sim, 10));
+}
