@@ -7,7 +7,7 @@ use std::panic::Location;
 use rumormill_core::text::printable;
 
 /// Maximum number of functions that a refusal names.
-const MAX_CALLERS: usize = 5;
+const MAX_CALLERS: usize = 10;
 
 const TRACER: &str = "test the whole program under rumormill's tracer: see docs/guides/servers.md";
 const RUSTIX: &str = "If a dependency uses rustix, which bypasses the C library, add `--cfg rustix_use_libc` \
