@@ -56,8 +56,6 @@ async fn download(id: u64, variant: Variant) -> io::Result<Vec<u8>> {
 fn test(name: &'static str, variant: Variant) {
     Test::new(name, move |sim| {
         sim.with_faults([NetworkFault::SilentDrop]);
-        // The crate's handshake calls `write` and ignores the count.
-        sim.without_faults([NetworkFault::Split]);
         sim.host("origin", async || Ok(listen(80, origin).await?)).with_faults([Fault::Kill, Fault::Crash]);
         sim.host("proxy", async || Ok(listen(1080, proxy).await?)).with_faults([Fault::Kill, Fault::Crash]);
         sim.clients("app", 2, async |_| Ok(())).step("download", async move |_, step| {
