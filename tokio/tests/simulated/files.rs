@@ -37,7 +37,7 @@ impl AsyncNode for Store {
             let mut stream = listener.accept().await;
             stream.write_all(b"a").await.unwrap();
             write_log().sync_all().unwrap();
-            stream.write_all(b"b").await.unwrap();
+            _ = stream.write_all(b"b").await;
         });
         Store(host)
     }
@@ -53,7 +53,7 @@ impl AsyncNode for Store {
             }
             "stream" => {
                 let mut stream = self.0.connect(NodeId(0), 1).await.unwrap();
-                echo = (stream.read_to_end(&mut Vec::new()).await.unwrap() as i64).into();
+                echo = stream.read_to_end(&mut Vec::new()).await.map_or(-1, |length| length as i64).into();
             }
             _ => {}
         }
@@ -109,6 +109,19 @@ fn a_kill_during_a_sync_delivers_only_the_bytes_from_before_it() {
         cluster.run_for(ms(10));
         assert_eq!(cluster.outcome(&sent), Some(Ok(Response::EchoOk { echo: length.into() })));
     }
+}
+
+#[test]
+fn a_stream_that_fails_during_a_sync_wakes_its_reader_afterwards() {
+    let mut cluster = start();
+    let reading = cluster.send(1, to_request("stream"));
+    cluster.run_for(ms(10));
+    cluster.send(1, to_request("thread"));
+    cluster.run_for(ms(10));
+
+    cluster.begin(serde_json::from_str(r#"{ "reset": { "nodes": ["n1"] } }"#).unwrap());
+    cluster.run_for(ms(900));
+    assert_eq!(cluster.outcome(&reading), Some(Ok(Response::EchoOk { echo: (-1).into() })));
 }
 
 #[test]

@@ -196,7 +196,7 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         }
 
         let sync = disk.pending.pop_front().expect("a sync is due");
-        disk.synced = sync.state.expect("it is no sync of a file");
+        disk.synced = sync.state.expect("only the sync of a file has no state");
         self.announce_sync(id, outcome, sync.timer);
     }
 
@@ -225,6 +225,10 @@ impl<N: Node, W: EventCollector<EventOf<N>>> Sim<'_, N, W> {
         if self.hosts[id.index()].pause_faults == 0 {
             self.unblock(id);
             self.drain_inbox(id);
+            // A stream may have failed meanwhile, which leaves no input.
+            if const { Self::HAS_STREAMS } && self.hosts[id.index()].is_ready() {
+                self.wake_streams(id);
+            }
         } else {
             // The node is paused, so its blocked effects wait until it runs again.
             self.faults.note_contact(id, Contact::Delay);
