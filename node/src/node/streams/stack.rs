@@ -135,11 +135,11 @@ impl Stack {
         }
     }
 
-    /// Begins a handshake from a given port. Returns `None` if a connection with these ports is remembered.
+    /// Begins a handshake from a given port. Returns `None` if a connection with these ports is open.
+    /// One in TIME-WAIT is replaced, as Linux does for a bound socket.
     pub fn connect_from(&mut self, port: u16, peer: NodeId, peer_port: u16, now: Time) -> Option<SocketId> {
         let endpoints = (to_address(self.me, port), to_address(peer, peer_port));
-        self.connections.expire_time_waits(now.as_nanos());
-        if endpoints.0 == endpoints.1 || self.connections.remembers(endpoints) {
+        if endpoints.0 == endpoints.1 || self.connections.get(endpoints).is_some() {
             return None;
         }
 

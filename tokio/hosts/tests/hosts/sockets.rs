@@ -2,10 +2,10 @@
 
 use std::io::{ErrorKind, IoSlice, IoSliceMut};
 use std::net::SocketAddr;
-use std::os::fd::AsRawFd as _;
+use std::os::fd::{AsRawFd as _, OwnedFd};
 
 use rumormill_hosts::{Result, address};
-use socket2::{MsgHdr, SockRef, Type};
+use socket2::{MsgHdr, SockRef, TcpKeepalive, Type};
 use tokio::io::unix::AsyncFd;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, Interest};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket, lookup_host};
@@ -68,6 +68,60 @@ fn a_half_closed_connection_still_carries_data() {
         assert_eq!((client.read_u8().await?, client.read(&mut first).await?), (7, 0));
         Ok(())
     });
+}
+
+#[test]
+fn an_empty_buffer_does_not_make_an_idle_connection_readable() {
+    assert_like_linux(async || {
+        let (client, _server) = connect_pair().await?;
+        let socket = SockRef::from(&client);
+        assert_eq!(socket.recv(&mut []).unwrap_err().kind(), ErrorKind::WouldBlock);
+
+        let mut file = std::fs::File::from(OwnedFd::from(client.into_std()?));
+        assert_eq!(std::io::Read::read(&mut file, &mut [])?, 0);
+        Ok(())
+    });
+}
+
+/// Linux allows this only with `tcp_timestamps`, so it does not run on the real loopback.
+#[test]
+fn a_bound_socket_connects_again_during_time_wait() {
+    let code = async || {
+        for _ in 0..2 {
+            let socket = TcpSocket::new_v4()?;
+            socket.set_reuseaddr(true)?;
+            socket.bind("0.0.0.0:5000".parse()?)?;
+
+            let mut stream = socket.connect(address("echo:7")).await?;
+            stream.shutdown().await?;
+            assert_eq!(stream.read(&mut [0]).await?, 0);
+            tokio::time::sleep(crate::SECOND).await;
+        }
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
+}
+
+#[test]
+fn options_that_linux_rejects_are_rejected() {
+    assert_like_linux(async || {
+        let (client, server) = connect_pair().await?;
+        let socket = SockRef::from(&client);
+        assert!(socket.set_tcp_keepalive(&TcpKeepalive::new().with_retries(128)).is_err());
+        assert!(socket.set_tcp_user_timeout(Some(std::time::Duration::MAX)).is_err());
+        assert_ne!(socket.cookie()?, SockRef::from(&server).cookie()?);
+        Ok(())
+    });
+
+    // Not every machine has IPv6.
+    let code = async || {
+        let socket = TcpSocket::new_v6()?;
+        socket.bind("[::]:0".parse()?)?;
+        assert!(SockRef::from(&socket).set_only_v6(true).is_err());
+        assert_eq!(socket.connect(address("echo:7")).await.unwrap_err().kind(), ErrorKind::InvalidInput);
+        Ok(())
+    };
+    assert_eq!(run_on_host(code), None);
 }
 
 #[test]

@@ -138,7 +138,11 @@ impl Kernel {
     pub(super) fn find_route(&mut self, key: SocketKey, address: SocketAddr) -> Errno<Route> {
         let (mut target, node) = self.locate(key, address)?;
         let socket = &self.sockets[&key];
-        let node = node.filter(|_| target.is_ipv6() || !socket.is_only_v6()).ok_or(ENETUNREACH)?;
+        let node = node.ok_or(ENETUNREACH)?;
+        if target.is_ipv4() && socket.is_only_v6() {
+            return Err(ENETUNREACH);
+        }
+
         match target.ip() {
             IpAddr::V4(Ipv4Addr::UNSPECIFIED) => target.set_ip(Ipv4Addr::LOCALHOST.into()),
             IpAddr::V6(Ipv6Addr::UNSPECIFIED) => target.set_ip(Ipv6Addr::LOCALHOST.into()),
@@ -238,7 +242,9 @@ impl Kernel {
     pub(in crate::simulation) fn find_peer_address(&mut self, fd: RawFd) -> Errno<SocketAddr> {
         let key = self.find_socket(fd)?;
         let socket = &self.sockets[&key];
-        let peer = socket.peer.filter(|_| socket.is_udp() || self.is_established(key));
-        Ok(socket.family.show(peer.ok_or(ENOTCONN)?))
+        match socket.peer {
+            Some(peer) if socket.is_udp() || self.is_established(key) => Ok(socket.family.show(peer)),
+            Some(_) | None => Err(ENOTCONN),
+        }
     }
 }

@@ -102,12 +102,18 @@ impl Kernel {
         }
 
         let number = value.first_chunk().map_or(0, |bytes| i32::from_ne_bytes(*bytes));
+        let is_valid = match (level, name) {
+            (SOL_TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL) => (1..=i16::MAX.into()).contains(&number),
+            (SOL_TCP, libc::TCP_KEEPCNT) => (1..=i8::MAX.into()).contains(&number),
+            (SOL_TCP, libc::TCP_USER_TIMEOUT) => number >= 0,
+            (SOL_IPV6, libc::IPV6_V6ONLY) => self.sockets[&key].local.is_none(),
+            _ => true,
+        };
+        if !is_valid {
+            return Err(libc::EINVAL);
+        }
+
         let value = match (level, name) {
-            (SOL_TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL | libc::TCP_KEEPCNT)
-                if !(1..=i16::MAX.into()).contains(&number) =>
-            {
-                return Err(libc::EINVAL);
-            }
             (SOL_SOCKET, libc::SO_RCVBUF | libc::SO_SNDBUF) => &number.saturating_mul(2).to_ne_bytes(),
             _ => value,
         };
@@ -128,6 +134,9 @@ impl Kernel {
             (SOL_SOCKET, libc::SO_TYPE) => libc::SOCK_STREAM,
             (SOL_SOCKET, libc::SO_PROTOCOL) if socket.is_udp() => SOL_UDP,
             (SOL_SOCKET, libc::SO_PROTOCOL) => SOL_TCP,
+            (SOL_SOCKET, libc::SO_COOKIE) => return Ok(key.to_ne_bytes().to_vec()),
+            // No connection has been redirected.
+            (SOL_IP | SOL_IPV6, libc::SO_ORIGINAL_DST) => return Err(libc::ENOENT),
             _ => return Ok(socket.options.read_bytes(level, name)),
         };
         Ok(number.to_ne_bytes().to_vec())

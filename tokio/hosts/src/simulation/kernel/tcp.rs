@@ -13,14 +13,14 @@ use rumormill_node::internal::files::wait_for_calls;
 use rumormill_node::internal::streams::Readiness;
 use rumormill_node::internal::tcp::{MAX_SEGMENT_BYTES, SocketId};
 
-use super::addresses::{Route, to_local_source};
+use super::addresses::{Family, Route, to_local_source};
 use super::{Errno, Kernel, Received, Socket, SocketKey, State};
 use crate::simulation::refusal::Refusal;
 
 /// A port on which nothing listens.
 const CLOSED_PORT: u16 = 0;
 
-/// Maximum number of free ports that `connect` tries. An earlier process may have left some in TIME-WAIT.
+/// Maximum number of free ports that `connect` tries. Closed sockets may still use some.
 const MAX_PORT_ATTEMPTS: usize = 1_000;
 
 #[derive(Clone, Copy)]
@@ -37,7 +37,11 @@ impl Connection {
     }
 
     fn find_pending_error(self, readiness: Readiness) -> Option<i32> {
-        match readiness.error.filter(|_| !self.has_reported_error)? {
+        if self.has_reported_error {
+            return None;
+        }
+
+        match readiness.error? {
             ErrorKind::BrokenPipe => None,
             ErrorKind::ConnectionRefused => Some(libc::ECONNREFUSED),
             ErrorKind::TimedOut => Some(libc::ETIMEDOUT),
@@ -188,6 +192,9 @@ impl Kernel {
         if self.sockets[&key].is_blocking {
             return Err(self.refuse(Refusal::Blocking("connect")));
         }
+        if address.is_ipv4() && self.sockets[&key].family == Family::V6 {
+            return Err(EINVAL);
+        }
 
         let Route { node, source, target } = self.find_route(key, address)?;
         // The stack would accept the connection for a listener on any other address.
@@ -254,7 +261,7 @@ impl Kernel {
         let mut stack = self.stack.lock();
         let mut call = stack.call(connection.id);
         let length = call.readable_bytes().min(max_bytes);
-        if max_bytes == 0 || (length > 0 && flags & libc::MSG_PEEK != 0) {
+        if call.readable_bytes() > 0 && (max_bytes == 0 || flags & libc::MSG_PEEK != 0) {
             return Ok(Received { data: call.peek(length), ..Received::default() });
         }
 

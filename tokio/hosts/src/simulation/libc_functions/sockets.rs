@@ -96,12 +96,9 @@ functions! {
             transfer_each(fd, messages, count, |_, one| send_message(fd, one, flags));
 
     fn read(fd: c_int, buffer: *mut c_void, length: usize) -> isize,
-        if is_network(fd) => receive_parts(fd, &to_parts(buffer, length), 0, null_mut(), null_mut())
-            .map(|receipt| receipt.length);
+        if is_network(fd) => read_parts(fd, &to_parts(buffer, length));
     fn readv(fd: c_int, parts: *const iovec, count: c_int) -> isize,
-        if is_network(fd) => as_parts(parts, count as usize)
-            .and_then(|parts| receive_parts(fd, parts, 0, null_mut(), null_mut()))
-            .map(|receipt| receipt.length);
+        if is_network(fd) => as_parts(parts, count as usize).and_then(|parts| read_parts(fd, parts));
     fn recv(fd: c_int, buffer: *mut c_void, length: usize, flags: c_int) -> isize,
         if is_network(fd) => receive_parts(fd, &to_parts(buffer, length), flags, null_mut(), null_mut())
             .map(|receipt| receipt.length);
@@ -249,6 +246,15 @@ unsafe fn receive_parts(
     Ok(Receipt { length, is_cut: received.data.len() > capacity, control: received.control })
 }
 
+/// Unlike `recv`, a read into empty buffers succeeds without looking at the socket.
+unsafe fn read_parts(fd: c_int, parts: &[iovec]) -> Errno<usize> {
+    if parts.iter().all(|part| part.iov_len == 0) {
+        return Ok(0);
+    }
+    // SAFETY: the parts are valid.
+    unsafe { receive_parts(fd, parts, 0, null_mut(), null_mut()) }.map(|receipt| receipt.length)
+}
+
 unsafe fn receive_message(fd: c_int, message: *mut msghdr, flags: c_int) -> Errno<usize> {
     // SAFETY: the header and all its buffers are valid, and it is not null once it has been read.
     unsafe {
@@ -313,7 +319,7 @@ unsafe fn look_up(
 
     let mut numeric = None;
     // SAFETY: the name is null or a string.
-    if let Some(name) = unsafe { read_text(name) }.filter(|_| allows_names) {
+    if allows_names && let Some(name) = unsafe { read_text(name) } {
         let Some(ip) = with_kernel(|kernel| kernel.resolve(&name, hints.ai_family)).flatten() else {
             return libc::EAI_NONAME;
         };
