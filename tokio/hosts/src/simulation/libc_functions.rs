@@ -46,6 +46,7 @@ macro_rules! functions {
             }
         )*
 
+        #[allow(non_snake_case, reason = "the names are those of C")]
         mod real {
             use super::super::RealFunction;
             use super::*;

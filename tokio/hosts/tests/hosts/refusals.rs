@@ -40,21 +40,36 @@ fn threads_runtimes_and_processes_are_refused() {
     assert_says(message.as_deref(), &["REFUSED  app calls `block_in_place`"]);
 }
 
+#[expect(unsafe_code, reason = "std calls none of these")]
+// SAFETY: the signatures are those of the C library.
+unsafe extern "C" {
+    safe fn _exit(status: i32) -> !;
+    safe fn _Exit(status: i32) -> !;
+    safe fn quick_exit(status: i32) -> !;
+}
+
 #[test]
 fn a_host_cannot_end_the_test_program_with_success() {
     const NAME: &str = "refusals::a_host_cannot_end_the_test_program_with_success";
-    if std::env::var_os("IS_CHILD").is_some() {
+    if std::env::var_os("EXIT_FUNCTION").is_some() {
         run_on_host(async || {
             _ = Command::new("true").exec();
-            std::process::exit(0)
+            match &*std::env::var("EXIT_FUNCTION")? {
+                "_exit" => _exit(0),
+                "_Exit" => _Exit(0),
+                "quick_exit" => quick_exit(0),
+                _ => std::process::exit(0),
+            }
         });
         return;
     }
 
-    let output =
-        Command::new(std::env::current_exe().unwrap()).arg(NAME).env("IS_CHILD", "1").output().unwrap();
-    assert_eq!(output.status.code(), Some(101));
-    assert_says(str::from_utf8(&output.stderr).ok(), &["REFUSED  app", "`exit(0)`", NAME]);
+    for function in ["exit", "_exit", "_Exit", "quick_exit"] {
+        let mut child = Command::new(std::env::current_exe().unwrap());
+        let output = child.arg(NAME).env("EXIT_FUNCTION", function).output().unwrap();
+        assert_eq!(output.status.code(), Some(101), "{function}");
+        assert_says(str::from_utf8(&output.stderr).ok(), &["REFUSED  app", "`exit(0)`", NAME]);
+    }
 }
 
 #[test]

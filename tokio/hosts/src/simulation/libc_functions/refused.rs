@@ -38,9 +38,17 @@ functions! {
         if is_in_host() => refuse(Refusal::Process);
     fn execve(path: Path, args: Opaque, env: Opaque) -> c_int,
         if is_in_host() => refuse(Refusal::Process);
+    fn execvpe(path: Path, args: Opaque, env: Opaque) -> c_int,
+        if is_in_host() => refuse(Refusal::Process);
+    fn fexecve(fd: c_int, args: Opaque, env: Opaque) -> c_int,
+        if is_in_host() => refuse(Refusal::Process);
     fn exit(status: c_int) -> !,
         if is_in_host() => refuse_exit(status);
     fn _exit(status: c_int) -> !,
+        if is_in_host() => refuse_exit(status);
+    fn _Exit(status: c_int) -> !,
+        if is_in_host() => refuse_exit(status);
+    fn quick_exit(status: c_int) -> !,
         if is_in_host() => refuse_exit(status);
     fn nanosleep(time: *const timespec, rest: *mut timespec) -> c_int,
         if is_in_host() => refuse_with(0, Refusal::Sleep);
