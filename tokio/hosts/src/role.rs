@@ -162,7 +162,7 @@ impl<S: 'static> Role<'_, S> {
     }
 
     /// Starts a host again a second after its `main` has returned an error, as a supervisor would.
-    /// After the faults it must run for at least a second.
+    /// A `main` that keeps failing within 30 s of its start, even after the faults, still fails the test.
     ///
     /// # Panics
     /// If these are [clients](crate::Sim::clients).

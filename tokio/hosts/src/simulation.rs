@@ -3,13 +3,14 @@
 //! | modules | |
 //! |---|---|
 //! | `search`, `saved`, `scenarios`, `probes` | the order of a test's runs, and its messages |
-//! | `machine`, `process`, `ending`, `run` | the node, and the tasks that call the closures of the test |
+//! | `machine`, `process`, `ending`, `exit`, `run` | the node, and the tasks that call the test's closures |
 //! | `workload`, `judge`, `packet`, `variant` | requests, verdicts, and the form of messages |
 //! | `libc_functions`, `current`, `kernel` | the way from a call of the C library to the sockets of its host |
 //! | `session`, `tally`, `refusal` | what all runs of a test share |
 
 mod current;
 mod ending;
+mod exit;
 mod judge;
 mod kernel;
 #[expect(unsafe_code, reason = "it defines functions of the C library")]

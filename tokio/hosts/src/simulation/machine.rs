@@ -17,19 +17,17 @@ use rumormill_tokio::internal::{HostRuntime, SocketHooks};
 
 use super::current::{HostScope, SharedKernel, adopt_thread, announce_thread, with_kernel};
 use super::ending::end_run;
+use super::exit::{Exit, RESTART_DELAY};
 use super::kernel::Kernel;
 use super::packet::Packet;
 use super::process::{Effect, Process};
 use super::refusal::Refusal;
 use super::run::{Config, Duty, Run};
 use super::session::Session;
-use super::workload::{Failure, FailureKind, Request, Response, Steps, Success};
+use super::workload::{Request, Response, Steps, Success};
 use crate::role::END_OF_RUN;
 use crate::{Error, Fault, NetworkFault};
 
-const RESTART_DELAY: Span = Span::from_secs(1);
-/// Time for which a `main` must run after a restart before its host counts as recovered.
-const MIN_UPTIME: Span = Span::from_secs(1);
 /// Time after which a host answers the final request although it has not ended its run.
 const REPORT_DELAY: Span = Span::from_secs(2);
 /// Even the smallest send buffer of Linux takes so many bytes at once, and libraries rely on that for their
@@ -57,8 +55,7 @@ pub(super) struct Machine {
     stack: SharedStack,
     /// `None` after `main` has failed.
     program: Option<Program>,
-    /// When and why `main` has last failed.
-    last_exit: Option<(Time, Failure)>,
+    last_exit: Option<Exit>,
     /// The final requests that have no answer yet.
     final_calls: Vec<Call>,
     /// When the host has last got a packet from itself, and how many at that instant.
@@ -70,6 +67,7 @@ struct Program {
     kernel: SharedKernel,
     runtime: HostRuntime,
     process: Rc<Process>,
+    started_at: Time,
     /// When [`Timer::Wake`] fires, on the monotonic clock.
     deadline: Option<Time>,
     is_ending: bool,
@@ -94,7 +92,7 @@ impl Program {
         drop(scope);
 
         lock(&kernel).finish_boot();
-        Program { kernel, runtime, process, deadline: None, is_ending: false }
+        Program { kernel, runtime, process, started_at: ctx.host_time(), deadline: None, is_ending: false }
     }
 
     /// Calls `spawn` inside the runtime, runs the tasks, and sets the timer for their next turn.
@@ -209,8 +207,8 @@ impl Machine {
     /// Ends the process after its `main` has failed. Its connections close as after a kill.
     fn exit(&mut self, error: &Error, ctx: &mut Context<'_, Self>) {
         ctx.note(format_args!("exits: {}", error.text));
-        self.last_exit = Some((ctx.host_time(), Failure::new(FailureKind::NoRecovery, "main", error)));
         let Some(program) = self.program.take() else { return };
+        self.last_exit = Some(Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref()));
         if program.process.role().restarts {
             self.run.tally.borrow_mut().restart_count += 1;
             ctx.set_timer(Timer::Restart, RESTART_DELAY);
@@ -275,10 +273,10 @@ impl Machine {
     }
 
     fn to_final_response(&self, me: NodeId, now: Time) -> Response {
-        if let Some((exited_at, failure)) = &self.last_exit
-            && now.since(*exited_at) < RESTART_DELAY + MIN_UPTIME
+        if let Some(exit) = &self.last_exit
+            && !exit.has_recovered(now)
         {
-            return Response::NotYet(failure.clone());
+            return Response::NotYet(exit.failure.clone());
         }
         if self.has_ended(me) {
             return Response::Ok(Success::default());

@@ -102,10 +102,30 @@ fn a_main_must_not_fail_unless_it_is_restarted() {
         sim.host("server", serve_while_connected).restart();
         add_caller(sim);
     });
-    assert_finds("crash-loop", &["`main` on server keeps failing", "no"], |sim| {
-        sim.host::<()>("server", async || Err("no".into())).restart();
-        sim.host("app", idle).eventually(async |()| Ok(()));
+}
+
+/// Adds a host whose `main` fails so often, after these two uptimes in turn.
+fn add_failing_server(sim: &mut Sim, failure_count: usize, uptime_seconds: [u32; 2]) {
+    let start_count = Cell::new(0);
+    let server = sim.host("server", async move || {
+        start_count.update(|count| count + 1);
+        sleep(uptime_seconds[start_count.get() % 2] * SECOND).await;
+        if start_count.get() <= failure_count { Err("out of luck".into()) } else { Ok(()) }
     });
+    server.restart();
+    sim.host("app", idle).step("nothing", async |(), _| Ok(()));
+}
+
+#[test]
+fn a_crash_loop_fails_at_any_pace_but_a_few_restarts_pass() {
+    for seconds in [[0, 0], [3, 3], [0, 20], [29, 29]] {
+        let test = Test::new("crash-loop", move |sim| add_failing_server(sim, usize::MAX, seconds));
+        let problem = find_problem(test, Budget::Cases(MAX_CASES));
+        assert_says(problem.as_deref(), &["`main` on server keeps failing", "out of luck"]);
+
+        let test = new_test("two-restarts", move |sim| add_failing_server(sim, 2, seconds));
+        assert_eq!(check(test, PASSING_CASES), None, "{seconds:?}");
+    }
 }
 
 #[test]
