@@ -41,6 +41,8 @@ pub(super) async fn end_run(process: Rc<Process>) {
     for step in &process.role().steps {
         wait_until(|| run.duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
         repeat_until_ok(&process, step).await;
+        // Within one instant, a diagram would draw the beginning of the next step before the end of this one.
+        tokio::time::sleep(MIN_PAUSE).await;
     }
     duty.set(Duty::Nothing);
 }

@@ -18,7 +18,9 @@ use tokio::sync::{Mutex, MutexGuard, SetOnce};
 use super::judge::to_problem;
 use super::packet::Packet;
 use super::run::Run;
-use super::workload::{Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Request, Response, Success};
+use super::workload::{
+    Event, Execution, Failure, FailureKind, REQUEST_TIMEOUT, Reading, Request, Response, Success,
+};
 use crate::role::{Action, RoleKind, RolePlan, State};
 use crate::{Error, Result, Step};
 
@@ -185,7 +187,12 @@ impl Process {
         self.limit_time(action.place, (action.body)(state, &step)).await?;
 
         let execution = Execution { id, began, ended: self.run.take_position() };
-        Ok(Success { execution: step.has_used_registers().then_some(execution), read: step.into_reads() })
+        let mut success =
+            Success { execution: step.has_used_registers().then_some(execution), ..Success::default() };
+        for (key, value) in step.into_reads() {
+            success.read.insert(key, value.map_or(Reading::Nothing, Reading::Value));
+        }
+        Ok(success)
     }
 
     /// Tells the judge of a success for which no request waits.
@@ -250,7 +257,7 @@ impl Process {
             Ok(success) => {
                 tally.counts_of(self.role().name, name).successes += 1;
                 tally.read_count += success.read.len() as u64;
-                tally.hit_count += success.read.values().flatten().count() as u64;
+                tally.hit_count += success.read.values().filter(|it| **it != Reading::Nothing).count() as u64;
                 if self.run.now.get() >= deadline {
                     self.announce_success(&success);
                 }

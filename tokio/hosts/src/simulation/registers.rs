@@ -12,7 +12,7 @@ use rumormill_core::prelude::*;
 use rumormill_core::workload::lin_kv::{LinKv, Request, Response};
 use rumormill_core::workload::{Entry, HistoryIndex, Reason};
 
-use super::workload::{Event, Events, Execution, History, Success, find_success};
+use super::workload::{Event, Events, Execution, History, Reading, Success, find_success};
 
 pub(super) fn judge_registers(history: &History, events: &Events, context: &RunContext<'_>) -> Judged<()> {
     let mut calls = list_calls(history, events);
@@ -71,8 +71,8 @@ fn list_calls(history: &History, events: &Events) -> Vec<(u64, EntryOf<LinKv>)> 
         for (key, value) in &success.read {
             let missing = Rejection { code: ErrorCode::KeyDoesNotExist, text: String::new() };
             let outcome = match value {
-                Some(value) => Outcome::Ok(Response::ReadOk { value: to_value(value) }),
-                None => Outcome::Fail(Reason::Rejected(missing)),
+                Reading::Value(value) => Outcome::Ok(Response::ReadOk { value: to_value(value) }),
+                Reading::Nothing => Outcome::Fail(Reason::Rejected(missing)),
             };
             calls.push((id, to_entry(node, (began, ended), Request::Read { key: to_value(key) }, outcome)));
         }

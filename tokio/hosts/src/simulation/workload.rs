@@ -72,6 +72,7 @@ pub(super) enum Response {
     /// The step has not begun, because its host was busy or had no process.
     Skipped,
     /// The host has not ended its run, for this reason.
+    #[serde(rename = "stuck")]
     NotYet(Failure),
     /// The host waits for another one.
     Waiting,
@@ -95,10 +96,19 @@ pub(super) enum Event {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Success {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) read: BTreeMap<String, Option<u64>>,
+    pub(super) read: BTreeMap<String, Reading>,
     /// `None` if it has used no register.
     #[serde(skip)]
     pub(super) execution: Option<Execution>,
+}
+
+/// What a step has read from a register. It is no `Option`, because diagrams leave out a `null`.
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Reading {
+    Nothing,
+    #[serde(untagged)]
+    Value(u64),
 }
 
 /// The simulator requires that a response has the same hash after it was written as JSON and read again.
@@ -120,21 +130,33 @@ pub(super) struct Execution {
     pub(super) ended: HistoryIndex,
 }
 
-/// What has gone wrong in a closure of the test.
-#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
+/// What has gone wrong in a closure of the test. Diagrams show only its name and its error.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Failure {
     /// The name of the closure, such as "main".
+    #[serde(rename = "in")]
     pub(super) action: String,
-    pub(super) kind: FailureKind,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(super) error: String,
+    #[serde(skip)]
+    pub(super) kind: FailureKind,
+    #[serde(skip)]
     pub(super) place: String,
     /// The id of its request, if it has one.
+    #[serde(skip)]
     pub(super) id: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+/// As for [`Success`], the hash has only what is written as JSON.
+impl Hash for Failure {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (&self.action, &self.error).hash(hasher);
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum FailureKind {
+    #[default]
     Error,
     /// An error or an unknown outcome in a run without faults.
     CalmError,
@@ -226,15 +248,17 @@ impl Workload for Steps {
 
     fn describe_request(request: &Request) -> Option<String> {
         let Request { step, id } = request;
-        Some(if *step == END_OF_RUN { END_OF_RUN.to_owned() } else { format!("{step} {id}") })
+        Some(if *step == END_OF_RUN { END_OF_RUN.to_owned() } else { format!("{step} id {id}") })
     }
 
     fn describe_response(response: &Response) -> Option<String> {
         Some(match response {
             Response::Ok(Success { read, .. }) if read.is_empty() => "ok".to_owned(),
             Response::Ok(Success { read, .. }) => {
-                let texts =
-                    read.values().map(|value| value.map_or("nothing".to_owned(), |it| it.to_string()));
+                let texts = read.values().map(|reading| match reading {
+                    Reading::Nothing => "nothing".to_owned(),
+                    Reading::Value(value) => value.to_string(),
+                });
                 texts.collect::<Vec<_>>().join(", ")
             }
             Response::Failed { error } => error.clone(),

@@ -18,7 +18,7 @@ fn a_failure_is_drawn_and_saved_and_fails_the_test_until_it_is_fixed() {
         Some(&message),
         &["FAIL", " db ", "store.rs", "saved   ", "host-failures/saved/run_", "run this test again"],
     );
-    for foreign in ["cargo run", "assert_fixed", "Machine", "`settle`", "nemesis"] {
+    for foreign in ["cargo run", "assert_fixed", "Machine", "`settle`", "nemesis", "read {}"] {
         assert!(!message.contains(foreign), "{message}");
     }
 
