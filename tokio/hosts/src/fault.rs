@@ -37,7 +37,7 @@ pub enum NetworkFault {
     Flaky,
     /// Packets are delayed, and overtake each other.
     Slow,
-    /// Both ends of a TCP connection get a reset.
+    /// One end of a TCP connection resets it. The other end notices that unless the packet is lost.
     Reset,
     /// On a TCP connection, a read, or a write of more than 2 KiB, takes only a part of the bytes.
     Split,

@@ -25,6 +25,7 @@
 //!     sim.host("server", echo).with_faults([Fault::Kill]);
 //!     sim.clients("app", 2, async |_| TcpStream::connect("server:7").await.or_unknown())
 //!         .reconnect()
+//!         .timeout(std::time::Duration::from_secs(1))
 //!         .step("ask", async |stream, step| {
 //!             stream.write_u64(step.id()).await.or_unknown()?;
 //!             assert_eq!(stream.read_u64().await.or_unknown()?, step.id());

@@ -103,9 +103,10 @@ pub(super) fn to_problem(node: NodeId, failure: &Failure) -> Problem {
             "{subject} ({place}) does not return, so its steps and checks cannot run. If it serves forever, \
              let it spawn that work"
         ),
-        FailureKind::Hang => {
-            format!("{subject} ({place}) does not return. Look for a wait without a timeout")
-        }
+        FailureKind::Hang => format!(
+            "{subject} ({place}) does not return. Look for a wait without a timeout. If this code leaves \
+             timeouts to its caller, add `.timeout(time)`"
+        ),
         FailureKind::NoRecovery => format!("{subject} keeps failing at {place}: {error}"),
         FailureKind::BrokenClient => format!(
             "{subject} keeps failing at {place}: {error}. If this client is not meant to recover by itself, add \

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use futures_util::StreamExt as _;
+use hyper::server::conn::http1;
+use hyper_util::rt::TokioIo;
 use redis::AsyncCommands as _;
 use rumormill_hosts::internal::digest_runs;
 use rumormill_hosts::{Budget, Fault, OrUnknown as _, Result, Sim, Test, address};
 use tarpc::serde_transport::tcp;
 use tarpc::server::{BaseChannel, Channel as _};
 use tarpc::tokio_serde::formats::Json;
+use todc_net::register::AtomicRegister;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -55,16 +58,18 @@ fn reqwest_axum_redis_and_mini_redis() {
                 .await?)
         });
         sim.host("api", serve_api).with_faults([Fault::Kill]);
-        sim.clients("user", 2, async |_| Ok(reqwest::Client::builder().no_proxy().build()?))
-            .step("put", async |http, step| {
-                let request = http.put("http://api/k").body(step.register("k").begin_write().to_string());
-                request.send().await.or_unknown()?.error_for_status().map(drop).or_unknown()
-            })
-            .step("get", async |http, step| {
-                let text = async { http.get("http://api/k").send().await?.error_for_status()?.text().await };
-                step.register("k").record_read(text.await.or_unknown()?.parse().ok());
-                Ok(())
-            });
+        sim.clients("user", 2, async |_| {
+            Ok(reqwest::Client::builder().no_proxy().timeout(TIMEOUT).build()?)
+        })
+        .step("put", async |http, step| {
+            let request = http.put("http://api/k").body(step.register("k").begin_write().to_string());
+            request.send().await.or_unknown()?.error_for_status().map(drop).or_unknown()
+        })
+        .step("get", async |http, step| {
+            let text = async { http.get("http://api/k").send().await?.error_for_status()?.text().await };
+            step.register("k").record_read(text.await.or_unknown()?.parse().ok());
+            Ok(())
+        });
     });
 }
 
@@ -202,7 +207,7 @@ fn tokio_rustls() {
             let stream = TcpStream::connect("server:443").await.or_unknown()?;
             TlsConnector::from(Arc::new(config)).connect("server".try_into()?, stream).await.or_unknown()
         };
-        sim.clients("app", 1, connect).reconnect().step("echo", async |stream, step| {
+        sim.clients("app", 1, connect).reconnect().timeout(TIMEOUT).step("echo", async |stream, step| {
             stream.write_u64(step.id()).await.or_unknown()?;
             stream.flush().await.or_unknown()?;
             assert_eq!(stream.read_u64().await.or_unknown()?, step.id());
@@ -243,6 +248,35 @@ fn quinn() {
             writer.write_u64(step.id()).await.or_unknown()?;
             assert_eq!(reader.read_u64().await.or_unknown()?, step.id());
             Ok(())
+        });
+    });
+}
+
+async fn start_replica(index: usize) -> Result<AtomicRegister<Option<u64>>> {
+    let peers = (0..3).filter(|peer| *peer != index).map(|peer| format!("http://replica{peer}:80").parse());
+    let register = AtomicRegister::new(peers.collect::<Result<_, _>>()?);
+
+    let listener = TcpListener::bind("0.0.0.0:80").await?;
+    let service = register.clone();
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service.clone()));
+        }
+    });
+    Ok(register)
+}
+
+/// Its algorithm is for a single writer.
+#[test]
+fn todc() {
+    assert_repeats("todc", |sim| {
+        sim.hosts("replica", 3, start_replica).timeout(TIMEOUT).step("call", async |register, step| {
+            if step.host_index() == 0 {
+                register.write(Some(step.register("k").begin_write())).await.or_unknown()
+            } else {
+                step.register("k").record_read(register.read().await.or_unknown()?);
+                Ok(())
+            }
         });
     });
 }
