@@ -47,13 +47,16 @@ impl SharedFolder {
         cargo
     }
 
-    /// Writes a crate, and checks that it is formatted, passes its tests and runs its scenario.
-    fn assert_crate_works(&self, name: &str, options: &[&str]) {
+    fn write_crate(&self, name: &str, options: &[&str]) {
         _ = std::fs::remove_dir_all(self.path.join(name));
         run_checked(
             fixed_command(program()).current_dir(&self.path).args(["new", "--crate", name]).args(options),
         );
+    }
 
+    /// Writes a crate, and checks that it is formatted, passes its tests and runs its scenario.
+    fn assert_crate_works(&self, name: &str, options: &[&str]) {
+        self.write_crate(name, options);
         run_checked(self.cargo(name).args(["fmt", "--all", "--check"]));
         run_checked(self.cargo(name).arg("test"));
 
@@ -75,7 +78,7 @@ impl SharedFolder {
         run_checked(self.cargo(name).args(["run", "--", "run", "storm.json"]));
     }
 
-    /// Follows the [`REMEDY`], and builds the crate's program again.
+    /// Follows the [`REMEDY`], and builds the crate's program.
     fn build_with_all_commands(&self, name: &str) {
         let path = self.path.join(name).join("Cargo.toml");
         let manifest = std::fs::read_to_string(&path).unwrap();
@@ -86,7 +89,7 @@ impl SharedFolder {
 
 #[test]
 fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
-    if skip_without(&["cargo", "rustfmt", "python3", TRACING]) {
+    if skip_without(&["cargo", "rustfmt"]) {
         return;
     }
 
@@ -102,7 +105,19 @@ fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
 
     assert_help_names_the_remedy(&unoptimised);
     assert_errors_name_the_remedy(&unoptimised);
+}
+
+#[test]
+fn the_template_gets_all_commands_with_the_advised_feature() {
+    if skip_without(&["cargo", "python3", TRACING]) {
+        return;
+    }
+
+    let folder = SharedFolder::lock();
+    folder.write_crate("my-node", &[]);
     folder.build_with_all_commands("my-node");
+
+    let unoptimised = folder.target().join("debug/my-node");
     assert!(!run_checked(fixed_command(&unoptimised).arg("--help")).contains(REMEDY));
 
     // Here each build also runs inside the simulation, as the HTTP client.
