@@ -192,6 +192,10 @@ impl<'a> SavedFailure<'a> {
         }
 
         match neighbours.explain_untested() {
+            // The usual text advises an option of `regress`, which a test does not have.
+            Some(_) if *verdict == TrialVerdict::Pass => {
+                Outcome::Untested("its requests have too many steps to try its faults at each".to_owned())
+            }
             Some(reason) => Outcome::Untested(reason.to_owned()),
             None => to_pass(protocol, document, scenario, summary),
         }
