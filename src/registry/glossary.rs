@@ -143,7 +143,7 @@ impl<T: Clone + PartialEq> Written<T> {
         for (section, names) in shared {
             _ = write!(
                 page,
-                "\nThe section \"{section}\" above explains the following, which apply here, too: {}.\n",
+                "\nThese names mean the same as in the section \"{section}\" above: {}.\n",
                 names.join(", ")
             );
         }

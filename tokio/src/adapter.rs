@@ -51,7 +51,7 @@ pub struct Async<A: AsyncNode> {
     question_count: u64,
     /// The peers whose streams have been reported as outdated.
     outdated_peers: BTreeSet<NodeId>,
-    /// These two are empty between handlers, and are kept so that those do not allocate.
+    /// Two buffers that are empty between handlers, and are reused to avoid allocations.
     effects: Vec<Effect<A>>,
     woken: Vec<Waker>,
 }

@@ -161,8 +161,9 @@ enum LogAccess<S: Store> {
 }
 
 impl<S: Store> Node for Logger<S> {
-    const ABOUT: &'static str = "all transactions are in one log in lin-kv; one node appends for all nodes, and if it does not \
-                                 answer, the others append their own transactions";
+    const ABOUT: &'static str = "the nodes keep all transactions in one log, which is stored in the \
+        key-value service lin-kv. A leader adds the transactions of all nodes to that log. If it does not \
+        answer, each node adds its own";
     type Config = Config;
     type Workload = Txn<S>;
     type Message = Message<S>;

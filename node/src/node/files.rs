@@ -26,7 +26,7 @@ pub const PREVENTED: &str = "ECANCELED";
 
 /// Whether a node has files, and what a power loss may leave of them. See [`Node::FILES`].
 ///
-/// All but [`NONE`](Files::NONE) needs the feature `fs` of `rumormill-node`.
+/// Every value except [`NONE`](Files::NONE) needs the feature `fs` of `rumormill-node`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Files(pub(super) Option<Settings>);

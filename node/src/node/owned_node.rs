@@ -1,4 +1,4 @@
-//! Keeps a node with its files, and its destructor from aborting a process that is already panicking.
+//! Owns a node and its files, and keeps its destructor from aborting a process that is already panicking.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};

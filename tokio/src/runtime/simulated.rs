@@ -290,7 +290,7 @@ fn probe_tokio() -> Option<u64> {
     });
 
     let is_clock_held = runtime.poll_tasks(POLLS_PER_MILLISECOND, &mut || {}) == Some(SLEEP);
-    budget.try_recv().ok().filter(|_| is_clock_held)
+    if is_clock_held { budget.try_recv().ok() } else { None }
 }
 
 fn describe_busy_task(shared: &Shared, busy_milliseconds: u32) -> String {

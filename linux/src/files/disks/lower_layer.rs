@@ -359,8 +359,10 @@ impl Disk {
     /// Returns the number of names that a file of the disk has for the program.
     pub(super) fn count_names(&self, file: Inode, real: &Metadata) -> u64 {
         let names = real.nlink().saturating_sub(self.volume.has_file(file).into());
-        let shared = self.lower().shared.get(&file).filter(|_| real.is_file());
-        shared.map_or(names, |shared| (names + shared.unrevealed_names).saturating_sub(1))
+        match self.lower().shared.get(&file) {
+            Some(shared) if real.is_file() => (names + shared.unrevealed_names).saturating_sub(1),
+            Some(_) | None => names,
+        }
     }
 
     /// Returns whether a file has lost its last name.

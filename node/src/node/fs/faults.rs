@@ -48,7 +48,7 @@ pub struct LackOfSpace {
 
 impl FailingSyncs {
     /// Returns whether the next sync fails.
-    pub(super) fn strike(&mut self) -> bool {
+    pub(super) fn decide_failure(&mut self) -> bool {
         let is_spared = |paths: &RarePathSwitch| paths.decide(SPARED_SYNC, self.now, &mut || self.handler);
         let fails = !self.rare_paths.as_ref().is_some_and(is_spared);
         self.has_hit |= fails;

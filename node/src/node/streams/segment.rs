@@ -91,7 +91,7 @@ impl Segment {
         Segment { packet, is_handled: false }
     }
 
-    /// Returns the packet if it belongs to UDP. A stack must not get such a one.
+    /// Returns the packet if it is a UDP packet, which must not be passed to a stack.
     pub fn as_datagram(&self) -> Option<&Packet> {
         Some(&self.packet).filter(|packet| packet.is_datagram() || packet.kind == PacketType::Unreachable)
     }

@@ -23,7 +23,7 @@ const SHORT_SHARE: u64 = 4;
 pub struct Disturbance {
     context: DetachedContext,
     rng: Stream,
-    /// A write is not cut within so many bytes.
+    /// Minimum length of a shortened write, in bytes.
     pub whole_write_bytes: usize,
 }
 

@@ -33,7 +33,7 @@ const DEPOSAL_SHARE: f64 = 0.3;
 /// The share of the usual walks in which clocks jump, if the scenario allows that and nodes read them.
 const CLOCK_JUMP_SHARE: f64 = 0.15;
 
-/// The share of the usual walks that only load their nodes and restart them, if these have files.
+/// The share of the usual walks that only load their nodes and restart them, once a node has used a file.
 const STEADY_SHARE: f64 = 0.4;
 
 /// The most requests of a small walk.

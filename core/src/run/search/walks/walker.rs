@@ -439,7 +439,7 @@ impl Course<'_> {
         }
         let mut chosen = self.draw_move(stream);
         let mut targets = self.draw_targets(cue, stream);
-        // Only a restart gains from the exact moment between two calls on files.
+        // A restart is the only fault for which the moment between two calls on files matters.
         if let Cue::Step { step, .. } = cue
             && step.uses_files
             && stream.below(2) == 0

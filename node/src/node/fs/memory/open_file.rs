@@ -88,15 +88,15 @@ impl OpenFile {
 
         // A retry has nothing to write, so it succeeds although the data is not on the disk.
         let is_retry = view.usage(inode).has_dropped_writes;
-        if !is_retry && view.faults.syncs.as_mut().is_some_and(FailingSyncs::strike) {
+        if !is_retry && view.faults.syncs.as_mut().is_some_and(FailingSyncs::decide_failure) {
             view.usage(inode).failure_count += 1;
             view.has_met_fault = true;
             view.usage(inode).has_dropped_writes = !is_folder;
         }
 
         let failure_count = view.usage(inode).failure_count;
-        let has_news = self.seen_failures.swap(failure_count, Relaxed) < failure_count;
-        let outcome = if has_news { SyncOutcome::Failed } else { SyncOutcome::Durable };
+        let has_unreported_failure = self.seen_failures.swap(failure_count, Relaxed) < failure_count;
+        let outcome = if has_unreported_failure { SyncOutcome::Failed } else { SyncOutcome::Durable };
 
         view.begun_syncs += 1;
         let name = if is_folder { FileCall::SyncFolder } else { FileCall::Sync };
