@@ -38,13 +38,24 @@ pub(super) async fn end_run(process: Rc<Process>) {
         duty.set(Duty::Steps);
     }
 
+    // A success proves no recovery if it makes a host fail, so the steps are repeated until none does.
+    loop {
+        let restart_count = run.tally.borrow().restart_count;
+        take_each_step(&process).await;
+        if run.tally.borrow().restart_count == restart_count {
+            break;
+        }
+    }
+    duty.set(Duty::Nothing);
+}
+
+async fn take_each_step(process: &Rc<Process>) {
     for step in &process.role().steps {
-        wait_until(|| run.duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
-        repeat_until_ok(&process, step).await;
+        wait_until(|| process.run.duties.iter().all(|duty| duty.get() != Duty::Checks)).await;
+        repeat_until_ok(process, step).await;
         // Within one instant, a diagram would draw the beginning of the next step before the end of this one.
         tokio::time::sleep(MIN_PAUSE).await;
     }
-    duty.set(Duty::Nothing);
 }
 
 /// Polls a condition, because no host can wake another.

@@ -1,4 +1,4 @@
-//! When a host whose `main` has failed counts as recovered.
+//! The rule for when a host whose `main` has failed counts as recovered.
 //!
 //! A program in a crash loop is up for some of the time, so being up proves nothing. It must clearly outlast
 //! its previous processes.

@@ -9,7 +9,7 @@ use rumormill_hosts::internal::find_problem;
 use rumormill_hosts::{Budget, Fault, NetworkFault, OrUnknown as _, Result, Sim, Test, address};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{Instant, sleep};
 
 use crate::store::{Bug, add_clients, add_idle_clients, add_store, serve};
@@ -86,7 +86,7 @@ async fn serve_while_connected() -> Result {
 fn add_caller(sim: &mut Sim) {
     sim.host("peer", echo);
     let connect = async |_| TcpStream::connect(address("server:7")).await.or_unknown();
-    sim.clients("app", 1, connect).reconnect().step("ask", async |stream, _| {
+    sim.clients("app", 1, connect).reconnect().timeout(SECOND).step("ask", async |stream, _| {
         stream.write_u8(1).await.or_unknown()?;
         stream.read_u8().await.map(drop).or_unknown()
     });
@@ -126,6 +126,25 @@ fn a_crash_loop_fails_at_any_pace_but_a_few_restarts_pass() {
         let test = new_test("two-restarts", move |sim| add_failing_server(sim, 2, seconds));
         assert_eq!(check(test, PASSING_CASES), None, "{seconds:?}");
     }
+}
+
+#[test]
+fn a_server_that_fails_after_each_request_does_not_recover() {
+    assert_finds("one-request", &["`main` on server keeps failing", "damaged"], |sim| {
+        let has_started = Cell::new(false);
+        let server = sim.host("server", async move || {
+            if !has_started.replace(true) {
+                return echo().await;
+            }
+
+            let (mut stream, _) = TcpListener::bind("0.0.0.0:7").await?.accept().await?;
+            let byte = stream.read_u8().await?;
+            stream.write_u8(byte).await?;
+            Err("damaged".into())
+        });
+        server.with_faults([Fault::Kill]).restart();
+        add_caller(sim);
+    });
 }
 
 #[test]
