@@ -1,6 +1,7 @@
 //! The words for what cannot be simulated, and for mistakes in a test that look like failures of its code.
 
 use std::backtrace::Backtrace;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::panic::Location;
 
@@ -8,6 +9,8 @@ use rumormill_core::text::printable;
 
 /// Maximum number of functions that a refusal names.
 const MAX_CALLERS: usize = 10;
+/// The same for each crate, so that the innermost libraries leave room for the one that the user has chosen.
+const MAX_CALLERS_PER_CRATE: usize = 2;
 
 const TRACER: &str = "test the whole program under rumormill's tracer: see docs/guides/servers.md";
 const RUSTIX: &str = "If a dependency uses rustix, which bypasses the C library, add `--cfg rustix_use_libc` \
@@ -113,6 +116,13 @@ pub(super) fn list_callers() -> Vec<String> {
     }
 
     callers.dedup();
+    let mut counts = BTreeMap::new();
+    callers.retain(|caller| {
+        let crate_name = caller.trim_start_matches(['<', '&']).split("::").next().map(str::to_owned);
+        let count = counts.entry(crate_name).or_insert(0);
+        *count += 1;
+        *count <= MAX_CALLERS_PER_CRATE
+    });
     callers.truncate(MAX_CALLERS);
     callers
 }
