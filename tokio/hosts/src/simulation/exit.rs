@@ -22,6 +22,8 @@ const STABLE_UPTIME: Span = Span::from_secs(30);
 /// A failure of `main`.
 pub(super) struct Exit {
     pub(super) failure: Failure,
+    /// Whether the process has ended soon enough to belong to a crash loop.
+    pub(super) is_early: bool,
     at: Time,
     required_uptime: Span,
 }
@@ -29,12 +31,14 @@ pub(super) struct Exit {
 impl Exit {
     pub(super) fn new(error: &Error, lifetime: Range<Time>, previous: Option<&Exit>) -> Exit {
         let uptime = lifetime.end.since(lifetime.start);
+        let is_early = uptime < STABLE_UPTIME;
         let so_far = previous.map_or(MIN_UPTIME, |exit| exit.required_uptime);
         let required_uptime =
-            if uptime < STABLE_UPTIME { (uptime + uptime).clamp(so_far, STABLE_UPTIME) } else { MIN_UPTIME };
+            if is_early { (uptime + uptime).clamp(so_far, STABLE_UPTIME) } else { MIN_UPTIME };
 
         Exit {
             failure: Failure::new(FailureKind::NoRecovery, "main", error),
+            is_early,
             at: lifetime.end,
             required_uptime,
         }

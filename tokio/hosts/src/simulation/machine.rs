@@ -208,7 +208,10 @@ impl Machine {
     fn exit(&mut self, error: &Error, ctx: &mut Context<'_, Self>) {
         ctx.note(format_args!("exits: {}", error.text));
         let Some(program) = self.program.take() else { return };
-        self.last_exit = Some(Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref()));
+        let exit = Exit::new(error, program.started_at..ctx.host_time(), self.last_exit.as_ref());
+        self.run.early_exit_count.update(|count| count + u64::from(exit.is_early));
+        self.last_exit = Some(exit);
+
         if program.process.role().restarts {
             self.run.tally.borrow_mut().restart_count += 1;
             ctx.set_timer(Timer::Restart, RESTART_DELAY);

@@ -75,6 +75,8 @@ pub(super) struct Run {
     pub(super) used_ids: RefCell<BTreeSet<u64>>,
     /// The steps of all hosts that have not returned.
     pub(super) open_step_count: Cell<usize>,
+    /// The failures of a `main` that may belong to a crash loop.
+    pub(super) early_exit_count: Cell<u64>,
     pub(super) is_ending: Cell<bool>,
     pub(super) duties: Vec<Cell<Duty>>,
     /// The time of the current handler.
@@ -106,6 +108,7 @@ impl Run {
             tally: RefCell::default(),
             used_ids: RefCell::default(),
             open_step_count: Cell::new(0),
+            early_exit_count: Cell::new(0),
             is_ending: Cell::new(false),
             duties,
             now: Cell::new(Time::ZERO),

@@ -5,7 +5,7 @@ use std::future::pending;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use rumormill_hosts::internal::find_problem;
+use rumormill_hosts::internal::{find_problem, run_calmly};
 use rumormill_hosts::{Budget, Fault, NetworkFault, OrUnknown as _, Result, Sim, Test, address};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -145,6 +145,21 @@ fn a_server_that_fails_after_each_request_does_not_recover() {
         server.with_faults([Fault::Kill]).restart();
         add_caller(sim);
     });
+}
+
+#[test]
+fn rare_restarts_do_not_keep_slow_steps_from_ending() {
+    let test = Test::new("rare-restarts", |sim| {
+        add_failing_server(sim, usize::MAX, [31, 31]);
+        sim.host("poller", async || Ok(Instant::now())).step("poll", async |started_at, _| {
+            // Only the final steps are slow.
+            if started_at.elapsed() > 5 * SECOND {
+                sleep(33 * SECOND).await;
+            }
+            Ok(())
+        });
+    });
+    assert_eq!(run_calmly(test), None);
 }
 
 #[test]
