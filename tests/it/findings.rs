@@ -1,9 +1,17 @@
 //! What follows failing runs: one entry for each bug, its smallest run, and only warnings that help.
 
 use serde_json::{Value, json};
-use support::{CommandOutput, TRACING, Workspace, assert_says, example, fixed_command, skip_without};
+use support::{
+    CommandOutput, TRACING, Workspace, assert_says, choose_size, example, fixed_command, skip_without,
+};
 
-const HUNT: &str = "hunt -w echo --node-count 2 --nemesis partition,pause --seeds 0..12 --jobs 1";
+/// Returns the command of a hunt. Its later seeds fail by late messages, which take long to shrink.
+fn hunt_with(options: &str) -> String {
+    let seed_count = choose_size(10, 12, 12);
+    format!(
+        "hunt -w echo --node-count 2 --nemesis partition,pause --seeds 0..{seed_count} --jobs 1 {options}"
+    )
+}
 
 fn run_in(workspace: &Workspace, line: &str) -> CommandOutput {
     let mut command = fixed_command(example("odd_nodes"));
@@ -17,7 +25,7 @@ fn read_json(workspace: &Workspace, file: &str) -> Value {
 #[test]
 fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
     let workspace = Workspace::new();
-    let output = run_in(&workspace, &format!("{HUNT} -p brittle --out out --junit junit.xml"));
+    let output = run_in(&workspace, &hunt_with("-p brittle --out out --junit junit.xml"));
     assert_says(&output, 1, &["1 failure in", "also with"]);
     assert_eq!(output.stderr.matches("found in seed").count(), 1, "{output:?}");
 
@@ -35,7 +43,7 @@ fn one_place_of_a_panic_is_one_failure_and_each_way_to_it_is_saved() {
 #[test]
 fn two_places_are_two_failures_although_their_messages_are_equal() {
     let workspace = Workspace::new();
-    let output = run_in(&workspace, &format!("{HUNT} -p brittle:bug=TwoPlaces --out out"));
+    let output = run_in(&workspace, &hunt_with("-p brittle:bug=TwoPlaces --out out"));
     assert_says(&output, 1, &["2 different failures"]);
 
     for way in read_json(&workspace, "out/hunt.json")["failures"].as_array().unwrap() {
@@ -403,7 +411,7 @@ fn the_crash_of_a_client_has_its_place() {
 #[test]
 fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
     let workspace = Workspace::new();
-    run_in(&workspace, &format!("{HUNT} -p brittle --fail-fast --budget 0s --out out"));
+    run_in(&workspace, &hunt_with("-p brittle --fail-fast --budget 0s --out out"));
     let mut stored = read_json(&workspace, "out/hunt.json");
     let template = stored["failures"][0].clone();
 
@@ -434,7 +442,7 @@ fn stored_findings_are_grouped_by_their_symptom_with_the_smallest_first() {
 #[test]
 fn a_crash_that_was_stored_without_its_place_joins_one_entry_in_any_order() {
     let workspace = Workspace::new();
-    run_in(&workspace, &format!("{HUNT} -p brittle --fail-fast --budget 0s --out out"));
+    run_in(&workspace, &hunt_with("-p brittle --fail-fast --budget 0s --out out"));
     let mut stored = read_json(&workspace, "out/hunt.json");
 
     let mut findings = Vec::new();

@@ -103,6 +103,14 @@ pub(crate) struct Walk {
     last_file_user: Option<NodeId>,
 }
 
+/// The scenario of a batch with its load drawn. Walks share it, as drawing can take longer than a walk.
+struct DrawnBase {
+    /// The explicit scenario, without the drawn requests.
+    scenario: Scenario,
+    storm_end: Option<Time>,
+    drawn_requests: Option<Vec<ExplicitOperation>>,
+}
+
 /// What a short settling has shown about a walk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Screening {
@@ -259,6 +267,17 @@ impl Walks {
     }
 }
 
+impl DrawnBase {
+    fn new(protocol: &dyn Protocol, base: &Scenario) -> DrawnBase {
+        let mut scenario = explicit_without_run(protocol, base);
+        let drawn_requests = match base.operations {
+            Some(_) => None,
+            None => Some(scenario.operations.take().unwrap_or_default()),
+        };
+        DrawnBase { scenario, storm_end: storm_end(base), drawn_requests }
+    }
+}
+
 impl Walk {
     /// Returns the number of its faults and late messages.
     fn count_faults(&self) -> usize {
@@ -284,8 +303,13 @@ impl Walk {
 
     /// Returns the scenario that has the same events as this walk of `base`, and then goes on without faults.
     pub(crate) fn to_scenario(&self, protocol: &dyn Protocol, base: &Scenario) -> Scenario {
-        let mut scenario = explicit_without_run(protocol, base);
-        if storm_end(base) != Some(self.storm_end) {
+        self.add_to(&DrawnBase::new(protocol, base))
+    }
+
+    /// Returns the scenario of `base` with the faults, late messages and requests of this walk.
+    fn add_to(&self, base: &DrawnBase) -> Scenario {
+        let mut scenario = base.scenario.clone();
+        if base.storm_end != Some(self.storm_end) {
             set_storm_end(&mut scenario, self.storm_end);
         }
         if self.is_stretched {
@@ -300,8 +324,7 @@ impl Walk {
         }
 
         // Listed requests stay as they are. Of drawn ones, the walk has sent only some, at its own times.
-        if base.operations.is_none() {
-            let drawn = scenario.operations.take().unwrap_or_default();
+        if let Some(drawn) = &base.drawn_requests {
             let to_operation =
                 |&(at, index): &(Time, usize)| ExplicitOperation { at, ..drawn[index].clone() };
             scenario.operations = Some(self.requests.iter().map(to_operation).collect());

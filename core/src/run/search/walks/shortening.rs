@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use super::rarity::Rarity;
 use super::walker::{Cue, Guide, Recipe, Turn, TurnLength};
-use super::{Walker, Walks};
+use super::{DrawnBase, Walker, Walks};
 use crate::base::rng::Stream;
 use crate::run::judging::Summary;
 use crate::run::judging::summary::identify_failure;
@@ -65,6 +65,7 @@ impl FailingWalk {
     pub fn shorten(&self, protocol: &dyn Protocol, keep_going: &dyn Fn() -> bool) -> Option<Scenario> {
         let base = &self.walks.scenario;
         let mut runs = protocol.trials(base);
+        let drawn_base = DrawnBase::new(protocol, base);
         // A walker draws its first requests and its turns from the streams 1 and 2 of this key.
         let stream = &mut self.recipe.key.with(3).stream();
         let mut rarity = Rarity::default();
@@ -97,7 +98,7 @@ impl FailingWalk {
                 continue;
             }
 
-            let scenario = walk.to_scenario(protocol, base);
+            let scenario = walk.add_to(&drawn_base);
             let summary = protocol.run_for(&scenario, &[]);
             event_count += summary.counters.events;
             if identify_failure(&scenario, &summary).as_ref() != Some(&self.identity) {
