@@ -123,7 +123,7 @@ pub enum FaultKind {
     /// Begins an action of the system file.
     #[doc(hidden)]
     Action(Action),
-    /// Resets one TCP connection of a program. Both ends get ECONNRESET, and both hosts stay up.
+    /// Resets one TCP connection while both hosts stay up. Each end that the reset reaches gets ECONNRESET.
     #[doc(hidden)]
     Reset(TcpFault),
     /// Lets the TCP data of programs arrive in parts, in both directions.

@@ -15,9 +15,10 @@ use crate::base::time::{Span, Time};
 #[cfg(feature = "cli")]
 pub const TERMS: &str = "For a node that was down or paused after the first node had the value, `time_to_all` and `asked_to_all` begin when the \
      node runs again; `elapsed_to_all` includes this time.\n\n\
-     rumormill cannot look into an external program, so it takes the time at which a node gets a value \
-     from the messages. If only a read shows the value, that time is unknown. The value then counts as \
-     the slowest, and a quantile that would need its time is not reported.";
+     rumormill cannot look into an external program, so it watches the messages to learn when a value \
+     reaches a node. If a read shows that a node has a value, but no message has shown it, the time of \
+     arrival is unknown. That value counts as the slowest, and a quantile that depends on its time is not \
+     reported.";
 
 /// Declares the figures of a duration: p50, p95, p99, p999, max, and the share of values within a limit.
 /// `$note` ends each description, and says how downtime is counted.

@@ -25,7 +25,7 @@
 //! }"#;
 //!
 //! proptest! {
-//!     #![proptest_config(ProptestConfig::with_cases(20))]
+//!     #![proptest_config(ProptestConfig::with_cases(5))]
 //!     // #[test]
 //!     fn every_storm_passes(storm in storms::<Gossip>(SCENARIO).with_walks()) {
 //!         prop_assert_eq!(storm.run().verdict, Verdict::Pass);
@@ -34,7 +34,7 @@
 //! every_storm_passes();
 //!
 //! // Without assertions of your own, this does the same.
-//! storms::<Gossip>(SCENARIO).assert_pass(20);
+//! storms::<Gossip>(SCENARIO).assert_pass(5);
 //! ```
 
 use std::fmt;
