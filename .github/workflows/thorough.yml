@@ -15,7 +15,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [1, 2, 3, 4, 5, 6]
+        arguments:
+          - thorough -- --partition count:1/6
+          - thorough -- --partition count:2/6
+          - thorough -- --partition count:3/6
+          - thorough -- --partition count:4/6
+          - thorough -- --partition count:5/6
+          - thorough -- --partition count:6/6
+          - browser bare confined
     runs-on: ubuntu-latest
     timeout-minutes: 240
     container:
@@ -25,4 +32,4 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: rustup component add rustfmt
-      - run: .ci/run thorough -- --partition count:${{ matrix.part }}/6
+      - run: RUMORMILL_THOROUGH=1 .ci/run ${{ matrix.arguments }}

@@ -648,6 +648,11 @@ fn measure_page(workspace: &Workspace, chrome: &mut Chrome) -> (u64, u64, u64) {
 
 fn times(workspace: &Workspace, chrome: &mut Chrome) {
     for (run, min_events, max_millis) in TIMED_RUNS {
+        // These runs take long to simulate.
+        if min_events >= 1_000_000 && !support::is_thorough() {
+            continue;
+        }
+
         let report: Json =
             serde_json::from_slice(&workspace.rumormill(&format!("run {run} --json --html timed.html")))
                 .unwrap();

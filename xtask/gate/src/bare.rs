@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Outcome, built, command, output};
+use super::{Outcome, built, command, is_thorough, output};
 use crate::root;
 
 /// The variables of the tests, apart from `PATH` and `TMPDIR`.
@@ -68,11 +68,10 @@ fn run_tests_in(folder: &Path) -> Outcome {
 
     let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
     let mut results = String::new();
-    for target in ["it", "long"] {
+    let targets: &[&str] = if is_thorough() { &["it", "long"] } else { &["it"] };
+    for target in targets {
         let tests = find_test_program(target)?;
-        let names = output(command(&tests).args(["--list", "--format", "terse"]))?;
-        let names = names.lines().filter_map(|line| line.strip_suffix(": test"));
-        let chosen = names.filter(|name| is_chosen(target, name));
+        let chosen = list_tests(&tests)?.into_iter().filter(|name| is_chosen(target, name));
         let report = output(
             launch(launcher)
                 .arg(&tests)
@@ -86,6 +85,21 @@ fn run_tests_in(folder: &Path) -> Outcome {
         );
     }
     Ok(results)
+}
+
+/// Returns the names of the tests in a program. Only a thorough stage gets the ignored ones.
+pub(super) fn list_tests(program: &Path) -> Result<Vec<String>, String> {
+    let mut names = read_test_names(program, "--include-ignored")?;
+    if !is_thorough() {
+        let ignored = read_test_names(program, "--ignored")?;
+        names.retain(|name| !ignored.contains(name));
+    }
+    Ok(names)
+}
+
+fn read_test_names(program: &Path, selection: &str) -> Result<Vec<String>, String> {
+    let list = output(command(program).args(["--list", "--format", "terse", selection]))?;
+    Ok(list.lines().filter_map(|line| line.strip_suffix(": test")).map(str::to_owned).collect())
 }
 
 /// Returns whether the file of a test mentions Python.

@@ -8,8 +8,8 @@ mod rights;
 
 use std::path::Path;
 
-use super::bare::{find_test_program, read_source};
-use super::{Outcome, command, output};
+use super::bare::{find_test_program, list_tests, read_source};
+use super::{Outcome, command};
 
 /// Words in the source of a test that may trace a program. The options find a test that has no probe.
 const SIGNS_OF_TRACING: [&str; 5] = ["TRACING", "--virtual", "--client", "--system", "rumormill.toml"];
@@ -25,9 +25,8 @@ enum Profile {
 
 pub(super) fn run_tests() -> Outcome {
     let program = find_test_program("it")?;
-    let list = output(command(&program).args(["--list", "--format", "terse"]))?;
-    let names = list.lines().filter_map(|line| line.strip_suffix(": test"));
-    let tests: Vec<&str> = names.filter(|name| may_trace(name)).collect();
+    let mut tests = list_tests(&program)?;
+    tests.retain(|name| may_trace(name));
 
     let mut results = String::new();
     for profile in [Profile::Container, Profile::WithoutPtrace] {
@@ -42,13 +41,14 @@ pub(super) fn run_tests() -> Outcome {
 }
 
 /// Confines this thread for good, runs the tests, and says how many have left something out.
-fn run_confined(profile: Profile, program: &Path, tests: &[&str]) -> Outcome {
+fn run_confined(profile: Profile, program: &Path, tests: &[String]) -> Outcome {
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     rights::confine_thread(profile).map_err(|error| format!("cannot confine the tests: {error}"))?;
 
     let mut run = command(program);
     // With CARGO, the tests would wait for cargo to build the examples again.
     run.env_remove("RUMORMILL_NO_SKIP")
+        .env_remove("RUMORMILL_THOROUGH")
         .env_remove("CARGO")
         .args(["--include-ignored", "--exact"])
         .args(tests);

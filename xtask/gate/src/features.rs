@@ -7,15 +7,13 @@ use super::{Outcome, command};
 ///
 /// A check of the core takes long, so the list leaves out `proptest` alone. The thorough tests build
 /// `examples/libraries` with that, and deny warnings.
-const BUILDS: [&str; 4] = [
+const BUILDS: [&str; 3] = [
     // What a node ships with.
     "--package rumormill-node",
     // The tests of an existing crate. This includes the core without any feature.
     "--package rumormill --no-default-features",
-    // The program of a new crate.
+    // The program of a new crate. Its core has the features of `cargo install`.
     "--package rumormill --no-default-features --features commands",
-    // The core of `cargo install`.
-    "--package rumormill-core --features cli",
 ];
 
 pub(super) fn check_builds() -> Outcome {

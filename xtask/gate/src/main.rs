@@ -39,6 +39,11 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this package is in xtask/gate")
 }
 
+/// Returns whether a stage should also run the tests that `cargo test` leaves out.
+fn is_thorough() -> bool {
+    std::env::var_os("RUMORMILL_THOROUGH").is_some_and(|value| value == "1")
+}
+
 /// Returns the path of a program that `cargo test` has built.
 fn built(name: &str) -> PathBuf {
     std::env::current_exe().expect("a program has a path").with_file_name(name)
