@@ -3,6 +3,7 @@
 //!
 //! With `-- pictures` it makes the screenshots of docs/guides/seeing.md in place of the tests.
 //! Other words select tests by name; "labels" needs the pages of the others.
+//! Pages with millions of events are opened only with `RUMORMILL_THOROUGH=1`.
 #![expect(clippy::print_stdout, reason = "it prints how long pages take")]
 #![expect(clippy::unwrap_used, clippy::disallowed_methods, reason = "it is a test, and looks for a browser")]
 

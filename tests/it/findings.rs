@@ -5,7 +5,7 @@ use support::{
     CommandOutput, TRACING, Workspace, assert_says, choose_size, example, fixed_command, skip_without,
 };
 
-/// Returns the command of a hunt. Its later seeds fail by late messages, which take long to shrink.
+/// Returns the command of a hunt. Seed 11 fails by late messages, which take long to shrink.
 fn hunt_with(options: &str) -> String {
     let seed_count = choose_size(10, 12, 12);
     format!(

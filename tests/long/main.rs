@@ -1,7 +1,7 @@
 //! The long tests: traced programs, searches, the manual, the examples, and processes in real time.
 //! CONTRIBUTING.md says how to run them.
 //!
-//! The gate always runs them, and plain `cargo test` does not.
+//! The gate runs most of them, and plain `cargo test` does not.
 //! Each of their features also has a quick test in `tests/it/`.
 #![cfg(unix)]
 #![allow(

@@ -118,7 +118,7 @@ pub(super) fn read_source(target: &str, test: &str) -> String {
     files.find_map(|file| std::fs::read_to_string(file).ok()).unwrap_or_default()
 }
 
-/// Builds a target of tests with the optimiser, and returns its program.
+/// Builds a target of tests with the profile `long`, and returns its program.
 pub(super) fn find_test_program(target: &str) -> Result<PathBuf, String> {
     let messages = output(command("cargo").args([
         "test",
