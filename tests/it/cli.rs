@@ -567,7 +567,7 @@ fn a_closed_pipe_is_not_an_error() {
     for args in [&["run", "s.json"][..], &["check", "--schema"], &["list"], &["--help"], &["new", "x"]] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
-        let mut command = fixed_command(assert_cmd::cargo::cargo_bin!("rumormill"));
+        let mut command = fixed_command(support::program());
         let command = command.args(args).current_dir(workspace.path("")).stdin(Stdio::null()).stdout(writer);
         let output = command.stderr(Stdio::piped()).output().unwrap();
         assert!(output.status.success() && output.stderr.is_empty(), "{args:?}: {output:?}");

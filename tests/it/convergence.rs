@@ -7,10 +7,9 @@ use std::fmt::Write as _;
 
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestError, TestRunner};
-use rumormill::protocol::{ProtocolEntry, all};
 use rumormill::run::Summary;
 use rumormill::workload::{Metric, Verdict};
-use support::{choose_size, root, run_for};
+use support::{BuiltIn, built_in, built_ins, choose_size, fault_tolerant_settings, root, run_for};
 
 /// A storm in a small cluster, from which a scenario file is written.
 #[derive(Clone, Debug)]
@@ -94,10 +93,9 @@ impl Storm {
         }
 
         let mut faults: Vec<String> = Vec::new();
-        let bears_wipes =
-            |named: &ProtocolEntry| named.survives.contains(&rumormill::workload::FaultClass::Wipe);
+        let bears_wipes = |named: &BuiltIn| named.survives.contains(&rumormill::workload::FaultClass::Wipe);
 
-        let mut wiped = !all().iter().any(|named| named.workload == workload && bears_wipes(named));
+        let mut wiped = !built_ins().iter().any(|named| named.workload == workload && bears_wipes(named));
         for Trouble { at, lasts, kind, nodes: (a, b) } in &self.faults {
             let a = node(*a);
             let b = node(*b);
@@ -155,7 +153,7 @@ impl Storm {
 }
 
 fn run_file(protocol: &str, file: &str) -> Summary {
-    run_for(all().find(protocol).expect("it is there").protocol, file)
+    run_for(built_in(protocol), file)
 }
 
 fn runner(cases: u32) -> TestRunner {
@@ -181,13 +179,8 @@ fn had_effect(summary: &Summary) -> bool {
 
 #[test]
 fn every_protocol_converges_after_any_storm() {
-    for row in all().iter().filter(|row| !crate::built_ins::PLACEHOLDERS.contains(&row.name)) {
-        assert_converges(
-            row.name,
-            crate::built_ins::fault_tolerant_settings(row.name),
-            row.workload,
-            row.name,
-        );
+    for row in built_ins() {
+        assert_converges(row.name, fault_tolerant_settings(row.name), row.workload, row.name);
     }
 }
 

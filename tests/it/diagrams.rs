@@ -9,12 +9,10 @@ use support::{BASIC_TRACING, Workspace, root, skip_without};
 
 mod absences;
 mod causes;
-mod connections;
 mod laws;
 mod remarks;
 mod replicas;
 mod scripted;
-mod services;
 mod states;
 mod truth;
 

@@ -1,7 +1,6 @@
 //! Two runs with the same digest are the same run: nothing in their traces and reports differs.
 
 use rumormill::cluster::{Cluster, ms, secs};
-use rumormill::protocol;
 use rumormill::protocol::gossip::{self, Gossip};
 use rumormill::rng::Key;
 use rumormill::scenario::Scenario;
@@ -80,8 +79,7 @@ fn run(protocol: &str, workload: &str, settings: &[(&str, &str)]) -> Run {
         document.set(&format!("{key}={value}")).unwrap();
     }
 
-    let protocols = protocol::all();
-    let protocol = protocols.find(protocol).unwrap().protocol;
+    let protocol = support::built_in(protocol);
     let scenario = protocol.in_full(&Scenario::read(&document).unwrap(), &document).unwrap();
     let header = Header {
         topology_seed: None,

@@ -16,7 +16,7 @@ fn the_examples_include_every_file_that_the_manual_uses() {
     assert!(output.code == 0 && output.contains("  cd demo\n"), "{output:?}");
 
     let mut count = 0;
-    for page in crate::manual::manual_pages() {
+    for page in support::manual::manual_pages() {
         if page.starts_with("docs/measurements/") || page == "docs/changing.md" {
             continue;
         }

@@ -14,7 +14,7 @@ struct Server {
 }
 
 fn rumormill(arguments: &str) -> Command {
-    let mut command = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
+    let mut command = fixed_command(support::program());
     command.current_dir(root()).args(arguments.split_whitespace());
     command
 }

@@ -7,7 +7,6 @@ use rumormill::NodeId;
 use rumormill::Value;
 use rumormill::id::ClientId;
 use rumormill::node::{Call, Context, Node};
-use rumormill::protocol;
 use rumormill::run::{Summary, explicit, of, read};
 use rumormill::sim::{Observer, TraceEvent};
 use rumormill::time::{Span, Time};
@@ -128,7 +127,6 @@ fn clients_have_one_open_request_and_do_not_catch_up() {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn a_closed_loop_run_is_the_same_with_explicit_operations() {
-    let protocols = protocol::all();
     for (name, workload, knobs) in [
         ("log", "kafka", r#", "assign": 0.1"#),
         ("gossip", "broadcast", ""),
@@ -144,7 +142,7 @@ fn a_closed_loop_run_is_the_same_with_explicit_operations() {
                           "nemesis": {{ "kinds": ["pause", "crash"], "interval": "1s" }}, "timeout": "500ms" }}"#
                 );
 
-                let protocol = protocols.find(name).unwrap().protocol;
+                let protocol = support::built_in(name);
                 let drawn = read(protocol, "closed", &text).unwrap_or_else(|misfit| panic!("{misfit}"));
                 let run = |scenario| protocol.run(scenario, None, None);
                 let first = run(&drawn);
@@ -254,8 +252,7 @@ fn clients_of_lin_kv_wait_as_long_as_in_maelstrom() {
                   "network": {{ "latency": {latency} }}{more} }}"#
         );
 
-        let protocols = protocol::all();
-        let protocol = protocols.find("caspaxos").unwrap().protocol;
+        let protocol = support::built_in("caspaxos");
         let scenario = read(protocol, "x", &text).unwrap();
         assert_eq!(read(protocol, "x", &scenario.concise()).unwrap().timeout, scenario.timeout);
         scenario.timeout.to_string()

@@ -1,7 +1,8 @@
-//! Integration tests of the library and the program. Each module covers one feature.
+//! Integration tests of the simulator and the program. Each module covers one feature.
 //!
 //! These tests are quick.
-//! A suite that starts many traced programs, or runs in real time, belongs to `tests/long/`.
+//! A suite that starts many traced programs, or runs in real time, belongs to `tests/long/`, and a test that
+//! calls code in `src/` belongs to `tests/library/`.
 #![allow(
     clippy::unwrap_used,
     clippy::disallowed_methods,
@@ -14,12 +15,13 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
+// As in the tests of a new crate, the core stands in for the library.
+extern crate rumormill_core as rumormill;
+
 mod advice;
 mod ambient;
-mod bank;
 mod bridge;
 mod broken_clusters;
-mod built_ins;
 mod by_hand;
 mod channel;
 mod cli;
@@ -36,7 +38,6 @@ mod examples;
 mod explore;
 #[cfg(unix)]
 mod fault_effects;
-mod fault_tolerance;
 mod files;
 mod findings;
 mod first_panic;
@@ -48,7 +49,6 @@ mod followers;
 mod foreign_texts;
 mod forgiven;
 mod front_pages;
-mod generated_files;
 #[cfg(unix)]
 mod growth;
 mod hints;
@@ -65,7 +65,6 @@ mod library_types;
 mod live;
 mod load;
 mod logs;
-mod manual;
 mod many_seeds;
 mod member_faults;
 mod missing_durable;
@@ -89,8 +88,6 @@ mod recorded_reads;
 mod regions;
 mod relay;
 mod released_files;
-#[cfg(target_os = "linux")]
-mod released_surface;
 mod replay;
 mod replicas;
 mod replicated_log;
@@ -102,7 +99,6 @@ mod roles;
 mod sabotage;
 mod saved;
 mod scenario;
-mod scenarios;
 mod services;
 #[cfg(unix)]
 mod short_reports;

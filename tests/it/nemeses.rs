@@ -3,27 +3,24 @@
 
 use std::collections::BTreeSet;
 
-use rumormill::protocol::all;
 use rumormill::run::{explicit, read};
 use rumormill::scenario::Scenario;
 use rumormill::sim::fault::Fault;
 use rumormill::time::{Span, Time};
 use rumormill::workload::{FaultClass, Verdict};
 use serde_json::{Value, json};
-use support::{Workspace, few_or_many};
-
-use crate::built_ins::fault_tolerant_settings;
+use support::{Workspace, built_in, built_ins, fault_tolerant_settings, few_or_many};
 
 /// Returns the faults that a nemesis draws for three nodes in 10 s.
 fn draw(nemesis: &Value, seed: u64) -> Vec<Fault> {
     let scenario = json!({ "name": "x", "seed": seed, "nodes": 3, "protocol": { "echo": {} }, "workload": { "echo": {} }, "nemesis": nemesis });
-    let scenario = read(all().find("echo").unwrap().protocol, "x.json", &scenario.to_string()).unwrap();
+    let scenario = read(built_in("echo"), "x.json", &scenario.to_string()).unwrap();
     scenario.drawn_faults(Span::from_secs(10))
 }
 
 #[test]
 fn every_protocol_survives_the_outage_of_all_nodes() {
-    for entry in all().iter().filter(|entry| entry.survives.contains(&FaultClass::Crash)) {
+    for entry in built_ins().iter().filter(|entry| entry.survives.contains(&FaultClass::Crash)) {
         let text = format!(
             r#"{{ "name": "outage", "nodes": 5, "protocol": {{ "{}": {} }}, "network": {{ "latency": "10ms" }},
                  "workload": {{ "{}": {{ "rate": 20, "time_limit": "10s" }} }}, "nemesis": {{ "kinds": ["crash-all", "kill-all"] }} }}"#,
@@ -72,7 +69,7 @@ fn a_swarm_draws_from_the_listed_kinds_and_keeps_to_max_faults() {
 
 #[test]
 fn each_seed_draws_its_load_and_the_saved_scenario_has_the_values() {
-    let protocol = all().find("txn-list-append").unwrap().protocol;
+    let protocol = built_in("txn-list-append");
     let text = r#"{ "name": "varied", "nodes": 2, "protocol": { "txn-list-append": {} }, "workload": { "txn-list-append": { "time_limit": "1s" } },
                     "load_ranges": { "concurrency": [2, 4], "rate": [5, 50], "key_count": [1, 3] } }"#;
     let scenario = read(protocol, "varied.json", text).unwrap();

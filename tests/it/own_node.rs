@@ -109,7 +109,7 @@ fn messages_that_json_lines_cannot_carry_are_reported_with_advice() {
 
     #[cfg(unix)]
     {
-        let mut test = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
+        let mut test = fixed_command(support::program());
         test.args([
             "test",
             "-w",

@@ -10,8 +10,7 @@ use support::{BASIC_TRACING, fixed_command, root, skip_without};
 
 /// Runs the program in a folder.
 fn rumormill(folder: &Path, arguments: &[&str]) -> Output {
-    let output =
-        fixed_command(env!("CARGO_BIN_EXE_rumormill")).current_dir(folder).args(arguments).output().unwrap();
+    let output = fixed_command(support::program()).current_dir(folder).args(arguments).output().unwrap();
     assert!(matches!(output.status.code(), Some(0 | 1)), "{arguments:?}: {output:?}");
     output
 }

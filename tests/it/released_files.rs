@@ -54,7 +54,7 @@ fn copy(from: &Path, to: &Path) {
 
 impl Release {
     fn run(&self, command: &str) -> Output {
-        self.run_program(Path::new(env!("CARGO_BIN_EXE_rumormill")), command)
+        self.run_program(support::program(), command)
     }
 
     fn run_program(&self, program: &Path, command: &str) -> Output {
@@ -314,7 +314,7 @@ fn served_nodes_start_with_the_data_that_a_release_has_stored() {
             }
 
             let requests = std::fs::File::open(folder.with_extension("read.jsonl")).unwrap();
-            let mut serve = fixed_command(env!("CARGO_BIN_EXE_rumormill"));
+            let mut serve = fixed_command(support::program());
             serve.arg("serve").arg(folder.file_name().unwrap()).arg("--data").arg(&folder);
             let output = serve.stdin(requests).output().unwrap();
 

@@ -392,6 +392,6 @@ fn warnings_of_one_kind_are_counted_across_seeds_whatever_their_words() {
 fn each_warning_of_a_summary_has_its_topic() {
     let scenario = r#"{ "name": "late", "nodes": 2, "protocol": { "gossip": {} }, "workload": { "broadcast": { "time_limit": "2s" } },
         "nemesis": { "kinds": ["pause"], "interval": "1h" } }"#;
-    let summary = run_for(rumormill::protocol::all().find("gossip").unwrap().protocol, scenario);
+    let summary = run_for(support::built_in("gossip"), scenario);
     assert_eq!(format!("{:?}", summary.warning_topics), "[Faults]", "{:?}", summary.warnings);
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use rumormill::protocol::{self, gossip::Gossip};
+use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{of, read};
 use rumormill::sim::{Cause, Observer, TraceEvent};
 use rumormill::time::Time;
@@ -185,8 +185,7 @@ fn counters_equal_the_number_of_events() {
                 if seed % 2 == 0 { r#", "wipe""# } else { "" }
             );
 
-            let protocols = protocol::all();
-            let protocol = protocols.find(protocol).unwrap().protocol;
+            let protocol = support::built_in(protocol);
             let scenario = read(protocol, "storm", &text).unwrap_or_else(|misfit| panic!("{misfit}"));
             let mut lines = Lines::default();
             let it = protocol.run(&scenario, None, Some(&mut lines)).counters;
@@ -269,7 +268,7 @@ fn endless_forwarding_is_a_warning_but_heartbeats_are_not() {
 
 #[test]
 fn built_in_protocols_stop_sending_values() {
-    let protocols = protocol::all();
+    let protocols = support::built_ins();
     for named in
         protocols.iter().filter(|named| ["broadcast", "g-set", "g-counter"].contains(&named.workload))
     {

@@ -14,12 +14,9 @@ use rumormill::sim::fault::{Fault, FaultKind};
 use rumormill::time::Span;
 use rumormill::wire::Payload as _;
 use rumormill::workload::Phase;
-use support::Workspace;
-
-use crate::built_ins::run_named;
+use support::{Workspace, root, run_named};
 
 mod edges_file;
-mod graph_files;
 mod misfit;
 mod misspelt;
 mod nulls;
@@ -154,15 +151,14 @@ fn an_invalid_set_is_named_as_the_position_of_the_error() {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn check_prints_an_equivalent_scenario() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios");
-    let files = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let files = std::fs::read_dir(root().join("scenarios")).unwrap().map(|entry| entry.unwrap().path());
     let files = files.filter(|path| path.extension().is_some_and(|it| it == "json"));
     let mut texts: Vec<(String, String)> = files
         .map(|path| (path.display().to_string(), std::fs::read_to_string(&path).unwrap()))
         .chain([("everything.json".to_owned(), EVERYTHING.to_owned())])
         .collect();
     texts.sort();
-    assert!(texts.len() > 5, "{folder} has scenarios");
+    assert!(texts.len() > 5, "the repository has scenarios");
 
     for (name, text) in texts {
         let workspace = Workspace::with("s.json", &text);

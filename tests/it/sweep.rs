@@ -12,13 +12,7 @@ mod shards;
 mod trouble;
 
 /// Five nodes for two seconds. Some seeds fail, most pass.
-const SMALL: &str = r#"{
-  "name": "small", "nodes": 5,
-  "protocol": { "gossip": { "fanout": 4, "anti_entropy": null } },
-  "network": { "latency": { "constant": "10ms" }, "loss": 0.4 },
-  "workload": { "broadcast": { "rate": 5.0, "time_limit": "2s" } },
-  "settle": "1s"
-}"#;
+const SMALL: &str = include_str!("../fixtures/small_sweep.json");
 
 fn workspace() -> Workspace {
     Workspace::with("small.json", SMALL)

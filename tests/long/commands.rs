@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use support::{CommandOutput, Workspace, fixed_command, root};
+use support::{CommandOutput, Workspace, root};
 
 /// Runs a command, and returns its stdout.
 #[track_caller]
@@ -11,13 +11,6 @@ pub(crate) fn run_checked(command: &mut Command) -> String {
     let output = CommandOutput::new(command.output().unwrap());
     assert!(output.code == 0, "{command:?}\n{}{}", output.stdout, output.stderr);
     output.stdout
-}
-
-/// Returns a command that runs in the root of the repository.
-pub(crate) fn in_repository(name: impl AsRef<Path>) -> Command {
-    let mut command = fixed_command(name.as_ref());
-    command.current_dir(root());
-    command
 }
 
 /// Returns Cargo with the user's variables, which may say where it gets crates.

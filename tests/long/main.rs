@@ -16,6 +16,9 @@
     allow(unused, reason = "the tests of traced programs are left out")
 )]
 
+// As in the tests of a new crate, the core stands in for the library.
+extern crate rumormill_core as rumormill;
+
 mod broken_clusters;
 mod broken_stores;
 mod commands;

@@ -3,7 +3,6 @@
 //! `tests/long/traced/diagram_truth.rs`.
 
 use rumormill::NodeId;
-use rumormill::protocol;
 use rumormill::run::{Protocol, of, read};
 use rumormill::sim::{MultiObserver, Observer, TraceEvent};
 use rumormill::time::Time;
@@ -279,11 +278,9 @@ fn draw_scenario(name: &str, workload: &str, seed: u64) -> Json {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn rows_are_true_as_often_as_they_say() {
-    let built_in = protocol::all();
     let mut protocols: Vec<(&str, &str, &dyn Protocol)> =
         vec![("ring", "lin-kv", of::<Ring>()), ("list", "convergence", of::<List>())];
-    let with_nodes = built_in.iter().filter(|entry| !["command", "requests"].contains(&entry.name));
-    protocols.extend(with_nodes.map(|entry| (entry.name, entry.workload, entry.protocol)));
+    protocols.extend(support::built_ins().iter().map(|entry| (entry.name, entry.workload, entry.protocol)));
 
     let mut folded_count = 0;
     for (number, (name, workload, protocol)) in (0..).zip(protocols) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rumormill::driver::{Action, Driver};
 use rumormill::node::RequestOf;
 use rumormill::prelude::*;
-use rumormill::protocol::{self, caspaxos::CasPaxos, counter::PnCounter, g_set::GSet};
+use rumormill::protocol::{caspaxos::CasPaxos, counter::PnCounter, g_set::GSet};
 use rumormill::run::{Protocol, Summary, of};
 use rumormill::workload::Verdict;
 use rumormill_core::internal::is_only_late;
@@ -13,7 +13,7 @@ use serde_json::{Value as Json, json};
 use support::{choose_size, run_for};
 
 use super::set_node::{Style, draw_slow_scenario, run_traced};
-use crate::built_ins::{PLACEHOLDERS, fault_tolerant_settings};
+use support::{built_ins, fault_tolerant_settings};
 
 /// A node that blocks in a sync for each write, and whenever the durable state of `N` changes.
 /// It must not crash, or use a service.
@@ -128,10 +128,8 @@ fn check_protocol(protocol: &dyn Protocol, name: &str, workload: &str) {
 #[test]
 fn built_in_protocols_lose_nothing_on_slow_links() {
     // A failure detector cannot tell a slow node from a dead one.
-    for entry in protocol::all().iter().filter(|entry| entry.workload != "membership") {
-        if !PLACEHOLDERS.contains(&entry.name) {
-            check_protocol(entry.protocol, entry.name, entry.workload);
-        }
+    for entry in built_ins().iter().filter(|entry| entry.workload != "membership") {
+        check_protocol(entry.protocol, entry.name, entry.workload);
     }
 }
 

@@ -46,7 +46,6 @@ pub(crate) mod counter_retries;
 pub(crate) mod counter_service;
 pub(crate) mod echo_ids;
 mod evidence;
-mod final_answers;
 pub(crate) mod g_set;
 pub(crate) mod kafka;
 pub(crate) mod lin_kv;

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use rumormill::cluster::{Bandwidth, Cluster, Group, NodeGroup, TopologySeed, ms, secs};
-use rumormill::protocol::built_in;
 use rumormill::protocol::gossip::Gossip;
 use rumormill::run::{Summary, explicit, read};
 use rumormill::scenario::Scenario;
@@ -40,7 +39,7 @@ fn merge(target: &mut Value, changes: &Value) {
 }
 
 fn parse(scenario: &Value) -> (&'static dyn rumormill::run::Protocol, Scenario) {
-    let protocol = built_in(scenario["protocol"].as_object().unwrap().keys().next().unwrap()).protocol;
+    let protocol = support::built_in(scenario["protocol"].as_object().unwrap().keys().next().unwrap());
     (protocol, read(protocol, "the test", &scenario.to_string()).unwrap_or_else(|error| panic!("{error}")))
 }
 
@@ -97,8 +96,7 @@ fn a_value_adds_its_size_to_each_message() {
 
 #[test]
 fn every_protocol_with_values_pays_for_each_copy_and_for_nothing_else() {
-    for named in
-        rumormill::protocol::all().iter().filter(|named| ["broadcast", "g-set"].contains(&named.workload))
+    for named in support::built_ins().iter().filter(|named| ["broadcast", "g-set"].contains(&named.workload))
     {
         let run_with = |size: Option<&str>| {
             let load = json!({ named.workload: { "rate": 10, "time_limit": "5s", "size": size } });

@@ -1,11 +1,11 @@
 //! The stderr of programs on the timeline: traced, forked, in lockstep, with sockets, and in real time.
 
 use expect_test::expect;
-use support::{CommandOutput, TRACING, Workspace, skip_without};
+use support::{CommandOutput, ROOT, TRACING, Workspace, skip_without};
 
 use super::{ALL_OPTIONS, scenario};
 
-const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/talking_node.py");
+const NODE: &str = "tests/fixtures/talking_node.py";
 
 /// Returns a folder with the scenario talk.json, or `None` if programs cannot be traced.
 fn workspace(texts: &[&str]) -> Option<Workspace> {
@@ -14,8 +14,9 @@ fn workspace(texts: &[&str]) -> Option<Workspace> {
 
 /// Runs a command with the fixture as its nodes. `argument` is for the fixture.
 fn run(workspace: &Workspace, command: &str, argument: &str) -> CommandOutput {
-    workspace
-        .shell(&format!("exec \"$RUMORMILL\" {command} --virtual --bin python3 -- -B '{NODE}' {argument}"))
+    workspace.shell(&format!(
+        "exec \"$RUMORMILL\" {command} --virtual --bin python3 -- -B '{ROOT}/{NODE}' {argument}"
+    ))
 }
 
 /// Returns the lines of a transcript that have one of these kinds.
@@ -129,7 +130,8 @@ fn in_real_time_lines_lie_between_their_request_and_the_end_of_the_run() {
     let Some(workspace) = workspace(&[]) else { return };
     let test =
         "test -w echo --node-count 1 --time-limit 1 --settle 1 --timeout 60 --log-stderr --trace trace.jsonl";
-    let output = workspace.run(test.split(' ').chain(["--bin", "python3", "--", "-B", NODE]));
+    let node = format!("{ROOT}/{NODE}");
+    let output = workspace.run(test.split(' ').chain(["--bin", "python3", "--", "-B", &node]));
     assert!(
         output.stderr.starts_with("0.000s n0: starts\n") && output.stderr.contains("s n0: got "),
         "{output:?}"

@@ -161,7 +161,7 @@ fn the_printed_command_fails_until_the_fix() {
     let message = failure_of(|| assert_seeds_pass::<Gossip>(storm, 0..10));
     let (command, path) = between(&message, "rerun   cargo run -- ", "\n").split_once(' ').unwrap();
     let exit_code = |path: &std::ffi::OsStr| {
-        fixed_command(env!("CARGO_BIN_EXE_rumormill")).arg(command).arg(path).output().unwrap().status.code()
+        fixed_command(support::program()).arg(command).arg(path).output().unwrap().status.code()
     };
     assert_eq!(exit_code(path.trim_matches('\'').as_ref()), Some(1), "{message}");
 

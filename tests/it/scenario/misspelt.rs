@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use rumormill::protocol::{all, schema};
 use support::Workspace;
 
 /// A scenario with every key of the format.
@@ -153,7 +152,7 @@ const OTHERS: [&str; 19] = [
 #[test]
 #[ignore = "slow without the optimiser"]
 fn each_misspelt_word_is_reported_with_position_and_suggestion() {
-    let schema = schema(&all());
+    let schema = read_schema();
     let sites = sites(&schema);
     let unused: Vec<String> =
         all_words(&schema).into_iter().filter(|word| !sites.contains_key(word)).collect();
@@ -236,6 +235,11 @@ fn misspell(workspace: &Workspace, schema: &Value, pointer: &str, site: &Site) -
             output.code, output.stderr
         )
     })
+}
+
+/// Returns the JSON Schema of scenarios. A test in `tests/library/` keeps its file up to date.
+pub(super) fn read_schema() -> Value {
+    serde_json::from_str(include_str!("../../../scenario.schema.json")).unwrap()
 }
 
 /// Returns the first use of each key and word of the schema.

@@ -1,23 +1,22 @@
 //! Null switches off every optional key: in files, with `--set` and with `--vary`.
 
-use rumormill::protocol::{all, schema};
 use serde_json::{Value, json};
-use support::Workspace;
+use support::{Workspace, built_in};
 
-use super::misspelt::key_uses;
+use super::misspelt::{key_uses, read_schema};
 use super::{QUICKSTART, read_file};
 
 /// Returns a scenario with all defaults, or the error.
 fn in_full(text: &str, sets: &[&str]) -> Result<Value, String> {
     let (scenario, document) = read_file(text, sets).map_err(|error| error.to_string())?;
-    let protocol = all().find(&scenario.protocol.name).unwrap().protocol;
+    let protocol = built_in(&scenario.protocol.name);
     Ok(json!(protocol.in_full(&scenario, &document).map_err(|error| error.to_string())?))
 }
 
 #[test]
 #[ignore = "slow without the optimiser"]
 fn each_key_that_can_be_left_out_can_be_null() {
-    let schema = schema(&all());
+    let schema = read_schema();
     let mut count = 0;
     for (in_schema, text, path) in key_uses(&schema) {
         let pointer = format!("/{}", path.replace('.', "/"));

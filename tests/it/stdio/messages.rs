@@ -181,10 +181,7 @@ fn all() -> [Typed; 19] {
     ];
 
     assert!(
-        all.iter().map(|it| it.name).eq(protocol::all()
-            .iter()
-            .map(|named| named.name)
-            .filter(|name| !crate::built_ins::PLACEHOLDERS.contains(name))),
+        all.iter().map(|it| it.name).eq(support::built_ins().iter().map(|named| named.name)),
         "one is missing"
     );
     all

@@ -5,10 +5,8 @@ use std::process::{Child, Output, Stdio};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use assert_cmd::cargo::cargo_bin;
 use rustix::process::Signal;
 
-use rumormill::sweep::checksum::with_checksum;
 use support::{Workspace, fixed_command, send_signal};
 
 use super::{run, sweep, workspace};
@@ -18,7 +16,7 @@ const LONG: &str =
     "sweep quickstart --seeds 0..200 --jobs 2 --set workload.broadcast.time_limit=12s --out kept --verbose";
 
 fn start(workspace: &Workspace) -> Child {
-    let mut command = fixed_command(cargo_bin!("rumormill"));
+    let mut command = fixed_command(support::program());
     command.args(LONG.split(' ')).current_dir(workspace.path(""));
     command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
 }
@@ -125,29 +123,6 @@ fn a_truncated_line_is_written_again() {
             bytes.as_bytes().starts_with(&part) && (part.is_empty() || part.ends_with(b"\n"));
         assert_eq!(output.stderr.contains("is incomplete"), !ends_with_a_line, "{output:?}");
     }
-}
-
-#[test]
-fn another_build_does_not_continue_a_sweep() {
-    let workspace = workspace();
-    sweep(&workspace, "--seeds 0..5 --out kept");
-    let runs = workspace.read("kept/runs.jsonl");
-    let last = runs.lines().nth(3).unwrap();
-    let digest = &last[last.find("\"digest\":\"").unwrap() + 10..][..16];
-
-    // Another build would have written this line.
-    let (fields, _) = last.rsplit_once(",\"sum\"").unwrap();
-    let other = with_checksum(&(fields.replace(digest, "0123456789abcdef") + "}"));
-    let part = runs.lines().take(3).map(|line| line.to_owned() + "\n").collect::<String>() + &other;
-    std::fs::remove_file(workspace.path("kept/runs.jsonl")).unwrap();
-    workspace.write("kept/runs.jsonl.part", part);
-
-    let output = sweep(&workspace, "--seeds 0..5 --out kept");
-    let expected = format!(
-        "kept: seed 3 has another result than the stored run (stored digest 0123456789abcdef, new digest {digest}): \
-         the program has changed; start again with another --out DIR"
-    );
-    assert!(output.code == 74 && output.stderr.contains(&expected), "{output:?}");
 }
 
 #[test]

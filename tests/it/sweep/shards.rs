@@ -1,10 +1,5 @@
 //! Merged shards equal the whole sweep in any order. Shards of different sweeps are refused.
 
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-use rumormill::sweep::merge::{Merged, merge, read_parts};
-use rumormill::sweep::run_line::RunLine;
 use support::{Workspace, skip_without};
 
 use super::{run, sweep, workspace};
@@ -59,23 +54,6 @@ fn a_truncated_merge_continues_and_a_complete_one_is_kept() {
             (0, &output.stdout, bytes.clone())
         );
     }
-}
-
-#[test]
-fn an_interrupted_merge_continues() {
-    let workspace = sharded("");
-    let folders: Vec<PathBuf> = (1..=4).map(|shard| workspace.path(&format!("part-{shard}"))).collect();
-    let (manifest, parts) = read_parts(&folders).unwrap();
-    let stop = AtomicBool::new(false);
-    let mut seen = 0;
-    let see = |_: usize, _: &RunLine| {
-        seen += 1;
-        stop.store(seen == 7, Ordering::Relaxed);
-    };
-    let merged = merge(&manifest, &parts, &manifest.points().unwrap(), &workspace.path("merged"), &stop, see);
-    assert_eq!(merged.unwrap(), Merged::Stopped(7));
-    run(&workspace, "merge part-1 part-2 part-3 part-4 --out merged");
-    assert_eq!(workspace.read("merged/runs.jsonl"), workspace.read("whole/runs.jsonl"));
 }
 
 #[test]

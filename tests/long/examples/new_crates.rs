@@ -7,11 +7,12 @@ use std::process::Command;
 use serde_json::Value;
 use support::{TRACING, Workspace, assert_says, fixed_command, program, root, skip_without};
 
-use crate::commands::{cargo_in, in_repository, run_checked};
+use crate::commands::{cargo_in, run_checked};
 
 /// No optimiser and no checks: this is quick to build, and differs most from the program of the tests.
+/// It is incremental if the build of the tests was.
 pub(crate) const PLAIN_BUILD: [(&str, &str); 5] = [
-    ("CARGO_INCREMENTAL", "0"),
+    ("CARGO_INCREMENTAL", if let Some(value) = option_env!("CARGO_INCREMENTAL") { value } else { "0" }),
     ("CARGO_PROFILE_DEV_OPT_LEVEL", "0"),
     ("CARGO_PROFILE_DEV_DEBUG", "0"),
     ("CARGO_PROFILE_DEV_DEBUG_ASSERTIONS", "false"),
@@ -61,9 +62,12 @@ impl SharedFolder {
         run_checked(self.cargo(name).arg("test"));
 
         let messages = run_checked(self.cargo(name).args(["build", "--message-format", "json"]));
-        let mut messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        let messages: Vec<Value> = messages.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+        if let Some(warning) = messages.iter().find(|message| message["reason"] == "compiler-message") {
+            panic!("the build of a new crate warns: {}", warning["message"]["rendered"]);
+        }
         assert!(
-            messages.any(|message| message["target"]["name"] == "rumormill_core" && message["fresh"] == true),
+            messages.iter().any(|message| message["target"]["name"] == "rumormill_core" && message["fresh"] == true),
             "`cargo build` after `cargo test` builds the simulator again"
         );
 
@@ -97,7 +101,7 @@ fn the_template_works_and_has_the_same_digests_without_the_optimiser() {
     folder.assert_crate_works("my-node", &[]);
 
     let unoptimised = folder.target().join("debug/my-node");
-    let scenarios = run_checked(in_repository("find").args(["scenarios", "-name", "*.json"]));
+    let scenarios = run_checked(fixed_command("find").args(["scenarios", "-name", "*.json"]));
     assert!(scenarios.lines().count() > 5, "{scenarios}");
     for scenario in scenarios.lines() {
         assert_same_digest(&unoptimised, &["run", scenario]);
@@ -171,6 +175,6 @@ fn assert_same_digest(own_program: &Path, arguments: &[&str]) {
 }
 
 fn read_digest(program: &Path, arguments: &[&str]) -> String {
-    let report = run_checked(in_repository(program).args(arguments).arg("--json"));
+    let report = run_checked(fixed_command(program).args(arguments).arg("--json"));
     serde_json::from_str::<Value>(&report).unwrap()["digest"].as_str().unwrap().to_owned()
 }

@@ -1,8 +1,8 @@
 //! What is distributed: the five crates, the wheel and the archive. Nothing is compiled.
 
-use support::{Workspace, built_program, root, skip_without};
+use support::{Workspace, built_program, fixed_command, root, skip_without};
 
-use crate::commands::{cargo_in, in_repository, run_checked};
+use crate::commands::{cargo_in, run_checked};
 
 #[test]
 fn each_crate_has_its_licences_and_a_readme() {
@@ -28,7 +28,7 @@ fn the_archive_for_macos_is_named_after_both_processors() {
     let wheel = "rumormill-1.0-py3-none-macosx_10_12_universal2.macosx_10_12_x86_64.macosx_11_0_arm64.whl";
     let script = format!("import build; print(build.machine_of(build.Path('{wheel}')), end='')");
     let machine =
-        run_checked(in_repository("python3").env("PYTHONPATH", "xtask/packages").args(["-c", &script]));
+        run_checked(fixed_command("python3").env("PYTHONPATH", "xtask/packages").args(["-c", &script]));
     assert_eq!(machine, "universal2");
 }
 

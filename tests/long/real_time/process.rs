@@ -16,7 +16,10 @@ use support::{
 mod kills;
 mod maelstrom;
 
-const RUMORMILL: &str = env!("CARGO_BIN_EXE_rumormill");
+/// Returns the path of the program, as an argument.
+fn rumormill() -> &'static str {
+    support::program().to_str().unwrap()
+}
 
 fn faulty_program() -> PathBuf {
     example("faulty_echo")
@@ -144,7 +147,7 @@ fn a_node_that_does_not_read_is_reported_and_delays_no_others() {
 /// Returns the peak memory of a run of two nodes with this mistake, in MiB.
 #[cfg(target_os = "linux")]
 fn peak_memory(mistake: &str) -> u64 {
-    let mut runner = fixed_command(RUMORMILL)
+    let mut runner = fixed_command(rumormill())
         .args([
             "test",
             "-w",
@@ -314,7 +317,7 @@ fn built_in_protocols_pass_as_processes_with_partitions_and_pauses() {
             "-w",
             workload,
             "--bin",
-            RUMORMILL,
+            rumormill(),
             "--rate",
             "30",
             "--time-limit",
@@ -363,7 +366,7 @@ fn time_in_a_trace_does_not_go_back_when_two_faults_end_at_once() {
     let kill = |node| serde_json::json!({ "at": "100ms", "for": "100ms", "fault": { "kill": [node] } });
     let faults = format!("faults=[{}, {}]", kill("n0"), kill("n1"));
     let test = "test -w echo --node-count 2 --time-limit 1 --settle 0 --trace trace.jsonl --set".split(' ');
-    workspace.run(test.chain([&faults, "--bin", RUMORMILL, "--", "serve", "echo"]));
+    workspace.run(test.chain([&faults, "--bin", rumormill(), "--", "serve", "echo"]));
     assert!(kinds(&workspace.read("trace.jsonl")).contains_key("fault_ends"));
 }
 
@@ -400,7 +403,7 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
         workspace.run_verbose(test.iter().chain(&storm).chain(more).copied());
         std::fs::read_to_string(workspace.path(more[0])).unwrap()
     };
-    let real = run(&["real.jsonl", "--bin", RUMORMILL, "--", "serve", "gossip"]);
+    let real = run(&["real.jsonl", "--bin", rumormill(), "--", "serve", "gossip"]);
     assert!(
         real.contains("\"why\": \"down\"") && !real.contains("\"why\": \"absent\""),
         "who was killed is down"
@@ -433,7 +436,7 @@ fn traces_of_real_and_simulated_runs_have_the_same_format() {
 
 #[test]
 fn a_value_lost_with_its_only_node_is_forgiven() {
-    let test = ["test", "-w", "broadcast", "--bin", RUMORMILL, "--node-count", "2", "--rate", "50"];
+    let test = ["test", "-w", "broadcast", "--bin", rumormill(), "--node-count", "2", "--rate", "50"];
     let storm =
         ["--time-limit", "2", "--settle", "5", "--nemesis", "wipe", "--nemesis-interval", "0.3", "--json"];
 
@@ -476,7 +479,7 @@ fn requests_wait_behind_messages_in_the_profile_maelstrom() {
             "-w",
             "broadcast",
             "--bin",
-            RUMORMILL,
+            rumormill(),
             "--rate",
             "50",
             "--time-limit",
@@ -503,7 +506,7 @@ fn requests_wait_behind_messages_in_the_profile_maelstrom() {
 fn both_profiles_apply_latency_and_partitions() {
     let check = |profile: &str| {
         let workspace = Workspace::new();
-        let test = ["test", "-w", "broadcast", "--bin", RUMORMILL, "--node-count", "3", "--rate", "50"];
+        let test = ["test", "-w", "broadcast", "--bin", rumormill(), "--node-count", "3", "--rate", "50"];
         let storm = ["--time-limit", "2", "--settle", "0", "--timeout", "1", "--latency", "100"];
         let cuts = ["--nemesis", "partition", "--nemesis-interval", "0.3", "--trace", "trace.jsonl"];
         let rest = ["--profile", profile, "--", "serve", "gossip"];
@@ -567,7 +570,7 @@ fn wait_until(what: impl Fn() -> bool) -> bool {
 #[test]
 fn no_process_outlives_an_interrupted_run() {
     let word = format!("sin-{}", std::process::id());
-    let mut runner = fixed_command(RUMORMILL)
+    let mut runner = fixed_command(rumormill())
         .args(["test", "-w", "echo", "--node-count", "5", "--time-limit", "60", "--nemesis", "pause"])
         .args(["--nemesis-interval", "0.2", "--bin"])
         .arg(faulty_program())
@@ -616,7 +619,7 @@ const INIT_OK: &str =
 #[cfg(target_os = "linux")]
 fn start_sleeping_node(word: &str, more: &[&str]) -> std::process::Child {
     let script = format!("{INIT_OK}; sleep {word} & setsid sleep {word} & exec sleep {word}");
-    let mut runner = fixed_command(RUMORMILL);
+    let mut runner = fixed_command(rumormill());
     runner.args(["test", "-w", "echo", "--node-count", "1", "--time-limit", "60"]);
     runner.args(more).args(["--bin", "sh", "--", "-c", &script]).current_dir(env!("CARGO_TARGET_TMPDIR"));
     runner.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()

@@ -4,7 +4,6 @@ use expect_test::expect;
 use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;
 use rumormill::cluster::Cluster;
-use rumormill::protocol;
 use rumormill::protocol::caspaxos::CasPaxos;
 use rumormill::run::{explicit, of, read};
 use rumormill::strategy::storms;
@@ -36,7 +35,7 @@ fn reactive_scenario(seed: u64, kinds: &Value) -> String {
 
 #[test]
 fn reactive_faults_are_plain_faults_of_the_listed_kinds() {
-    let caspaxos = protocol::all().find("caspaxos").unwrap().protocol;
+    let caspaxos = support::built_in("caspaxos");
     for (kinds, allowed) in [
         (json!(["reactive", "kill"]), &["kill"][..]),
         (json!(["reactive", "partition", "pause", "slow"]), &["partition", "cut", "hold", "pause", "link"]),
@@ -66,7 +65,7 @@ fn reactive_faults_are_plain_faults_of_the_listed_kinds() {
 
 #[test]
 fn with_a_limit_on_faults_most_seeds_have_far_fewer() {
-    let caspaxos = protocol::all().find("caspaxos").unwrap().protocol;
+    let caspaxos = support::built_in("caspaxos");
     let text = |seed| reactive_scenario(seed, &json!(["reactive"]));
     let median_count = |text: &dyn Fn(u64) -> String| {
         let mut counts: Vec<_> = (0..15)
@@ -88,7 +87,7 @@ fn with_a_limit_on_faults_most_seeds_have_far_fewer() {
 
 #[test]
 fn requests_of_a_batch_are_sent_almost_at_once() {
-    let caspaxos = protocol::all().find("caspaxos").unwrap().protocol;
+    let caspaxos = support::built_in("caspaxos");
     let text = reactive_scenario(0, &json!(["pause"])).replacen('{', r#"{"load_ranges":{"batch":[4,4]},"#, 1);
     let operations = explicit(caspaxos, &read(caspaxos, "s", &text).unwrap()).operations.unwrap();
     assert!(operations.len() > 80 && operations.is_sorted_by_key(|operation| operation.at));

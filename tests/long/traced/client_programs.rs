@@ -329,9 +329,3 @@ fn options_that_do_not_fit_are_refused() {
         assert_eq!(run(&workspace, &format!("test -w echo {options}")).code, 64, "{options}");
     }
 }
-
-#[test]
-fn a_program_may_still_register_a_protocol_named_command() {
-    let protocols = rumormill::protocol::all().and::<rumormill::protocol::echo::Echoer>("command");
-    assert_eq!(protocols.find("command").unwrap().workload, "echo");
-}

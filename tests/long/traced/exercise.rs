@@ -112,7 +112,7 @@ fn solutions_written_from_the_texts_get_their_verdicts() {
     if skip_without(&["python3", TRACING]) {
         return;
     }
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/solutions");
+    let folder = support::root().join("tests/fixtures/solutions");
     for line in std::fs::read_to_string(folder.join("expected.tsv")).unwrap().lines().skip(1) {
         let [file, words, _] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("{line}") };
         let output = Workspace::new().run(["exercise", "python3", "-S", folder.join(file).to_str().unwrap()]);

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use rumormill::text::shell_word;
-use support::{TRACING, Workspace, find_usage_error, program, skip_without};
+use support::{TRACING, Workspace, find_commands, program, skip_without};
 
 /// Arguments that a shell, a terminal or a CI log would change.
 const ODD_WORDS: [&str; 9] = [
@@ -48,12 +48,6 @@ fn a_client_of_several_lines_fails_again_with_the_printed_commands() {
     }
 }
 
-/// Returns the commands of a text that begin with `program`, each to the end of its line or to a backtick.
-fn find_commands<'a>(text: &'a str, program: &str) -> Vec<&'a str> {
-    let starts = text.match_indices(program).map(|(start, _)| &text[start..]);
-    starts.map(|rest| rest.split(['\n', '`']).next().unwrap()).collect()
-}
-
 #[test]
 fn every_command_in_a_report_runs() {
     let lossy =
@@ -85,35 +79,6 @@ fn every_command_in_a_report_runs() {
             let result = workspace.shell(command);
             assert!(result.code <= 2, "`{line}` prints `{command}`: {result:?}");
         }
-    }
-}
-
-#[test]
-fn every_command_in_help_pages_and_next_steps_parses() {
-    let workspace = Workspace::new();
-    let mut text = String::new();
-    for command in rumormill::cli::command().get_subcommands() {
-        text += &command.get_after_help().map(ToString::to_string).unwrap_or_default();
-        text += "\n";
-    }
-
-    text += &workspace.run(["new", "--crate", "mine"]).stdout.replace("cargo run --", "rumormill");
-    text += &workspace
-        .run(["new", "--examples", "demo"])
-        .stdout
-        .replace(program().to_str().unwrap(), "rumormill");
-
-    let text = text.replace("\\\n", " ");
-    let commands = find_commands(&text, "  rumormill ");
-    assert!(commands.len() > 40, "{commands:?}");
-    for command in commands {
-        let command = command.split(['|', '>']).next().filter(|_| !command.contains('\'')).unwrap_or(command);
-        let words = workspace.shell(&format!("printf '%s\\n' {command}")).stdout;
-        assert_eq!(
-            find_usage_error(&rumormill::cli::command(), words.lines().map(str::to_owned).collect()),
-            None,
-            "{command}"
-        );
     }
 }
 

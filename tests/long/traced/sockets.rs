@@ -1,9 +1,8 @@
 //! Programs whose UDP and TCP sockets are simulated.
 //! `tests/fixtures/unchanged/try.sh` tests other runtimes than Python.
 
-use support::{CommandOutput, TRACING, WITHOUT_NETWORK, Workspace, skip_without};
+use support::{CommandOutput, ROOT, TRACING, WITHOUT_NETWORK, Workspace, skip_without};
 
-const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const TEST: &str = "\"$RUMORMILL\" test --verbose --virtual --sockets";
 const STORM: &str = "-w broadcast --node-count 3 --time-limit 3 --rate 4 --latency 20 --nemesis partition --nemesis-interval 1";
 

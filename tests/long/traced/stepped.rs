@@ -1,7 +1,7 @@
 //! Programs in virtual time. Failures of suitable programs can be repeated and shrunk.
 //! Others are reported with the reason.
 
-use support::{CommandOutput, TRACING, WITHOUT_PROC, Workspace, skip_without};
+use support::{CommandOutput, ROOT, TRACING, WITHOUT_PROC, Workspace, skip_without};
 
 /// An echo node in shell that reports when it is idle. `$1` is its mistake, which it makes with the request
 /// number 3. Some of the unexpected output arrives while the node has new input, so it prints that output
@@ -392,9 +392,8 @@ fn a_failed_fork_is_no_failure_of_the_node() {
         return;
     }
 
-    const LIBRARY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/contrib/nodes/python/broadcast.py");
     let script = format!(
-        ": > begun.$$; set -- begun.*; [ $# -lt 5 ] || {{ printf '\\0cannot be started: 11\\n'; exit 1; }}; exec python3 '{LIBRARY}'"
+        ": > begun.$$; set -- begun.*; [ $# -lt 5 ] || {{ printf '\\0cannot be started: 11\\n'; exit 1; }}; exec python3 '{ROOT}/contrib/nodes/python/broadcast.py'"
     );
     let workspace = Workspace::with("node.sh", &script);
     let test = "test -w broadcast --node-count 5 --time-limit 1 --settle 0 --virtual --bin sh node.sh";

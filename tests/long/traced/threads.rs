@@ -1,6 +1,6 @@
 //! The program on systems that refuse threads, and programs with many threads in virtual time.
 
-use support::{CommandOutput, TRACING, Workspace, skip_without};
+use support::{CommandOutput, ROOT, TRACING, Workspace, skip_without};
 
 /// Runs the program on a system that refuses all threads, because their stacks are too large.
 fn run_without_threads(args: &[&str]) -> CommandOutput {
@@ -31,7 +31,7 @@ fn one_thread_gives_the_same_result_as_many() {
 
 #[test]
 fn commands_that_need_threads_report_it() {
-    let bin = env!("CARGO_BIN_EXE_rumormill");
+    let bin = support::program().to_str().unwrap();
     for (args, expected) in [
         (&["serve", "echo"][..], "error: cannot create a thread to read stdin; raise the limit"),
         (
@@ -44,15 +44,13 @@ fn commands_that_need_threads_report_it() {
     }
 }
 
-const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
-
 /// Tests a program in tests/fixtures in virtual time. Returns `None` if ptrace is forbidden.
 fn run_traced(limit_of_files: u32, options: &str, program: &str) -> Option<CommandOutput> {
     if skip_without(&["python3"]) {
         return None;
     }
     let output = Workspace::new().shell(&format!(
-        "ulimit -n {limit_of_files}; exec \"$RUMORMILL\" test --verbose --virtual --settle 1 {options} --bin python3 -- \"{FIXTURES}\"/{program}"
+        "ulimit -n {limit_of_files}; exec \"$RUMORMILL\" test --verbose --virtual --settle 1 {options} --bin python3 -- \"{ROOT}\"/tests/fixtures/{program}"
     ));
     (!skip_without(&[TRACING])).then_some(output)
 }
@@ -109,7 +107,7 @@ fn forbidden_system_calls_are_reported() {
     }
 
     assert!(output.contains("repeatable yes") && !output.contains("random addresses"), "{output:?}");
-    let output = workspace.shell(&format!("python3 \"{FIXTURES}\"/like_a_container.py {test}"));
+    let output = workspace.shell(&format!("python3 \"{ROOT}\"/tests/fixtures/like_a_container.py {test}"));
     assert!(
         output.contains("has its memory at random addresses") && output.contains("repeatable no"),
         "{output:?}"

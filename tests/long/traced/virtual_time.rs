@@ -1,17 +1,15 @@
 //! What programs see in virtual time: the clock, random numbers, and their child processes.
 
-use support::{CommandOutput, TRACING, Workspace, skip_without};
+use support::{CommandOutput, ROOT, TRACING, Workspace, skip_without};
 
 use crate::traced::program_disks::{run_script, script_command, workspace};
-
-const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
 
 /// Tests a Python program of tests/fixtures under `broadcast`, with two nodes, and with these further
 /// options.
 fn broadcast(options: &str, program: &str) -> CommandOutput {
     Workspace::new().shell(&format!(
         "exec \"$RUMORMILL\" test --verbose -w broadcast --node-count 2 --topology total --latency 5 --rate 5 --time-limit 1 --virtual \
-         {options} --bin python3 -- \"{FIXTURES}\"/{program}"
+         {options} --bin python3 -- \"{ROOT}\"/tests/fixtures/{program}"
     ))
 }
 
@@ -43,7 +41,7 @@ fn virtual_time_ignores_cpu_time() {
 /// Returns the command that tests a source of tests/fixtures/id_sources.py.
 fn ids_command(options: &str, source: &str) -> String {
     format!(
-        "\"$RUMORMILL\" test --verbose -w unique-ids --node-count 2 --rate 3 --virtual {options} --bin python3 -- \"{FIXTURES}\"/id_sources.py {source}"
+        "\"$RUMORMILL\" test --verbose -w unique-ids --node-count 2 --rate 3 --virtual {options} --bin python3 -- \"{ROOT}\"/tests/fixtures/id_sources.py {source}"
     )
 }
 
@@ -92,7 +90,7 @@ fn run_bursts(pause: &str, bursts: &str) -> CommandOutput {
     );
 
     Workspace::with("s.json", scenario).shell(&format!(
-        "\"$RUMORMILL\" run --verbose s.json --virtual --bin python3 -- \"{FIXTURES}\"/bursts.py {bursts}"
+        "\"$RUMORMILL\" run --verbose s.json --virtual --bin python3 -- \"{ROOT}\"/tests/fixtures/bursts.py {bursts}"
     ))
 }
 

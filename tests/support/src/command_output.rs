@@ -85,3 +85,9 @@ pub fn assert_says(output: &CommandOutput, code: i32, parts: &[&str]) {
         output.stderr
     );
 }
+
+/// Returns the commands of a text that begin with `program`, each to the end of its line or to a backtick.
+pub fn find_commands<'a>(text: &'a str, program: &str) -> Vec<&'a str> {
+    let starts = text.match_indices(program).map(|(start, _)| &text[start..]);
+    starts.map(|rest| rest.split(['\n', '`']).next().unwrap()).collect()
+}

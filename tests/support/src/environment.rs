@@ -12,7 +12,7 @@ use assert_cmd::Command;
 #[cfg(unix)]
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::paths::target_folder;
+use crate::paths::{ROOT, target_folder};
 
 /// Timeout for a command. It only ends commands that hang, so it is long enough for a busy machine:
 /// the longest command computes for a minute, and may get as little as a thirtieth of a core.
@@ -22,13 +22,14 @@ pub const TIMEOUT: Duration = Duration::from_secs(1_800);
 const INHERITED_VARIABLES: &str = "TMPDIR CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN GOROOT GOCACHE JAVA_HOME LLVM_PROFILE_FILE \
     DEVELOPER_DIR SDKROOT SYSTEMROOT TEMP TMP";
 
-/// Returns a command whose environment does not depend on the user's.
+/// Returns a command that runs in the root of the repository, with variables that do not depend on the user's.
 /// Tests start all programs this way, except cargo.
 ///
 /// `src/test_mode.rs` keeps the date and the speed of the machine out of its results.
 pub fn fixed_command(program: impl AsRef<OsStr>) -> std::process::Command {
     let inherited = INHERITED_VARIABLES.split(' ').filter_map(|name| Some((name, std::env::var_os(name)?)));
     let mut command = std::process::Command::new(program);
+    command.current_dir(ROOT);
     command.env_clear().envs(inherited).envs(std::env::home_dir().map(|home| ("HOME", home)));
     command.env("PATH", search_path()).env("LANG", "C.UTF-8").env("PYTHONDONTWRITEBYTECODE", "1");
     command.envs(library_path().map(|path| ("LD_LIBRARY_PATH", path)));

@@ -1,8 +1,12 @@
 //! Runs scenarios and parses command lines in the process of the test, without starting the program.
 
 use rumormill_core::node::Node;
-use rumormill_core::run::{Protocol, Summary, of, read};
+use rumormill_core::run::{Protocol, Summary, of, read, run_with_stories};
+use rumormill_core::scenario::Scenario;
+use rumormill_core::scenario::document::Document;
 use rumormill_core::workload::Workload;
+
+use crate::built_in;
 
 /// Runs a scenario given as text with the node type `N`, whatever protocol the text names.
 pub fn run_text<N: Node<Workload: Workload>>(text: &str) -> Summary {
@@ -14,6 +18,13 @@ pub fn run_for(protocol: &dyn Protocol, text: &str) -> Summary {
     let scenario =
         read(protocol, "a test's scenario", text).unwrap_or_else(|misfit| panic!("{misfit}\n{text}"));
     protocol.run(&scenario, None, None)
+}
+
+/// Runs a scenario with the built-in protocol that it names.
+pub fn run_named(scenario: &Scenario, document: &Document) -> Summary {
+    let protocol = built_in(&scenario.protocol.name);
+    let scenario = protocol.in_full(scenario, document).unwrap_or_else(|misfit| panic!("{misfit}"));
+    run_with_stories(protocol, &scenario, None)
 }
 
 /// Returns why the program's parser refuses a command line, also in a folder with a system file.

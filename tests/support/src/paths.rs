@@ -6,26 +6,28 @@ use std::sync::{LazyLock, Once};
 
 use assert_cmd::Command;
 
+/// The root folder of the repository, as text for a command line.
+pub const ROOT: &str = {
+    let package = env!("CARGO_MANIFEST_DIR");
+    package.split_at(package.len() - "/tests/support".len()).0
+};
+
 /// Returns the root folder of the repository.
 pub fn root() -> PathBuf {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2);
-    root.expect("this package is in tests/support").to_owned()
+    ROOT.into()
 }
 
 /// Returns the path at which Cargo has built the program, with the profile of this test.
 pub fn built_program() -> PathBuf {
-    // Cargo sets this variable since version 1.94. Before that, a test always lies in the folder `deps`.
-    if let Some(path) = std::env::var_os("CARGO_BIN_EXE_rumormill") {
-        return path.into();
-    }
-    let test = std::env::current_exe().expect("a test has a path");
-    let folder = test.ancestors().nth(2).expect("a test lies below the folder of its profile");
-    folder.join("rumormill").with_extension(std::env::consts::EXE_EXTENSION)
+    static BUILT: Once = Once::new();
+    BUILT.call_once(|| build(&["--bin", "rumormill"]));
+    profile_folder().join("rumormill").with_extension(std::env::consts::EXE_EXTENSION)
 }
 
 /// Returns the folder of this test's profile, such as `target/debug`.
 fn profile_folder() -> PathBuf {
-    built_program().parent().expect("a program lies in a folder").to_owned()
+    let test = std::env::current_exe().expect("a test has a path");
+    test.ancestors().nth(2).expect("a test lies in the folder `deps` of its profile").to_owned()
 }
 
 /// Returns the folder that has those of all profiles, such as `target`.
@@ -59,24 +61,29 @@ pub fn program() -> &'static Path {
 }
 
 /// Returns the path of an example.
-///
-/// `cargo test NAME` builds no example, so the first call in a process builds them. Under cargo-nextest each
-/// test is a process, and they would all wait for Cargo's lock; there `.ci/run` builds the examples first.
 pub fn example(name: &str) -> PathBuf {
     static BUILT: Once = Once::new();
-    if std::env::var_os("NEXTEST").is_none() {
-        BUILT.call_once(build_examples);
-    }
+    BUILT.call_once(|| build(&["--examples"]));
     profile_folder().join("examples").join(name)
 }
 
-fn build_examples() {
+/// Brings programs of the package `rumormill` up to date, which `cargo test --test it` does not.
+///
+/// Under cargo-nextest each test is a process, and they would all wait for Cargo's lock. There `.ci/run`
+/// builds the programs first.
+fn build(targets: &[&str]) {
     let Some(cargo) = std::env::var_os("CARGO") else { return };
+    if std::env::var_os("NEXTEST").is_some() {
+        return;
+    }
+
     let folder = profile_folder();
     let name = folder.file_name().expect("the folder of a profile has a name");
     let profile = if name == "debug" { "dev".as_ref() } else { name };
 
     let mut cargo = Command::new(cargo);
-    cargo.current_dir(root()).args(["build", "--quiet", "--offline", "--examples"]);
+    // `.ci/time-tests` sets this variable, and build scripts would run again for it.
+    cargo.env_remove("RUSTC_BOOTSTRAP");
+    cargo.current_dir(root()).args(["build", "--quiet", "--offline"]).args(targets);
     cargo.arg("--target-dir").arg(target_folder()).arg("--profile").arg(profile).assert().success();
 }

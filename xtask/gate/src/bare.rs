@@ -8,7 +8,8 @@ use super::{Outcome, built, command, is_thorough, output};
 use crate::root;
 
 /// The variables of the tests, apart from `PATH` and `TMPDIR`.
-const VARIABLES: [(&str, &str); 9] = [
+const VARIABLES: [(&str, &str); 10] = [
+    ("RUMORMILL_TEST_SIZE", "quick"),
     ("CI", "true"),
     ("GITHUB_ACTIONS", "true"),
     ("COLUMNS", "43"),
@@ -68,7 +69,7 @@ fn run_tests_in(folder: &Path) -> Outcome {
 
     let launcher = LAUNCHERS.into_iter().find(works).ok_or("the built program cannot be reached")?;
     let mut results = String::new();
-    let targets: &[&str] = if is_thorough() { &["it", "long"] } else { &["it"] };
+    let targets: &[&str] = if is_thorough() { &["it", "library", "long"] } else { &["it", "library"] };
     for target in targets {
         let tests = find_test_program(target)?;
         let chosen = list_tests(&tests)?.into_iter().filter(|name| is_chosen(target, name));

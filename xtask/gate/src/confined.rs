@@ -24,9 +24,13 @@ enum Profile {
 }
 
 pub(super) fn run_tests() -> Outcome {
-    let program = find_test_program("it")?;
+    Ok(run_target("it")? + &run_target("library")?)
+}
+
+fn run_target(target: &str) -> Outcome {
+    let program = find_test_program(target)?;
     let mut tests = list_tests(&program)?;
-    tests.retain(|name| may_trace(name));
+    tests.retain(|name| may_trace(target, name));
 
     let mut results = String::new();
     for profile in [Profile::Container, Profile::WithoutPtrace] {
@@ -35,7 +39,7 @@ pub(super) fn run_tests() -> Outcome {
             std::thread::scope(|scope| scope.spawn(|| run_confined(profile, &program, &tests)).join());
         let summary =
             outcome.expect("a run returns its failure").map_err(|error| format!("{profile:?}: {error}"))?;
-        results += &format!("{profile:?}: {summary}\n");
+        results += &format!("{target}, {profile:?}: {summary}\n");
     }
     Ok(results)
 }
@@ -50,6 +54,7 @@ fn run_confined(profile: Profile, program: &Path, tests: &[String]) -> Outcome {
     run.env_remove("RUMORMILL_NO_SKIP")
         .env_remove("RUMORMILL_THOROUGH")
         .env_remove("CARGO")
+        .env("RUMORMILL_TEST_SIZE", "quick")
         .args(["--include-ignored", "--exact"])
         .args(tests);
 
@@ -68,9 +73,9 @@ fn run_confined(profile: Profile, program: &Path, tests: &[String]) -> Outcome {
 }
 
 /// Returns whether a test has a sign of tracing, or a function or constant in its file that is not a test.
-fn may_trace(test: &str) -> bool {
+fn may_trace(target: &str, test: &str) -> bool {
     let name = test.rsplit("::").next().unwrap_or_default();
-    let source = read_source("it", test);
+    let source = read_source(target, test);
 
     let is_relevant = |item: &&str| !item.contains("#[test]") || item.contains(&format!("fn {name}("));
     let lines = source.split("\n}\n").filter(is_relevant).flat_map(str::lines);

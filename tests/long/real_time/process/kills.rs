@@ -126,7 +126,7 @@ fn a_wipe_of_a_node_that_is_down_is_recorded() {
                             { "at": "200ms", "for": "100ms", "fault": { "wipe": ["n0"] } }]"#;
     let test = "test -w echo --node-count 1 --time-limit 0.5 --timeout 2 --trace t.jsonl --set".split(' ');
     let workspace = Workspace::new();
-    workspace.run(test.chain([faults, "--bin", super::RUMORMILL, "--", "serve", "echo"]));
+    workspace.run(test.chain([faults, "--bin", super::rumormill(), "--", "serve", "echo"]));
     let trace = workspace.read("t.jsonl");
     let count = |kind: &str| trace.matches(&format!(r#""kind": "{kind}""#)).count();
     assert_eq!([count("crash"), count("wipe")], [1, 1], "{trace}");

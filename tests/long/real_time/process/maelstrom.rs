@@ -3,7 +3,7 @@
 
 use support::{CommandOutput, Workspace, root, skip_without};
 
-use super::{RUMORMILL, run_faulty};
+use super::{rumormill, run_faulty};
 
 /// A node that copies all messages to stderr, and only answers `init`.
 const LOGS_MESSAGES: &str = r#"
@@ -298,7 +298,7 @@ fn libraries_keep_messages_that_arrive_before_init() {
 #[test]
 fn a_lost_value_is_explained_in_real_time_too() {
     let run = ["test", "-w", "broadcast", "--node-count", "3", "--time-limit", "1", "--settle", "0.5"];
-    let cut = ["--nemesis", "partition", "--nemesis-interval", "20", "--rate", "20", "--bin", RUMORMILL];
+    let cut = ["--nemesis", "partition", "--nemesis-interval", "20", "--rate", "20", "--bin", rumormill()];
     let node = ["--", "serve", "gossip", "--set", "anti_entropy=null"];
     let output = Workspace::new().run_verbose(run.iter().chain(&cut).chain(&node).copied());
     assert_eq!(output.code, 1, "{output:?}");
@@ -311,7 +311,7 @@ fn a_lost_value_is_explained_in_real_time_too() {
 fn many_seeds_of_real_processes_are_counted() {
     let run = |more: &[&str]| {
         let quick = ["-w", "echo", "--node-count", "1", "--rate", "20"];
-        test(&[&quick, more].concat(), &[RUMORMILL, "--", "serve", "echo"])
+        test(&[&quick, more].concat(), &[rumormill(), "--", "serve", "echo"])
     };
     let output = run(&["--seeds", "3..7", "--jobs", "4"]);
     assert!(output.code == 0 && output.contains("1 node: 0 of 4 seeds failed"), "{output:?}");

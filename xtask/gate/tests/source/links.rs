@@ -93,6 +93,7 @@ fn files_named_in_the_pages_exist() {
                 "linux/src/",
                 "node/src/",
                 "tests/it/",
+                "tests/library/",
                 "tests/long/",
                 "docs/",
                 "scenarios/",

@@ -12,7 +12,7 @@ use rumormill::scenario::expect::Expect;
 use rumormill::sim::ENGINE;
 use support::{is_quick, root};
 
-use crate::built_ins::{LARGE_SCENARIOS, run_named};
+use support::{LARGE_SCENARIOS, run_named};
 
 fn files() -> Vec<PathBuf> {
     let folder = |name: &str| std::fs::read_dir(root().join(name)).unwrap();

@@ -5,7 +5,6 @@ use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use rumormill::NodeId;
-use rumormill::protocol::{ProtocolEntry, all};
 use rumormill::run::{Summary, read};
 use rumormill::scenario::Scenario;
 use rumormill::sim::fault::{Fault, FaultKind};
@@ -13,14 +12,12 @@ use rumormill::sim::{Observer, TraceEvent};
 use rumormill::sweep::{SeedOutcome, Tally, sweep};
 use rumormill::time::{Span, Time};
 use rumormill::workload::{FaultClass, Verdict};
-use support::few_or_many;
-
-use crate::built_ins::fault_tolerant_settings;
+use support::{BuiltIn, built_ins, fault_tolerant_settings, few_or_many};
 
 /// A class of faults for one protocol.
 #[derive(Clone, Copy)]
 struct Case<'a> {
-    named: &'a ProtocolEntry,
+    named: &'a BuiltIn,
     class: FaultClass,
     nodes: u32,
     latency: Span,
@@ -138,7 +135,7 @@ impl Case<'_> {
 #[test]
 #[ignore = "slow without the optimiser"]
 fn every_protocol_survives_the_faults_that_its_workload_requires() {
-    for named in all().iter().filter(|named| !crate::built_ins::PLACEHOLDERS.contains(&named.name)) {
+    for named in &built_ins() {
         for class in named.survives.iter().copied() {
             for (nodes, millis) in [(5, 0), (5, 100), (25, 0), (25, 100)] {
                 let case = Case { named, class, nodes, latency: Span::from_millis(millis) };
@@ -167,7 +164,7 @@ fn every_protocol_survives_the_faults_that_its_workload_requires() {
 /// the refutation of n3, removes it 8 s after the last partition, and finds it again after the final reads.
 #[test]
 fn swim_gets_the_time_to_correct_a_late_false_alarm() {
-    let protocols = all();
+    let protocols = built_ins();
     let named = protocols.iter().find(|named| named.name == "swim").unwrap();
     let case = Case { named, class: FaultClass::Partition, nodes: 25, latency: Span::from_millis(100) };
     let scenario =

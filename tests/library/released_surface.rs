@@ -17,12 +17,13 @@ use options::Options;
 use scenarios::Scenarios;
 use support::{TRACING, root, skip_without};
 
-use crate::built_ins::PLACEHOLDERS;
-
 mod options;
 mod output;
 mod runs;
 mod scenarios;
+
+/// The protocols that only stand for programs of the user.
+const PLACEHOLDERS: [&str; 2] = ["command", "requests"];
 
 /// The beginning of the entries that only a run of traced programs writes.
 const TRACED_OUTPUT: &str = "output traced-";

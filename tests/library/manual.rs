@@ -2,16 +2,11 @@
 //!
 //! This runs the commands of the README. `tests/long/manual.rs` runs those of all other pages.
 
-use support::manual::{Block, Comparison, Kind, Session, list_pages, parse_blocks, read};
+use support::manual::{Block, Comparison, Kind, Session, manual_pages, parse_blocks, read};
 use support::{find_usage_error, skip_without};
 
 /// The commands that may be marked as not run, outside the pages of measurements.
 const UNRUNNABLE_COMMANDS: [&str; 2] = ["cargo install ", "maelstrom "];
-
-/// Returns the pages whose code blocks must be tested.
-pub(crate) fn manual_pages() -> Vec<String> {
-    [list_pages("docs"), vec!["README.md".to_owned()]].concat()
-}
 
 fn all_pages() -> Vec<String> {
     let others =

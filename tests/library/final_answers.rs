@@ -13,7 +13,14 @@ use rumormill::{Members, NodeId};
 use serde::{Deserialize, Serialize};
 use support::run_text;
 
-use super::{Lie, NO_LIE};
+/// The settings of the node: the number of its mistake.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Lie {
+    lie: u8,
+}
+
+/// The number that selects the correct node.
+const NO_LIE: u8 = 0;
 
 /// A workload whose judge accepts every history.
 struct Roll;
