@@ -5,15 +5,13 @@ use super::{Outcome, command};
 
 /// The arguments that select each build.
 ///
-/// A check of the core takes long, so the list leaves out `proptest` alone. The thorough tests build
-/// `examples/libraries` with that, and deny warnings.
-const BUILDS: [&str; 3] = [
+/// A check of the core takes long, so the list leaves out what tests build anyway, and without warnings:
+/// `commands` in the tests of new crates, and `proptest` alone in `examples/libraries`.
+const BUILDS: [&str; 2] = [
     // What a node ships with.
     "--package rumormill-node",
     // The tests of an existing crate. This includes the core without any feature.
     "--package rumormill --no-default-features",
-    // The program of a new crate. Its core has the features of `cargo install`.
-    "--package rumormill --no-default-features --features commands",
 ];
 
 pub(super) fn check_builds() -> Outcome {
