@@ -227,9 +227,9 @@ pub mod prelude {
     };
 }
 
-// Each module below shows some items by name, and keeps the other released ones hidden. Rustdoc ignores
-// `doc(hidden)` on the re-exports of another crate, so it would show internals and former names.
-// `tests/public-interface.txt` lists all that these modules export.
+// Each module below has two lists: the items that the docs show, and the hidden ones. Re-exporting the whole
+// module of the core would show both, because rustdoc ignores `doc(hidden)` on the re-exports of another
+// crate. `tests/public-interface.txt` lists all that these modules export.
 
 /// The interface between a protocol and its host.
 /// Start with the trait [`Node`](node::Node), which has the rules for nodes.
@@ -238,13 +238,16 @@ pub mod prelude {
 /// through which it requests effects. So the same node runs in the simulator, as a process under Maelstrom,
 /// and step by step in a test ([`solo`]).
 pub mod node {
-    #[doc(hidden)]
-    pub use rumormill_core::node::*;
     #[doc(inline)]
     pub use rumormill_core::node::{
         Ambient, AmbientValues, Call, Context, Data, Durability, Effect, EffectOf, ErrorCode, EventOf, Files,
         Holds, Interface, Invariants, LogLine, Neighbours, Node, Rejection, RequestOf, ResponseOf, Role,
         Roles, View,
+    };
+    #[doc(hidden)]
+    pub use rumormill_core::node::{
+        ClusterState, EarlierInputs, HandlerEnv, Input, InputOf, Outbox, QueuedEffect, RngScope, Source,
+        dispatch, library, service, solo, start, stdio, wire,
     };
 }
 
@@ -253,8 +256,6 @@ pub mod node {
 /// Each module has the requests and responses of a built-in workload. To write your own, implement
 /// [`Workload`](workload::Workload), as `docs/guides/your-own-workload.md` describes.
 pub mod workload {
-    #[doc(hidden)]
-    pub use rumormill_core::workload::*;
     #[doc(inline)]
     pub use rumormill_core::workload::{
         Citation, Entry, EntryOf, EventCollector, Evidence, FaultClass, FaultPeriod, Figure, HistoryIndex,
@@ -262,12 +263,18 @@ pub mod workload {
         RunFigures, Synopsis, Times, Verdict, Workload, broadcast, channel, convergence, counter, echo,
         evidence, g_set, lin_kv, membership, model, replicated_log, txn, unique_ids,
     };
+    #[doc(hidden)]
+    pub use rumormill_core::workload::{
+        ClientSession, DowntimeIndex, Effects, Facts, FaultLog, Heard, Memories, Memory, ResponseAction,
+        SessionFactory, Stamp, Trouble, Witness, deliveries, fault_period, has_sized_values, problem_title,
+        set_figures, set_full, time_to_all, validity,
+    };
 
     /// Clients append messages to logs, one for each key, and poll the messages of all clients (Maelstrom's
     /// kafka workload).
     pub mod kafka {
         #[doc(hidden)]
-        pub use rumormill_core::workload::kafka::*;
+        pub use rumormill_core::workload::kafka::Knobs;
         #[doc(inline)]
         pub use rumormill_core::workload::kafka::{
             Entries, Event, Figures, Kafka, KafkaConfig, Offsets, Request, Response,
@@ -277,7 +284,7 @@ pub mod workload {
     /// When clients send requests, and to which nodes.
     pub mod load {
         #[doc(hidden)]
-        pub use rumormill_core::workload::load::*;
+        pub use rumormill_core::workload::load::Turns;
         #[doc(inline)]
         pub use rumormill_core::workload::load::{ClientAssignment, Load};
     }
@@ -285,22 +292,28 @@ pub mod workload {
 
 /// The description of one run: its nodes, requests and faults. [`run::read`] parses it from JSON.
 pub mod scenario {
+    #[cfg(feature = "commands")]
     #[doc(hidden)]
-    pub use rumormill_core::scenario::*;
+    pub use rumormill_core::scenario::tested_program;
     #[doc(inline)]
     pub use rumormill_core::scenario::{Choice, Date, ExplicitOperation, Scenario};
+    #[doc(hidden)]
+    pub use rumormill_core::scenario::{
+        FORMAT, LoadRanges, MAX_NODES, MOST_NODES, TopologySeed, draw, expect, groups, maelstrom_timeout,
+        regions,
+    };
 
     /// JSON text in a scenario, and errors with their positions.
     pub mod document {
         #[doc(hidden)]
-        pub use rumormill_core::scenario::document::*;
+        pub use rumormill_core::scenario::document::{Document, Item, ItemOrigin, Misfit, Place, nearest};
         #[doc(inline)]
         pub use rumormill_core::scenario::document::{Raw, ScenarioError};
     }
 
     #[doc(hidden)]
     pub mod links {
-        pub use rumormill_core::scenario::links::*;
+        pub use rumormill_core::scenario::links::Links;
 
         #[cfg(feature = "commands")]
         pub use crate::network_files::parse_csv;
@@ -326,36 +339,49 @@ pub mod scenario {
 /// explore(of::<Gossip>(), &scenario, &Bounds::new(2, [Kind::Lose])).assert_survived();
 /// ```
 pub mod explore {
-    #[doc(hidden)]
-    pub use rumormill_core::explore::*;
     #[doc(inline)]
     pub use rumormill_core::explore::{
         Bounds, Class, ExploreResults, Failure, Kind, LeftOut, Level, Part, SearchOrder, VacuousReason,
         explore,
     };
+    #[doc(hidden)]
+    pub use rumormill_core::explore::{
+        Empty, Explorer, First, Found, KINDS, OfShard, PARTS, Size, base, explore_while,
+    };
 }
 
 /// Searches for a smaller scenario that still fails for the same [`Reason`](shrink::Reason).
 pub mod shrink {
-    #[doc(hidden)]
-    pub use rumormill_core::shrink::*;
     #[doc(inline)]
     pub use rumormill_core::shrink::{End, Reason, Shrinker, shrink};
+    #[doc(hidden)]
+    pub use rumormill_core::shrink::{Reference, calm, with_total_topology, without_faults};
 }
 
 /// What an [`Observer`](sim::Observer) sees of a run, and what the simulator counts.
 pub mod sim {
+    #[cfg(all(unix, feature = "commands"))]
     #[doc(hidden)]
-    pub use rumormill_core::sim::*;
+    pub use rumormill_core::sim::size_and_absent;
     #[doc(inline)]
     pub use rumormill_core::sim::{
         Cause, Counters, Digest, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent,
+    };
+    #[doc(hidden)]
+    pub use rumormill_core::sim::{
+        Decision, DiskConfig, DiskCounters, ENGINE, InjectionPoint, MultiObserver, Onlooker, Pace, Passage,
+        Record, RunOutcome, SerializationCheck, Setup, Several, Sim, Stop, WhenBusy, backlog, bandwidth,
+        client, client_sessions, deliverer, network, queue, regions,
     };
 
     /// The faults of a scenario. [`cluster`](crate::cluster) has their kinds.
     pub mod fault {
         #[doc(hidden)]
-        pub use rumormill_core::sim::fault::*;
+        pub use rumormill_core::sim::fault::{
+            Activity, AimedFault, Busy, Churn, DiskFault, FaultHistory, FaultKind, FaultTransition, Group,
+            Nemesis, NemesisKind, Outage, Skew, StallFault, TransitionKind, cancel_next_pulse,
+            insert_transition, next_pulse, schedule_transitions,
+        };
         #[doc(inline)]
         pub use rumormill_core::sim::fault::{DrawnPartition, Fault, Partition};
     }
@@ -363,7 +389,9 @@ pub mod sim {
     /// One fault at one message or input, as [`explore`](crate::explore) tries them.
     pub mod deviations {
         #[doc(hidden)]
-        pub use rumormill_core::sim::deviations::*;
+        pub use rumormill_core::sim::deviations::{
+            Decided, InjectionPointId, InjectionTarget, Spell, What, Whence,
+        };
         #[doc(inline)]
         pub use rumormill_core::sim::deviations::{
             Deviation, InputSource, Late, NodeOutage, ParseWhenError, Sent, Side, When,
@@ -374,17 +402,17 @@ pub mod sim {
 /// Maelstrom's services, which a node uses through [`Context::ask`](node::Context::ask): three key-value
 /// stores, and timestamps.
 pub mod service {
-    #[doc(hidden)]
-    pub use rumormill_core::service::*;
     #[doc(inline)]
     pub use rumormill_core::service::{Answer, Ask, Service};
+    #[doc(hidden)]
+    pub use rumormill_core::service::{Reply, Services, parse_request};
 }
 
 /// Deterministic random numbers.
 /// Each random decision has a [`Key`](rng::Key) of its own, which seeds a [`Stream`](rng::Stream).
 pub mod rng {
     #[doc(hidden)]
-    pub use rumormill_core::rng::*;
+    pub use rumormill_core::rng::{DomainKeys, MayRepeat, OccurrenceCounter, Tally};
     #[doc(inline)]
     pub use rumormill_core::rng::{Key, Reseed, Stream};
 }
@@ -392,7 +420,7 @@ pub mod rng {
 /// Numbers that are not integers. Unlike floats, they can be hashed.
 pub mod ratio {
     #[doc(hidden)]
-    pub use rumormill_core::ratio::*;
+    pub use rumormill_core::ratio::ChanceThreshold;
     #[doc(inline)]
     pub use rumormill_core::ratio::{Chance, Quotient, Rate};
 }
@@ -400,7 +428,10 @@ pub mod ratio {
 /// Messages as JSON, in Maelstrom's format.
 pub mod wire {
     #[doc(hidden)]
-    pub use rumormill_core::wire::*;
+    pub use rumormill_core::wire::{
+        CheckedVariants, DecodeError, Envelope, JsonBody, LONGEST_LINE, Line, NotSerializable, Seen,
+        Stranded, check_round_trip, crossed, decode, line_length, type_of, value_bytes, write_line,
+    };
     #[doc(inline)]
     pub use rumormill_core::wire::{Payload, SendFailure, encoded};
 }
@@ -408,23 +439,29 @@ pub mod wire {
 /// How a report prints a [`Figure`](workload::Figure).
 pub mod figure {
     #[doc(hidden)]
-    pub use rumormill_core::figure::*;
+    pub use rumormill_core::figure::{Figure, Metric, NEVER, Place, Times, concat, joined, key};
     #[doc(inline)]
     pub use rumormill_core::figure::{Prominence, Unit};
 }
 
 /// The ids of clients, and errors in the name of a [`NodeId`].
 pub mod id {
-    #[doc(hidden)]
-    pub use rumormill_core::id::*;
     #[doc(inline)]
     pub use rumormill_core::id::{ClientId, ParseNodeError, ParseNodesError};
+    #[doc(hidden)]
+    pub use rumormill_core::id::{
+        MAX_NODES, MOST_NODES, Members, NodeId, NodeSet, abbreviate_nodes, by_name, max_node_id,
+        schema_with_rest,
+    };
 }
 
 /// The limits of a [`Value`], its errors, and lists of values.
 pub mod value {
     #[doc(hidden)]
-    pub use rumormill_core::value::*;
+    pub use rumormill_core::value::{
+        DEEPEST, LONGEST, Value, ValueSet, ValueSizes, feed_unreadable, fingerprint, has_unreadable_parts,
+        mentions,
+    };
     #[doc(inline)]
     pub use rumormill_core::value::{FINGERPRINTS, MAX_DEPTH, MAX_TEXT_BYTES, ValueError, ValueList};
 }

@@ -14,7 +14,12 @@
 mod interface;
 pub mod system;
 
-pub use interface::*;
+pub use interface::{
+    Blocker, Caveat, ChildExit, DiskOptions, FIRST_CLIENT_HOST, Gap, HostNames, Incarnation,
+    MAX_BYTES_IN_FLIGHT, MESSAGE_OVERHEAD_BYTES, MachineOptions, PACKET_SENDER, Peer, Place, PrivatePaths,
+    Runtime, STOP_COUNTS, StallPace, StopCounts, Subnet, Waiter, WaiterKind, describe_gaps, list_gaps,
+    message_bytes,
+};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod files;

@@ -25,9 +25,12 @@ pub use crate::node::roles::layout::{
     show_to_handlers, to_host_layout,
 };
 pub use crate::node::stdio::sleeper::offer_sleep;
+#[cfg(feature = "fs")]
+pub use crate::node::volume;
 pub use crate::node::wall_clock::{note_wall_clock_read, peek_wall_clock, take_wall_clock_read};
 pub use crate::node::wire::round_trip::{RESERVED_TYPES, mark_variant, number_variant};
 use crate::node::{Context, Node, QueuedEffect};
+pub use crate::node::{streams, tcp};
 
 pub mod files {
     pub use crate::node::files::order::{OrderedEffects, offer_sync_timer, pin_calls};
@@ -40,19 +43,6 @@ pub mod files {
         calls::{Call, CallTiming},
         faults::{DiskFaults, FailingSyncs, LackOfSpace},
     };
-}
-
-pub mod streams {
-    pub use crate::node::streams::*;
-}
-
-pub mod tcp {
-    pub use crate::node::tcp::*;
-}
-
-#[cfg(feature = "fs")]
-pub mod volume {
-    pub use crate::node::volume::*;
 }
 
 /// Returns the queue to which a handler's notes go, if they are read.

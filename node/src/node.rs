@@ -54,12 +54,12 @@ pub mod solo;
 #[doc(hidden)]
 pub mod stdio;
 #[doc(hidden)]
-pub(crate) mod streams;
+pub mod streams;
 #[doc(hidden)]
-pub(crate) mod tcp;
+pub mod tcp;
 #[cfg(feature = "fs")]
 #[doc(hidden)]
-pub(crate) mod volume;
+pub mod volume;
 pub(crate) mod wall_clock;
 #[doc(hidden)]
 pub mod wire;

@@ -19,7 +19,9 @@ pub use super::fs::{
 #[cfg(feature = "fs")]
 use super::{fs::settings::Settings, machine_settings::DiskModel};
 #[cfg(not(feature = "fs"))]
-pub use absent::*;
+pub use absent::{
+    FileDisk, Root, Scope, count_calls, enter, has_waiting_writers, wait_for_calls, wake_tasks,
+};
 
 /// The `error` of the operation that a node would have made next, had it not gone down.
 pub const PREVENTED: &str = "ECANCELED";

@@ -41,11 +41,8 @@ fn types_in(library: &Library, signature: &[Mention]) -> Vec<ItemId> {
     ids
 }
 
-/// Returns whether the page of a module leaves out one of its names, which the module `owner` binds.
-fn is_hidden_in(library: &Library, module: &Item, owner: &str, binding: &Binding) -> bool {
-    if owner != module.path {
-        return library.scopes[&module.path].iter().any(|it| it.name == "*" && it.is_hidden);
-    }
+/// Returns whether the page of a module leaves out one of its names.
+fn is_hidden_in(module: &Item, binding: &Binding) -> bool {
     // Rustdoc ignores the attribute on the re-exports of another crate.
     binding.is_hidden && !module.file.starts_with("core/") && !module.file.starts_with("node/")
 }
@@ -75,14 +72,14 @@ fn find_interface(library: &Library) -> Interface {
         }
 
         let item = &library.items[id];
-        let names = (item.keyword == "mod").then(|| library.names(&item.path));
-        for (module, binding) in names.into_iter().flatten().filter(|(_, binding)| binding.is_public) {
+        let names = (item.keyword == "mod").then(|| &library.scopes[&item.path]);
+        for binding in names.into_iter().flatten().filter(|binding| binding.is_public) {
             let path = format!("{}::{}", route.path, binding.name);
             if ["rumormill_hosts::internal", "rumormill_tokio::internal"].contains(&&*path) {
                 continue;
             }
 
-            let is_hidden = route.is_hidden || is_hidden_in(library, item, module, binding);
+            let is_hidden = route.is_hidden || is_hidden_in(item, binding);
             let mut next = Route {
                 is_unnamed: false,
                 is_in_prelude: route.path.ends_with("::prelude"),
@@ -91,7 +88,7 @@ fn find_interface(library: &Library) -> Interface {
                 depth: route.depth + 1,
                 path,
             };
-            let mut targets = library.targets(module, binding);
+            let mut targets = library.targets(&item.path, binding);
 
             // Of a private module and a function with its name, only the function is re-exported.
             if targets.len() > 1 {
@@ -214,6 +211,15 @@ fn the_list_of_the_public_interface_is_up_to_date() {
     );
 }
 
+/// With `*`, an item would become public wherever it is made `pub` for another package.
+#[test]
+fn every_re_export_names_its_items() {
+    for (module, bindings) in &LIBRARY.scopes {
+        let has_glob = bindings.iter().any(|binding| binding.is_public && binding.name == "*");
+        assert!(!has_glob, "{module} has a `pub use` with `*`: list the items instead");
+    }
+}
+
 #[test]
 fn new_structs_and_enums_are_non_exhaustive() {
     let released = released_items(&LIBRARY);
@@ -306,7 +312,7 @@ fn the_list_has_all_that_users_can_reach_and_nothing_else() {
         ("core/src/shapes.rs", shapes),
         (
             "src/lib.rs",
-            "pub mod shapes { #[doc(hidden)] pub use rumormill_core::shapes::*; pub use rumormill_core::shapes::{Draw, Square}; }",
+            "pub mod shapes { #[doc(hidden)] pub use rumormill_core::shapes::Quad; pub use rumormill_core::shapes::{Draw, Square}; }",
         ),
     ]);
 

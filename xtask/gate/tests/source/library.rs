@@ -1,7 +1,7 @@
 //! The names that each module defines or imports, and what a path leads to.
 //!
 //! All features and platforms count at once, and tests do not count.
-//! An import inside a function counts for its whole module.
+//! An import inside a function counts for its whole module. Imports with `*` are not resolved.
 
 use std::collections::BTreeMap;
 
@@ -17,9 +17,6 @@ pub(crate) struct Library {
     pub(crate) items: Vec<Item>,
     /// The names in each module, by its full path, such as `rumormill_core::node`.
     pub(crate) scopes: BTreeMap<String, Vec<Binding>>,
-    /// For a module that re-exports all of another module, the full path of that module.
-    /// No other glob import is resolved.
-    pub(crate) globs: BTreeMap<String, String>,
     /// Every path in the code: imports, types, expressions and macros.
     pub(crate) mentions: Vec<Mention>,
 }
@@ -111,18 +108,7 @@ impl Library {
     }
 
     fn has_name(&self, module: &str, name: &str) -> bool {
-        self.names(module).any(|(_, binding)| binding.name == name)
-    }
-
-    /// Returns the names in a module, each with the module that binds it.
-    /// A glob import adds the public names that are not shadowed.
-    pub(crate) fn names<'a>(&'a self, module: &'a str) -> impl Iterator<Item = (&'a str, &'a Binding)> {
-        let own = &self.scopes[module];
-        let imported = self.globs.get(module).into_iter().flat_map(|other| {
-            self.scopes[other].iter().filter(|it| it.is_public).map(move |binding| (other.as_str(), binding))
-        });
-        let imported = imported.filter(|(_, binding)| own.iter().all(|it| it.name != binding.name));
-        own.iter().filter(|it| it.name != "*").map(move |binding| (module, binding)).chain(imported)
+        self.scopes[module].iter().any(|binding| binding.name == name)
     }
 
     fn resolve_within(&self, module: &str, path: &[String]) -> Vec<Target> {
@@ -145,7 +131,7 @@ impl Library {
         }
 
         let mut found = Vec::new();
-        for (module, binding) in self.names(module).filter(|(_, binding)| binding.name == *first) {
+        for binding in self.scopes[module].iter().filter(|binding| binding.name == *first) {
             for target in self.targets(module, binding) {
                 match target {
                     Target::Item(id) if self.items[id].keyword == "mod" && !rest.is_empty() => {

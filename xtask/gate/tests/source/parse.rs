@@ -2,8 +2,6 @@
 //!
 //! It expands no macros. It knows what the three macros define that make public items, and rejects a fourth.
 
-use std::collections::BTreeMap;
-
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::punctuated::Punctuated;
@@ -16,8 +14,7 @@ use crate::paths::{Found, Import, add_imports, scan};
 type Read<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 pub(crate) fn parse_library(read: Read<'_>) -> Library {
-    let mut parser =
-        Parser { read, library: Library::default(), impls: Vec::new(), glob_exports: Vec::new() };
+    let mut parser = Parser { read, library: Library::default(), impls: Vec::new() };
     for (name, file) in [
         ("rumormill_node", "node/src/lib.rs"),
         ("rumormill_core", "core/src/lib.rs"),
@@ -39,17 +36,7 @@ pub(crate) fn parse_library(read: Read<'_>) -> Library {
         parser.parse_file(&place);
     }
 
-    let Parser { mut library, impls, glob_exports, .. } = parser;
-    let mut globs = BTreeMap::new();
-    for (module, path) in glob_exports {
-        let other = library.items[library.items_at(&module, &path)[0]].path.clone();
-        assert!(
-            globs.insert(module, other).is_none(),
-            "this test knows only one `pub use` of `*` in a module"
-        );
-    }
-
-    library.globs = globs;
+    let Parser { mut library, impls, .. } = parser;
     for block in impls {
         if let Some(&id) = library.items_at(&block.module, &block.type_path).first() {
             library.items[id].traits.extend(block.trait_name);
@@ -64,8 +51,6 @@ struct Parser<'a> {
     library: Library,
     /// These are added to their types last, when all paths can be resolved.
     impls: Vec<ImplBlock>,
-    /// The modules with a `pub use` of `*`, and the path before the `*`.
-    glob_exports: Vec<(String, Segments)>,
 }
 
 struct ImplBlock {
@@ -177,11 +162,7 @@ impl Parser<'_> {
 
     fn add_imports(&mut self, place: &Place, imports: Vec<Import>, vis: &Visibility, attrs: &[Attribute]) {
         for Import { name, path } in imports {
-            if name == "*" && is_public(vis) {
-                self.glob_exports.push((place.module.clone(), path[..path.len() - 1].to_vec()));
-            } else {
-                self.library.mentions.push(place.mention(path.clone()));
-            }
+            self.library.mentions.push(place.mention(path.clone()));
 
             let binding = Binding {
                 name,
