@@ -5,9 +5,7 @@
 
 use std::io::Write;
 
-use rumormill_core::internal::{
-    Focus, PacketReader, Timeline, recorder_with_reader, timeline_with_reader, transcript_with_reader,
-};
+use rumormill_core::internal::{Focus, PacketReader, Timeline};
 
 use crate::watch::recording::Recorder;
 use crate::watch::transcript::{Transcript, Window};
@@ -24,20 +22,20 @@ pub(crate) fn new_reader() -> Box<dyn PacketReader> {
 
 /// Returns a timeline that reads packets.
 pub fn new_timeline() -> Timeline {
-    timeline_with_reader(Timeline::default(), new_reader)
+    Timeline::default().with_packet_reader(new_reader)
 }
 
 /// Returns a timeline that reads packets, for a run whose failure is known.
 pub(crate) fn new_focused_timeline(focus: &Focus) -> Timeline {
-    timeline_with_reader(Timeline::focused(focus), new_reader)
+    Timeline::focused(focus).with_packet_reader(new_reader)
 }
 
 /// Returns a transcript that reads packets.
 pub fn new_transcript<W: Write>(out: W, window: Window) -> Transcript<W> {
-    transcript_with_reader(Transcript::new(out, window), new_reader)
+    Transcript::new(out, window).with_packet_reader(new_reader)
 }
 
 /// Returns a recorder for a page that reads packets.
 pub fn new_recorder(window: Window) -> Recorder {
-    recorder_with_reader(Recorder::for_page(window), new_reader)
+    Recorder::for_page(window).with_packet_reader(new_reader)
 }

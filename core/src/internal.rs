@@ -7,16 +7,11 @@ pub use rumormill_node::internal::{
 };
 
 pub use crate::base::bounds::round_up;
-use crate::base::id::NodeId;
 pub use crate::base::json_difference::Extent;
 pub use crate::base::percentage::{format_percentage, parse_percentage};
 pub use crate::base::text::log_line::{
     CUT_MARK, MAX_LINE_BYTES, clean as clean_log_line, decode as decode_log_line, strip_escape_sequences,
 };
-use crate::base::time::Span;
-use crate::base::topology::Adjacency;
-#[cfg(feature = "epidemic")]
-use crate::epidemic::{Setting, monte_carlo::Trials, monte_carlo::run_trials};
 pub use crate::node::client_hosts::{
     ClientHostEvent, ClientHosts, DueEvent, HostedInput, HostedInputOf, HostedPacket, HostedRequest,
 };
@@ -25,7 +20,6 @@ pub use crate::node::kernel::{Kernel, KernelEvent, ThreadStall};
 pub use crate::node::log::{LogQueue, describe_left_out};
 pub use crate::node::program_disks::{DataLoss, ProgramDisks, SyncOutcome};
 pub use crate::protocol::built_ins::{Registry, add_built_ins};
-use crate::run::Stats;
 pub use crate::run::execution::abandonment::{check_abandonment, has_abandoned_run, with_abandonment};
 pub use crate::run::execution::run_to_end::{run_until, run_with_guard, stop_evidence};
 pub use crate::run::execution::supervision::report::{
@@ -85,13 +79,10 @@ pub use crate::run::search::unknown_runs::{
 };
 pub use crate::run::search::walks::{ChosenWalk, FailingWalk, OpenSettings, SMALL_BATCH_COUNT, Walks};
 pub use crate::run::testing::determinism::{advise_on_nondeterminism, find_differing_event};
-use crate::scenario::document::Document;
 pub use crate::scenario::file::{FoundRun, ScenarioFile};
 pub use crate::scenario::gone_nodes::JudgedFaults;
-use crate::scenario::links::{Link, Links};
 pub use crate::scenario::names::{is_usable_name, with_node_names};
 pub use crate::scenario::needs::check_fault_needs;
-use crate::scenario::regions::Regions;
 pub use crate::scenario::roles::RoleMembers;
 pub use crate::scenario::saved_program::{DiskModel, SavedDisk, SavedProgram};
 pub use crate::scenario::system::{SystemChoices, with_drawn_system};
@@ -123,7 +114,6 @@ pub use crate::sim::script::AnchoredFault;
 pub use crate::sim::script::driver::{Driver, FiredFault, SharedDriver, lock_driver};
 pub use crate::watch::log_sink::{LineKind, LogSink};
 pub use crate::watch::packets::{Arrival, DrawRows, NewPacketReader, PacketReader, PacketText, Passage};
-use crate::watch::recording::Recorder;
 pub use crate::watch::selection::events::MIN_HANG;
 pub use crate::watch::selection::{
     Arrow, Focus, Label, LaneState, LinkedStep, Mark, Row, Selection, Shape, Timeline,
@@ -133,7 +123,6 @@ pub use crate::watch::sequence_diagram::fit::wrap as wrap_row;
 pub use crate::watch::sequence_diagram::terminal::{Colour, DiagramStyle, draw_diagram};
 pub use crate::watch::states::{LastStates, StateComparison};
 pub use crate::watch::trace_reader::comparison::is_annotation;
-use crate::watch::transcript::Transcript;
 pub use crate::workload::forgiven::{Forgivable, Forgiven, forgive};
 pub use crate::workload::lin_kv::last_write::{RegisterWrite, can_be_last_value};
 pub use crate::workload::problem_kind::{Fingerprint, ProblemKind};
@@ -196,124 +185,3 @@ pub const DEFAULT_MAX_EVENTS: u64 = crate::scenario::default_max_events();
 
 /// Whether the simulator was compiled with the optimiser.
 pub const IS_OPTIMISED: bool = option_env!("RUMORMILL_UNOPTIMISED").is_none();
-
-/// Returns the timeline with a reader of packets.
-pub fn timeline_with_reader(mut timeline: Timeline, new_reader: NewPacketReader) -> Timeline {
-    timeline.packets = Some(new_reader());
-    timeline
-}
-
-/// Returns the transcript with a reader of packets.
-pub fn transcript_with_reader<W: std::io::Write>(
-    mut transcript: Transcript<W>,
-    new_reader: NewPacketReader,
-) -> Transcript<W> {
-    transcript.packets = Some(new_reader());
-    transcript
-}
-
-/// Returns the recorder with a reader of packets.
-pub fn recorder_with_reader(recorder: Recorder, new_reader: NewPacketReader) -> Recorder {
-    recorder.with_packet_reader(new_reader)
-}
-
-/// Returns the names of the kinds of operations of which none was ok.
-pub fn kinds_without_success(stats: &Stats) -> Vec<&'static str> {
-    stats.kinds_without_success()
-}
-
-/// Returns a copy of a document with this JSON at an existing path.
-/// Errors in the new value point to the old one.
-pub fn with_value(document: &Document, path: &str, json: String) -> Document {
-    document.with_values(&[(path.to_owned(), json)])
-}
-
-/// Returns the links between these pairs of nodes, each with its latency, if it has one.
-pub fn to_links(links: impl IntoIterator<Item = ([NodeId; 2], Option<Span>)>) -> Links {
-    Links(links.into_iter().map(|(ends, latency)| Link { ends, latency }).collect())
-}
-
-/// Returns the latency of each link, if it has one.
-pub fn link_latencies(links: &Links) -> Vec<Option<Span>> {
-    links.0.iter().map(|link| link.latency).collect()
-}
-
-/// Returns the neighbours of each node, by index. `None` if all nodes are neighbours, or if some are absent.
-pub fn neighbour_lists(scenario: &crate::scenario::Scenario) -> Option<Vec<Vec<NodeId>>> {
-    let members = Some(scenario.members()).filter(|members| members.present_count() == members.id_count())?;
-    let adjacency =
-        scenario.explicit_adjacency().unwrap_or_else(|| Adjacency::new(scenario.topology, &members));
-    members.iter().map(|node| Some(adjacency.neighbours_of(node)?.to_vec())).collect()
-}
-
-/// Simulates a rumour among nodes with these neighbours, on one thread.
-/// Returns `None` if the trials cannot be run, for example because `count` is 0.
-#[cfg(feature = "epidemic")]
-pub fn trials_on_graph(links: Vec<Vec<NodeId>>, setting: &Setting, count: u64, seed: u64) -> Option<Trials> {
-    run_trials(|| Some(links), setting, count, seed, 1, &false.into(), |_| ()).ok()
-}
-
-/// Returns the round-trip times between regions that are estimated from a distance.
-pub fn estimated_round_trips(regions: &Regions) -> Vec<Span> {
-    regions.estimates()
-}
-
-/// Describes a fault by its kind and its targets, without its index.
-pub fn describe_fault(fault: &crate::sim::fault::Fault) -> String {
-    crate::watch::descriptions::fault_without_index(fault)
-}
-
-/// Lets a network lose no more messages at random, for the check of recovery.
-pub fn end_random_loss(network: &mut crate::sim::network::Network) {
-    network.set_random_loss(crate::sim::network::RandomLoss::Off);
-}
-
-/// Returns when a node has last served or refused a request after its timeout.
-pub fn late_answers_of<Q: crate::node::Data, A: crate::node::Data>(
-    clients: &crate::sim::client::Clients<Q, A>,
-    node: NodeId,
-) -> LateAnswers {
-    clients.late_answers_of(node)
-}
-
-/// Returns whether the limits of the network may keep a correct cluster from serving.
-pub fn is_congested<N: crate::node::Node>(sim: &crate::sim::Sim<'_, N>) -> bool {
-    sim.is_congested()
-}
-
-/// Returns the indices of the faults that change links, but have applied to no message.
-pub fn unused_link_faults(
-    network: &crate::sim::network::Network,
-    faults: &[crate::sim::fault::Fault],
-) -> Vec<usize> {
-    crate::sim::network::unused_link_faults(network, faults)
-}
-
-/// Quotes text as one word of a script that no person reads.
-pub fn script_word(text: &str) -> String {
-    crate::base::text::script_word(text)
-}
-
-/// Adds the counters of the disks to a summary, with their row.
-pub fn set_disk_counters(summary: &mut crate::run::Summary, counters: crate::sim::DiskCounters) {
-    summary.set_disk_counters(counters);
-}
-
-/// Describes a payload by its type and its fields, in at most this many characters.
-pub fn describe_payload(payload: &dyn crate::node::wire::Payload, max_chars: usize) -> String {
-    crate::watch::descriptions::describe_payload(payload, max_chars)
-}
-
-/// Returns the transcript with this extent for states and their differences.
-pub fn transcript_with_extent<W: std::io::Write>(
-    mut transcript: Transcript<W>,
-    extent: Extent,
-) -> Transcript<W> {
-    transcript.states.extent = extent;
-    transcript
-}
-
-/// Returns the last states of the nodes that a transcript has seen.
-pub fn last_states<W: std::io::Write>(transcript: &Transcript<W>) -> &LastStates {
-    &transcript.states
-}

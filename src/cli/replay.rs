@@ -4,7 +4,7 @@
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use rumormill_core::internal::{Extent, StateComparison, last_states, transcript_with_extent};
+use rumormill_core::internal::{Extent, StateComparison};
 
 use super::load::LoadedScenario;
 use super::node_option::{find_in_scenario, find_in_trace};
@@ -168,12 +168,11 @@ fn print_events(
     let protocol = loaded.protocol();
     let scenario = loaded.scenario.clone();
     let work = move |lines| {
-        let transcript = new_transcript(lines, window).with_names(&scenario.names);
-        let mut transcript = transcript_with_extent(transcript, extent);
+        let mut transcript = new_transcript(lines, window).with_names(&scenario.names).with_extent(extent);
         let summary = run_with_stories(protocol, &scenario, Some(&mut transcript));
         let offender = summary.evidence().and_then(|evidence| evidence.nodes.first().copied());
         let comparison =
-            if summary.verdict == Verdict::Fail { last_states(&transcript).compare(offender) } else { None };
+            if summary.verdict == Verdict::Fail { transcript.last_states().compare(offender) } else { None };
         ((summary, comparison), transcript.finish())
     };
 

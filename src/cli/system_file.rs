@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
-use rumormill_core::internal::{SystemChoices, with_node_names, with_value};
+use rumormill_core::internal::{SystemChoices, with_node_names};
 use serde_json::{Value, json};
 
 use super::load::read_bytes;
@@ -242,7 +242,7 @@ pub(super) fn follow_longer_limits(document: &mut Document, deployment: &Deploym
         let own = document.get::<Span>(key).and_then(Result::ok).unwrap_or(default);
         let is_raised = saved.limits.get(key).is_some_and(|earlier| *earlier < limit);
         if is_raised && own < limit {
-            *document = with_value(document, key, json!(limit).to_string());
+            *document = document.with_value(key, json!(limit).to_string());
             changes.push(format!("it runs with the `{key}` of {limit} that the system file has now"));
         }
     }
@@ -329,7 +329,7 @@ fn fit(document: &mut Document, deployment: &Deployment, options: &[String]) -> 
     for (key, json) in
         [("nodes", names.len().to_string()), ("names", json!(names).to_string()), ("system", choices)]
     {
-        *document = with_value(document, key, json);
+        *document = document.with_value(key, json);
     }
     Ok(())
 }
@@ -372,7 +372,7 @@ pub(super) fn add_defaults(document: &mut Document, deployment: &Deployment) {
 
     for (path, value) in defaults {
         if !value.is_null() && !has_key(document, path) {
-            *document = with_value(document, path, value.to_string());
+            *document = document.with_value(path, value.to_string());
         }
     }
 }

@@ -1,7 +1,5 @@
 //! Turns the graph in a file into the nodes, names and links of a scenario.
 
-use rumormill_core::internal::to_links;
-
 use super::graph::{Graph, is_node_name, node_number};
 use super::headings::{self, Content};
 use super::latencies::{Flaw, find_column, has_unit, parse_column, read_unit};
@@ -76,7 +74,7 @@ pub(crate) fn read(text: &str, count: NodeCount, choice: &LatencyChoice) -> Resu
 
     notes.extend(describe_unused(&graph, column));
     notes.extend(describe_unreachable(&links, node_count));
-    Ok(Network { node_count, names, links: to_links(links), notes, guess })
+    Ok(Network { node_count, names, links: Links::from_pairs(links), notes, guess })
 }
 
 /// Keeps the numbers of nodes that are n0, n1 and so on.

@@ -4,14 +4,13 @@
 
 use serde::Serialize;
 
-use rumormill_core::internal::describe_fault;
-
 use super::RunView;
 use super::page::{Page, RUN_SCRIPTS, json};
 use super::run::{RunDescription, StaticDrawings, build_page};
 use super::svg::escaped;
 use crate::base::text::truncate_chars;
 use crate::sim::fault::Fault;
+use crate::watch::descriptions::fault_without_index;
 
 /// A setting that the page can change.
 #[derive(Debug, Serialize)]
@@ -77,7 +76,7 @@ impl<'a> Controls<'a> {
         };
 
         let list_fault = |fault: &'a Fault| {
-            let text = format!("{} {}", truncate_chars(&describe_fault(fault), 60), fault_times(fault));
+            let text = format!("{} {}", truncate_chars(&fault_without_index(fault), 60), fault_times(fault));
             ListedFault { entry: fault, text, at_ns: fault.at.as_nanos() }
         };
         let faults = faults.iter().map(list_fault).collect();

@@ -8,7 +8,7 @@ use crate::sim::fault::{Fault, FaultKind};
 /// Describes a fault by its kind and its targets.
 /// The text of a cut of clients is a sentence, and needs no kind.
 pub(super) fn describe_fault(fault: &Fault) -> String {
-    let text = rumormill_core::internal::describe_fault(fault);
+    let text = crate::watch::descriptions::fault_without_index(fault);
     match fault.fault {
         FaultKind::CutClients(_) => text.trim_start_matches(fault.fault.name()).trim_start().to_owned(),
         _ => text,

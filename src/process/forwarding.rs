@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rumormill_core::internal::{Forwarding, neighbour_lists};
+use rumormill_core::internal::Forwarding;
 
 use crate::base::id::NodeId;
 use crate::run::Summary;
@@ -63,7 +63,7 @@ pub(crate) fn find_forwarding(
         sent_back: forwards.values().filter(is_sent_back).count(),
     };
 
-    let with_neighbours = Forwarding { neighbours: neighbour_lists(scenario), ..with_all_peers.clone() };
+    let with_neighbours = Forwarding { neighbours: scenario.list_neighbours(), ..with_all_peers.clone() };
     let nodes: Vec<NodeId> = members.iter().collect();
     [with_all_peers, with_neighbours]
         .into_iter()

@@ -236,7 +236,7 @@ pub(crate) fn run_in_full<'a>(
 
     let (seen, too_busy) = runner.end_run();
     let operation_indices = runner.clients.operation_indices();
-    let untouched_faults = rumormill_core::internal::unused_link_faults(&runner.network, &runner.faults);
+    let untouched_faults = runner.network.unused_link_faults(&runner.faults);
     let recovery = match scenario.filter(|_| runner.violations.problems().is_empty()) {
         Some(scenario) => runner.check_recovery(scenario, storm_end, interrupt)?,
         None => Recovery::default(),

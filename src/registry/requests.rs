@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use rumormill_core::internal::{Forgivable, ProblemKind, RecoveryPlan, describe_payload, forgive};
+use rumormill_core::internal::{Forgivable, ProblemKind, RecoveryPlan, forgive};
 use serde::de::{EnumAccess, IgnoredAny, VariantAccess as _, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -21,6 +21,7 @@ use crate::deployment::REQUESTS;
 use crate::deployment::http::{HttpError, HttpRequest, HttpResponse, is_refusal, to_quote};
 use crate::node::Interface;
 use crate::node::wire::JsonBody;
+use crate::watch::descriptions::describe_payload;
 use crate::workload::echo::Event;
 use crate::workload::load::Load;
 use crate::workload::{

@@ -4,7 +4,7 @@
 //! checker. If it gives a pass, the reason is the strict rule that it lacks, which follows from the kind of
 //! the worst problem.
 
-use rumormill_core::internal::{ProblemKind, Remark, kinds_without_success};
+use rumormill_core::internal::{ProblemKind, Remark};
 
 use super::map;
 use crate::run::Summary;
@@ -25,7 +25,7 @@ pub(super) fn explain(scenario: &Scenario, summary: &Summary) -> Option<String> 
 
     let mut reasons = Vec::new();
     if summary.stats.verdict() == maelstrom {
-        let kinds = kinds_without_success(&summary.stats).join("` and no `");
+        let kinds = summary.stats.kinds_without_success().join("` and no `");
         reasons.push(format!("no `{kinds}` succeeded, and it requires a success of each kind of operation"));
     }
 

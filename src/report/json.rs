@@ -1,6 +1,6 @@
 //! The report as one JSON object. docs/reference/formats.md describes its keys.
 
-use rumormill_core::internal::{Forgiven, count_forgiven, link_latencies};
+use rumormill_core::internal::{Forgiven, count_forgiven};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -44,7 +44,7 @@ impl Report<'_> {
             replay: self.replay,
             nodes: self.scenario.members().present_count(),
             names: &self.scenario.names,
-            links: self.scenario.edges.as_ref().map(|edges| link_latencies(edges).len()),
+            links: self.scenario.edges.as_ref().map(|edges| edges.list_latencies().len()),
             estimates: network::describe_estimates(self.scenario),
             protocol: self.scenario.protocol_or_program(),
             workload_name: &self.scenario.workload.name,

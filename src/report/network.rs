@@ -1,8 +1,6 @@
 //! What a report says about the network: its links, which times are only estimated, and which node has which
 //! name.
 
-use rumormill_core::internal::{estimated_round_trips, link_latencies};
-
 use super::terminal::{Row, join_facts};
 use crate::base::id::NodeId;
 use crate::base::rounded::format_span;
@@ -85,7 +83,7 @@ fn describe_round_trips(scenario: &Scenario) -> Option<String> {
 /// Says which round trips are estimated, and how wrong they may be. docs/guides/networks.md has the source of
 /// the factors.
 pub(crate) fn describe_estimates(scenario: &Scenario) -> Option<String> {
-    let range = format_range(&estimated_round_trips(scenario.regions.as_ref()?))?;
+    let range = format_range(&scenario.regions.as_ref()?.estimates())?;
     Some(format!(
         "{range}, estimated from distance; real ones take 0.8 to 3.9 times as long (median 1.3). regions.round_trips reads measured ones"
     ))
@@ -93,7 +91,7 @@ pub(crate) fn describe_estimates(scenario: &Scenario) -> Option<String> {
 
 /// Counts the links of `edges`, and gives their latencies.
 fn describe_links(scenario: &Scenario) -> Option<String> {
-    let all = link_latencies(scenario.edges.as_ref()?);
+    let all = scenario.edges.as_ref()?.list_latencies();
     let latencies: Vec<Span> = all.iter().flatten().copied().collect();
     let node_count = u64::from(scenario.members().present_count());
     let has_other_pairs = (latencies.len() as u64) < node_count * node_count.saturating_sub(1) / 2;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rumormill_core::internal::{FaultTiming, describe_fault, name_program_fault, program_fault};
+use rumormill_core::internal::{FaultTiming, name_program_fault, program_fault};
 
 use crate::base::hash::IndexMap;
 use crate::base::rounded::format_span;
@@ -13,7 +13,7 @@ use crate::run::Summary;
 use crate::sim::Counters;
 use crate::sim::deviations::Deviation;
 use crate::sim::fault::{Activity, Fault, FaultKind, Group, Outage, Partition};
-use crate::watch::descriptions::{self, format_seconds};
+use crate::watch::descriptions::{self, fault_without_index, format_seconds};
 
 /// Maximum number of faults that are listed one by one. The JSON report has all of them.
 const MAX_LISTED_FAULTS: usize = 8;
@@ -168,7 +168,7 @@ pub(super) fn describe_fault_in_words(fault: &Fault, summary: &Summary) -> Strin
             [Group::Nodes(nodes), Group::Rest] | [Group::Rest, Group::Nodes(nodes)] => {
                 format!("{nodes} cut off")
             }
-            _ => describe_fault(fault),
+            _ => fault_without_index(fault),
         },
         FaultKind::Crash(nodes) => format!("{nodes} crashed and down"),
         FaultKind::Kill(nodes) => format!("{nodes} killed and down"),
@@ -187,7 +187,7 @@ pub(super) fn describe_fault_in_words(fault: &Fault, summary: &Summary) -> Strin
         | FaultKind::CutClients(_)
         | FaultKind::Action(_)
         | program_fault!()
-        | FaultKind::Hold { .. } => describe_fault(fault),
+        | FaultKind::Hold { .. } => fault_without_index(fault),
     };
 
     let format = |time: Time| format_span(time.since(Time::ZERO));

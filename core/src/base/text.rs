@@ -133,7 +133,8 @@ pub fn shell_word(text: &str) -> String {
 
 /// Quotes text as one word of a script that no person reads.
 /// Control characters stay as they are, so the shell starts no process for them.
-pub(crate) fn script_word(text: &str) -> String {
+#[doc(hidden)]
+pub fn script_word(text: &str) -> String {
     let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
     if !text.is_empty() && text.chars().all(is_safe) {
         text.to_owned()

@@ -10,6 +10,7 @@ use std::sync::atomic::AtomicBool;
 
 use self::results::TrialSums;
 use self::trial::TrialRunner;
+use crate::base::id::NodeId;
 use crate::base::rng::Key;
 use crate::base::thread_pool::{core_count, run_in_order};
 use crate::base::topology::Topology;
@@ -125,12 +126,19 @@ pub fn trials_on_links(
     run_trials(links, setting, count, seed, jobs, stop, progress)
 }
 
+/// Simulates a rumour among nodes with these neighbours, on one thread.
+/// Returns `None` if the trials cannot be run, for example because `count` is 0.
+#[doc(hidden)]
+pub fn trials_on_graph(links: Vec<Vec<NodeId>>, setting: &Setting, count: u64, seed: u64) -> Option<Trials> {
+    run_trials(|| Some(links), setting, count, seed, 1, &false.into(), |_| ()).ok()
+}
+
 /// Runs `count` trials in batches on up to `jobs` threads, and calls `progress` with the number of finished
 /// trials after each batch.
 ///
 /// `links` returns the neighbours of each node, or `None` for the complete graph. It is called only after the
 /// setting has passed all checks. If `stop` interrupts a batch, the result covers only the earlier batches.
-pub(crate) fn run_trials(
+fn run_trials(
     links: impl FnOnce() -> Option<on_links::Links>,
     setting: &Setting,
     count: u64,

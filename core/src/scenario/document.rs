@@ -189,6 +189,12 @@ impl Document {
         self.root.set_path(&keys, value)
     }
 
+    /// Returns a copy with this JSON at an existing path. Errors in the new value point to the old one.
+    #[doc(hidden)]
+    pub fn with_value(&self, path: &str, json: String) -> Document {
+        self.with_values(&[(path.to_owned(), json)])
+    }
+
     /// Returns a copy with each (path, JSON text) of `values` applied.
     /// A new value keeps the position of the old one, for error messages.
     pub(crate) fn with_values(&self, values: &[(String, String)]) -> Document {

@@ -8,6 +8,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::Scenario;
+use crate::base::id::NodeId;
 use crate::base::topology::Adjacency;
 
 /// The seed from which the links of a random topology are drawn.
@@ -47,6 +48,15 @@ impl Scenario {
         }
         let seed = self.graph_seed()?;
         Some(Adjacency::with_seed(self.topology, &self.members(), Some(seed)))
+    }
+
+    /// Returns the neighbours of each node, by index.
+    /// `None` if all nodes are neighbours, or if some are absent.
+    #[doc(hidden)]
+    pub fn list_neighbours(&self) -> Option<Vec<Vec<NodeId>>> {
+        let members = Some(self.members()).filter(|members| members.present_count() == members.id_count())?;
+        let adjacency = self.explicit_adjacency().unwrap_or_else(|| Adjacency::new(self.topology, &members));
+        members.iter().map(|node| Some(adjacency.neighbours_of(node)?.to_vec())).collect()
     }
 
     fn has_random_graph(&self) -> bool {

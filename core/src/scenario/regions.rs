@@ -266,7 +266,8 @@ impl Regions {
     }
 
     /// Returns the round-trip times that are estimated from a distance, one for each such pair of regions.
-    pub(crate) fn estimates(&self) -> Vec<Span> {
+    #[doc(hidden)]
+    pub fn estimates(&self) -> Vec<Span> {
         if self.places.is_empty() && self.pairs.is_empty() {
             return Vec::new();
         }

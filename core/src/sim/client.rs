@@ -443,7 +443,9 @@ impl<Q: Data, A: Data> Clients<Q, A> {
         }
     }
 
-    pub(crate) fn late_answers_of(&self, node: NodeId) -> LateAnswers {
+    /// Returns when a node has last served or refused a request after its timeout.
+    #[doc(hidden)]
+    pub fn late_answers_of(&self, node: NodeId) -> LateAnswers {
         self.late_answers.get(&node).copied().unwrap_or_default()
     }
 

@@ -211,6 +211,24 @@ impl Network {
         self.update_uniformity();
     }
 
+    /// Stops losing messages at random, for the check of recovery.
+    #[doc(hidden)]
+    pub fn end_random_loss(&mut self) {
+        self.set_random_loss(RandomLoss::Off);
+    }
+
+    /// Returns the indices of the faults that change links, but have applied to no message.
+    #[doc(hidden)]
+    pub fn unused_link_faults(&self, faults: &[Fault]) -> Vec<FaultIndex> {
+        let mut unused = Vec::new();
+        for (index, fault) in faults.iter().enumerate() {
+            if matches!(fault.fault, FaultKind::Link(_)) && !self.used_overrides.contains(index) {
+                unused.push(index);
+            }
+        }
+        unused
+    }
+
     fn update_uniformity(&mut self) {
         self.is_uniform = self.static_overrides.is_empty()
             && self.overrides.is_empty()
@@ -423,17 +441,6 @@ impl Network {
 #[inline(always)]
 pub(super) fn pack_ids(high: u32, low: u32) -> u64 {
     u64::from(high) << 32 | u64::from(low)
-}
-
-/// Returns the indices of the faults that change links, but have applied to no message.
-pub(crate) fn unused_link_faults(network: &Network, faults: &[Fault]) -> Vec<FaultIndex> {
-    let mut unused = Vec::new();
-    for (index, fault) in faults.iter().enumerate() {
-        if matches!(fault.fault, FaultKind::Link(_)) && !network.used_overrides.contains(index) {
-            unused.push(index);
-        }
-    }
-    unused
 }
 
 /// The direction between a client and a node, or between a node and a service.

@@ -24,7 +24,8 @@ use digits::{round_link, round_offset, round_ratio, round_span};
 use carried::CarriedText;
 
 /// Returns a payload's type and its fields that are not null, cut to `max_chars` characters.
-pub(crate) fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
+#[doc(hidden)]
+pub fn describe_payload(payload: &dyn Payload, max_chars: usize) -> String {
     let body = payload.body();
     // For a frame of a connection, describe the message in it.
     let body = carried::strip_frame(&body);
@@ -144,7 +145,8 @@ pub fn fault(index: usize, fault: &Fault) -> String {
 }
 
 /// Describes a fault by its kind, the affected nodes and its parameters: "crash n1". Long texts are cut.
-pub(crate) fn fault_without_index(fault: &Fault) -> String {
+#[doc(hidden)]
+pub fn fault_without_index(fault: &Fault) -> String {
     const MAX_TARGET_CHARS: usize = 60;
     let targets = match &fault.fault {
         FaultKind::Partition(Partition::Groups(groups)) => {

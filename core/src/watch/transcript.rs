@@ -6,6 +6,7 @@
 use std::io::{self, Write};
 
 use crate::base::id::NodeId;
+use crate::base::json_difference::Extent;
 use crate::base::text::{printable, truncate_chars};
 use crate::base::time::Time;
 use crate::node::inspection::InspectedState;
@@ -17,7 +18,7 @@ use crate::watch::descriptions::{
     payload_type, split_losses,
 };
 use crate::watch::event_fields::{Endpoint, EventFields};
-use crate::watch::packets::{PacketReader, read_event};
+use crate::watch::packets::{NewPacketReader, PacketReader, read_event};
 use crate::watch::states::LastStates;
 
 const MAX_BODY_CHARS: usize = 100;
@@ -58,8 +59,8 @@ pub struct Transcript<W: Write> {
     /// Whether the fault that has begun last is a kill.
     /// Nodes go down directly after the start of their fault.
     is_in_kill: bool,
-    pub(crate) packets: Option<Box<dyn PacketReader>>,
-    pub(crate) states: LastStates,
+    packets: Option<Box<dyn PacketReader>>,
+    states: LastStates,
 }
 
 impl<W: Write> Transcript<W> {
@@ -82,6 +83,26 @@ impl<W: Write> Transcript<W> {
     #[must_use]
     pub fn with_names(self, names: &[String]) -> Transcript<W> {
         Transcript { names: names.iter().map(|name| printable(name)).collect(), ..self }
+    }
+
+    /// Describes packets with a reader from this function.
+    #[doc(hidden)]
+    pub fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Transcript<W> {
+        self.packets = Some(new_reader());
+        self
+    }
+
+    /// Shows states and their differences to this extent.
+    #[doc(hidden)]
+    pub fn with_extent(mut self, extent: Extent) -> Transcript<W> {
+        self.states.extent = extent;
+        self
+    }
+
+    /// Returns the last state of each node that it has seen.
+    #[doc(hidden)]
+    pub fn last_states(&self) -> &LastStates {
+        &self.states
     }
 
     /// Flushes the output. Returns the number of events in the window, and the number of events in the whole

@@ -1,7 +1,6 @@
 //! Replaces the name of a file in the key `edges` by the graph in it, so that saved scenarios and stored
 //! sweeps do not need the file.
 
-use rumormill_core::internal::with_value;
 use serde::{Deserialize, Deserializer};
 use serde_json::json;
 
@@ -82,7 +81,7 @@ pub(super) fn inline_graph(
         ));
     }
 
-    *document = with_value(document, "nodes", network.node_count.to_string());
+    *document = document.with_value("nodes", network.node_count.to_string());
     if is_outdated("names") {
         document.remove_key("names");
     }
@@ -91,13 +90,13 @@ pub(super) fn inline_graph(
         if document.root().child("names").is_some() {
             file.print_note("the names of its nodes are not used, because the scenario has the key `names`");
         } else if file.may_show_names() {
-            *document = with_value(document, "names", json!(network.names).to_string());
+            *document = document.with_value("names", json!(network.names).to_string());
         } else {
             file.print_note("the names of its nodes are not used, because the file is outside the scenario's folder; copy it there");
         }
     }
 
     *document =
-        with_value(document, "edges", serde_json::to_string(&network.links).map_err(Failure::internal)?);
+        document.with_value("edges", serde_json::to_string(&network.links).map_err(Failure::internal)?);
     Ok(guess)
 }

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use rumormill_core::internal::with_value;
 use serde_json::json;
 
 use super::named_file::{NamedFile, Source, print_once};
@@ -40,7 +39,7 @@ pub(super) fn inline_matrix(
     }
 
     let times = look_up(&matrix, document).map_err(|error| file.to_failure(&error))?;
-    *document = with_value(document, KEY, json!(times).to_string());
+    *document = document.with_value(KEY, json!(times).to_string());
     Ok(())
 }
 
@@ -85,7 +84,7 @@ fn divide_nodes(file: &NamedFile, matrix: &Matrix, document: &mut Document) -> R
 
     let ranges = equal_ranges(node_count, names.len() as u32);
     let nodes: BTreeMap<&str, [String; 1]> = names.into_iter().zip(ranges.map(|range| [range])).collect();
-    *document = with_value(document, "regions.nodes", json!(nodes).to_string());
+    *document = document.with_value("regions.nodes", json!(nodes).to_string());
     Ok(())
 }
 

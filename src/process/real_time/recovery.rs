@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use rumormill_core::internal::{
     ClusterAction, EndedCluster, HeldEvents, LateAnswers, PastFaults, Question, Recovery, RoleMembers,
-    end_random_loss, late_answers_of, to_idle_setup,
+    to_idle_setup,
 };
 
 use super::{Runner, RunnerEvent, build_runner};
@@ -42,7 +42,7 @@ impl Runner<'_> {
 
         self.observer.held = Some(HeldEvents::new(&self.members));
         self.is_checking = true;
-        end_random_loss(&mut self.network);
+        self.network.end_random_loss();
 
         // The warnings of a run describe what Maelstrom would see.
         let of_run = std::mem::take(&mut self.violations);
@@ -81,7 +81,7 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
     }
 
     fn late_answers_of(&self, node: NodeId) -> LateAnswers {
-        late_answers_of(&self.runner.clients, node)
+        self.runner.clients.late_answers_of(node)
     }
 
     fn with_new_cluster(&mut self, action: ClusterAction<'_, Body, Body>) {
@@ -89,7 +89,7 @@ impl EndedCluster<Body, Body> for EndedRunner<'_, '_> {
         let Runner { judge, program, .. } = *self.runner;
         let mut runner = build_runner(to_idle_setup(judge.setup(scenario)), judge, program, None, None);
         runner.is_checking = true;
-        end_random_loss(&mut runner.network);
+        runner.network.end_random_loss();
 
         if runner.start_nodes(interrupt).is_ok() && runner.violations.problems().is_empty() {
             action(&mut EndedRunner { runner: &mut runner, scenario, interrupt, result: Ok(()) });

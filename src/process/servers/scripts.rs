@@ -5,12 +5,11 @@
 
 use std::path::Path;
 
-use rumormill_core::internal::script_word;
 use rumormill_linux::Subnet;
 
 use super::tasks::{END_MARK, STDERR_MARK};
 use crate::base::id::{Members, NodeId};
-use crate::base::text::shell_word;
+use crate::base::text::{script_word, shell_word};
 use crate::deployment::{Deployment, RoleId};
 use crate::process::history_lines::HISTORY_FILE;
 use crate::process::scripts::advise_on_script;

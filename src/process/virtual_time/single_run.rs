@@ -12,9 +12,9 @@ use std::sync::Arc;
 use rumormill_core::internal::{
     ClusterAction, Hang, HeldEvents, ListedFaults, LogSink, PastFaults, ProgramIncidents, Reactor, Recovery,
     RecoveryLimit, RoleMembers, SharedDriver, Steering, WarningKind, WithoutLogs, add_warnings, aimed_hits,
-    check_simulation, excuse_refusals, is_congested, is_only_late, list_faults, lock_driver, move_requests,
-    run_with_guard, set_disk_counters, set_ignored_output, stop_evidence, to_driver, to_idle_setup,
-    with_driver, with_next_observer, with_reactor,
+    check_simulation, excuse_refusals, is_only_late, list_faults, lock_driver, move_requests, run_with_guard,
+    set_ignored_output, stop_evidence, to_driver, to_idle_setup, with_driver, with_next_observer,
+    with_reactor,
 };
 use rumormill_linux::system::shortage;
 
@@ -590,7 +590,7 @@ impl SingleRun<'_> {
             storm_end: run.storm_end,
             has_deviations: run.has_deviations,
             is_in_real_time: false,
-            is_congested: is_congested(sim),
+            is_congested: sim.is_congested(),
             has_client_programs: self.system().has_client_programs(),
             limit,
         };
@@ -666,7 +666,7 @@ impl SingleRun<'_> {
         }
 
         let disk_counters = summary.disk;
-        set_disk_counters(&mut summary, disk_counters);
+        summary.set_disk_counters(disk_counters);
         summary.reached = std::mem::take(&mut nodes.run().reached);
 
         if fails_by_silence(&summary) {

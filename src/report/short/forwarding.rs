@@ -1,11 +1,12 @@
 //! The rows that explain values which are lost because nodes forward them only once, to random peers.
 
-use rumormill_core::internal::{Forwarding, trials_on_graph};
+use rumormill_core::internal::Forwarding;
 
 use crate::base::id::NodeId;
 use crate::base::ratio::Chance;
 use crate::base::text::{format_count, format_thousands};
 use crate::epidemic::exact::Work;
+use crate::epidemic::monte_carlo::trials_on_graph;
 use crate::epidemic::{Mode, Sender, Setting, answer_within};
 use crate::report::terminal::{Row, format_percent};
 use crate::run::Summary;

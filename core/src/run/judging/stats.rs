@@ -134,7 +134,8 @@ impl Stats {
     }
 
     /// Returns the names of the kinds of operations of which none was ok.
-    pub(crate) fn kinds_without_success(&self) -> Vec<&'static str> {
+    #[doc(hidden)]
+    pub fn kinds_without_success(&self) -> Vec<&'static str> {
         self.by_f.iter().filter(|(_, counts)| !counts.valid).map(|(name, _)| *name).collect()
     }
 

@@ -216,7 +216,8 @@ impl Summary {
     }
 
     /// Stores the counters of the disks, and adds a row about them unless all are zero.
-    pub(crate) fn set_disk_counters(&mut self, disk: DiskCounters) {
+    #[doc(hidden)]
+    pub fn set_disk_counters(&mut self, disk: DiskCounters) {
         self.disk = disk;
         if disk != DiskCounters::default() {
             let syncs = format_count(disk.syncs, "sync");

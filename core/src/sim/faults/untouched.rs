@@ -69,7 +69,7 @@ impl FaultSchedule {
 /// [`Summary::untouched`](crate::run::Summary::untouched).
 pub(in crate::sim) fn untouched_faults(schedule: &FaultSchedule, network: &Network) -> Vec<usize> {
     let UntouchedFaults { active, ended } = &schedule.untouched;
-    let mut indices = crate::sim::network::unused_link_faults(network, &schedule.all);
+    let mut indices = network.unused_link_faults(&schedule.all);
     indices.extend(active.iter().chain(ended));
     indices.sort_unstable();
     indices

@@ -118,7 +118,9 @@ impl Recorder {
         Recorder { max_timers: MAX_TIMERS, timeline, ..Recorder::new(window) }
     }
 
-    pub(crate) fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Recorder {
+    /// Describes packets with a reader from this function.
+    #[doc(hidden)]
+    pub fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Recorder {
         self.packets = Some(new_reader());
         if let Some(timeline) = &mut self.timeline {
             timeline.packets = Some(new_reader());

@@ -24,7 +24,7 @@ use crate::sim::fault::program::{program_fault, words};
 use crate::sim::fault::{Fault, FaultKind};
 use crate::sim::{Cause, Envelope, FileCall, FileOperation, Observer, PacketHost, TraceEvent};
 use crate::watch::descriptions::{describe_stall, describe_wait, split_losses};
-use crate::watch::packets::{PacketReader, Passage};
+use crate::watch::packets::{NewPacketReader, PacketReader, Passage};
 use crate::watch::recording::is_about_values;
 use crate::workload::ReadOrWrite;
 
@@ -318,6 +318,13 @@ impl Timeline {
         // What stops progress is often long before the end, and no cited request is near it.
         let pin_next = if focus.absence == Some(Absence::Progress) { WINDOW_EVENTS as usize } else { 0 };
         Timeline { focus: Some(focus.clone()), pin_next, ..Timeline::default() }
+    }
+
+    /// Describes packets with a reader from this function.
+    #[doc(hidden)]
+    pub fn with_packet_reader(mut self, new_reader: NewPacketReader) -> Timeline {
+        self.packets = Some(new_reader());
+        self
     }
 
     /// Tells the timeline that the failure begins after `count` events.

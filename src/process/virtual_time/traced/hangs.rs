@@ -3,7 +3,7 @@
 //! Idle threads wait too. A wait counts if no idle thread would make it, as for a mutex, or if it has begun
 //! after the node's last answer.
 
-use rumormill_core::internal::{Hang, StackDump, Wait, describe_payload};
+use rumormill_core::internal::{Hang, StackDump, Wait};
 use rumormill_linux::{Blocker, FIRST_CLIENT_HOST, Peer, Place, Runtime, Waiter, WaiterKind};
 
 use super::TracedMachines;
@@ -14,6 +14,7 @@ use crate::base::time::{Span, Time};
 use crate::process::Body;
 use crate::process::virtual_time::hung_requests::{Silence, may_have_been_refused};
 use crate::process::virtual_time::run_state::RunState;
+use crate::watch::descriptions::describe_payload;
 use crate::workload::Entry;
 
 /// Minimum length of a wait that counts.

@@ -3,10 +3,9 @@
 //!
 //! Either shell is traced and confined like the node.
 
-use rumormill_core::internal::script_word;
-
 use super::{Invocation, TracedMachines, TracedProcess};
 use crate::base::id::NodeId;
+use crate::base::text::script_word;
 use crate::base::time::{Span, Time};
 use crate::cancellation::Cancellation;
 use crate::process::Program;
